@@ -16,8 +16,8 @@
 
 enum {
     LOOP_BEAT_MS = 1000,
-    LOOP_PASSES_MAX = 16,    /* over the local queue before I/O gets its turn again */
-    LOOP_CLOCK_SLACK_MS = 5, /* rounding between two clocks; beyond it the machine slept */
+    LOOP_PASSES_MAX = 16,    /* passes over the local queue between I/O polls */
+    LOOP_CLOCK_SLACK_MS = 5, /* a larger clock difference means a system suspend */
 };
 
 struct message_queue {
@@ -27,13 +27,13 @@ struct message_queue {
 
 struct loop {
     uv_loop_t uv;
-    uv_prepare_t prepare; /* the end of a turn comes twice: before and after polling */
+    uv_prepare_t prepare; /* end-of-iteration work runs before and after polling */
     uv_check_t check;
-    uv_idle_t idle; /* active: do not sleep, the local queue waits */
+    uv_idle_t idle; /* active while messages are queued, so that poll does not block */
     uv_timer_t beat;
     uint64_t beat_due_ms;
     struct metric *lag;
-    uv_timer_t wheel_due; /* active: the wheel has something at wheel_due_ms */
+    uv_timer_t wheel_due; /* active while the wheel has a timer due at wheel_due_ms */
     uint64_t wheel_due_ms;
     uint64_t asleep_ms; /* CLOCK_BOOTTIME minus libuv's CLOCK_MONOTONIC */
 
@@ -41,7 +41,7 @@ struct loop {
     struct wheel *wheel;
     struct message_queue local;
     struct message_queue at_end;
-    size_t local_count; /* of loop_post() */
+    size_t local_count; /* local messages queued by loop_post() */
     size_t capacity;
     void *owner;
     void *scratch;
@@ -103,7 +103,7 @@ static void loop_wheel_came_due(uv_timer_t *timer)
     wheel_advance(loop->wheel, loop_now_ms(loop));
 }
 
-/* The turn that it makes counts; and how late it came says how long the loop was busy. */
+/* Forces an iteration, which advances turn_count. The timer's delay measures loop lag. */
 static void loop_beat_passed(uv_timer_t *timer)
 {
     struct loop *loop = timer->data;
@@ -120,11 +120,11 @@ static void loop_measure_sleep(struct loop *loop)
     const uint64_t asleep_ms = now_ms > awake_ms ? now_ms - awake_ms : 0;
     if (asleep_ms > loop->asleep_ms + LOOP_CLOCK_SLACK_MS) {
         loop->asleep_ms = asleep_ms;
-        (void)uv_timer_stop(&loop->wheel_due); /* its clock stood still: arm it anew */
+        (void)uv_timer_stop(&loop->wheel_due); /* libuv's clock missed the suspend: rearm */
     }
 }
 
-/* Has libuv wake us when the wheel wants to be advanced. */
+/* Arms the libuv timer for the wheel's next deadline. */
 static void loop_arm_wheel(struct loop *loop)
 {
     const uint64_t due_ms = wheel_next_ms(loop->wheel);
@@ -177,10 +177,10 @@ static void loop_stopped(struct message *self, void *owner)
 
 static void loop_stop_discarded(struct message *self)
 {
-    (void)self; /* part of the loop */
+    (void)self; /* embedded in the loop: nothing to free */
 }
 
-/* Handles of the loop's own, which keep it alive no longer than its objects' do. */
+/* The loop's internal handles are unreferenced, so that they do not keep it running. */
 static void loop_open_handle(struct loop *loop, uv_handle_t *handle)
 {
     handle->data = loop;
@@ -300,7 +300,7 @@ void loop_run(struct loop *loop)
     loop_notify_hold_rings(true);
     do {
         (void)uv_run(&loop->uv, UV_RUN_DEFAULT);
-        loop_finish_turn(loop); /* what the last close callbacks left */
+        loop_finish_turn(loop); /* work queued by the last close callbacks */
     } while (uv_loop_alive(&loop->uv) || loop->local.head || loop->at_end.head);
     loop_end(loop);
     loop_notify_hold_rings(outer != NULL);
@@ -315,7 +315,7 @@ void loop_stop(struct loop *loop)
 
 void loop_join(struct loop *loop)
 {
-    loop_notify_make_rings(); /* what it waits for may be among them */
+    loop_notify_make_rings(); /* the thread may be waiting for a deferred wakeup */
     if (!loop->has_thread)
         return;
     (void)pthread_join(loop->thread, NULL);

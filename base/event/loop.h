@@ -23,8 +23,8 @@
 
 struct loop; /* opaque */
 
-/* name: for the thread, at most 15 bytes are shown. mailbox_capacity: messages, >= 1.
- * Returns 0 and a loop that the caller frees, or a negative error. */
+/* name: the thread's name, truncated to 15 bytes. mailbox_capacity: in messages, >= 1. Returns
+ * 0 and a loop that the caller frees, or a negative error. */
 int loop_new(const char *name, size_t mailbox_capacity, struct loop **ret_loop);
 
 /* Sets the owner passed to deliver(); borrowed. Call before the loop runs. */
@@ -32,19 +32,19 @@ void loop_set_owner(struct loop *loop, void *owner);
 void *loop_owner(const struct loop *loop);
 const char *loop_name(const struct loop *loop);
 
-/* Runs it on a new thread, which takes no signals. Returns 0 or a negative error. */
+/* Runs the loop on a new thread, with all signals blocked. Returns 0 or a negative error. */
 int loop_start(struct loop *loop);
 
-/* Runs it on the calling thread until it was stopped and no active handles are left. */
+/* Runs the loop on the calling thread until it is stopped and has no active handles. */
 void loop_run(struct loop *loop);
 
 /* Any thread, any number of times. */
 void loop_stop(struct loop *loop);
 
-/* Waits for the thread of loop_start(); without one does nothing. */
+/* Waits for the thread that loop_start() created, if any. */
 void loop_join(struct loop *loop);
 
-/* After the run (or instead of one), when no sender is left. NULL is fine. */
+/* Call when the loop has ended (or never ran) and no sender is left. NULL is fine. */
 void loop_free(struct loop *loop);
 
 /* Own thread. Handles opened here keep the loop alive until they are closed. */
@@ -60,12 +60,12 @@ uint64_t loop_worked_us(void);
 /* The loop that runs on the calling thread, or NULL. */
 struct loop *loop_current(void);
 
-/* Any thread. Returns 0, and the loop owns m; or ERR_FULL or ERR_CLOSED, and the caller
- * still does. From the own thread it takes no lock and runs after the current callback. */
+/* Any thread. Returns 0, and the loop owns m; or ERR_FULL or ERR_CLOSED, and the caller still
+ * owns it. On the loop's own thread it takes no lock, and m runs after the current callback. */
 int loop_post(struct loop *loop, struct message *m);
 
-/* Any thread; never refused. For answers to requests that were counted when accepted. A stopped
- * loop discards it. */
+/* Any thread; never refused. For replies to requests that were counted when accepted. A stopped
+ * loop discards m. */
 void loop_reply(struct loop *loop, struct message *m);
 
 /* Own thread: runs m after the current callback; unbounded, works until the loop ends. */
@@ -74,13 +74,13 @@ void loop_later(struct loop *loop, struct message *m);
 /* Own thread: runs m when the local queue is empty, before the loop sleeps or polls. */
 void loop_at_turn_end(struct loop *loop, struct message *m);
 
-/* Own thread, at the end of a turn: delivers what other threads have posted so far. A caller
- * that then reads shared state has seen every message sent before that state was set. */
+/* Own thread, at the end of an iteration: delivers what other threads have posted so far. A
+ * caller that then reads shared state has seen every message sent before that state was set. */
 void loop_drain(struct loop *loop);
 
-/* Any thread: a counter that moves at least once a second while the loop is healthy. */
+/* Any thread: a counter that advances at least once a second while the loop is healthy. */
 uint64_t loop_beat(const struct loop *loop);
 
-/* Own thread: one pointer a loop keeps for base/net/bytestream.c; released with the loop. */
+/* Own thread: a per-loop pointer for base/net/bytestream.c; released with the loop. */
 void *loop_scratch(const struct loop *loop);
 void loop_set_scratch(struct loop *loop, void *scratch, void (*release)(void *scratch));

@@ -6,7 +6,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-enum { HELD_MAX = 32 }; /* bells of one turn; more are rung at once */
+enum { HELD_MAX = 32 }; /* deferred wakeups per iteration; more are sent at once */
 
 static _Thread_local struct {
     bool is_held;
@@ -44,7 +44,7 @@ int loop_notify_open(struct loop_notify *b, uv_loop_t *loop, void (*rung)(void *
 
 static void ring_now(struct loop_notify *b)
 {
-    (void)eventfd_write(b->fd, 1); /* it fails only when 2^64 rings were not heard */
+    (void)eventfd_write(b->fd, 1); /* fails only if the 64-bit counter overflows */
     atomic_fetch_sub(&b->ringing_count, 1);
 }
 

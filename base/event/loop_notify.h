@@ -30,8 +30,9 @@ int loop_notify_open(struct loop_notify *b, uv_loop_t *loop, void (*rung)(void *
 /* Any thread, from loop_notify_open() to loop_notify_done(). */
 void loop_notify_ring(struct loop_notify *b);
 
-/* The same in two steps, for a caller whose lock keeps the bell alive only during the first. If
- * the first returns true, the second must follow; loop_notify_done() waits for it. */
+/* loop_notify_ring() in two steps, for a caller whose lock keeps the object alive only during
+ * the first. If the first returns true, the second must follow; loop_notify_done() waits for
+ * it. */
 bool loop_notify_begin_ring(struct loop_notify *b);
 void loop_notify_end_ring(struct loop_notify *b);
 

@@ -11,10 +11,10 @@
 
 struct mailbox {
     struct loop_notify notify;
-    uv_mutex_t lock; /* guards what follows, down to the blank line */
+    uv_mutex_t lock; /* guards the fields down to the blank line */
     struct message *head;
     struct message **tail;
-    size_t count; /* posts, without replies */
+    size_t count; /* queued posts, not counting replies */
     bool is_closed;
 
     size_t capacity;
@@ -47,7 +47,7 @@ void mailbox_drain(struct mailbox *m)
     struct message *message = mailbox_take_all(m);
 
     while (message) {
-        if (mailbox_is_closed(m)) { /* by the deliver() before this one */
+        if (mailbox_is_closed(m)) { /* closed by the previous deliver() */
             mailbox_discard_all(message);
             return;
         }
@@ -89,8 +89,8 @@ void mailbox_set_owner(struct mailbox *m, void *owner)
     m->owner = owner;
 }
 
-/* The caller holds the lock. True when loop_notify_end_ring() must follow, without the lock:
- * the owner may run at once, and would have to wait for it. */
+/* The caller holds the lock. If the result is true, it must unlock and then call
+ * loop_notify_end_ring(): the woken loop may run at once, and would block on the lock. */
 static bool mailbox_append(struct mailbox *m, struct message *message)
 {
     const bool was_empty = !m->head;
@@ -148,7 +148,7 @@ void mailbox_close(struct mailbox *m)
 
 bool mailbox_is_closed(const struct mailbox *m)
 {
-    return m->is_closed; /* written by this thread alone: no lock */
+    return m->is_closed; /* only this thread writes it: no lock needed */
 }
 
 void mailbox_free(struct mailbox *m)

@@ -33,15 +33,15 @@ void mailbox_set_owner(struct mailbox *mailbox, void *owner);
  * caller still does. Never blocks. */
 int mailbox_post(struct mailbox *mailbox, struct message *message);
 
-/* Posts what must not be refused. A closed mailbox discards it. */
+/* Posts a message regardless of the capacity. A closed mailbox discards it. */
 void mailbox_reply(struct mailbox *mailbox, struct message *message);
 
-/* Delivers what was posted so far, now. Not from inside a deliver(): messages of the batch
- * that is under way would be overtaken. */
+/* Delivers all queued messages now. Do not call it from deliver(): they would overtake the rest
+ * of the current batch. */
 void mailbox_drain(struct mailbox *mailbox);
 
-/* Refuses further posts and discards what is not yet delivered. May be called from
- * deliver(): the rest of the batch is discarded then. A second close does nothing. */
+/* Refuses further posts and discards undelivered messages. May be called from deliver(), which
+ * discards the rest of the batch. A second close does nothing. */
 void mailbox_close(struct mailbox *mailbox);
 
 /* True from mailbox_close() on. */

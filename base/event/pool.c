@@ -15,9 +15,9 @@
 enum { POOL_NICENESS = 5 };
 
 struct pool {
-    pthread_mutex_t lock; /* guards what follows, down to the blank line */
+    pthread_mutex_t lock; /* guards the fields down to the blank line */
     pthread_cond_t changed;
-    struct message *head; /* the done messages of waiting jobs */
+    struct message *head; /* waiting jobs, linked through their `done` messages */
     struct message **tail;
     size_t waiting_count;
     bool is_closed;

@@ -15,21 +15,22 @@
 struct loop;
 struct pool; /* opaque */
 
-/* Embed it, as the first member; fill in all four. */
+/* Embed it as the first member, and fill in all four fields. */
 struct pool_job {
-    struct message done; /* deliver: on home when worked; discard: home or pool is closed */
+    /* Delivered on `home` after work(); discarded if that loop or the pool is closed. */
+    struct message done;
     void (*work)(struct pool_job *job);
     struct loop *home;
 };
 
-/* threads >= 1, queue_max >= 1 (jobs that wait). Returns 0 or a negative error. */
+/* threads >= 1; queue_max >= 1 limits the waiting jobs. Returns 0 or a negative error. */
 int pool_new(unsigned threads, size_t queue_max, struct pool **ret_pool);
 
 /* Returns 0, and the job is delivered or discarded exactly once; or ERR_FULL or ERR_CLOSED, and
  * the caller keeps it. */
 int pool_submit(struct pool *pool, struct pool_job *job);
 
-/* Jobs that wait for a thread. Any thread. */
+/* The number of jobs waiting for a thread. Any thread. */
 size_t pool_waiting_count(struct pool *pool);
 
 /* Finishes running jobs, discards queued ones and joins the threads. Blocks. NULL is fine. The

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Published: an immutable value that one thread replaces and all threads read.
+/* An immutable, reference-counted value that one thread replaces and all threads read.
  *
- * A reader takes a reference, reads as long as it likes, gives it back. Replacing never
- * changes a value somebody holds. Threads: any, for every function but init and done. */
+ * A reader takes a reference and releases it when done. Replacing the value does not affect
+ * readers that hold the old one. Threads: any, for every function but init and done. */
 #pragma once
 
 #include <pthread.h>
@@ -11,7 +11,7 @@
 /* Embed as the first member of the value. */
 struct shared_ref_value {
     atomic_uint ref_count;
-    void (*release)(struct shared_ref_value *self); /* at the last unref, on that thread */
+    void (*release)(struct shared_ref_value *self); /* called by the last unref */
 };
 
 struct shared_ref {
@@ -19,7 +19,7 @@ struct shared_ref {
     struct shared_ref_value *current;
 };
 
-/* Readies a value, with one reference that is the caller's. */
+/* Initializes a value with one reference, which the caller owns. */
 void shared_ref_value_init(struct shared_ref_value *v,
                            void (*release)(struct shared_ref_value *self));
 

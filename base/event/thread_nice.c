@@ -19,7 +19,7 @@ struct thread_nice {
 void thread_nice_thread(int by)
 {
     assert(by >= 1 && by <= 19);
-    const int own = getpriority(PRIO_PROCESS, (id_t)getpid()); /* Linux: of the main thread */
+    const int own = getpriority(PRIO_PROCESS, (id_t)getpid()); /* on Linux, the main thread's */
     if (setpriority(PRIO_PROCESS, (id_t)gettid(), own + by) < 0) {
         const int rc = -errno;
         log_warn("thread: cannot lower the priority of a background thread", LOG_RC(rc));
@@ -44,7 +44,7 @@ void thread_nice_start(bool *is_started, int by, void (*start)(void *arg), void 
     if (*is_started)
         (void)0;
     else if (pthread_create(&thread, NULL, thread_nice_starter, &s) != 0)
-        start(arg); /* they do not give way, but they are there */
+        start(arg); /* fall back to normal priority */
     else
         (void)pthread_join(thread, NULL);
     *is_started = true;

@@ -10,9 +10,9 @@
 
 struct wakeup {
     struct loop_notify notify;
-    void (*woken)(uint64_t value, void *arg); /* loop's thread, as is arg */
+    void (*woken)(uint64_t value, void *arg); /* loop's thread only, like arg */
     void *arg;
-    uint64_t told; /* loop's thread: the last value handed on */
+    uint64_t told; /* loop's thread only: the last value passed to woken */
     atomic_uint ref_count;
     atomic_uint_fast64_t value;
 };

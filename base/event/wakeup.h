@@ -19,11 +19,11 @@ struct wakeup; /* opaque */
 int wakeup_open(struct loop *loop, void (*woken)(uint64_t value, void *arg), void *arg,
                 struct wakeup **ret_wakeup);
 
-/* A value not above the largest so far does nothing, nor does sending to a closed one. The
- * first value must be above 0. */
+/* Does nothing if the wakeup is closed or the value is not the largest so far. The first value
+ * must be above 0. */
 void wakeup_send(struct wakeup *w, uint64_t value);
 
-/* woken is not called any more. NULL is fine. */
+/* woken is not called after this. NULL is fine. */
 void wakeup_close(struct wakeup *w);
 
 struct wakeup *wakeup_ref(struct wakeup *w);

@@ -7,14 +7,14 @@
 
 enum {
     WHEEL_LEVELS = 5,
-    WHEEL_BITS = 6, /* of a tick number that one level looks at */
+    WHEEL_BITS = 6, /* bits of the tick number per level */
     WHEEL_SLOTS = 1 << WHEEL_BITS,
 };
 
-/* A timer stands on the lowest level whose turn reaches its due tick, in the slot of that
- * tick. When time reaches a slot of a higher level, its timers move down. */
+/* A timer is stored on the lowest level whose range covers its due tick, in the slot of that
+ * tick. When time reaches a slot of a higher level, its timers cascade down. */
 struct wheel {
-    uint64_t tick; /* all that was due up to here has fired */
+    uint64_t tick; /* all timers due up to this tick have fired */
     uint64_t occupied[WHEEL_LEVELS];
     struct wheel_timer *slots[WHEEL_LEVELS][WHEEL_SLOTS];
 };
@@ -64,7 +64,7 @@ static void wheel_timer_place(struct wheel *w, struct wheel_timer *t)
     const uint64_t distance_max = ((uint64_t)1 << (WHEEL_BITS * WHEEL_LEVELS)) - 1;
     uint64_t tick = t->due_tick;
     if (tick - w->tick > distance_max)
-        tick = w->tick + distance_max; /* placed anew when that comes */
+        tick = w->tick + distance_max; /* beyond the range: placed again at that tick */
 
     int level = 0;
     while (level < WHEEL_LEVELS - 1 && (tick - w->tick) >> (WHEEL_BITS * (level + 1)))
@@ -93,13 +93,13 @@ void wheel_cancel(struct wheel *w, struct wheel_timer *t)
 
     const uintptr_t first = (uintptr_t)&w->slots[0][0];
     if (where < first || where >= first + sizeof(w->slots))
-        return; /* it was not the first of its slot */
+        return; /* the timer was not first in its slot */
     const size_t index = (where - first) / sizeof(struct wheel_timer *);
     if (!w->slots[index / WHEEL_SLOTS][index % WHEEL_SLOTS])
         w->occupied[index / WHEEL_SLOTS] &= ~((uint64_t)1 << (index % WHEEL_SLOTS));
 }
 
-/* The next tick at which some slot's turn comes; UINT64_MAX: none is occupied. */
+/* The next tick at which an occupied slot is due; UINT64_MAX if all are empty. */
 static uint64_t wheel_next_tick(const struct wheel *w)
 {
     uint64_t nearest = UINT64_MAX;
@@ -118,7 +118,7 @@ static uint64_t wheel_next_tick(const struct wheel *w)
     return nearest;
 }
 
-/* Takes all timers of a slot onto a list of the caller's. */
+/* Moves all timers of the current slot to the caller's list. */
 static void wheel_take_slot(struct wheel *w, int level, struct wheel_timer **ret_list)
 {
     const uint64_t slot = w->tick >> (WHEEL_BITS * level) & (WHEEL_SLOTS - 1);
@@ -144,7 +144,7 @@ static void wheel_fire_tick(struct wheel *w)
         }
     }
     wheel_take_slot(w, 0, &list);
-    while (list) { /* expired() may cancel others of the list: they leave it then */
+    while (list) { /* expired() may cancel other timers, which unlinks them from the list */
         struct wheel_timer *t = list;
         wheel_timer_unlink(t);
         t->expired(t, t->arg);

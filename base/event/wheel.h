@@ -17,24 +17,24 @@ enum { WHEEL_GRAIN_MS = 8 };
 
 struct wheel; /* opaque */
 
-/* Ready when zeroed but for expired and arg. It must be cancelled before its memory goes. */
+/* To initialize, zero it and set expired and arg. Cancel it before freeing its memory. */
 struct wheel_timer {
     struct wheel_timer *next;
     struct wheel_timer **where; /* the pointer that points here; NULL: not set */
     uint64_t due_tick;
-    void (*expired)(struct wheel_timer *t, void *arg); /* may set it again, or free it */
+    void (*expired)(struct wheel_timer *t, void *arg); /* may rearm or free the timer */
     void *arg;
 };
 
 void wheel_new(uint64_t now_ms, struct wheel **ret_wheel);
 
-/* Timers that are still set are forgotten. NULL is fine. */
+/* Pending timers are dropped without firing. NULL is fine. */
 void wheel_free(struct wheel *w);
 
-/* Sets (or moves) a timer. One that is due already fires within one grain. */
+/* Sets or moves a timer. If the time has already passed, it fires within one grain. */
 void wheel_set(struct wheel *w, struct wheel_timer *t, uint64_t due_ms);
 
-/* A timer that is not set is left alone. */
+/* Does nothing if the timer is not set. */
 void wheel_cancel(struct wheel *w, struct wheel_timer *t);
 
 static inline bool wheel_is_set(const struct wheel_timer *t)
@@ -42,8 +42,8 @@ static inline bool wheel_is_set(const struct wheel_timer *t)
     return t->where != NULL;
 }
 
-/* Fires what is due at now_ms, which never goes back. */
+/* Fires the timers that are due at now_ms, which must never decrease. */
 void wheel_advance(struct wheel *w, uint64_t now_ms);
 
-/* When wheel_advance() has work again (never late, perhaps early), UINT64_MAX: no timer. */
+/* When to call wheel_advance() next (possibly early, never late); UINT64_MAX: no timers. */
 uint64_t wheel_next_ms(const struct wheel *w);

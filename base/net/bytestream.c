@@ -16,14 +16,14 @@
 #include "base/util/mem.h"
 
 enum {
-    BYTESTREAM_SLICE_SIZE = 16384,  /* plain bytes a TLS write takes at a time */
-    BYTESTREAM_DRAIN_READS_MAX = 64 /* of what came before the connection broke */
+    BYTESTREAM_SLICE_SIZE = 16384,  /* plaintext bytes per TLS write */
+    BYTESTREAM_DRAIN_READS_MAX = 64 /* reads of remaining input after an error */
 };
 
 /* Output goes pending (plain) -> TLS -> wire -> kernel. A stream ends in steps:
  *
  *     end(rc) -> pending sent -> close_notify sent -> our side shut -> peer's end -> finish
- *     broken(rc) -> what can still be read is handed over ----------------------> finish
+ *     broken(rc) -> remaining input is delivered --------------------------------> finish
  *     abort, limit, deadline ----------------------------------------------------> finish
  *     finish(rc) -> handle closed -> closed(rc) -> freed                                   */
 struct bytestream {
@@ -34,16 +34,16 @@ struct bytestream {
     SSL *ssl;
     struct strbuf pending;
     struct strbuf wire;
-    size_t wire_sent;   /* of wire, bytes that the kernel has */
-    struct strbuf held; /* TLS input read, but not taken because of a pause */
+    size_t wire_sent;   /* bytes of wire already sent */
+    struct strbuf held; /* TLS input held back by a pause */
     size_t output_max;
-    uint64_t ticket_ms; /* of the last session ticket; 0: nothing was written yet */
+    uint64_t ticket_ms; /* when the last session ticket was sent; 0: no write yet */
     struct wheel_timer deadline;
     struct message turn_end;
     int fd;
     int rc;        /* for closed() */
-    int broken_rc; /* why sending failed; 0: it did not */
-    int polled;    /* events */
+    int broken_rc; /* the socket error, or 0 */
+    int polled;    /* events being polled */
     bool is_open;  /* TLS: the handshake is done */
     bool is_turn_end_set;
     bool is_paused, is_eof, is_dirty; /* dirty: output since the last drained() */
@@ -52,7 +52,7 @@ struct bytestream {
 
 static void stream_settle(struct bytestream *b);
 
-/* ---- the end ---- */
+/* ---- Closing ----------------------------------------------------------------------------- */
 
 static void stream_free(struct bytestream *b)
 {
@@ -67,7 +67,7 @@ static void stream_handle_closed(uv_handle_t *handle)
     strbuf_done(&b->pending);
     strbuf_done(&b->wire);
     strbuf_done(&b->held);
-    b->events->closed(b->rc, b->arg); /* may ask what was wrong with the peer's certificate */
+    b->events->closed(b->rc, b->arg); /* may still query the certificate error */
     SSL_free(b->ssl);
     b->ssl = NULL;
     b->is_released = true;
@@ -84,7 +84,7 @@ static void stream_finish(struct bytestream *b, int rc)
     uv_close((uv_handle_t *)&b->poll, stream_handle_closed);
 }
 
-/* What closed() says when the end did not go its way: 0 promises that all was sent. */
+/* The rc for closed() after an error. It is 0 only if all output was sent. */
 static int stream_end_rc(const struct bytestream *b, int trouble)
 {
     const bool is_as_begun = b->is_ending && (b->is_lingering || b->rc != 0);
@@ -103,7 +103,7 @@ static void stream_set_deadline(struct bytestream *b, uint64_t after_ms)
     wheel_set(loop_wheel(b->loop), &b->deadline, loop_now_ms(b->loop) + after_ms);
 }
 
-/* Has the turn's end look at the stream. */
+/* Schedules the stream's end-of-iteration processing. */
 static void stream_call_turn_end(struct bytestream *b)
 {
     if (b->is_turn_end_set || b->is_finished)
@@ -112,7 +112,7 @@ static void stream_call_turn_end(struct bytestream *b)
     loop_at_turn_end(b->loop, &b->turn_end);
 }
 
-/* Begins the orderly end; the first reason counts. */
+/* Begins an orderly close. Only the first call's rc is kept. */
 static void stream_begin_end(struct bytestream *b, int rc)
 {
     if (b->is_ending || b->is_finished)
@@ -120,19 +120,19 @@ static void stream_begin_end(struct bytestream *b, int rc)
     b->is_ending = true;
     b->rc = rc;
     if (b->ssl && !b->is_open)
-        strbuf_done(&b->pending); /* nobody will ever be able to read it */
+        strbuf_done(&b->pending); /* cannot be sent without a handshake */
     stream_set_deadline(b, BYTESTREAM_CLOSE_MS);
     stream_call_turn_end(b);
 }
 
-/* ---- output ---- */
+/* ---- Output ------------------------------------------------------------------------------ */
 
 static bool stream_has_wire(const struct bytestream *b)
 {
     return b->wire.size > b->wire_sent;
 }
 
-/* Hands bytes to the kernel; returns how many it took. */
+/* Returns the number of bytes that the kernel accepted. */
 static size_t stream_send(struct bytestream *b, struct span bytes)
 {
     size_t sent = 0;
@@ -148,7 +148,7 @@ static size_t stream_send(struct bytestream *b, struct span bytes)
     return sent;
 }
 
-/* Sends behind what waits already; what the kernel does not take waits too. */
+/* Sends bytes after any already queued, and queues what the kernel does not accept. */
 static void stream_add_wire(struct bytestream *b, struct span bytes)
 {
     size_t sent = 0;
@@ -168,7 +168,7 @@ static void stream_send_wire(struct bytestream *b)
     }
 }
 
-/* Takes what TLS wrote to the shared buffer. */
+/* Sends or queues what OpenSSL wrote to the shared buffer. */
 static void stream_take_output(struct bytestream *b)
 {
     struct scratchbio *scratch = scratchbio_of(b->loop);
@@ -209,7 +209,7 @@ static void stream_send_pending(struct bytestream *b)
     strbuf_done(&b->pending);
 }
 
-/* ---- input ---- */
+/* ---- Input ------------------------------------------------------------------------------- */
 
 static void stream_received(struct bytestream *b, struct span bytes)
 {
@@ -217,7 +217,7 @@ static void stream_received(struct bytestream *b, struct span bytes)
         b->events->received(bytes, b->arg);
 }
 
-/* A TLS failure's alert still goes out, and pending output does not. */
+/* After a TLS failure the alert is still sent, but pending plaintext is dropped. */
 static void stream_tls_failed(struct bytestream *b)
 {
     b->is_notified = true; /* no close_notify after an alert */
@@ -238,12 +238,12 @@ static void stream_handshake(struct bytestream *b)
     }
     b->is_open = true;
     wheel_cancel(loop_wheel(b->loop), &b->deadline);
-    stream_call_turn_end(b); /* writes may wait */
+    stream_call_turn_end(b); /* flush writes queued during the handshake */
     if (b->events->opened)
         b->events->opened(b->arg);
 }
 
-/* Whether the first word of TLS is ours to say: a client's. */
+/* Whether this is a TLS client that has yet to send its ClientHello. */
 static bool stream_must_greet(const struct bytestream *b)
 {
     return b->ssl && !b->is_ending && SSL_in_before(b->ssl) && !SSL_is_server(b->ssl);
@@ -281,12 +281,12 @@ static void stream_feed(struct bytestream *b, struct span bytes)
     }
     if (b->is_ending)
         return;
-    if (b->held.size > 0) { /* it comes first */
+    if (b->held.size > 0) { /* keep the order behind held input */
         strbuf_add(&b->held, bytes);
         return;
     }
     struct scratchbio *scratch = scratchbio_of(b->loop);
-    assert(scratch->input.size == 0); /* a step never runs inside another */
+    assert(scratch->input.size == 0); /* the shared buffer is not re-entrant */
     scratch->input = bytes;
     if (!b->is_open && stream_takes_input(b))
         stream_handshake(b);
@@ -329,7 +329,7 @@ static void stream_feed_held(struct bytestream *b)
     stream_feed(b, strbuf_span(&held));
 }
 
-/* ---- between the events ---- */
+/* ---- Polling and state changes ----------------------------------------------------------- */
 
 static void stream_drain_input(struct bytestream *b)
 {
@@ -340,13 +340,13 @@ static void stream_drain_input(struct bytestream *b)
             break;
 }
 
-/* libuv has stopped watching, and calls any error of the connection EBADF. */
+/* On a socket error libuv stops polling and always reports EBADF. Find the real error. */
 static void stream_poll_failed(struct bytestream *b)
 {
     int error = 0;
     socklen_t size = sizeof(error);
     b->polled = 0;
-    stream_drain_input(b); /* reading tells the reason behind the last byte */
+    stream_drain_input(b); /* recv() returns the error after the last byte */
     if (b->broken_rc)
         return;
     (void)getsockopt(b->fd, SOL_SOCKET, SO_ERROR, &error, &size);
@@ -365,7 +365,7 @@ static void stream_polled(uv_poll_t *poll, int status, int events)
     stream_settle(b);
 }
 
-/* Asks libuv for what the stream waits for now; a call costs it system calls. */
+/* Updates the polled events, but only if they changed: each update costs system calls. */
 static void stream_poll(struct bytestream *b)
 {
     int wanted = 0;
@@ -382,7 +382,7 @@ static void stream_poll(struct bytestream *b)
         stream_finish(b, rc);
 }
 
-/* All is sent: one more step towards the end. */
+/* Takes the next step of an orderly close, once all output is sent. */
 static void stream_end_step(struct bytestream *b)
 {
     if (b->is_open && !b->is_notified) {
@@ -452,7 +452,7 @@ static void stream_turn_discarded(struct message *self)
     stream_free(b);
 }
 
-/* ---- what others call ---- */
+/* ---- Public functions -------------------------------------------------------------------- */
 
 int bytestream_open(struct loop *loop, int fd, const struct bytestream_events *events,
                     void *arg, struct bytestream **ret_stream)

@@ -26,27 +26,28 @@
 struct bytestream; /* opaque */
 
 enum {
-    BYTESTREAM_OUTPUT_MAX = 4 << 20, /* bytes; more than any one answer needs */
-    BYTESTREAM_CLOSE_MS = 5000,      /* for queued output to go out at a close */
-    BYTESTREAM_LINGER_MS = 1000,     /* then for the peer to end its side */
+    BYTESTREAM_OUTPUT_MAX = 4 << 20, /* bytes; more than any single response */
+    BYTESTREAM_CLOSE_MS = 5000,      /* time to flush queued output on close */
+    BYTESTREAM_LINGER_MS = 1000,     /* then, time for the peer to close its side */
     BYTESTREAM_HANDSHAKE_MS = 15000, /* for the TLS handshake */
     BYTESTREAM_EXPORTER_SIZE = 32,   /* RFC 9266 */
 };
 
-/* Filled in by the owner; borrowed as long as the stream lives. Any may be NULL but
- * received and closed. All may call any function here; none may free the stream. */
+/* Filled in by the owner; borrowed for the stream's lifetime. received and closed are required,
+ * the others may be NULL. A callback may call any function below, but must not free the
+ * stream. */
 struct bytestream_events {
     void (*opened)(void *arg); /* the TLS handshake is done */
     void (*received)(struct span bytes, void *arg);
-    void (*drained)(void *arg); /* the output queue became empty: the kernel has it all */
-    /* rc 0: we closed it, and the kernel took all that was queued; UV_EOF: the peer did; else
-     * why it broke (ERR_FULL: it did not read, ERR_TLS, ERR_TIMEOUT, UV_ECONNRESET ...;
-     * UV_ECANCELED: aborted by us). */
+    void (*drained)(void *arg); /* all queued output was passed to the kernel */
+    /* rc 0: closed locally, and all queued output reached the kernel. UV_EOF: closed by the
+     * peer. UV_ECANCELED: aborted locally. Otherwise the cause of the failure: ERR_FULL (the
+     * peer did not read), ERR_TLS, ERR_TIMEOUT, UV_ECONNRESET ... */
     void (*closed)(int rc, void *arg);
 };
 
-/* Takes fd over, also on failure (it is closed then). Reading begins at once. events and arg
- * are borrowed until closed(). Returns 0 or a negative error. */
+/* Takes ownership of fd, and closes it on failure. Reading begins at once. events and arg are
+ * borrowed until closed(). Returns 0 or a negative error. */
 int bytestream_open(struct loop *loop, int fd, const struct bytestream_events *events,
                     void *arg, struct bytestream **ret_stream);
 
@@ -55,21 +56,21 @@ int bytestream_open(struct loop *loop, int fd, const struct bytestream_events *e
  * the handshake. */
 int bytestream_start_tls(struct bytestream *b, struct tlsctx *ctx);
 
-/* Never fails: trouble is reported by closed(). Ignored after close or abort. */
+/* Never fails: closed() reports errors. Ignored after close or abort. */
 void bytestream_write(struct bytestream *b, struct span bytes);
 
-/* Bytes not yet taken over by the peer's TCP: our queue and the kernel's. */
+/* Bytes that the peer's TCP has not acknowledged: our queue plus the kernel's. */
 size_t bytestream_queued(const struct bytestream *b);
 
 /* Limits the output queue to size bytes instead of BYTESTREAM_OUTPUT_MAX. */
 void bytestream_set_output_max(struct bytestream *b, size_t size);
 
-/* Stops and resumes reading. Paused, not even the end of the connection is noticed. */
+/* Pauses or resumes reading. While paused, even the end of the connection goes unnoticed. */
 void bytestream_pause(struct bytestream *b);
 void bytestream_resume(struct bytestream *b);
 
-/* Sends what is queued (BYTESTREAM_CLOSE_MS at most), ends our side, waits a moment for the
- * peer's; then closed(0). */
+/* Flushes the queue (for at most BYTESTREAM_CLOSE_MS), shuts down our side and waits briefly
+ * for the peer's; then closed(0). */
 void bytestream_close(struct bytestream *b);
 
 /* Drops the queue and the connection; then closed(UV_ECANCELED). */
@@ -77,13 +78,13 @@ void bytestream_abort(struct bytestream *b);
 
 bool bytestream_is_closing(const struct bytestream *b);
 
-/* NULL while plain. Borrowed. */
+/* NULL without TLS. Borrowed. */
 SSL *bytestream_tls(struct bytestream *b);
 
-/* "TLSv1.3" and so on; NULL while plain or in the handshake. */
+/* "TLSv1.3" and so on; NULL without TLS or during the handshake. */
 const char *bytestream_tls_version(const struct bytestream *b);
 
-/* What ALPN chose; SPAN_NONE when nothing. */
+/* The protocol negotiated by ALPN, or SPAN_NONE. */
 struct span bytestream_alpn(const struct bytestream *b);
 
 /* Keying material (RFC 5705; label "EXPORTER-Channel-Binding" for RFC 9266), no context.
@@ -95,8 +96,8 @@ int bytestream_exporter(const struct bytestream *b, const char *label, void *out
  * or ERR_TLS. out has room for TLSCTX_ENDPOINT_HASH_MAX. */
 int bytestream_endpoint_hash(const struct bytestream *b, uint8_t *out);
 
-/* The peer's certificate, verified against the context's CA; NULL when it sent none or a bad
- * one. The caller frees it with X509_free(). */
+/* The peer's certificate, verified against the context's CA; NULL if it is missing or invalid.
+ * The caller frees it with X509_free(). */
 X509 *bytestream_peer_certificate(const struct bytestream *b);
 
 /* A human-readable problem with the peer's certificate; NULL if none is known. */

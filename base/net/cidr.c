@@ -10,7 +10,7 @@
 
 enum {
     ADDRESS_BITS = CIDR_ADDRESS_SIZE * 8,
-    V4_BITS = 96, /* in front of a mapped IPv4 address */
+    V4_BITS = 96, /* prefix length of an IPv4-mapped address */
 };
 
 bool cidr_has(const struct cidr *n, const uint8_t address[CIDR_ADDRESS_SIZE])
@@ -24,7 +24,7 @@ bool cidr_has(const struct cidr *n, const uint8_t address[CIDR_ADDRESS_SIZE])
     return true;
 }
 
-/* The number of bits behind the slash, or -1. */
+/* Parses the prefix length after the slash; -1 if it is invalid. */
 static int cidr_bits(struct span digits, unsigned most)
 {
     uint32_t bits = 0;

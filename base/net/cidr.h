@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A network of IP addresses, as settings write it: "10.1.0.0/16", "2001:db8::/32" or one
- * address. IPv4 addresses are IPv6 ones, mapped (RFC 4291, 2.5.5.2).
- *
- * Pure. */
+/* An IP network as written in settings: "10.1.0.0/16", "2001:db8::/32" or a single address.
+ * IPv4 addresses are stored as IPv4-mapped IPv6 addresses (RFC 4291, 2.5.5.2). Pure. */
 #pragma once
 
 #include <stdbool.h>
@@ -30,6 +28,6 @@ void cidr_address(const struct sockaddr_storage *peer, uint8_t ret_address[CIDR_
 /* Masks an address to what one subscriber is assigned: for IPv6, the network prefix. */
 void cidr_customer(uint8_t address[CIDR_ADDRESS_SIZE]);
 
-/* The next of a list separated by spaces and commas, taken off its front; SPAN_NONE at the
+/* Removes and returns the first item of a list separated by spaces and commas; SPAN_NONE at the
  * end. */
 struct span cidr_next(struct span *list);

@@ -15,17 +15,17 @@ enum {
     DATAGRAM_READS_PER_TURN = 16, /* batches */
     DATAGRAM_SEND_BATCH = 64,
     DATAGRAM_SLOT_SIZE = 65536,
-    DATAGRAM_BUFFER_SIZE = 8 << 20, /* the kernel cuts it to net.core.rmem_max and wmem_max */
+    DATAGRAM_BUFFER_SIZE = 8 << 20, /* capped by net.core.rmem_max and wmem_max */
 };
 
 struct datagram {
-    struct message flush; /* first */
+    struct message flush; /* must stay first */
     uv_poll_t poll;
     struct loop *loop;
     struct datagram_events events;
     int fd;
     struct sockaddr_storage local;
-    char *slots; /* only the pages that were written to take memory */
+    char *slots; /* untouched pages use no memory */
     struct strbuf queued;
     struct sockaddr_storage peers[DATAGRAM_SEND_BATCH];
     size_t sizes[DATAGRAM_SEND_BATCH];
@@ -147,7 +147,7 @@ static void datagram_read_errors(struct datagram *d)
         const ssize_t size = recvmsg(d->fd, &message, MSG_ERRQUEUE);
         if (size < 0)
             break;
-        /* struct sock_extended_err begins with the errno. A path MTU report is no refusal. */
+        /* struct sock_extended_err begins with the errno. Path MTU reports are ignored. */
         memcpy(&error, CMSG_DATA(&control.header), sizeof(error));
         if (message.msg_controllen > 0 && error != EMSGSIZE && d->events.refused)
             d->events.refused(span_of(d->slots, (size_t)size), d->events.arg);

@@ -33,5 +33,5 @@ uint16_t datagram_port(const struct datagram *d);
 /* Copies the bytes. Returns 0, ERR_TOO_BIG, or UV_EAFNOSUPPORT for IPv6 on an IPv4 socket. */
 int datagram_send(struct datagram *d, const struct sockaddr_storage *peer, struct span bytes);
 
-/* Sends what is queued; no event follows. Freed on a later turn. NULL is fine. */
+/* Sends queued datagrams; no event follows. Freed in a later loop iteration. NULL is fine. */
 void datagram_close(struct datagram *d);

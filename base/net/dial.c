@@ -12,27 +12,29 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
-/*     start -> next -> (resolved) -> connect -> answered -> finish
+/* The steps of a dial:
+ *
+ *     start -> next -> (resolved) -> connect -> answered -> finish
  *                ^-- refused, timed out, unreachable -/
- *                        deadline_passed: gives up this one -> next */
+ *                        deadline_passed: abandons this address -> next */
 struct dial {
     struct loop *loop;
-    char *addresses[DIAL_ADDRESSES_MAX]; /* not yet looked at: from address_index on */
+    char *addresses[DIAL_ADDRESSES_MAX]; /* untried from address_index on */
     size_t address_count, address_index;
-    struct sockaddr_storage candidates[DIAL_CANDIDATES_MAX]; /* of the address looked at */
+    struct sockaddr_storage candidates[DIAL_CANDIDATES_MAX]; /* the current name, resolved */
     size_t candidate_count, candidate_index;
     struct sockaddr_storage source; /* AF_UNSPEC: the kernel chooses */
     uint16_t port;
     uint64_t deadline_ms;
-    dial_done_fn done; /* NULL: cancelled, or called */
+    dial_done_fn done; /* NULL once called or cancelled */
     void *arg;
-    struct message turn; /* the next step, on a turn of its own */
+    struct message turn; /* defers the next step */
     struct wheel_timer timer;
     uv_getaddrinfo_t resolve;
     uv_poll_t poll;
     int fd;         /* -1: none */
-    int rc;         /* the worst so far; 0: nothing was tried */
-    int held_count; /* of turn, resolve and poll, those that the loop has */
+    int rc;         /* the error to report; 0: none yet */
+    int held_count; /* references held by turn, resolve and poll */
     bool is_polling, is_poll_closing;
 };
 
@@ -63,7 +65,7 @@ static void dial_turn_discarded(struct message *self)
     dial_release(d);
 }
 
-/* Goes on after the callback that we are in. */
+/* Schedules the next attempt after the current callback. */
 static void dial_continue(struct dial *d)
 {
     d->held_count++;
@@ -95,12 +97,13 @@ static void dial_finish(struct dial *d, int result)
     dial_stop_polling(d);
     d->fd = -1;
     d->done = NULL;
-    d->held_count++; /* done() may not outlive us */
+    d->held_count++; /* keeps d alive during done() */
     done(result, d->arg);
     dial_release(d);
 }
 
-/* Silence says less than a refusal: it outweighs one. */
+/* Records a failed attempt. Any other error overrides "refused", which is reported only if
+ * every address refused. A timeout overrides all errors. */
 static void dial_failed(struct dial *d, int rc)
 {
     dial_stop_polling(d);
@@ -109,7 +112,7 @@ static void dial_failed(struct dial *d, int rc)
     d->fd = -1;
     if (d->rc == 0 || d->rc == UV_ECONNREFUSED || rc == ERR_TIMEOUT)
         d->rc = rc;
-    if (!d->is_poll_closing) /* else its end goes on, when the handle is free again */
+    if (!d->is_poll_closing) /* otherwise dial_poll_closed() continues */
         dial_continue(d);
 }
 
@@ -137,7 +140,7 @@ static void dial_deadline_passed(struct wheel_timer *timer, void *arg)
         dial_failed(d, ERR_TIMEOUT);
         return;
     }
-    (void)uv_cancel((uv_req_t *)&d->resolve); /* running ones end by themselves, unheard */
+    (void)uv_cancel((uv_req_t *)&d->resolve); /* a running lookup's result is ignored */
     dial_finish(d, ERR_TIMEOUT);
 }
 
@@ -236,7 +239,7 @@ static void dial_next(struct dial *d)
         dial_finish(d, d->rc ? d->rc : UV_EAI_NONAME);
 }
 
-/* Those that need no resolver come first: a dead one would use up the time. */
+/* Puts IP literals first, because an unresponsive resolver could use up the whole timeout. */
 static void dial_take_addresses(struct dial *d, const char *const *addresses, size_t count)
 {
     for (int pass = 0; pass < 2; pass++)

@@ -17,17 +17,17 @@
 struct dial; /* opaque */
 
 enum {
-    DIAL_ADDRESSES_MAX = 8,  /* texts given */
-    DIAL_CANDIDATES_MAX = 8, /* addresses that one name stands for; more are not tried */
+    DIAL_ADDRESSES_MAX = 8,  /* addresses or names per dial */
+    DIAL_CANDIDATES_MAX = 8, /* addresses tried per name */
 };
 
-/* result >= 0: a connected socket, the callee's: non-blocking, close-on-exec, TCP_NODELAY.
- * < 0: UV_ECONNREFUSED (by all), ERR_TIMEOUT, or what else went wrong last (UV_EHOSTUNREACH,
- * UV_EAI_NONAME ...). The dial is gone. */
+/* result >= 0: a connected socket that the callee owns (non-blocking, close-on-exec,
+ * TCP_NODELAY). result < 0: UV_ECONNREFUSED if every address refused, ERR_TIMEOUT, or another
+ * error (UV_EHOSTUNREACH, UV_EAI_NONAME ...). The dial is no longer valid. */
 typedef void (*dial_done_fn)(int result, void *arg);
 
-/* addresses are borrowed for the call only. done is called once, never from inside of this,
- * unless dial_cancel() comes first. Returns 0, or ERR_INVALID for no or too many addresses. */
+/* addresses are borrowed for the call only. done is called once, never synchronously, unless
+ * dial_cancel() comes first. Returns 0, or ERR_INVALID for no or too many addresses. */
 int dial_start(struct loop *loop, const char *const *addresses, size_t count, uint16_t port,
                uint32_t deadline_ms, dial_done_fn done, void *arg, struct dial **ret_dial);
 

@@ -37,6 +37,6 @@ struct dns_lookup_addresses {
 int dns_lookup_service(const char *servers, const char *service, const char *domain,
                        struct dns_lookup_services *ret_services);
 
-/* The IPv4 and IPv6 addresses of a host; an address stands for itself. */
+/* The IPv4 and IPv6 addresses of a host. An IP literal resolves to itself. */
 int dns_lookup_host(const char *servers, const char *host,
                     struct dns_lookup_addresses *ret_addresses);

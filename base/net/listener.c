@@ -26,9 +26,9 @@ struct listener {
     struct listener_limits limits;
     listener_accepted_fn accepted;
     void *arg;
-    struct wheel_timer rest; /* set: not polling */
+    struct wheel_timer rest; /* set while accepting is paused */
     uint64_t refilled_ms;
-    uint64_t tokens; /* accepts left of accepts_per_second, in thousandths */
+    uint64_t tokens; /* token bucket for accepts_per_second, in 1/1000 accepts */
     uint32_t connection_count;
     uint16_t port;
     char *path;
@@ -51,7 +51,7 @@ static void listener_handle_closed(uv_handle_t *handle)
     listener_free_closed(l);
 }
 
-/* A reset tells the client at once, and leaves no TIME_WAIT. */
+/* Closes with a TCP reset: the client fails at once, and no TIME_WAIT state remains. */
 static void listener_reset(int fd)
 {
     const struct linger at_once = {.l_onoff = 1};
@@ -94,7 +94,7 @@ static void listener_hand_over(struct listener *l, int fd, const struct sockaddr
         }
         l->connection_count++;
     }
-    if (peer->ss_family != AF_UNIX) /* our writes are gathered already */
+    if (peer->ss_family != AF_UNIX) /* bytestream already batches writes */
         (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     l->accepted(fd, peer, l->arg);
 }
@@ -196,11 +196,11 @@ static uint16_t listener_bound_port(int fd)
     struct sockaddr_in v4;
     if (getsockname(fd, (struct sockaddr *)&addr, &size) != 0 || addr.ss_family == AF_UNIX)
         return 0;
-    memcpy(&v4, &addr, sizeof(v4)); /* the port stands at the same place in both families */
+    memcpy(&v4, &addr, sizeof(v4)); /* the port has the same offset in both families */
     return ntohs(v4.sin_port);
 }
 
-/* Takes fd over, also on failure. */
+/* Takes ownership of fd, even on failure. */
 static int listener_add_socket(struct listener *l, int fd)
 {
     uv_poll_t *poll = &l->polls[l->socket_count];
@@ -222,7 +222,7 @@ static bool listener_is_absent(int rc)
     return rc == UV_EADDRNOTAVAIL || rc == UV_EAFNOSUPPORT;
 }
 
-/* Takes fd over, also on failure. */
+/* Takes ownership of fd, even on failure. */
 static int listener_serve(struct loop *loop, int fd, const struct listener_limits *limits,
                           listener_accepted_fn accepted, void *arg,
                           struct listener **ret_listener)
@@ -267,13 +267,13 @@ int listener_open(struct loop *loop, const char *address, uint16_t port,
     return rc;
 }
 
-/* Removes a socket that a dead server left behind. Returns 0, or UV_EADDRINUSE when somebody
- * serves it or it is no socket. */
+/* Removes a stale socket file. Returns 0, or UV_EADDRINUSE if a server is listening on it or
+ * the file is not a socket. */
 static int listener_clear_path(const struct sockaddr_un *addr)
 {
     struct stat st;
     if (lstat(addr->sun_path, &st) != 0)
-        return 0; /* bind() will say what else is wrong */
+        return 0; /* bind() reports any other problem */
     if (!S_ISSOCK(st.st_mode))
         return UV_EADDRINUSE;
     const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -301,7 +301,7 @@ int listener_open_unix(struct loop *loop, const char *path, mode_t mode,
     const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return -errno;
-    /* Nobody can connect before listen(), so the mode is in force in time. */
+    /* No client can connect before listen(), so chmod() after bind() is not a race. */
     if (bind(fd, (const struct sockaddr *)&addr, sizeof(addr)) != 0 || chmod(path, mode) != 0) {
         rc = -errno;
         (void)close(fd);
@@ -318,7 +318,7 @@ int listener_probe(const char *address, uint16_t port)
     const int fd = listener_bind(address, port, false);
     if (fd < 0)
         return fd;
-    /* SO_REUSEADDR lets two bind; only one can listen. */
+    /* With SO_REUSEADDR two sockets can bind a port, but only one can listen. */
     const int rc = listen(fd, 1) == 0 ? 0 : -errno;
     (void)close(fd);
     const char *second = strchr(address, ' ');

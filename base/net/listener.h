@@ -19,31 +19,31 @@
 struct listener; /* opaque */
 
 enum {
-    LISTENER_ACCEPTS_PER_TURN = 16, /* then other connections get their turn */
-    LISTENER_REST_MS = 100,         /* after EMFILE and the like */
-    LISTENER_BACKLOG = 4096,        /* the kernel cuts it to net.core.somaxconn */
+    LISTENER_ACCEPTS_PER_TURN = 16, /* so that open connections are served too */
+    LISTENER_REST_MS = 100,         /* pause after EMFILE and similar errors */
+    LISTENER_BACKLOG = 4096,        /* capped by net.core.somaxconn */
 };
 
-/* 0 means: no limit of this listener's own; all 0 (or NULL) is fine. */
+/* 0 means no limit unless noted. All zero, or NULL, is fine. */
 struct listener_limits {
-    uint32_t connections_max;    /* at one time; needs listener_release() */
+    uint32_t connections_max;    /* concurrent; requires listener_release() */
     uint32_t accepts_per_turn;   /* 0: LISTENER_ACCEPTS_PER_TURN */
-    uint32_t accepts_per_second; /* averaged over a second's burst */
+    uint32_t accepts_per_second; /* allows a burst of one second's worth */
 };
 
-/* fd is non-blocking, close-on-exec, TCP_NODELAY where that means something, and the
- * callee's. peer->ss_family is AF_UNIX for unix sockets. It may close the listener. */
+/* The callee owns fd, which is non-blocking, close-on-exec and, for TCP, TCP_NODELAY.
+ * peer->ss_family is AF_UNIX for unix sockets. The callback may close the listener. */
 typedef void (*listener_accepted_fn)(int fd, const struct sockaddr_storage *peer, void *arg);
 
-/* address: an IPv4 or IPv6 literal ("::" takes both families); port 0: the kernel's choice.
- * A second literal may follow after a space; it is left out if the machine does not have it.
- * Returns 0, ERR_INVALID for the address, or what bind and listen say (UV_EADDRINUSE ...). */
+/* address: an IPv4 or IPv6 literal ("::" accepts both families); port 0: chosen by the kernel.
+ * A second literal may follow after a space; it is skipped if the machine does not have it.
+ * Returns 0, ERR_INVALID for the address, or a bind or listen error such as UV_EADDRINUSE. */
 int listener_open(struct loop *loop, const char *address, uint16_t port,
                   const struct listener_limits *limits, listener_accepted_fn accepted,
                   void *arg, struct listener **ret_listener);
 
-/* path: a leftover socket that nobody serves is replaced, one in use is UV_EADDRINUSE. mode:
- * of the socket file, set before anybody can connect. The file goes with the listener. */
+/* path: a stale socket is replaced; one in use gives UV_EADDRINUSE. mode: of the socket file,
+ * set before any client can connect. Closing the listener removes the file. */
 int listener_open_unix(struct loop *loop, const char *path, mode_t mode,
                        const struct listener_limits *limits, listener_accepted_fn accepted,
                        void *arg, struct listener **ret_listener);
@@ -57,11 +57,11 @@ uint16_t listener_port(const struct listener *l); /* 0 for unix sockets */
 /* Stops accepting for LISTENER_REST_MS; new connections wait in the kernel's backlog. */
 void listener_pause(struct listener *l);
 
-/* An accepted connection has ended: makes room under connections_max. Where that is set,
- * exactly once for each accepted(), also after listener_close(); else it does nothing. */
+/* Reports that an accepted connection has ended. If connections_max is set, call it exactly
+ * once for each accepted(), even after listener_close(). Otherwise it does nothing. */
 void listener_release(struct listener *l);
 uint32_t listener_connection_count(const struct listener *l);
 
-/* Stops accepting at once; freed on a later turn, under connections_max not before the last
- * release. Connections stay. NULL is fine. */
+/* Stops accepting at once; accepted connections stay open. The listener is freed in a later
+ * loop iteration, and with connections_max only after the last release. NULL is fine. */
 void listener_close(struct listener *l);

@@ -19,9 +19,9 @@ int proxy_header_parse(struct span bytes, struct sockaddr_storage *peer);
  * "[2001:db8::1]:80". Returns 0 or ERR_INVALID. */
 int proxy_header_parse_address(struct span text, struct sockaddr_storage *peer);
 
-/* Flags that say how a client arrived. They live in the last byte of the storage, which no
- * address reaches, so they go wherever the address is copied. Both functions above keep them,
- * and they are 0 after accept(). Upper layers give them their meaning. */
+/* Flags that describe how a client connected; upper layers define them. They are stored in the
+ * last byte of the sockaddr_storage, which no address uses, so they are copied with the
+ * address. Both functions above preserve them, and they are 0 after accept(). */
 static inline uint8_t proxy_header_flags(const struct sockaddr_storage *peer)
 {
     return ((const uint8_t *)peer)[sizeof(*peer) - 1];

@@ -19,7 +19,7 @@ struct proxy_wait {
     proxy_reader_done_fn done;
     void *arg;
     int fd;
-    size_t size; /* of the header's beginning, which was taken from the socket */
+    size_t size; /* header bytes consumed from the socket so far */
     char bytes[PROXY_HEADER_SIZE_MAX];
 };
 

@@ -24,7 +24,7 @@ struct proxy_reader {
  * ERR_TOO_BIG, ERR_TIMEOUT or ERR_FULL. */
 typedef void (*proxy_reader_done_fn)(int fd, const struct sockaddr_storage *peer, void *arg);
 
-/* Takes fd over. done is called exactly once, possibly before this returns. */
+/* Takes ownership of fd. done is called exactly once, possibly before this returns. */
 void proxy_reader_start(struct proxy_reader *reader, struct loop *loop, int fd,
                         const struct sockaddr_storage *peer, proxy_reader_done_fn done,
                         void *arg);

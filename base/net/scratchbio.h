@@ -16,7 +16,7 @@
 enum {
     SCRATCHBIO_WIRE_SIZE = 65536,  /* one read from a socket */
     SCRATCHBIO_PLAIN_SIZE = 16384, /* one TLS record: RFC 8446, 5.1 */
-    SCRATCHBIO_KEEP_SIZE = 262144, /* output beyond this is given back */
+    SCRATCHBIO_KEEP_SIZE = 262144, /* a larger output buffer is freed after use */
 };
 
 struct scratchbio {
@@ -26,10 +26,10 @@ struct scratchbio {
     char plain[SCRATCHBIO_PLAIN_SIZE];
 };
 
-/* The loop's, made at the first call; it ends with the loop. */
+/* The loop's buffers, created on first use and freed with the loop. */
 struct scratchbio *scratchbio_of(struct loop *loop);
 
-/* A BIO over the shared buffers, for one connection, whose SSL_free() frees it. */
+/* Creates a BIO over the shared buffers for one connection. SSL_free() frees it. */
 BIO *scratchbio_new(struct scratchbio *scratch);
 
 /* Empties output and releases it if it has grown too large. */

@@ -24,8 +24,8 @@ enum { TLSCTX_SNI = 3, TLSCTX_FILES = 4, TLSCTX_NAME_SIZE = 16, TLSCTX_KEY_SIZE 
 /* Ticket keys change every 12 hours, and the previous one is still accepted. */
 enum { TLSCTX_TICKET_LIFETIME_S = 24 * 3600 };
 
-/* What every generation of one context shares. Connections keep their SSL_CTX, which keeps
- * this. */
+/* State shared by a context's SSL_CTX objects across reloads. Each connection references its
+ * SSL_CTX, which references this. */
 struct tls_shared {
     atomic_uint ref_count;
     enum tlsctx_side side;
@@ -46,7 +46,7 @@ struct tlsctx {
     char *files[TLSCTX_FILES]; /* certificate, key, client CA, SNI directory; any may be NULL */
     char *session_id_context;
     struct tls_shared *shared;
-    pthread_mutex_t lock; /* guards what follows */
+    pthread_mutex_t lock; /* guards the fields below */
     SSL_CTX *current;
     int64_t not_after;
     struct file_state seen[TLSCTX_FILES];
@@ -93,7 +93,7 @@ void tlsctx_errors(struct strbuf *out)
         strbuf_add_text(out, "no reason given");
 }
 
-/* Says which file could not be used and why; for `return`. */
+/* Appends the file name and OpenSSL's errors to ret_why. Returns ERR_TLS. */
 static int tls_refuse_file(const char *file, struct strbuf *ret_why)
 {
     strbuf_printf(ret_why, "%s: ", file);
@@ -118,8 +118,8 @@ static int ticket_cipher(const struct tlsctx_ticket_key *key, const unsigned cha
     return is_fine;
 }
 
-/* SSL_CTX_set_tlsext_ticket_key_evp_cb(3): 1 use it, 2 use it and make a new one, 0 unknown
- * key: a full handshake, < 0 failed. */
+/* Callback for SSL_CTX_set_tlsext_ticket_key_evp_cb(3). Returns 1: success; 2: accept the
+ * ticket and renew it; 0: unknown key, do a full handshake; < 0: error. */
 static int ticket_key_wanted(SSL *ssl, unsigned char *name, unsigned char *iv,
                              EVP_CIPHER_CTX *cipher, EVP_MAC_CTX *mac, int is_making)
 {
@@ -145,7 +145,7 @@ static int ticket_key_wanted(SSL *ssl, unsigned char *name, unsigned char *iv,
     return result;
 }
 
-/* The hash of the certificate that this connection shows. */
+/* The hash of the certificate that this connection presents. */
 static int endpoint_hash_of_own(const SSL *ssl, uint8_t *out)
 {
     X509 *own = SSL_get_certificate(ssl);
@@ -158,7 +158,7 @@ static int endpoint_hash_of_own(const SSL *ssl, uint8_t *out)
     const EVP_MD *digest = EVP_get_digestbynid(digest_nid);
     unsigned size = 0;
     if (!digest || X509_digest(own, digest, out, &size) != 1)
-        return ERR_TLS; /* a signature without a hash (Ed25519): not defined */
+        return ERR_TLS; /* undefined for signatures without a hash (Ed25519) */
     return (int)size;
 }
 
@@ -175,8 +175,8 @@ int tlsctx_endpoint_hash(const SSL *ssl, uint8_t *out)
     return endpoint_hash_of_own(ssl, out);
 }
 
-/* Who takes a session up again is shown no certificate: its ticket remembers which one it was.
- * A session that was taken up itself has that already. */
+/* A resumed handshake presents no certificate, so the ticket stores the original certificate's
+ * hash for tls-server-end-point. A resumed session already has it. */
 static int ticket_made(SSL *ssl, void *arg)
 {
     uint8_t hash[TLSCTX_ENDPOINT_HASH_MAX];
@@ -224,7 +224,7 @@ static int alpn_offered(SSL *ssl, const unsigned char **ret_name, unsigned char 
     return s->is_alpn_required ? SSL_TLSEXT_ERR_ALERT_FATAL : SSL_TLSEXT_ERR_NOACK;
 }
 
-/* The same names for SSL_set_alpn_protos(): each behind its length. */
+/* Sets a client's ALPN list, as length-prefixed names. */
 static void alpn_offer(const struct tls_shared *s, SSL_CTX *ctx)
 {
     CLEANUP(strbuf_done) struct strbuf names = {0};
@@ -297,7 +297,7 @@ static void tls_release_ctx(SSL_CTX **ctx)
     SSL_CTX_free(*ctx);
 }
 
-/* pem NULL: from the files. */
+/* Loads the credentials from pem or, if that is NULL, from the files. */
 static int tls_build_ctx(const struct tlsctx *t, const struct tlspem *pem, SSL_CTX **ret_ctx,
                          struct strbuf *ret_why)
 {
@@ -388,11 +388,11 @@ void tlsctx_free(struct tlsctx *t)
     free(t);
 }
 
-/* Builds the next generation and puts it in force, if it is good. */
+/* Builds a new SSL_CTX and, if it is valid, makes it the current one. */
 static int tls_renew(struct tlsctx *t, const struct tlspem *pem, struct strbuf *ret_why)
 {
     struct file_state states[TLSCTX_FILES];
-    tls_look_at_files(t, states); /* before reading: a change meanwhile is seen next time */
+    tls_look_at_files(t, states); /* stat first, so no change is missed */
     CLEANUP(tls_release_ctx) SSL_CTX *fresh = NULL;
     int rc = tls_build_ctx(t, pem, &fresh, ret_why);
     const int64_t not_after = rc == 0 ? certificate_end(fresh) : 0;
@@ -408,7 +408,7 @@ static int tls_renew(struct tlsctx *t, const struct tlspem *pem, struct strbuf *
         SSL_CTX *former = t->current;
         t->current = fresh;
         t->not_after = not_after;
-        fresh = former; /* released when we leave */
+        fresh = former; /* CLEANUP releases the old context */
     }
     (void)pthread_mutex_unlock(&t->lock);
     return rc;

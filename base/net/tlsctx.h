@@ -25,16 +25,16 @@ enum tlsctx_side { TLSCTX_SERVER, TLSCTX_CLIENT };
 
 struct tlsctx; /* opaque */
 
-/* Texts are borrowed for the call only. Credentials come from files or from memory. */
+/* Strings are borrowed for the call only. Credentials come from files or from memory. */
 struct tlsctx_config {
     const char *cert_file;             /* PEM: the leaf and its chain */
     const char *key_file;              /* PEM */
-    const char *client_ca_file;        /* NULL: no client certificate is asked for */
+    const char *client_ca_file;        /* NULL: no client certificate is requested */
     const char *sni_directory;         /* tlssni.h; NULL or empty: none */
     const struct tlspem *pem;          /* in place of the files */
     const char *alpn[TLSCTX_ALPN_MAX]; /* in order of preference; NULL-terminated */
-    const char *session_id_context;    /* 1..32 bytes, one a kind of listener */
-    bool is_alpn_required; /* a client that offers ALPN, but none of ours, is refused */
+    const char *session_id_context;    /* 1..32 bytes, unique per kind of listener */
+    bool is_alpn_required;             /* refuse a client whose ALPN list has no match */
     /* For connections between our own programs. Also disables tickets, which would outlive a
      * certificate or a CA. */
     bool is_tls13_only;
@@ -47,19 +47,19 @@ struct tlsctx_ticket_key {
     uint8_t bytes[TLSCTX_TICKET_KEY_SIZE]; /* name 16, HMAC key 32, AES key 32 */
 };
 
-/* Returns 0 and a context that the caller frees, or ERR_TLS with a sentence why. */
+/* Returns 0 and a context that the caller frees, or ERR_TLS and an error message. */
 int tlsctx_new(const struct tlsctx_config *config, struct tlsctx **ret_ctx,
                struct strbuf *ret_why);
 void tlsctx_free(struct tlsctx *t); /* NULL is fine */
 
-/* Reads the files again. On ERR_TLS the old certificate stays in force. */
+/* Reads the files again. On ERR_TLS the old certificate stays in use. */
 int tlsctx_reload(struct tlsctx *t, struct strbuf *ret_why);
 
 /* The same for an in-memory context, with the new credentials. */
 int tlsctx_replace(struct tlsctx *t, const struct tlspem *pem, struct strbuf *ret_why);
 
-/* Whether a file differs (mtime, inode, size) from what the last new or reload saw, good or
- * bad: a broken file is reported once, not at every look. */
+/* Whether a file has changed (mtime, inode, size) since the last load attempt, successful or
+ * not. A broken file is thus reported only once. */
 bool tlsctx_files_changed(struct tlsctx *t);
 
 /* Tickets are issued with current and accepted with either; previous may be NULL. */
@@ -69,8 +69,7 @@ void tlsctx_tickets_set(struct tlsctx *t, const struct tlsctx_ticket_key *curren
 /* Expiry of the current certificate in seconds since 1970; 0 for a client without one. */
 int64_t tlsctx_not_after(struct tlsctx *t);
 
-/* A new connection object of the context's side, the caller's. NULL only when memory is
- * out. */
+/* Creates an SSL object, which the caller owns. NULL only if out of memory. */
 SSL *tlsctx_ssl(struct tlsctx *t);
 
 /* tls-server-end-point (RFC 5929, 4.1): the hash of the server certificate that the client saw.
@@ -83,5 +82,5 @@ int tlsctx_endpoint_hash(const SSL *ssl, uint8_t *out);
 enum { TLSCTX_TICKET_RENEW_MS = 6 * 3600 * 1000 };
 void tlsctx_renew_ticket(SSL *ssl);
 
-/* The reasons in OpenSSL's error queue of this thread, appended as text; empties it. */
+/* Appends this thread's OpenSSL error queue as text, and clears the queue. */
 void tlsctx_errors(struct strbuf *out);

@@ -15,7 +15,7 @@
 #include "base/util/err.h"
 
 static pthread_once_t pem_once = PTHREAD_ONCE_INIT;
-static int pem_index; /* of the fingerprint in an SSL_CTX; written once, before its first use */
+static int pem_index; /* SSL_CTX ex_data index of the fingerprint; written once */
 
 static void pem_fingerprint_released(void *parent, void *ptr, CRYPTO_EX_DATA *data, int index,
                                      long argl, void *argp)
@@ -60,7 +60,7 @@ static BIO *pem_open(struct span text)
     return bio;
 }
 
-/* Says what could not be used and why; for `return`. */
+/* Appends `what` and OpenSSL's errors to ret_why. Returns ERR_TLS. */
 static int pem_refuse(const char *what, struct strbuf *ret_why)
 {
     strbuf_printf(ret_why, "%s: ", what);
@@ -76,8 +76,8 @@ static bool pem_is_fingerprint_of(const uint8_t *fingerprint, const X509 *certif
            size == TLSPEM_FINGERPRINT_SIZE && CRYPTO_memcmp(digest, fingerprint, size) == 0;
 }
 
-/* Takes the certificate with the right fingerprint, and no other, for a trusted one; then the
- * usual rules decide. */
+/* Verifies the peer's chain as usual, but trusts only the certificate in it that has the pinned
+ * fingerprint. */
 static int pem_check_fingerprint(X509_STORE_CTX *store, void *arg)
 {
     const SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
@@ -101,7 +101,8 @@ static int pem_check_fingerprint(X509_STORE_CTX *store, void *arg)
     return is_good > 0;
 }
 
-/* An encrypted key is refused; OpenSSL would ask on the terminal. arg: a flag, or NULL. */
+/* Rejects encrypted keys, for which OpenSSL would prompt on the terminal. arg: a flag to set,
+ * or NULL. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL's type */
 static int pem_refuse_password(char *buffer, int size, int is_writing, void *arg)
 {
@@ -202,7 +203,7 @@ int tlspem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx,
         text ? PEM_read_bio_PrivateKey(text, NULL, pem_refuse_password, &is_encrypted) : NULL;
     if (!key && !is_encrypted)
         return pem_refuse_format(key_file, true, ret_why);
-    int at = 0; /* the leaf is the certificate of the key, wherever it stands */
+    int at = 0; /* the leaf is the certificate that matches the key, at any position */
     while (key && at < sk_X509_num(all) &&
            X509_check_private_key(sk_X509_value(all, at), key) != 1)
         at++;
@@ -238,17 +239,18 @@ static int pem_load_own(const struct tlspem *pem, SSL_CTX *ctx, struct strbuf *r
         if (SSL_CTX_add1_chain_cert(ctx, next) != 1)
             return pem_refuse("certificate chain", ret_why);
     }
-    ERR_clear_error(); /* the end of the text is one */
+    ERR_clear_error(); /* reaching the end of the PEM text queues an error */
 
     CLEANUP(pem_free_bio) BIO *text = pem_open(pem->key);
     CLEANUP(pem_free_key)
     EVP_PKEY *key = PEM_read_bio_PrivateKey(text, NULL, pem_refuse_password, NULL);
     if (!pem_use_key(ctx, key))
-        return pem_refuse("key", ret_why); /* also: not this certificate's */
+        return pem_refuse("key", ret_why); /* includes a mismatch with the certificate */
     return 0;
 }
 
-/* A server sends its CA along: OpenSSL completes a chain that was not given from the store. */
+/* A server also sends its CA, because OpenSSL completes a missing chain from the trust
+ * store. */
 static int pem_load_ca(struct span ca, bool is_client, SSL_CTX *ctx, struct strbuf *ret_why)
 {
     CLEANUP(pem_free_bio) BIO *text = pem_open(ca);
@@ -278,7 +280,7 @@ int tlspem_load(const struct tlspem *pem, bool is_client, SSL_CTX *ctx, struct s
         rc = pem_load_ca(pem->ca, is_client, ctx, ret_why);
     if (rc < 0)
         return rc;
-    if (is_client) /* without a CA of any kind nobody is trusted */
+    if (is_client) /* without a CA or fingerprint, every server is rejected */
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
     else if (!span_is_none(pem->ca))
         SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, tlspem_client_checked);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* TLS credentials as PEM text in memory: those of a cluster of nodes, which no administrator
- * keeps in files. For base/net/tlsctx.c.
+/* Loads TLS credentials for base/net/tlsctx.c: from PEM text in memory, such as the node
+ * certificates that the cluster manages itself, or from files.
  *
  * Threads: any. */
 #pragma once
@@ -13,13 +13,13 @@
 
 enum { TLSPEM_FINGERPRINT_SIZE = 32 }; /* SHA-256 of a certificate's DER form */
 
-/* Borrowed. SPAN_NONE is "none". */
+/* Borrowed. SPAN_NONE marks an absent field. */
 struct tlspem {
     struct span cert; /* leaf first, then its chain; a client may have none */
     struct span key;
     struct span ca; /* CAs trusted for the peer's certificate */
-    /* A client that has no CA yet: the CA in the server's chain has this fingerprint, and the
-     * server's certificate comes from it. NULL: ca counts. */
+    /* For a client that has no CA yet: trust the CA in the server's chain that has this
+     * fingerprint. That CA must have issued the server's certificate. NULL: use ca. */
     const uint8_t *ca_fingerprint;
 };
 
@@ -33,8 +33,8 @@ int tlspem_load(const struct tlspem *pem, bool is_client, SSL_CTX *ctx, struct s
  * reported as absent, so password login still works. */
 int tlspem_client_checked(int is_good, X509_STORE_CTX *store);
 
-/* Loads a certificate chain and its key from files. Returns 0, or ERR_TLS and a sentence that
- * names the file. */
+/* Loads a certificate chain and its key from files. Returns 0, or ERR_TLS and an error message
+ * that names the file. */
 int tlspem_load_files(const char *cert_file, const char *key_file, SSL_CTX *ctx,
                       struct strbuf *ret_why);
 

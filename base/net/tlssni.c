@@ -14,7 +14,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
-/* Each certificate with its chain and key is held by a context of its own. */
+/* Each certificate is held in its own SSL_CTX, with its chain and key. */
 struct sni_set {
     SSL_CTX *holders[TLSSNI_CERTIFICATES_MAX];
     size_t count;
@@ -63,12 +63,12 @@ static int sni_use(SSL *ssl, const struct sni_set *set, const char *host)
     if (!holder)
         return 1;
     (void)SSL_CTX_get0_chain_certs(holder, &chain);
-    SSL_certs_clear(ssl); /* the main key may be of another algorithm, and would be preferred */
+    SSL_certs_clear(ssl); /* OpenSSL might prefer a main key of another algorithm */
     return SSL_use_cert_and_key(ssl, SSL_CTX_get0_certificate(holder),
                                 SSL_CTX_get0_privatekey(holder), chain, 1);
 }
 
-/* SSL_CTX_set_cert_cb(3): 1 goes on, 0 ends the handshake. */
+/* Callback for SSL_CTX_set_cert_cb(3): 1 continues the handshake, 0 aborts it. */
 static int sni_choose(SSL *ssl, void *arg)
 {
     return sni_use(ssl, arg, SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name));

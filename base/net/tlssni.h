@@ -15,13 +15,13 @@
 enum { TLSSNI_CERTIFICATES_MAX = 256 };
 
 /* Loads the directory into a context, which owns the certificates from then on. Returns 0, or
- * ERR_TLS and a sentence that names the file. */
+ * ERR_TLS and an error message that names the file. */
 int tlssni_load(const char *directory, SSL_CTX *ctx, struct strbuf *ret_why);
 
 /* For a client connection: presents the certificate that covers our own host name. */
 void tlssni_present(SSL *ssl, const char *host);
 
-/* Differs after a file of the directory was added, changed or removed. */
+/* A value that changes when a file in the directory is added, changed or removed. */
 uint64_t tlssni_fingerprint(const char *directory);
 
 /* Whether a certificate of the directory covers a host name. Blocks on the disk. */

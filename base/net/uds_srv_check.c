@@ -10,7 +10,7 @@
 #include "base/util/err.h"
 #include "base/util/strbuf.h"
 
-enum { SRV_TARGETS_MAX = 8 }; /* that are resolved: each may take DNS_LOOKUP_WAIT_MS */
+enum { SRV_TARGETS_MAX = 8 }; /* targets resolved; each may take DNS_LOOKUP_WAIT_MS */
 
 struct srv_run {
     const struct uds_srv_check *check;

@@ -16,16 +16,17 @@ enum { UDS_SRV_CHECK_PORT = 8443 };
 struct uds_srv_check {
     const char *servers; /* as in dns_lookup.h */
     const char *domain;
-    /* Names or addresses, one of which some record should lead to; none: any will do. */
+    /* Names or addresses; some record should point to one of them. Empty: any target is
+     * accepted. */
     const char *const *hosts;
     size_t host_count;
     const char *hosts_title; /* "a telephony cluster" */
-    /* Called once for each fault, or once for a good record with fix NULL. */
+    /* Called once for each problem, or once with fix NULL if the record is good. */
     void (*found)(const char *text, const char *fix, void *arg);
     void *arg;
     uint16_t edge_port; /* not 0: check the edge proxy's record, which should have this port */
 };
 
-/* Returns the number of faults; or ERR_TIMEOUT or ERR_INVALID of dns_lookup.h, and found was
- * not called. */
+/* Returns the number of problems; or ERR_TIMEOUT or ERR_INVALID (dns_lookup.h), without calling
+ * found. */
 int uds_srv_check_run(const struct uds_srv_check *check);

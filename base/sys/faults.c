@@ -12,8 +12,8 @@ enum { FAULTS_PERMILLE = 1000 };
 struct fault_point {
     char name[FAULTS_NAME_MAX + 1];
     uint64_t passed_count;
-    uint64_t first, count; /* calls that fail; count 0: without end */
-    unsigned permille;     /* above 0: by chance instead */
+    uint64_t first, count; /* calls that fail; count 0: unlimited */
+    unsigned permille;     /* if not 0, fail at random instead */
     struct prng chance;
 };
 
@@ -25,7 +25,7 @@ static struct {
     size_t point_count;
 } armed_faults = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* Under the lock. */
+/* The caller holds the lock. */
 static struct fault_point *fault_find(struct span name)
 {
     for (size_t i = 0; i < armed_faults.point_count; i++)
@@ -95,7 +95,7 @@ int faults_arm_random(const char *name, unsigned permille, uint64_t seed)
     return fault_arm_random(span_text(name), permille, seed);
 }
 
-/* Reads digits off the front of text; false when there are none. */
+/* Consumes the leading digits of text; false if there are none. */
 static bool fault_take_number(struct span *text, uint64_t *ret_number)
 {
     uint64_t number = 0;

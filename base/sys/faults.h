@@ -4,10 +4,10 @@
  *     if (FAULT("raftdb.write"))
  *         return ERR_STORAGE;
  *
- * Scenarios arm those of a whole presenced by PRESENCED_FAULTS, the text of faults_arm_text().
+ * Scenario tests arm them with PRESENCED_FAULTS, in the syntax of faults_arm_text().
  *
- * Compiled in always; while nothing is armed a point costs one predictable branch. The set
- * of armed points is the process's. Threads: any. */
+ * Always compiled in; while nothing is armed, a point costs one predictable branch. The set
+ * of armed points is process-wide. Threads: any. */
 #pragma once
 
 #include <stdatomic.h>
@@ -23,22 +23,23 @@ extern atomic_bool faults_armed; /* read by FAULT() only */
 #define FAULT(name)                                                                            \
     (atomic_load_explicit(&faults_armed, memory_order_relaxed) && faults_hit(name))
 
-/* True when this call of the point shall fail. */
+/* Whether this call of the fault point should fail. */
 bool faults_hit(const char *name);
 
 /* Arms a point: calls nth .. nth + count - 1 fail (the first call is 1; count 0: all from
  * nth on). Returns 0, ERR_INVALID for a name too long or nth 0, ERR_FULL. */
 int faults_arm(const char *name, uint64_t nth, uint64_t count);
 
-/* Arms a point to fail by chance, in `permille` of 1000 calls; the seed repeats the run. */
+/* Arms a point to fail at random, in `permille` of 1000 calls. The seed makes it
+ * reproducible. */
 int faults_arm_random(const char *name, unsigned permille, uint64_t seed);
 
 /* Arms from text: "raftdb.write=3 statedb.open=1+2 link.send=~50/7": nth, nth+count,
- * ~permille/seed. Returns 0 or ERR_INVALID with a word why; then nothing is armed. */
+ * ~permille/seed. Returns 0; or ERR_INVALID and an error message, and nothing is armed. */
 int faults_arm_text(const char *text, struct strbuf *ret_why);
 
-/* How often an armed point was passed, failing or not. */
+/* How often an armed point was reached, whether or not it failed. */
 uint64_t faults_passed(const char *name);
 
-/* Disarms all. */
+/* Disarms all points. */
 void faults_reset(void);

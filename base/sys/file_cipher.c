@@ -39,16 +39,17 @@ struct file_cipher {
     bool is_writing, is_over;
 };
 
-/* What fails here and not by the bytes it was given is memory. */
+/* For OpenSSL calls that can fail only if memory runs out. */
 static void file_cipher_must(int is_done)
 {
     if (is_done != 1)
         abort();
 }
 
-/* ---- The key -------------------------------------------------------------------------- */
+/* ---- Key derivation ---------------------------------------------------------------------- */
 
-/* Sets the cipher's key; what is left of the derived bytes proves the passphrase. */
+/* Derives the cipher's key. The remaining derived bytes are the key check, which detects a
+ * wrong passphrase. */
 static void file_cipher_derive(struct file_cipher *s, struct span passphrase,
                                uint8_t ret_proof[PROOF_SIZE])
 {
@@ -131,9 +132,9 @@ void file_cipher_free(struct file_cipher *s)
     free(s);
 }
 
-/* ---- Pieces ---------------------------------------------------------------------------- */
+/* ---- Chunks ------------------------------------------------------------------------------ */
 
-/* Begins the next piece: its nonce, and what is vouched for beside it. */
+/* Starts the next chunk: sets its nonce and its associated data (header and size prefix). */
 static void file_cipher_begin_piece(struct file_cipher *s, const uint8_t prefix[PREFIX_SIZE])
 {
     uint8_t nonce[NONCE_SIZE] = {0};
@@ -158,7 +159,7 @@ void file_cipher_add(struct file_cipher *s, struct span piece, bool is_last, str
         file_cipher_must(EVP_CipherUpdate(s->cipher, to, &size, (const uint8_t *)piece.ptr,
                                           (int)piece.size));
     out->size += piece.size;
-    file_cipher_must(EVP_CipherFinal_ex(s->cipher, rest, &size)); /* GCM leaves nothing over */
+    file_cipher_must(EVP_CipherFinal_ex(s->cipher, rest, &size)); /* GCM outputs nothing here */
     file_cipher_must(EVP_CIPHER_CTX_ctrl(s->cipher, EVP_CTRL_AEAD_GET_TAG, TAG_SIZE, tag));
     strbuf_add(out, span_of(tag, sizeof(tag)));
     s->piece_count++;
@@ -190,8 +191,9 @@ int file_cipher_next(struct file_cipher *s, struct cursor *in, struct strbuf *re
         file_cipher_must(EVP_CipherUpdate(s->cipher, to, &done, bytes, (int)size));
     memcpy(tag, sent_tag, sizeof(tag));
     file_cipher_must(EVP_CIPHER_CTX_ctrl(s->cipher, EVP_CTRL_AEAD_SET_TAG, TAG_SIZE, tag));
+    /* Unauthenticated plaintext is not returned: ret_piece stays empty. */
     if (EVP_CipherFinal_ex(s->cipher, rest, &done) != 1)
-        return ERR_CORRUPT; /* what was deciphered is nobody's: ret_piece stays empty */
+        return ERR_CORRUPT;
     ret_piece->size = size;
     to[size] = '\0';
     s->piece_count++;

@@ -29,22 +29,23 @@
 
 enum {
     FILE_CIPHER_HEAD_SIZE = 64,
-    FILE_CIPHER_PIECE_MAX = 1 << 20, /* plain bytes */
-    FILE_CIPHER_COST = 17,           /* log2 of N, of what we write */
+    FILE_CIPHER_PIECE_MAX = 1 << 20, /* plaintext bytes per chunk */
+    FILE_CIPHER_COST = 17,           /* log2 of scrypt's N for new files */
     FILE_CIPHER_COST_MAX = 18,       /* caps a reader's memory at 256 MiB */
 };
 
 struct file_cipher; /* opaque */
 
-/* Adds a new head to out. cost: FILE_CIPHER_COST, but for tests. */
+/* Appends a new header to out. cost: FILE_CIPHER_COST, except in tests. */
 struct file_cipher *file_cipher_new(struct span passphrase, unsigned cost, struct strbuf *out);
 
-/* Adds one piece more, of at most FILE_CIPHER_PIECE_MAX bytes; nothing follows the last one. */
+/* Encrypts and appends one chunk of at most FILE_CIPHER_PIECE_MAX bytes. No chunk may follow
+ * the last one. */
 void file_cipher_add(struct file_cipher *s, struct span piece, bool is_last,
                      struct strbuf *out);
 
-/* Reads a head of FILE_CIPHER_HEAD_SIZE bytes. ERR_PROTOCOL (not this format), ERR_FOREIGN (a
- * newer version), ERR_CORRUPT, ERR_DENIED (wrong passphrase). */
+/* Reads a header of FILE_CIPHER_HEAD_SIZE bytes. Errors: ERR_PROTOCOL (not this format),
+ * ERR_FOREIGN (a newer version), ERR_CORRUPT, ERR_DENIED (wrong passphrase). */
 int file_cipher_open(struct span passphrase, struct span head,
                      struct file_cipher **ret_sealing);
 

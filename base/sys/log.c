@@ -20,9 +20,9 @@ struct module_level {
     enum log_level level;
 };
 
-/* The one log of the process. */
+/* The process-wide log state. */
 static struct {
-    pthread_mutex_t lock; /* guards what follows, down to the blank line */
+    pthread_mutex_t lock; /* guards the fields down to the blank line */
     enum log_format format;
     char node[LOG_NODE_MAX + 1];
     void (*sink)(struct span line, void *arg);
@@ -31,13 +31,13 @@ static struct {
     struct module_level modules[LOG_MODULES_MAX];
     size_t module_count;
 
-    atomic_int lowest; /* level that any module lets through: the question without a lock */
+    atomic_int lowest; /* lowest level enabled for any module; read without the lock */
 } journal = {
     .lock = PTHREAD_MUTEX_INITIALIZER, .general = LOG_LEVEL_INFO, .lowest = LOG_LEVEL_INFO};
 
 static const char *const level_names[] = {"debug", "info", "warn", "error"};
 
-/* The word before the sentence's colon; all of a sentence that has none is its text. */
+/* The module name: the text before the message's first colon; empty if there is no colon. */
 static struct span sentence_module(const char *sentence)
 {
     const struct span all = span_text(sentence);
@@ -45,7 +45,7 @@ static struct span sentence_module(const char *sentence)
     return colon < all.size ? span_first(all, colon) : span_of(sentence, 0);
 }
 
-/* Controls, and the marks that turn the direction of what follows them. */
+/* Control characters, line separators and bidirectional formatting characters. */
 static bool log_is_unsafe(uint32_t character)
 {
     return character < ' ' || (character >= 0x7f && character < 0xa0) ||
@@ -53,8 +53,8 @@ static bool log_is_unsafe(uint32_t character)
            (character >= 0x2066 && character <= 0x2069);
 }
 
-/* A quoted string that is well-formed UTF-8 in both formats. What is no character, or an
- * unsafe one, becomes \xNN byte by byte (in JSON the backslash itself is escaped). */
+/* Appends a quoted string that is valid UTF-8 in both formats. Invalid bytes and unsafe
+ * characters become \xNN, byte by byte (in JSON the backslash itself is escaped). */
 static void line_add_quoted(struct strbuf *out, enum log_format format, struct span text)
 {
     const bool is_cut = text.size > LOG_TEXT_MAX;
@@ -169,7 +169,7 @@ void log_line(enum log_level level, const char *sentence, const struct log_field
     (void)pthread_mutex_unlock(&journal.lock);
 }
 
-/* Under the lock. */
+/* The caller holds the lock. */
 static struct module_level *log_find_module(struct span name)
 {
     for (size_t i = 0; i < journal.module_count; i++)
@@ -194,7 +194,7 @@ bool log_is_on(enum log_level level, const char *sentence)
     return level >= log_level_of(sentence_module(sentence));
 }
 
-/* Under the lock. */
+/* The caller holds the lock. */
 static void log_update_lowest(void)
 {
     enum log_level lowest = journal.general;
@@ -204,7 +204,7 @@ static void log_update_lowest(void)
     atomic_store_explicit(&journal.lowest, (int)lowest, memory_order_relaxed);
 }
 
-/* Under the lock. */
+/* The caller holds the lock. */
 static int log_set_module(struct span name, enum log_level level)
 {
     struct module_level *own = log_find_module(name);

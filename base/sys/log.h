@@ -25,7 +25,7 @@ enum log_format { LOG_LOGFMT, LOG_JSON };
 enum log_kind { LOG_KIND_END, LOG_KIND_TEXT, LOG_KIND_INT, LOG_KIND_U64, LOG_KIND_BOOL };
 
 enum {
-    LOG_TEXT_MAX = 1024,   /* bytes of one field; the rest is cut, shown as ... */
+    LOG_TEXT_MAX = 1024,   /* bytes per field; the rest is replaced by ... */
     LOG_MODULE_MAX = 31,   /* bytes of a module name */
     LOG_MODULES_MAX = 128, /* modules with a level of their own */
 };
@@ -63,31 +63,31 @@ struct log_field {
 #define log_info(...)  LOG_AT(LOG_LEVEL_INFO, __VA_ARGS__, LOG_END)
 #define log_debug(...) LOG_AT(LOG_LEVEL_DEBUG, __VA_ARGS__, LOG_END)
 
-/* Whether a line would be written: the level of the sentence's module, else the general. */
+/* Whether a line would be written, given its module's level or else the general level. */
 bool log_is_on(enum log_level level, const char *sentence);
 
 /* Writes one line to the sink (by default standard error) without checking the level. */
 void log_line(enum log_level level, const char *sentence, const struct log_field *fields);
 
-/* Appends one line, newline included; wall_us stamps it. */
+/* Formats one line, with its newline. wall_us is the timestamp. */
 void log_write(struct strbuf *out, enum log_format format, uint64_t wall_us, const char *node,
                enum log_level level, const char *sentence, const struct log_field *fields);
 
-/* Level of a module, or the general one (module NULL), which is info at first. Returns 0,
- * ERR_INVALID for a bad name, ERR_FULL when LOG_MODULES_MAX modules have their own. */
+/* Sets a module's level or, if module is NULL, the general level (default: info). Returns 0,
+ * ERR_INVALID for a bad name, or ERR_FULL if LOG_MODULES_MAX modules already have a level. */
 int log_set_level(const char *module, enum log_level level);
-enum log_level log_module_level(const char *module); /* NULL: the general one */
-void log_clear_levels(void);                         /* forgets all levels but the general */
+enum log_level log_module_level(const char *module); /* NULL: the general level */
+void log_clear_levels(void);                         /* removes all per-module levels */
 
-/* Calls each with every module that has a level of its own. */
+/* Calls `each` for every module that has its own level. */
 void log_walk_levels(void (*each)(const char *module, enum log_level level, void *arg),
                      void *arg);
 
-void log_set_format(enum log_format format); /* at first: logfmt */
+void log_set_format(enum log_format format); /* default: logfmt */
 void log_set_node(const char *name);         /* copied; NULL: lines carry no node */
 
-/* Where lines go, one call a line, newline included, under the log's own lock: the sink must
- * not log. NULL: standard error. */
+/* Sets the output function; NULL: standard error. It is called once per line, newline included,
+ * with the log's lock held, so it must not log. */
 void log_set_sink(void (*sink)(struct span line, void *arg), void *arg);
 
 /* "debug" and so on. Parsing returns 0 or ERR_INVALID. */

@@ -14,12 +14,12 @@ enum {
     METRIC_PAGE_CELLS = 256,
     METRIC_PAGES = METRIC_CELLS_MAX / METRIC_PAGE_CELLS,
     METRIC_BUCKETS = 16,                    /* the last one is +Inf */
-    METRIC_CELLS_MOST = METRIC_BUCKETS + 1, /* a histogram's, with its sum in ns */
+    METRIC_CELLS_MOST = METRIC_BUCKETS + 1, /* a histogram: buckets and sum in ns */
 };
 
 enum metric_type { METRIC_COUNTER, METRIC_GAUGE, METRIC_HISTOGRAM };
 
-/* Texts as OpenMetrics wants them ("1.0"), in both formats, so that a series keeps its name. */
+/* Both formats use the OpenMetrics spelling of bounds ("1.0"), so a series keeps its name. */
 static const struct {
     double bound; /* seconds */
     const char *text;
@@ -32,17 +32,17 @@ static const struct {
 static const char *const type_names[] = {"counter", "gauge", "histogram"};
 
 struct metric {
-    struct metric *next; /* of the family */
+    struct metric *next; /* in the same family */
     char *labels;        /* as rendered, without braces; "" for none */
     enum metric_type type;
     unsigned first_cell;
-    metric_read_fn fn; /* NULL: cells */
+    metric_read_fn fn; /* NULL: the value is in cells */
     void *arg;
     _Atomic double set_value; /* gauges */
 };
 
 struct metric_family {
-    struct metric_family *next; /* by name */
+    struct metric_family *next; /* sorted by name */
     char *name;
     char *help;
     enum metric_type type;
@@ -53,20 +53,20 @@ struct metric_page {
     atomic_uint_fast64_t cells[METRIC_PAGE_CELLS];
 };
 
-/* One thread's cells: it alone writes them, the renderer reads. */
+/* One thread's cells. Only that thread writes them; the renderer reads them. */
 struct metric_thread {
     struct metric_thread *next;
     _Atomic(struct metric_page *) pages[METRIC_PAGES];
 };
 
 static struct {
-    pthread_mutex_t lock; /* guards all of it */
+    pthread_mutex_t lock; /* guards all fields */
     struct metric_family *families;
     unsigned cell_count;
     unsigned metric_count;
     struct metric_thread *threads;
     struct metric_thread retired; /* sums of the threads that ended */
-    struct metric beyond;         /* where metrics above the maximum count; takes any number */
+    struct metric beyond;         /* shared dummy for metrics over the limit */
 } registry = {.lock = PTHREAD_MUTEX_INITIALIZER,
               .cell_count = METRIC_CELLS_MOST,
               .beyond = {.type = METRIC_GAUGE}};
@@ -75,7 +75,7 @@ static pthread_once_t thread_key_once = PTHREAD_ONCE_INIT;
 static pthread_key_t thread_key; /* written once, before its first use */
 static _Thread_local struct metric_thread *own_thread;
 
-/* ---- cells ---- */
+/* ---- Cells ------------------------------------------------------------------------------- */
 
 static atomic_uint_fast64_t *cell_of(struct metric_thread *t, unsigned cell)
 {
@@ -88,7 +88,8 @@ static atomic_uint_fast64_t *cell_of(struct metric_thread *t, unsigned cell)
     return &page->cells[cell % METRIC_PAGE_CELLS];
 }
 
-/* Only the thread itself, or the lock's holder for the retired cells: no lost updates. */
+/* No atomic add is needed: a cell's only writer is its thread or, for the retired cells, the
+ * holder of the lock. */
 static void cell_add(struct metric_thread *t, unsigned cell, uint64_t n)
 {
     atomic_uint_fast64_t *c = cell_of(t, cell);
@@ -105,7 +106,7 @@ static uint64_t cell_read(struct metric_thread *t, unsigned cell)
                 : 0;
 }
 
-/* Under the lock. */
+/* The caller holds the lock. */
 static uint64_t cell_sum(unsigned cell)
 {
     uint64_t sum = cell_read(&registry.retired, cell);
@@ -170,7 +171,7 @@ void metric_set(struct metric *m, double value)
 void metric_observe(struct metric *m, double seconds)
 {
     unsigned bucket = 0;
-    if (!(seconds > 0)) /* a clock that stepped back, or no number */
+    if (!(seconds > 0)) /* the clock stepped back, or NaN */
         seconds = 0;
     while (bucket < METRIC_BUCKETS - 1 && seconds > buckets[bucket].bound)
         bucket++;
@@ -180,7 +181,7 @@ void metric_observe(struct metric *m, double seconds)
              (uint64_t)((seconds < 1e9 ? seconds : 1e9) * 1e9));
 }
 
-/* ---- registering ---- */
+/* ---- Registration ------------------------------------------------------------------------ */
 
 static void label_add_escaped(struct strbuf *out, const char *text, bool has_quotes)
 {
@@ -208,7 +209,7 @@ static void label_format_all(struct strbuf *out, va_list pairs)
     }
 }
 
-/* Under the lock: the family of that name, made where it is missing. */
+/* Finds or creates the family of that name. The caller holds the lock. */
 static struct metric_family *metric_family_of(const char *name, const char *help,
                                               enum metric_type type)
 {
@@ -345,9 +346,9 @@ void metric_forget(struct metric *m)
     (void)pthread_mutex_unlock(&registry.lock);
 }
 
-/* ---- reading ---- */
+/* ---- Reading ----------------------------------------------------------------------------- */
 
-/* Under the lock. */
+/* The caller holds the lock. */
 static double metric_scalar(struct metric *m)
 {
     if (m->fn)
@@ -430,7 +431,7 @@ static void render_family(struct strbuf *out, const struct metric_family *family
 {
     size_t size = strlen(family->name);
     if (is_openmetrics && family->type == METRIC_COUNTER)
-        size -= SPAN("_total").size; /* the family's name there; its samples keep the ending */
+        size -= SPAN("_total").size; /* OpenMetrics has the suffix only on samples */
     strbuf_printf(out, "# HELP %.*s ", (int)size, family->name);
     label_add_escaped(out, family->help, is_openmetrics);
     strbuf_printf(out, "\n# TYPE %.*s %s\n", (int)size, family->name, type_names[family->type]);

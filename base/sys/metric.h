@@ -8,9 +8,9 @@
  * Registering is slow and idempotent: the same name and labels give the same metric; keep
  * the pointer. Counting is a plain add in a cell of the calling thread; the renderer sums
  * the cells, those of ended threads included. Names get the prefix presenced_ unless they
- * begin with process_; base units (seconds, bytes); counters end in _total; labels are
- * pairs of constant-cardinality texts, never a user or an address. Beyond the maximum below
- * a metric still counts but is not shown.
+ * begin with process_. Use base units (seconds, bytes), and end counter names in _total. Label
+ * values must have bounded cardinality: never a user or an address. A metric beyond the limits
+ * below can be updated, but is not exported.
  *
  * Threads: any. Metrics live as long as the process. */
 #pragma once
@@ -25,12 +25,12 @@ typedef double (*metric_read_fn)(void *arg);
 
 enum { METRIC_LABELS_MAX = 4, METRIC_CELLS_MAX = 16384, METRIC_METRICS_MAX = 2048 };
 
-/* name, help, then label, value pairs. All texts are copied. */
+/* Arguments: name, help, then label/value pairs. All strings are copied. */
 #define metric_counter(...)   metric_counter_labeled(__VA_ARGS__, (const char *)NULL)
 #define metric_gauge(...)     metric_gauge_labeled(__VA_ARGS__, (const char *)NULL)
 #define metric_histogram(...) metric_histogram_labeled(__VA_ARGS__, (const char *)NULL)
-/* name, help, fn, arg, then label, value pairs. fn is asked at each rendering, on that
- * thread, and must not use this registry; metric_forget() before arg goes. */
+/* Arguments: name, help, fn, arg, then label/value pairs. The rendering thread calls fn each
+ * time; fn must not use this registry. Call metric_forget() before freeing arg. */
 #define metric_gauge_fn(...)   metric_gauge_fn_labeled(__VA_ARGS__, (const char *)NULL)
 #define metric_counter_fn(...) metric_counter_fn_labeled(__VA_ARGS__, (const char *)NULL)
 
@@ -49,7 +49,7 @@ struct metric *metric_counter_fn_labeled(const char *name, const char *help, met
 /* A counter only grows (n >= 0); a gauge may go down. */
 void metric_add(struct metric *m, int64_t n);
 
-/* Gauges: the value from now on. A gauge is either set or added to, never both. */
+/* Sets a gauge. A gauge is either set or added to, never both. */
 void metric_set(struct metric *m, double value);
 
 /* Histograms: one duration, in seconds. */
@@ -62,7 +62,7 @@ double metric_value(struct metric *m);
  * there is none. */
 double metric_sum(const char *name);
 
-/* Takes a function metric out of the registry; when it returns fn is not called any more. */
+/* Unregisters a function metric. fn is not called after this returns. */
 void metric_forget(struct metric *m);
 
 /* Text format 0.0.4, or OpenMetrics 1.0 (content types below). */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The monotonic and wall clocks. Code below the loop is passed the time, which comes from here.
- * Threads: any. */
+/* The monotonic and wall clocks. Code below the event loop takes the time as a parameter, which
+ * callers get here. Threads: any. */
 #pragma once
 
 #include <stdint.h>
@@ -9,7 +9,8 @@
 uint64_t monoclock_ms(void);
 uint64_t monoclock_us(void);
 
-/* Wall clock, microseconds since 1970. It may jump: for stamps, never for deadlines. */
+/* Wall clock, microseconds since 1970. It may jump: use it for timestamps, never for
+ * deadlines. */
 uint64_t monoclock_wall_us(void);
 
 static inline uint64_t wallclock_us(void)

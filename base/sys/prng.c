@@ -8,7 +8,7 @@ static uint64_t prng_rotated(uint64_t x, int bits)
     return x << bits | x >> (64 - bits);
 }
 
-/* splitmix64: spreads one number over the state, which must not be all zero. */
+/* splitmix64 expands the seed into the state, which must not be all zero. */
 void prng_seed(struct prng *p, uint64_t seed)
 {
     for (int i = 0; i < 4; i++) {
@@ -37,7 +37,7 @@ uint64_t prng_next(struct prng *p)
 uint64_t prng_below(struct prng *p, uint64_t bound)
 {
     assert(bound > 0);
-    const uint64_t uneven = -bound % bound; /* 2^64 mod bound: the part that would weigh more */
+    const uint64_t uneven = -bound % bound; /* 2^64 mod bound: rejected to avoid modulo bias */
     uint64_t number = prng_next(p);
     while (number < uneven)
         number = prng_next(p);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Seeded pseudo-random numbers (xoshiro256**, Blackman and Vigna 2018): one seed replays one
- * run. For tests, simulation and jitter; never for secrets (entropy.h). Plain data. */
+/* Seeded, reproducible pseudo-random numbers (xoshiro256**, Blackman and Vigna 2018). For
+ * tests, simulation and jitter; never for secrets (entropy.h). Plain data. */
 #pragma once
 
 #include <stdint.h>

@@ -29,7 +29,7 @@ const char *settings_type_name(enum settings_type type)
     return type_names[type];
 }
 
-/* ---- what was meant ---- */
+/* ---- Suggestions for misspelled names ---------------------------------------------------- */
 
 /* Edits (insert, delete, replace, swap neighbours) between two words of at most
  * SETTINGS_WORD_MAX bytes: Damerau-Levenshtein, optimal string alignment. */
@@ -59,13 +59,13 @@ static size_t edit_distance(struct span a, struct span b)
     return rows[a.size % 3][b.size];
 }
 
-/* How far a candidate is from the word; SIZE_MAX: it cannot have been meant. */
+/* The edit distance from word to candidate; SIZE_MAX if it is too large for a suggestion. */
 static size_t setting_distance(struct span word, struct span candidate)
 {
     if (word.size == 0 || word.size > SETTINGS_WORD_MAX || candidate.size > SETTINGS_WORD_MAX)
         return SIZE_MAX;
     size_t distance = edit_distance(word, candidate);
-    struct span part = candidate; /* "resume_window" means "xmpp.resume_window" */
+    struct span part = candidate; /* "resume_window" also matches "xmpp.resume_window" */
     for (size_t dot = span_index(part, '.'); dot < part.size; dot = span_index(part, '.')) {
         part = span_from(part, dot + 1);
         const size_t part_distance = edit_distance(word, part);
@@ -95,14 +95,14 @@ static void setting_say_meant(struct strbuf *why, const char *meant)
         strbuf_printf(why, "; did you mean %s?", meant);
 }
 
-/* ---- text to number ---- */
+/* ---- Parsing values ---------------------------------------------------------------------- */
 
 static struct span setting_shown(struct span text)
 {
     return span_first(text, SETTINGS_SHOWN_MAX);
 }
 
-/* Digits off the front of text; false when there are none or too many. */
+/* Consumes the leading digits of text; false if there are none or too many. */
 static bool setting_take_digits(struct span *text, uint64_t *ret_number)
 {
     uint64_t number = 0;
@@ -250,7 +250,7 @@ static int setting_check_text(const struct settings_key *key, struct span text,
     return 0;
 }
 
-/* ---- the struct ---- */
+/* ---- Storing values ---------------------------------------------------------------------- */
 
 static void setting_store(const struct settings_key *key, void *values, uint64_t number)
 {
@@ -301,7 +301,7 @@ static uint64_t setting_load(const struct settings_key *key, const void *values)
     return 0;
 }
 
-/* values NULL: only checks. */
+/* Only validates if values is NULL. */
 static int setting_apply(const struct settings_key *key, void *values, struct span text,
                          struct strbuf *why)
 {

@@ -33,11 +33,11 @@ struct settings_key {
     const char *name; /* dotted */
     const char *help; /* one sentence for the manual */
     enum settings_type type;
-    bool is_secret;             /* a text that is not to be shown */
+    bool is_secret;             /* the value is never displayed */
     size_t offset;              /* of the field in the settings struct */
-    size_t room;                /* texts: size of the array; others: size of the field */
+    size_t room;                /* size of the field, or of the text array */
     const char *standard;       /* the default, as text */
-    const char *min, *max;      /* numbers, as text, both allowed values; texts: NULL */
+    const char *min, *max;      /* inclusive bounds, as text; NULL for text settings */
     const char *const *choices; /* ends with NULL */
 };
 
@@ -75,28 +75,29 @@ struct settings_table {
         .standard = (standard_), .choices = (choices_)                                         \
     }
 
-/* Fills a settings struct with its defaults. A default that its own row refuses aborts. */
+/* Fills a settings struct with its defaults. Aborts if a default is invalid. */
 void settings_reset(const struct settings_table *t, void *values);
 
-/* Sets one field from text. Returns 0, ERR_NOT_FOUND for an unknown name or ERR_INVALID for
- * a bad value; then nothing has changed and why says what was wrong and what was meant. */
+/* Sets one field from text. Returns 0, ERR_NOT_FOUND for an unknown name or ERR_INVALID for a
+ * bad value. On error nothing changes, and why gets a message, with a suggestion if there is
+ * one. */
 int settings_set(const struct settings_table *t, void *values, struct span name,
                  struct span text, struct strbuf *ret_why);
 
-/* Checks without setting; the same answers. */
+/* Validates like settings_set(), without changing anything. */
 int settings_check(const struct settings_table *t, struct span name, struct span text,
                    struct strbuf *ret_why);
 
-/* Back to the default. Returns 0 or ERR_NOT_FOUND. */
+/* Resets one field to its default. Returns 0 or ERR_NOT_FOUND. */
 int settings_unset(const struct settings_table *t, void *values, struct span name);
 
-/* NULL when there is none. */
+/* NULL if there is no such key. */
 const struct settings_key *settings_find(const struct settings_table *t, struct span name);
 
 /* Appends the value as text, in the form settings_set() takes. */
 void settings_get_text(const struct settings_key *key, const void *values, struct strbuf *out);
 
-/* Each key in the order of the table. */
+/* Visits each key, in table order. */
 void settings_walk(const struct settings_table *t,
                    void (*each)(const struct settings_key *key, void *arg), void *arg);
 

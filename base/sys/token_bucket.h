@@ -8,7 +8,7 @@
 #include <stdint.h>
 
 struct token_bucket {
-    int64_t left; /* negative: ahead of the rate */
+    int64_t left; /* negative: over the rate limit */
     uint64_t at_ms;
 };
 

@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <sys/types.h>
 
-/* Not there without jemalloc; its own header would demand it. */
+/* Weak, so it is NULL without jemalloc. jemalloc's own header would make it required. */
 extern int mallctl(const char *name, void *former, size_t *former_size, void *value,
                    size_t value_size) __attribute__((weak));
 

@@ -6,7 +6,7 @@
 
 #include "base/util/mem.h"
 
-enum { ARENA_BLOCK_SIZE = 2048 }; /* most stanzas fit one */
+enum { ARENA_BLOCK_SIZE = 2048 }; /* most stanzas fit in one block */
 
 struct arena_block {
     struct arena_block *next;

@@ -16,22 +16,22 @@ struct arena {
     size_t size;                /* bytes handed out since the last reset */
 };
 
-/* An arena is ready when zeroed. */
+/* Frees all memory. A zeroed arena is valid and empty. */
 void arena_done(struct arena *a);
 
 /* The same, and overwrites the contents; for passwords. */
 void arena_wipe(struct arena *a);
 
-/* Forgets all allocations; keeps one block for the next round. */
+/* Discards all allocations, but keeps one block for reuse. */
 void arena_reset(struct arena *a);
 
 /* Zeroed memory, aligned for any type. size may be 0. */
 void *arena_zeroed(struct arena *a, size_t size);
 
-/* A copy of the bytes with a NUL behind them (not counted in the span). */
+/* Copies the bytes and appends a NUL, which the span's size does not count. */
 struct span arena_copy(struct arena *a, struct span bytes);
-/* The same for fields of generated structs, whose texts are `char *` and are never written to.
- * SPAN_NONE: NULL. */
+/* The same for fields of generated structs, whose strings are `char *` but never modified.
+ * Returns NULL for SPAN_NONE. */
 char *arena_text(struct arena *a, struct span text);
 
 static inline size_t arena_size(const struct arena *a)

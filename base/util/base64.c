@@ -47,7 +47,7 @@ int base64_decode(struct strbuf *out, struct span text)
     size_t size = 0;
     for (size_t i = 0; i < text.size; i += 4) {
         size_t digits = 4;
-        if (i + 4 == text.size) /* padding ends the text and stands nowhere else */
+        if (i + 4 == text.size) /* padding is valid only at the end */
             while (digits > 2 && text.ptr[i + digits - 1] == '=')
                 digits--;
         uint32_t bits = 0;

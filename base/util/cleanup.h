@@ -2,12 +2,12 @@
 /* Scope-bound release of locals (GCC and Clang `cleanup` attribute). */
 #pragma once
 
-/* Declare a local that FN releases on every way out of the scope. FN takes the
- * address of the local and accepts a local that was never filled in. */
+/* Declares a local that FN releases whenever it goes out of scope. FN takes the local's
+ * address, and must accept a local that still has its initial value. */
 #define CLEANUP(fn) __attribute__((cleanup(fn), unused))
 
-/* Hand an owned pointer on: yields its value and leaves NULL behind, so that
- * the local's cleanup has nothing left to do. */
+/* Transfers ownership: yields the pointer and sets the variable to NULL, so that its cleanup
+ * does nothing. */
 #define STEAL(ptr)                                                                             \
     __extension__({                                                                            \
         __typeof__(ptr) stolen_ = (ptr);                                                       \

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Bounded reading of wire data.
  *
- * A cursor borrows its bytes. The first read past the end marks it short; from
- * then on every read yields zero and moves nothing, so a parser reads all its
- * fields in a row and asks once, at the end, whether they were there. */
+ * A cursor borrows its bytes. The first read past the end sets is_short; after that every read
+ * returns zero and does not advance. A parser can thus read all its fields and check is_short
+ * once at the end. */
 #pragma once
 
 #include <stdbool.h>
@@ -13,7 +13,7 @@
 struct cursor {
     const uint8_t *pos;
     const uint8_t *end;
-    bool is_short; /* some read wanted more than there was */
+    bool is_short; /* a read went past the end */
 };
 
 static inline struct cursor cursor_of(const void *bytes, size_t size)
@@ -26,7 +26,7 @@ static inline size_t cursor_left(const struct cursor *c)
     return (size_t)(c->end - c->pos);
 }
 
-/* Skips size bytes and returns where they start, or NULL when they are not all there. */
+/* Skips size bytes and returns their start, or NULL if fewer remain. */
 static inline const uint8_t *cursor_take(struct cursor *c, size_t size)
 {
     if (c->is_short || cursor_left(c) < size) {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Decimal numbers in text: digits alone, no sign, no space. */
+/* Decimal numbers in text: digits only, no sign or whitespace. */
 #pragma once
 
 #include <stdint.h>
@@ -8,7 +8,7 @@
 #include "base/util/err.h"
 #include "base/util/span.h"
 
-/* Returns 0, or ERR_INVALID for anything else or what does not fit. */
+/* Returns 0, or ERR_INVALID for other characters or overflow. */
 static inline int decimal_u64(struct span text, uint64_t *ret_number)
 {
     uint64_t number = 0;

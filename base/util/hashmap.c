@@ -11,7 +11,7 @@ enum { HASHMAP_SMALLEST = 4 };
 
 struct hashmap_slot {
     uint64_t hash;
-    char *key; /* NULL: free */
+    char *key; /* NULL: empty slot */
     size_t key_size;
     void *value;
 };
@@ -22,7 +22,7 @@ static pthread_once_t secret_once = PTHREAD_ONCE_INIT;
 static void secret_draw(void)
 {
     if (getrandom(secret, sizeof(secret), 0) != (ssize_t)sizeof(secret))
-        abort(); /* without it chosen keys would collide */
+        abort(); /* a predictable key would allow hash flooding */
 }
 
 /* The four words of SipHash's state, which the compiler keeps in registers. */
@@ -58,7 +58,7 @@ static inline struct sip sip_word(struct sip v, uint64_t word)
     return v;
 }
 
-/* SipHash-1-3 (Aumasson and Bernstein, 2012): one round a word, three at the end. */
+/* SipHash-1-3 (Aumasson and Bernstein, 2012): one round per word, three at the end. */
 uint64_t hashmap_hash(struct span key)
 {
     (void)pthread_once(&secret_once, secret_draw);
@@ -150,7 +150,7 @@ void *hashmap_remove(struct hashmap *m, struct span key)
     m->slots[hole] = (struct hashmap_slot){0};
     m->count--;
 
-    /* Whatever stood behind the hole and can no longer be reached moves into it. */
+    /* Backward-shift deletion: move up later entries that the hole would make unreachable. */
     for (size_t i = (hole + 1) & (m->capacity - 1); m->slots[i].key;
          i = (i + 1) & (m->capacity - 1)) {
         const size_t home = m->slots[i].hash & (m->capacity - 1);

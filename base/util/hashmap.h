@@ -18,21 +18,21 @@ struct hashmap {
     size_t capacity; /* a power of two, or 0 */
 };
 
-/* A map is ready when zeroed. Releases keys and table, not the values. */
+/* Frees the keys and the table, but not the values. A zeroed map is valid and empty. */
 void hashmap_done(struct hashmap *m);
 
 /* The value, or NULL. */
 void *hashmap_find(const struct hashmap *m, struct span key);
 
-/* Sets the value (not NULL) of a key; returns the former one, or NULL. */
+/* Sets a key's value, which must not be NULL. Returns the previous value, or NULL. */
 void *hashmap_set(struct hashmap *m, struct span key, void *value);
 
 /* Removes a key; returns its value, or NULL when it was not there. */
 void *hashmap_remove(struct hashmap *m, struct span key);
 
-/* Walks the map in no order: start with *position = 0. False at the end. The map must
- * not grow or shrink meanwhile, except that the entry just returned may be removed only
- * after the walk. Key and value are borrowed; either out pointer may be NULL. */
+/* Iterates in unspecified order; start with *position = 0. Returns false at the end. Do not add
+ * or remove entries during the iteration, not even the one just returned. Key and value are
+ * borrowed; either out pointer may be NULL. */
 bool hashmap_next(const struct hashmap *m, size_t *position, struct span *ret_key,
                   void **ret_value);
 

@@ -4,5 +4,5 @@
 
 #include "base/util/span.h"
 
-/* Writes two digits a byte, and no NUL; returns them. */
+/* Writes two digits per byte, without a NUL. Returns their span. */
 struct span hex_write(struct span bytes, char *ret_digits);

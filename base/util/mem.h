@@ -16,7 +16,7 @@ static inline void *mem_zeroed(size_t count, size_t size)
     return memory;
 }
 
-/* realloc() to count objects of size bytes, that aborts; new bytes are not zeroed. */
+/* realloc() for count objects of size bytes; aborts on failure. New bytes are not zeroed. */
 static inline void *mem_resized(void *old, size_t count, size_t size)
 {
     void *memory = reallocarray(old, count ? count : 1, size);
@@ -25,7 +25,7 @@ static inline void *mem_resized(void *old, size_t count, size_t size)
     return memory;
 }
 
-/* Copies size bytes and adds a NUL behind them; the caller frees. */
+/* Copies size bytes and appends a NUL; the caller frees the copy. */
 static inline char *mem_text(const void *bytes, size_t size)
 {
     char *copy = mem_zeroed(size + 1, 1);
@@ -34,7 +34,7 @@ static inline char *mem_text(const void *bytes, size_t size)
     return copy;
 }
 
-/* For CLEANUP() on a local that malloc() or one of the above filled. */
+/* For CLEANUP() on a pointer from malloc() or one of the functions above. */
 static inline void mem_release(void *pointer_to_pointer)
 {
     free(*(void **)pointer_to_pointer);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Borrowed bytes: pointer and size, never NUL-terminated by contract.
+/* Borrowed bytes: a pointer and a size, with no guarantee of a terminating NUL.
  *
- * Wire text travels as spans. A span does not own its bytes; whoever hands one out says
- * how long they live. An absent value is SPAN_NONE (ptr NULL), an empty one has a ptr. */
+ * Protocol text is passed as spans. A span does not own its bytes; the function that returns
+ * one documents their lifetime. An absent value is SPAN_NONE (ptr NULL); an empty one has a
+ * non-NULL ptr. */
 #pragma once
 
 #include <stdbool.h>
@@ -24,7 +25,7 @@ static inline struct span span_of(const void *bytes, size_t size)
     return (struct span){bytes, size};
 }
 
-/* Of a C string; SPAN_NONE for NULL. */
+/* The span of a C string; SPAN_NONE for NULL. */
 static inline struct span span_text(const char *text)
 {
     return text ? (struct span){text, strlen(text)} : SPAN_NONE;
@@ -45,7 +46,7 @@ static inline bool span_is(struct span s, const char *text)
     return span_equal(s, span_text(text));
 }
 
-/* memcmp() order, a shorter prefix first. */
+/* memcmp() order; a prefix sorts before the longer span. */
 static inline int span_compare(struct span a, struct span b)
 {
     const size_t size = a.size < b.size ? a.size : b.size;
@@ -65,7 +66,7 @@ static inline struct span span_from(struct span s, size_t from)
     return from < s.size ? span_of(s.ptr + from, s.size - from) : span_of(s.ptr + s.size, 0);
 }
 
-/* The first `size` bytes, or all there are. */
+/* The first `size` bytes, or the whole span if it is shorter. */
 static inline struct span span_first(struct span s, size_t size)
 {
     return span_of(s.ptr, size < s.size ? size : s.size);

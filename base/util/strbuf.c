@@ -34,7 +34,7 @@ void strbuf_clear(struct strbuf *b)
 void strbuf_grow(struct strbuf *b, size_t more)
 {
     const size_t wanted = b->size + more + 1;
-    assert(wanted > more); /* sizes from outside were limited long before */
+    assert(wanted > more); /* no overflow: callers limit untrusted sizes */
 
     size_t capacity = b->capacity ? b->capacity : STRBUF_SMALLEST;
     while (capacity < wanted)
@@ -82,7 +82,7 @@ void strbuf_printf(struct strbuf *b, const char *format, ...)
     const int size = vsnprintf(NULL, 0, format, args);
     va_end(args);
     if (size < 0)
-        abort(); /* a broken format is our bug */
+        abort(); /* an invalid format string is a bug */
 
     char *room = strbuf_reserve(b, (size_t)size);
     va_start(args, format);

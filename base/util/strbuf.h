@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A growing byte buffer that owns its bytes. They are kept NUL-terminated for the
- * convenience of logs and printf; size does not count that NUL.
+/* A growable byte buffer that owns its bytes. They are always NUL-terminated, for logs and
+ * printf; size does not count that NUL.
  *
- * Plain data: init with {0}, release with strbuf_done() or CLEANUP(strbuf_done).
- * Growth aborts on lack of memory: hold outside sizes against a limit first. */
+ * Plain data: init with {0}, release with strbuf_done() or CLEANUP(strbuf_done). Growth aborts
+ * if memory runs out, so check untrusted sizes against a limit first. */
 #pragma once
 
 #include <stdint.h>
@@ -11,7 +11,7 @@
 #include "base/util/span.h"
 
 struct strbuf {
-    char *data; /* NULL while nothing was ever added */
+    char *data; /* NULL until the first append */
     size_t size;
     size_t capacity;
 };
@@ -21,15 +21,15 @@ void strbuf_done(struct strbuf *b);
 /* The same, and overwrites the contents; for passwords. */
 void strbuf_wipe(struct strbuf *b);
 
-/* Makes it empty; keeps the memory. */
+/* Empties the buffer but keeps its memory. */
 void strbuf_clear(struct strbuf *b);
 
 void strbuf_grow(struct strbuf *b, size_t more); /* for strbuf_reserve() */
 
-/* Room for at least `more` bytes behind size; returns where they begin. */
+/* Reserves at least `more` bytes after the contents, and returns their start. */
 static inline char *strbuf_reserve(struct strbuf *b, size_t more)
 {
-    if (more >= b->capacity - b->size) /* one is for the NUL */
+    if (more >= b->capacity - b->size) /* one byte is for the NUL */
         strbuf_grow(b, more);
     return b->data + b->size;
 }

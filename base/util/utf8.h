@@ -9,7 +9,7 @@
 
 struct arena;
 
-/* Whether all of it is UTF-8. A NUL byte is a character like any other here. */
+/* Whether all of the text is valid UTF-8. NUL counts as a valid character. */
 static inline bool utf8_is_valid(struct span text)
 {
     static const uint32_t smallest[] = {0, 0x80, 0x800, 0x10000};
@@ -30,7 +30,7 @@ static inline bool utf8_is_valid(struct span text)
     return true;
 }
 
-/* The longest beginning of valid UTF-8 that has at most max bytes and splits no character. */
+/* The longest prefix of valid UTF-8 text that has at most max bytes and splits no character. */
 static inline struct span utf8_cut(struct span text, size_t max)
 {
     if (text.size <= max)
@@ -40,7 +40,7 @@ static inline struct span utf8_cut(struct span text, size_t max)
     return span_first(text, max);
 }
 
-/* Replaces each byte that is not part of a character with '?', such as what "%.40s" left. */
+/* Replaces each invalid byte with '?', for example after "%.40s" has split a character. */
 static inline void utf8_repair(char *text)
 {
     for (struct span rest = span_text(text); rest.size > 0;) {

@@ -7,8 +7,8 @@
 
 #include "base/util/span.h"
 
-/* Size of the well-formed UTF-8 character at the start of bytes, 0 when there is none; the
- * character itself in ret. RFC 3629. */
+/* Decodes the UTF-8 character at the start of bytes into ret_character. Returns its size, or 0
+ * if it is missing or malformed. */
 static inline size_t utf8char_size(struct span bytes, uint32_t *ret_character)
 {
     static const uint32_t smallest[] = {0, 0, 0x80, 0x800, 0x10000};
