@@ -26,25 +26,25 @@
 #include "replication/replica.h"
 
 enum {
-    CLUSTER_LOOK_MS = 500, /* between two looks at the node table and the group, and reports */
-    CLUSTER_SOON_MS = 50,  /* while this node gets its first certificate */
-    CLUSTER_HANDOVER_MS = 1000, /* for another node to lead, before this one goes */
+    CLUSTER_LOOK_MS = 500,      /* interval of the periodic check and health report */
+    CLUSTER_SOON_MS = 50,       /* the same, until this node has a certificate */
+    CLUSTER_HANDOVER_MS = 1000, /* wait for a leadership transfer at shutdown */
     CLUSTER_HANDOVER_LOOK_MS = 20,
-    CLUSTER_ANSWER_MS = 1000, /* for what other nodes have asked, before this one goes */
-    CLUSTER_MAIL_MAX = 65536, /* messages of the replica on their way to the links */
+    CLUSTER_ANSWER_MS = 1000, /* wait for other nodes' open calls at shutdown */
+    CLUSTER_MAIL_MAX = 65536, /* replica messages queued for the links */
 };
 
 struct cluster {
     struct cluster_config config;
     struct join_client_self self;
-    char *texts[6 + CLUSTER_ADDRESSES_MAX]; /* what config and self point to */
+    char *texts[6 + CLUSTER_ADDRESSES_MAX]; /* strings that config and self point to */
     const char *addresses[CLUSTER_ADDRESSES_MAX];
     struct loop *loop;
     bool is_started;
     struct shared_ref nodes;
     uint16_t port;
 
-    /* Of the loop's thread. */
+    /* Cluster thread only. */
     struct replica *replica;
     struct links *links;
     struct link_context service;
@@ -52,23 +52,23 @@ struct cluster {
     struct cert_renewal identity;
     struct nodeview view;
     struct member_cache book;
-    struct cluster_report own; /* the last of this node */
+    struct cluster_report own; /* this node's last report */
     struct livelink live;
     struct voters voters;
     struct leases leases;
     struct failover_driver standings;
-    struct replica_group asked;  /* the replica's while it is asked */
-    struct replica_group group;  /* what it told last */
-    uint64_t commit_index;       /* of that time */
-    struct join_client *joining; /* NULL: none is under way */
+    struct replica_group asked;  /* lent to replica_look() */
+    struct replica_group group;  /* its last result */
+    uint64_t commit_index;       /* as of the last check */
+    struct join_client *joining; /* NULL: no join in progress */
     struct checkpointpull pull;
     struct wheel_timer look, leave_end;
-    uint64_t judged_index; /* of the last verdict */
+    uint64_t judged_index; /* of the last divergence logged */
     bool is_closing;
-    uint64_t leaving_ms; /* since when; 0: not yet */
+    uint64_t leaving_ms; /* when shutdown began; 0: not yet */
 };
 
-/* ---- Messages of the replica ------------------------------------------------------------ */
+/* ---- Messages from the replica ----------------------------------------------------------- */
 
 struct cluster_mail {
     struct message message;
@@ -101,7 +101,7 @@ void cluster_send(struct cluster *c, uint64_t to, struct span message)
     mail->size = message.size;
     memcpy(mail->bytes, message.ptr, message.size);
     if (loop_post(c->loop, &mail->message) < 0)
-        free(mail); /* the replicas mend what is lost */
+        free(mail); /* replication recovers from lost messages */
 }
 
 struct cluster_want {
@@ -126,7 +126,7 @@ void cluster_want_state(struct cluster *c, uint64_t index, uint64_t from)
     want->index = index;
     want->from = from;
     if (loop_post(c->loop, &want->message) < 0)
-        free(want); /* it is said again */
+        free(want); /* the replica repeats the request */
 }
 
 void cluster_outrun(void *arg)
@@ -136,7 +136,7 @@ void cluster_outrun(void *arg)
              "will restart");
 }
 
-/* ---- How this node is ------------------------------------------------------------------- */
+/* ---- Health reports ---------------------------------------------------------------------- */
 
 static void cluster_look_at_self(const struct cluster *c, struct cluster_report *ret)
 {
@@ -158,10 +158,10 @@ static void cluster_tell_others(struct cluster *c)
                              strbuf_span(&bytes));
 }
 
-/* What has just been seen must not wait for the next look. */
+/* Runs the periodic check now, for an event that must not wait for the timer. */
 static void cluster_hurry(struct cluster *c)
 {
-    if (wheel_is_set(&c->look)) /* else a look is under way */
+    if (wheel_is_set(&c->look)) /* otherwise a check is in progress */
         wheel_set(loop_wheel(c->loop), &c->look, loop_now_ms(c->loop));
 }
 
@@ -182,7 +182,7 @@ static void cluster_heard(struct cluster *c, uint64_t from, struct span message)
         cluster_hurry(c);
 }
 
-/* ---- Looking ---------------------------------------------------------------------------- */
+/* ---- The periodic check ------------------------------------------------------------------ */
 
 static void cluster_set_live_nodes(struct cluster *c)
 {
@@ -218,7 +218,7 @@ static void cluster_group_told(struct replica_group *group, void *owner)
         cluster_leave(c);
         return;
     }
-    cluster_look_at_self(c, report); /* first: what it has applied is in the view then */
+    cluster_look_at_self(c, report); /* first, so the view covers its applied index */
     nodeview_read(&c->view, replica_view(c->replica), &c->group);
     c->commit_index = report->commit_index;
     leases_report(&c->leases, &c->view, c->links, &c->group, report, loop_now_ms(c->loop));
@@ -276,7 +276,7 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
         log_warn("cluster: no link", LOG_STR("peer", name), LOG_STR("why", why), LOG_RC(rc));
     livemesh_link_changed(livelink_mesh(&c->live), peer, is_up, rc == UV_ECONNREFUSED,
                           loop_now_ms(c->loop));
-    if (is_news && !c->is_closing) /* who has no link may need ours */
+    if (is_news && !c->is_closing) /* other nodes choose relays from our list of links */
         cluster_tell_others(c);
     if (leases_link(&c->leases, peer, rc))
         cluster_hurry(c);
@@ -391,7 +391,7 @@ void cluster_join(struct cluster *c, struct cluster_join *join)
     loop_reply(c->loop, &join->message);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Startup and shutdown ---------------------------------------------------------------- */
 
 static char *cluster_keep(struct cluster *c, const char *text)
 {
@@ -480,7 +480,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     c->asked.told = cluster_group_told;
     if (rc == 0)
         wheel_set(loop_wheel(c->loop), &c->look, loop_now_ms(c->loop));
-    /* The links are open: it takes the thread to close them again. */
+    /* Start the thread even after an error: only it can close the open links. */
     const int started = loop_start(c->loop);
     c->is_started = started == 0;
     return rc < 0 ? rc : started;
@@ -497,7 +497,8 @@ static void cluster_go(struct cluster *c)
     wheel_set(loop_wheel(c->loop), &c->leave_end, loop_now_ms(c->loop) + CLUSTER_ANSWER_MS);
 }
 
-/* A leader that goes hands over first: else everybody waits for an election. */
+/* A leader transfers leadership before it stops, so that the others need not wait for an
+ * election timeout. */
 static void cluster_leave(struct cluster *c)
 {
     const uint64_t now_ms = loop_now_ms(c->loop);
@@ -516,9 +517,9 @@ static void cluster_leave(struct cluster *c)
         cluster_go(c);
 }
 
-/* The replica was closed before, and tells nothing about the group any more. Or a node at the
- * door waits for an entry of the log, which without a majority only the replica's end answers.
- */
+/* Shutdown timed out. If the links are open, the replica was closed first and no longer reports
+ * the Raft group. Otherwise a joining node's call is waiting for a commit, and without a quorum
+ * only closing the replica ends it. */
 static void cluster_leave_overdue(struct wheel_timer *timer, void *arg)
 {
     struct cluster *c = arg;
@@ -539,7 +540,7 @@ static void cluster_close_came(struct message *self, void *owner)
     c->leave_end = (struct wheel_timer){.expired = cluster_leave_overdue, .arg = c};
     wheel_set(loop_wheel(c->loop), &c->leave_end,
               loop_now_ms(c->loop) + CLUSTER_HANDOVER_MS + CLUSTER_LOOK_MS);
-    if (wheel_is_set(&c->look)) /* else the group is being asked: the answer goes on */
+    if (wheel_is_set(&c->look)) /* otherwise cluster_group_told() continues the shutdown */
         cluster_look_due(&c->look, c);
 }
 

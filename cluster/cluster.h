@@ -29,8 +29,8 @@ void cluster_want_state(struct cluster *c, uint64_t index, uint64_t from);
 /* Usable directly as replica_events.outrun: warns the operator. */
 void cluster_outrun(void *arg);
 
-/* Opens the port and starts the thread. The replica is borrowed until closed(). A failure adds
- * a sentence to why. */
+/* Opens the port and starts the thread. The replica is borrowed until closed(). On failure, why
+ * gets an error message. */
 int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why);
 void cluster_close(struct cluster *c);
 /* cluster_halt() closes the cluster if needed and blocks until it has stopped. Then free the

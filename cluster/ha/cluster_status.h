@@ -19,7 +19,7 @@ struct cluster_report {
     size_t reached_count;
     uint64_t check_index, check_hash; /* replication/state/statecheck.h */
     uint64_t still_ms;                /* longest stall of a critical thread */
-    uint64_t gone[LIVENESS_GONE_MAX]; /* nodes that it finds dead */
+    uint64_t gone[LIVENESS_GONE_MAX]; /* nodes that it considers dead */
     size_t gone_count;
     bool is_leaving; /* orderly shutdown: its last report */
     char version[CLUSTER_NAME_SIZE];
@@ -29,22 +29,22 @@ struct cluster_report {
 struct cluster_node {
     uint64_t id;
     char name[CLUSTER_NAME_SIZE];
-    char address[CLUSTER_ADDRESS_SIZE]; /* the first */
+    char address[CLUSTER_ADDRESS_SIZE]; /* its first address */
     char group[CLUSTER_GROUP_SIZE];
     bool is_witness, is_self;
     bool is_removed;           /* removed from the table, but still in the Raft group */
     bool is_member, is_voter;  /* of the Raft group, as this node knows it */
-    bool is_up;                /* it is this one, or has a link to it */
+    bool is_up;                /* is this node, or our link to it is up */
     bool is_down;              /* in the log: its users are served elsewhere */
     enum failover_state state; /* as decided by the leader, with the reason */
     enum failover_reason state_reason;
     enum failover_state logged_state; /* without a quorum: the one that `state` replaces */
-    uint64_t state_us;                /* stamp of its last change */
+    uint64_t state_us;                /* time of the last state change */
     uint64_t late_ms;                 /* apply lag */
     uint64_t silent_ms;               /* since its last report; UINT64_MAX: none ever */
     int64_t clock_ahead_ms;           /* approximate offset of its wall clock from ours */
     char why[CLUSTER_TEXT_SIZE];      /* why there is no link */
-    struct cluster_report report;     /* the last */
+    struct cluster_report report;     /* its last report */
 };
 
 /* Immutable. A removed node is listed until it has left the Raft group. */

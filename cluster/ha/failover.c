@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/ha/failover.h"
 
-/* ---- Words ------------------------------------------------------------------------------ */
+/* ---- Display names ----------------------------------------------------------------------- */
 
 const char *failover_state_text(enum failover_state state)
 {
@@ -63,7 +63,7 @@ bool failover_is_serving(enum failover_state state)
 
 /* ---- One node --------------------------------------------------------------------------- */
 
-/* A new leader's clock may be behind the stamps of the former one. */
+/* A new leader's clock may be behind the previous leader's timestamps. */
 static bool failover_has_passed(uint64_t since_us, uint64_t period_us, uint64_t now_us)
 {
     return now_us > since_us && now_us - since_us >= period_us;
@@ -89,7 +89,7 @@ static bool failover_is_gone(const struct failover_node *n)
     return n->health == FAILOVER_HEALTH_GONE || n->health == FAILOVER_HEALTH_STOPPED;
 }
 
-/* It has started anew since its state was found. */
+/* Whether the node has restarted since its state was set. */
 static bool failover_has_restarted(const struct failover_node *n)
 {
     return n->epoch != n->epoch_now;
@@ -100,11 +100,11 @@ static bool failover_is_drained(const struct failover_node *n)
     return n->order == FAILOVER_ORDER_FAILOVER || n->order == FAILOVER_ORDER_DRAIN;
 }
 
-/* What ails it, told of itself and of who stands in for it. */
+/* The reason code for a node's failure. failover_peer_reason() gives the one for its backup. */
 static enum failover_reason failover_own_reason(const struct failover_node *n)
 {
     static const enum failover_reason reasons[] = {
-        [FAILOVER_HEALTH_OK] = FAILOVER_CRITICAL_SERVICE_DOWN, /* it was */
+        [FAILOVER_HEALTH_OK] = FAILOVER_CRITICAL_SERVICE_DOWN, /* has since recovered */
         [FAILOVER_HEALTH_GONE] = FAILOVER_LOST,
         [FAILOVER_HEALTH_STOPPED] = FAILOVER_STOPPED,
         [FAILOVER_HEALTH_STARTING] = FAILOVER_INITIALIZATION,
@@ -127,9 +127,9 @@ static enum failover_reason failover_peer_reason(const struct failover_node *n)
     return reasons[n->health];
 }
 
-/* ---- Somebody stands in, or nobody can -------------------------------------------------- */
+/* ---- Failing over ------------------------------------------------------------------------ */
 
-/* The state of the node whose users are away. */
+/* Sets the state of a node whose users are served by its backup. */
 static void failover_stay_away(struct failover_node *away, uint64_t now_us)
 {
     const bool is_new = failover_has_restarted(away) || away->state == FAILOVER_DOWN ||
@@ -148,11 +148,11 @@ static void failover_stay_away(struct failover_node *away, uint64_t now_us)
         failover_become(away, FAILOVER_FAILED_OVER, FAILOVER_CRITICAL_SERVICE_DOWN, now_us);
 }
 
-/* From now on `backup`, which is well, serves the users of both. */
+/* Makes `backup`, which is healthy, serve the users of both nodes. */
 static void failover_stand_in(struct failover_node *away, struct failover_node *backup,
                               uint64_t now_us)
 {
-    backup->is_order_done = true; /* somebody has to serve */
+    backup->is_order_done = true; /* drop its own order: one node must serve */
     failover_become(backup, FAILOVER_BACKUP, failover_peer_reason(away), now_us);
     failover_stay_away(away, now_us);
 }
@@ -165,8 +165,8 @@ static void failover_fail(struct failover_node *n, enum failover_reason reason, 
         failover_become(n, FAILOVER_FAILED_MODE, reason, now_us);
 }
 
-/* Who of the two can serve, if only one can: then it does, and true is returned. If none can,
- * both have failed, for this reason. */
+/* Handles failures in a pair. If one node is healthy, it becomes the backup. If neither is,
+ * both fail with `reason`. Returns false, changing nothing, if both are healthy. */
 static bool failover_settle(struct failover_node *one, struct failover_node *other,
                             enum failover_reason reason, uint64_t now_us)
 {
@@ -186,7 +186,7 @@ static bool failover_settle(struct failover_node *one, struct failover_node *oth
 static void failover_be_normal(struct failover_node *one, struct failover_node *other,
                                uint64_t now_us)
 {
-    one->is_order_done = !failover_is_drained(one); /* that comes next */
+    one->is_order_done = !failover_is_drained(one); /* a failover or drain stays pending */
     other->is_order_done = !failover_is_drained(other);
     failover_become(one, FAILOVER_NORMAL, FAILOVER_NO_REASON, now_us);
     failover_become(other, FAILOVER_NORMAL, FAILOVER_NO_REASON, now_us);
@@ -239,7 +239,7 @@ static void failover_step_going(struct failover_node *away, struct failover_node
     }
 }
 
-/* Who stood in has failed itself. */
+/* The backup node has failed too. */
 static void failover_lose_backup(struct failover_node *away, struct failover_node *backup,
                                  uint64_t now_us)
 {
@@ -264,7 +264,7 @@ static void failover_step_away(struct failover_node *away, struct failover_node 
     }
     if (failover_has_restarted(backup))
         failover_become(backup, FAILOVER_BACKUP, FAILOVER_INITIALIZATION, now_us);
-    backup->is_order_done = true; /* it cannot go as well */
+    backup->is_order_done = true; /* the backup cannot be drained too */
     failover_stay_away(away, now_us);
     if (!failover_is_healthy(away) || failover_is_drained(away))
         return;
@@ -296,7 +296,7 @@ static void failover_step_affected(struct failover_node *broken, struct failover
         failover_be_normal(broken, active, now_us);
 }
 
-/* Why it fails still. */
+/* The reason code for a node that is still failed. */
 static enum failover_reason failover_failed_reason(const struct failover_node *n)
 {
     if (n->state != FAILOVER_FAILED_MODE)
@@ -304,8 +304,8 @@ static enum failover_reason failover_failed_reason(const struct failover_node *n
     return failover_has_restarted(n) ? FAILOVER_UNKNOWN_REASON : n->reason;
 }
 
-/* Nobody could serve, or nothing is known yet. When one node can, it waits for the other one a
- * moment: after a power cut both come back at about the same time. */
+/* Both nodes had failed, or their state is not known yet. The first healthy node waits briefly
+ * for the other, because after a power loss both return at about the same time. */
 static void failover_step_failed(struct failover_node *one, struct failover_node *other,
                                  uint64_t now_us)
 {
@@ -331,7 +331,7 @@ static void failover_step_failed(struct failover_node *one, struct failover_node
     }
 }
 
-/* ---- Which phase it is ------------------------------------------------------------------ */
+/* ---- Dispatch by phase ------------------------------------------------------------------- */
 
 static bool failover_is_away(enum failover_state state)
 {
@@ -339,7 +339,7 @@ static bool failover_is_away(enum failover_state state)
            state == FAILOVER_FAILED_OVER_NO_SERVICES || state == FAILOVER_DOWN;
 }
 
-/* The phases in which one node is in trouble; false: it is not `away`. */
+/* Steps the asymmetric phases. Returns false if the states do not match these roles. */
 static bool failover_step_trouble(struct failover_node *away, struct failover_node *backup,
                                   uint64_t fallback_us, uint64_t now_us)
 {

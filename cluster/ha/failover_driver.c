@@ -8,7 +8,7 @@
 #include "replication/replica.h"
 
 enum {
-    FAILOVER_DRIVER_SILENT_MS = 2000, /* four reports: it is not there */
+    FAILOVER_DRIVER_SILENT_MS = 2000, /* four missed reports */
     FAILOVER_DRIVER_SECOND_US = 1000 * 1000,
 };
 
@@ -16,9 +16,9 @@ _Static_assert((int)FAILOVER_DOWN == STORE__NODE_CONDITION__CONDITION_DOWN, "the
 _Static_assert((int)FAILOVER_STOPPED == STORE__NODE_REASON__REASON_STOPPED, "the same numbers");
 _Static_assert((int)FAILOVER_ORDER_DRAIN == STORE__ORDER_KIND__ORDER_DRAIN, "the same numbers");
 
-/* ---- How the nodes are ------------------------------------------------------------------ */
+/* ---- Node health ------------------------------------------------------------------------- */
 
-/* Returns false while a node has just come back: the log is about to say that it is up. */
+/* Returns false if the node has just recovered, but its NodeUp is not in the log yet. */
 static bool failover_driver_health(const struct nodeview *view, const struct liveness *liveness,
                                    const Store__NodeRow *row, uint64_t now_ms,
                                    enum failover_health *ret_health)
@@ -30,7 +30,7 @@ static bool failover_driver_health(const struct nodeview *view, const struct liv
         *ret_health = FAILOVER_HEALTH_OK;
     else if (seen && seen->report.is_leaving)
         *ret_health = FAILOVER_HEALTH_STOPPED;
-    else if (is_silent || (!seen->is_up && row->node_id != view->self)) /* no link to itself */
+    else if (is_silent || (!seen->is_up && row->node_id != view->self)) /* self has no link */
         *ret_health = FAILOVER_HEALTH_GONE;
     else if (seen->report.epoch != row->epoch)
         *ret_health = FAILOVER_HEALTH_STARTING;
@@ -59,7 +59,7 @@ static bool failover_driver_find(const struct nodeview *view, const struct liven
     return failover_driver_health(view, liveness, row, now_ms, &ret_node->health);
 }
 
-/* ---- What the log is told --------------------------------------------------------------- */
+/* ---- Proposing state changes ------------------------------------------------------------- */
 
 struct failover_driver_news {
     Store__NodeState states[CLUSTER_NODES_MAX];
@@ -89,7 +89,8 @@ static void failover_driver_add(struct failover_driver_news *news, const Store__
     news->list[news->count++] = state;
 }
 
-/* The other living node of a group with high availability, or NULL. */
+/* The node's partner in a group with high availability; NULL if it has none, or that was
+ * removed or never started. */
 static const Store__NodeRow *failover_driver_partner(const struct nodeview *view,
                                                      const Store__GroupRow *group,
                                                      uint64_t node_id)
@@ -111,7 +112,7 @@ static void failover_driver_step(const struct nodeview *view, const struct liven
     struct failover_node node, other;
     if (row->is_removed || row->epoch == 0 || (partner && partner->node_id < row->node_id) ||
         !failover_driver_find(view, liveness, row, now_ms, &node))
-        return; /* one of a pair is enough */
+        return; /* a pair is stepped once, from its lower node id */
     if (!partner) {
         failover_step_alone(&node, group && !group->is_ha, now_us);
     } else {

@@ -7,9 +7,9 @@
 #include "cluster/link/links.h"
 #include "replication/replica.h"
 
-enum { LEASES_YIELD_MS = 5000 }; /* between two tries to let another node lead */
+enum { LEASES_YIELD_MS = 5000 }; /* between attempts to transfer leadership */
 
-/* ---- What comes in ---------------------------------------------------------------------- */
+/* ---- Reports and link events ------------------------------------------------------------- */
 
 static size_t leases_rows(const struct nodeview *view, const struct links *links,
                           struct liveness_node ret_nodes[LIVENESS_NODES_MAX])
@@ -66,7 +66,7 @@ bool leases_link(struct leases *l, uint64_t peer, int rc)
     return liveness_link(&l->liveness, peer, rc == UV_ECONNREFUSED);
 }
 
-/* ---- What goes out ---------------------------------------------------------------------- */
+/* ---- Proposing verdicts ------------------------------------------------------------------ */
 
 static void leases_say(struct replica *replica, const struct liveness_verdict *verdict,
                        const Store__NodeRow *row)
@@ -80,7 +80,7 @@ static void leases_say(struct replica *replica, const struct liveness_verdict *v
         down.epoch = verdict->epoch;
         command.body_case = STORE__COMMAND__BODY_NODE_DOWN;
         command.node_down = &down;
-    } else { /* word for word what it said when it started */
+    } else { /* repeat the NodeUp that the node proposed at its start */
         log_info("cluster: a node is up again, it was only unreachable",
                  LOG_STR("peer", row->name));
         up.node_id = verdict->id;
@@ -94,7 +94,7 @@ static void leases_say(struct replica *replica, const struct liveness_verdict *v
     replica_say(replica, &command);
 }
 
-/* Who leads is judged by nobody: if it is not well, another one has to lead. */
+/* Only the leader marks nodes down, so an unhealthy leader must transfer leadership. */
 static void leases_yield(struct leases *l, const struct nodeview *view,
                          const struct replica_group *group, struct replica *replica,
                          uint64_t now_ms)

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-/* ---- What was seen ---------------------------------------------------------------------- */
+/* ---- Observations ------------------------------------------------------------------------ */
 
 static const struct liveness_sighting *liveness_sighting(const struct liveness *l, uint64_t id)
 {
@@ -13,7 +13,8 @@ static const struct liveness_sighting *liveness_sighting(const struct liveness *
     return NULL;
 }
 
-/* Who has left the table makes room: liveness_forget(). Until then the last one has to. */
+/* Finds or adds a node's entry. If the array is full, the last entry is reused until
+ * liveness_forget() drops the nodes that left the table. */
 static struct liveness_sighting *liveness_see(struct liveness *l, uint64_t id)
 {
     const struct liveness_sighting *seen = liveness_sighting(l, id);
@@ -43,7 +44,8 @@ static void liveness_forget(struct liveness *l, const struct liveness_node *node
 
 /* ---- Reports ---------------------------------------------------------------------------- */
 
-/* A node that has passed a mark gets the next one: what is committed by now. */
+/* Measures apply lag. The mark is a commit index that the node must apply; once it has, the
+ * mark moves to the current commit index. Returns the age of an unreached mark, or 0. */
 static uint64_t liveness_mark(struct liveness_sighting *seen, uint64_t applied_index,
                               uint64_t commit_index, uint64_t now_ms)
 {
@@ -88,8 +90,8 @@ bool liveness_link(struct liveness *l, uint64_t id, bool is_refused)
 uint64_t liveness_late_ms(const struct liveness *l, uint64_t id, uint64_t now_ms)
 {
     const struct liveness_sighting *seen = liveness_sighting(l, id);
-    /* A mark is set with a report that has passed the former one, and looked at with the next.
-     */
+    /* A mark is checked only at the node's next report, so a recent mark does not indicate
+     * lag. */
     if (!seen || seen->mark_ms == 0 || now_ms - seen->mark_ms <= LIVENESS_LEADER_GRACE_MS)
         return 0;
     return now_ms - seen->mark_ms;
@@ -101,7 +103,7 @@ bool liveness_is_healthy(const struct liveness *l, uint64_t id, uint64_t now_ms)
     return seen && seen->healthy_ms > 0 && now_ms - seen->healthy_ms < LIVENESS_LEASE_MS;
 }
 
-/* ---- Who is gone ------------------------------------------------------------------------ */
+/* ---- Dead processes ---------------------------------------------------------------------- */
 
 static bool liveness_is_gone(const struct liveness *l, const struct liveness_node *node)
 {
@@ -127,7 +129,7 @@ static bool liveness_says_gone(const struct liveness_sighting *seen, uint64_t id
     return false;
 }
 
-/* This node finds it gone, and so does every other that lives. */
+/* Whether this node and all other healthy nodes consider `node` dead. */
 static bool liveness_all_miss(const struct liveness *l, const struct liveness_node *nodes,
                               size_t count, uint64_t self, const struct liveness_node *node,
                               uint64_t now_ms)
@@ -146,9 +148,10 @@ static bool liveness_all_miss(const struct liveness *l, const struct liveness_no
     return true;
 }
 
-/* ---- Judging ---------------------------------------------------------------------------- */
+/* ---- Verdicts ---------------------------------------------------------------------------- */
 
-/* A new life has a new lease, whatever was seen of the former. */
+/* A new epoch starts a new lease, regardless of what was observed of the previous
+ * incarnation. */
 static void liveness_take_rows(struct liveness *l, const struct liveness_node *nodes,
                                size_t count, uint64_t now_ms)
 {

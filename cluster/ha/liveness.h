@@ -22,7 +22,7 @@
 #include <stdint.h>
 
 enum {
-    LIVENESS_NODES_MAX = 64, /* rows of the node table that are looked at */
+    LIVENESS_NODES_MAX = 64, /* maximum rows of the node table */
     LIVENESS_GONE_MAX = 8,   /* more than a cluster's current nodes */
 
     LIVENESS_LEASE_MS = 4000,        /* eight reports */
@@ -38,7 +38,7 @@ struct liveness_told {
     uint64_t epoch;         /* 0: it is not up yet */
     uint64_t applied_index; /* of the log */
     uint64_t still_ms;      /* longest stall of any of its threads */
-    const uint64_t *gone;   /* nodes it finds dead; borrowed for the call */
+    const uint64_t *gone;   /* nodes it considers dead; borrowed for the call */
     size_t gone_count;
 };
 
@@ -47,7 +47,7 @@ struct liveness_sighting {
     uint64_t id;
     uint64_t row_epoch, since_ms; /* the epoch in its row, and since when */
     uint64_t epoch;               /* of its last healthy report */
-    uint64_t healthy_ms;          /* when that came; 0: never */
+    uint64_t healthy_ms;          /* when that arrived; 0: never */
     uint64_t healthy_since_ms;    /* start of its unbroken healthy reports */
     uint64_t mark_index, mark_ms; /* a commit index it has not applied, and when */
     uint64_t said_ms;             /* when a verdict was last proposed; 0: never */
@@ -94,7 +94,7 @@ size_t liveness_judge(struct liveness *l, const struct liveness_node *nodes, siz
                       uint64_t self, uint64_t term, uint64_t now_ms,
                       struct liveness_verdict ret_verdicts[LIVENESS_NODES_MAX]);
 
-/* The nodes that this one finds dead, for its report; at most LIVENESS_GONE_MAX. */
+/* The nodes that this node considers dead, for its report; at most LIVENESS_GONE_MAX. */
 size_t liveness_gone(const struct liveness *l, const struct liveness_node *nodes, size_t count,
                      uint64_t ret_gone[LIVENESS_GONE_MAX]);
 

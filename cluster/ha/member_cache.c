@@ -69,7 +69,7 @@ void member_cache_done(struct member_cache *b)
     arena_done(&b->arena);
 }
 
-/* After a failure the next change tries again. */
+/* Writes the file if its contents changed. A failed write is retried at the next change. */
 static void member_cache_write(struct member_cache *b, const struct links_peer *peers,
                                size_t count)
 {
@@ -107,6 +107,6 @@ void member_cache_tell(struct member_cache *b, const struct nodeview *table,
     struct links_peer peers[LINKS_PEERS_MAX];
     const size_t named = nodeview_peers(table, peers);
     const size_t count = member_cache_look(b, applied_index, peers, named);
-    if (table->row_count > 0 || count > 0) /* else who calls us is dialed */
+    if (table->row_count > 0 || count > 0) /* otherwise keep dialing the nodes that called us */
         links_set_peers(links, peers, count);
 }

@@ -17,7 +17,7 @@
 struct member_cache {
     const char *data_dir; /* borrowed */
     uint64_t until;       /* log index at which the table has caught up with the file */
-    struct strbuf text;   /* as it was written last */
+    struct strbuf text;   /* the contents last written */
     struct arena arena;
     struct links_peer peers[LINKS_PEERS_MAX];
     size_t count;

@@ -108,7 +108,7 @@ const Store__GroupRow *nodeview_group(const struct nodeview *v, uint64_t node_id
     return NULL;
 }
 
-/* Nodes told it themselves before there were groups to put them in. */
+/* Falls back to the group name that nodes put in their own row before group rows existed. */
 static const char *nodeview_group_name(const struct nodeview *v, const Store__NodeRow *row)
 {
     const Store__GroupRow *group = nodeview_group(v, row->node_id);
@@ -131,7 +131,7 @@ static struct nodeview_sighting *nodeview_see(struct nodeview *v, uint64_t id)
         return &v->sightings[seen - v->sightings];
     if (at < CLUSTER_NODES_MAX)
         v->sighting_count++;
-    else /* one that has left the cluster goes */
+    else /* reuse the entry of a node that has left the cluster */
         for (at = 0; at < CLUSTER_NODES_MAX - 1 && nodeview_find(v, v->sightings[at].id);)
             at++;
     v->sightings[at] = (struct nodeview_sighting){.id = id};

@@ -44,7 +44,7 @@ void nodeview_read(struct nodeview *v, const struct statedb_view *view,
 const Store__NodeRow *nodeview_find(const struct nodeview *v, uint64_t id); /* NULL: none */
 const Store__GroupRow *nodeview_group(const struct nodeview *v,
                                       uint64_t node_id); /* the same */
-/* Whether it was removed, and its vote is not needed any more. */
+/* Whether the node was removed and its vote is no longer needed. */
 bool nodeview_has_left(const struct nodeview *v, const struct statedb_view *view, uint64_t id);
 
 /* Records a link's state; true if it changed. */
@@ -58,20 +58,20 @@ void nodeview_report(struct nodeview *v, uint64_t id, const struct cluster_repor
  * UINT64_MAX if there are no others. */
 uint64_t nodeview_known_index(const struct nodeview *v);
 
-/* What was seen of a node; NULL: nothing. */
+/* The observations of a node, or NULL. */
 const struct nodeview_sighting *nodeview_sighting(const struct nodeview *v, uint64_t id);
 
 /* The commit index that a node last reported; 0: none. */
 uint64_t nodeview_commit_index(const struct nodeview *v, uint64_t id);
 
-/* Whether it was declared lost (ClusterRecover). */
+/* Whether the node was declared lost (ClusterRecover). */
 bool nodeview_is_lost(const struct statedb_view *view, uint64_t id);
 
 /* The nodes to connect to, including removed ones still in the Raft group, whose votes may be
  * needed. Returns the count; borrowed from the view. */
 size_t nodeview_peers(const struct nodeview *v, struct links_peer ret_peers[CLUSTER_NODES_MAX]);
 
-/* The nodes that live messages concern, us included. */
+/* The nodes that take part in live messages, including this one. */
 size_t nodeview_live(const struct nodeview *v,
                      struct livemesh_node ret_nodes[CLUSTER_NODES_MAX]);
 /* Ids of the nodes that we have a link to. */

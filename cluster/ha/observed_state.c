@@ -42,7 +42,7 @@ static void observed_state_set(const struct cluster_nodes *nodes, struct cluster
     } else if (observed_state_is_backup(nodes, node)) {
         node->state = FAILOVER_BACKUP;
         node->state_reason = FAILOVER_PEER_DOWN;
-    } else if (!failover_is_serving(node->state)) { /* there is nowhere to send its users */
+    } else if (!failover_is_serving(node->state)) { /* no other node can take its users */
         node->state = FAILOVER_NORMAL;
         node->state_reason = FAILOVER_PEER_DOWN;
     }

@@ -10,7 +10,7 @@
 
 struct placement;
 
-enum { OBSERVED_STATE_SILENT_MS = 5000 }; /* each node reports once a second */
+enum { OBSERVED_STATE_SILENT_MS = 5000 }; /* several missed reports */
 
 /* Whether the node is this one, or is linked and sends heartbeats. */
 bool observed_state_answers(const struct cluster_node *node);

@@ -6,9 +6,9 @@
 #include "replication/read/read_node.h"
 #include "replication/read/read_object.h"
 
-/* ---- The tables ------------------------------------------------------------------------- */
+/* ---- Reading the tables ------------------------------------------------------------------ */
 
-/* FNV-1a, and a last stir, for its high bits know little of the last bytes. */
+/* FNV-1a with a final mix, because the last bytes barely affect FNV's high bits. */
 static uint64_t placement_hash(struct span text, uint64_t number)
 {
     uint64_t hash = 14695981039346656037U;
@@ -61,10 +61,10 @@ int placement_read(const struct statedb_view *view, struct placement *ret_placem
     return rc;
 }
 
-/* ---- One user --------------------------------------------------------------------------- */
+/* ---- Placing a user ---------------------------------------------------------------------- */
 
-/* The user's favourite: each node draws a number for each user, and the highest one wins. So
- * the others keep theirs when one goes. An active node wins against its standby. */
+/* Rendezvous hashing: the node with the highest hash of user and node id wins, so removing a
+ * node moves only its own users. An active node always wins over its standby. */
 static const struct placement_node *placement_best(const struct placement *p, struct span user,
                                                    uint64_t group, uint64_t other_than)
 {
@@ -83,7 +83,8 @@ static const struct placement_node *placement_best(const struct placement *p, st
     return best;
 }
 
-/* Groups draw with as many numbers as they have nodes that serve their own users. */
+/* Chooses the user's group by rendezvous hashing, weighted by each group's number of
+ * non-standby nodes. */
 static uint64_t placement_group(const struct placement *p, struct span user, bool *ret_found)
 {
     uint64_t best = 0, best_hash = 0;

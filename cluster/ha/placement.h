@@ -24,11 +24,11 @@ enum { PLACEMENT_NODES_MAX = 64 };
 
 struct placement_node {
     uint64_t id;
-    uint64_t name; /* its hash */
+    uint64_t name; /* hash of the node's name */
     enum failover_state state;
     uint64_t group;         /* hash of its name; 0: in none */
-    bool is_first;          /* of its group: the active one */
-    bool is_active_standby; /* its group */
+    bool is_first;          /* first in its group: the active node */
+    bool is_active_standby; /* its group's mode */
     bool is_by_hand;        /* its group gets no automatic assignments */
 };
 
@@ -41,13 +41,13 @@ struct placement {
 
 struct placement_home {
     uint64_t home, backup; /* ids; 0: there is none */
-    uint64_t serving;      /* the one to use now; else any serving node; 0: none */
+    uint64_t serving;      /* the one to use now, or else any serving node; 0: none */
 };
 
 /* Reads the tables; returns 0 or an error. Repeat it after a NODE feed row. */
 int placement_read(const struct statedb_view *view, struct placement *ret_placement);
 
-/* user: bare address, prepared. */
+/* user: a normalized bare JID. */
 struct placement_home placement_find(const struct placement *p, struct span user);
 
 /* The node that a group's mode selects for the user; 0 if the group has no nodes. Pure. */

@@ -31,7 +31,7 @@ int redirect_read(const struct statedb_view *view, uint64_t self, struct redirec
     return rc;
 }
 
-/* ---- Looking ---------------------------------------------------------------------------- */
+/* ---- Choosing a target ------------------------------------------------------------------- */
 
 static const struct placement_node *redirect_standing(const struct redirect *s, uint64_t id)
 {
@@ -49,7 +49,7 @@ static const struct redirect_node *redirect_find(const struct redirect *s, uint6
     return NULL;
 }
 
-/* The node, if clients of another one may be sent there. */
+/* Node `id`, if it is another node, is serving and has this kind of port; otherwise NULL. */
 static const struct redirect_node *redirect_other(const struct redirect *s, uint64_t id,
                                                   bool is_direct_tls)
 {
@@ -61,7 +61,7 @@ static const struct redirect_node *redirect_other(const struct redirect *s, uint
     return is_good ? node : NULL;
 }
 
-/* Any other, each user's own choice. */
+/* Any other serving node. A hash of the key spreads the users over them. */
 static const struct redirect_node *redirect_any(const struct redirect *s, struct span key,
                                                 bool is_direct_tls)
 {

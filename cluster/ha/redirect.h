@@ -34,7 +34,7 @@ struct redirect_node {
 struct redirect {
     uint64_t self;
     struct placement placement;
-    struct redirect_node nodes[PLACEMENT_NODES_MAX]; /* that clients can reach */
+    struct redirect_node nodes[PLACEMENT_NODES_MAX]; /* nodes that clients can reach */
     size_t count;
 };
 
@@ -44,8 +44,8 @@ int redirect_read(const struct statedb_view *view, uint64_t self,
                   struct redirect *ret_redirect);
 
 /* Whether new clients should be redirected: an administrator has drained this node or failed it
- * over, and another node serves. A node that is healthy again after a failure redirects nobody,
- * even while it waits for the fallback. */
+ * over, and another node serves. A node that is healthy again after a failure does not
+ * redirect, even while it waits for the fallback. */
 bool redirect_is_away(const struct redirect *s);
 
 /* Another node that serves the user and has this kind of port, or NULL. key: the bare JID or,
@@ -62,8 +62,8 @@ const struct redirect_node *redirect_failover_target(const struct redirect *s, s
 size_t redirect_homes(const struct redirect *s, struct span user,
                       const struct redirect_node *ret_nodes[2]);
 
-/* The nodes that serve clients now, this one first if it does; where none is known to, all.
- * Returns how many. */
+/* The nodes that serve clients now, starting with this one if it does; all nodes if none is
+ * known to serve. Returns the count. */
 size_t redirect_open(const struct redirect *s,
                      const struct redirect_node *ret_nodes[PLACEMENT_NODES_MAX]);
 

@@ -11,7 +11,7 @@ enum { VOTERPLAN_VOTERS_MAX = 5, VOTERPLAN_SPREAD_FROM = 5 /* nodes */ };
 
 static const struct voterplan_step voterplan_nothing = {VOTERPLAN_NOTHING, 0};
 
-/* ---- What is known of a node ------------------------------------------------------------ */
+/* ---- Node properties --------------------------------------------------------------------- */
 
 static const struct voterplan_node *voterplan_find(const struct voterplan *p, uint64_t id)
 {
@@ -33,7 +33,7 @@ static bool voterplan_is_alive(const struct voterplan *p, uint64_t id)
     return id == p->leader || (node && node->is_alive);
 }
 
-/* A living full node: a copy of the state that may be elected. */
+/* Whether the node is a live full node, which has the state and can become leader. */
 static bool voterplan_is_copy(const struct voterplan *p, uint64_t id)
 {
     const struct voterplan_node *node = voterplan_find(p, id);
@@ -46,8 +46,8 @@ static bool voterplan_is_gone(const struct voterplan *p, const struct voterplan_
            p->now_ms - node->since_ms >= p->grace_ms;
 }
 
-/* Whether a vote is in good hands there. The two waits keep a node that comes and goes from
- * moving votes. */
+/* Whether the node is reliable enough to vote. The grace and settle times keep a flapping node
+ * from causing membership changes. */
 static bool voterplan_is_sound(const struct voterplan *p, const struct voterplan_node *node)
 {
     if (voterplan_is_voter(p, node->id))
@@ -56,7 +56,7 @@ static bool voterplan_is_sound(const struct voterplan *p, const struct voterplan
            (node->since_ms == 0 || p->now_ms - node->since_ms >= p->settle_ms);
 }
 
-/* ---- Who is to vote --------------------------------------------------------------------- */
+/* ---- Choosing the voters ----------------------------------------------------------------- */
 
 static bool voterplan_is_candidate(const struct voterplan *p, const struct voterplan_node *node)
 {
@@ -69,7 +69,7 @@ static size_t voterplan_size(uint32_t set)
     return (size_t)__builtin_popcount(set);
 }
 
-/* How many of the set share a node's group, which may be none. */
+/* How many nodes of the set are in this node's redundancy group; 0 if it has none. */
 static size_t voterplan_count_group(const struct voterplan *p, uint32_t set,
                                     const struct voterplan_node *node)
 {
@@ -89,7 +89,8 @@ static size_t voterplan_count_sound(const struct voterplan *p, uint32_t set)
     return count;
 }
 
-/* What counts first stands highest: who has a vote keeps it among equals. */
+/* Higher is better. In order of importance: reliable, a full node, already a voter, the
+ * leader. */
 static unsigned voterplan_rank(const struct voterplan *p, const struct voterplan_node *node)
 {
     return (unsigned)voterplan_is_sound(p, node) << 3 | (unsigned)!node->is_witness << 2 |
@@ -107,7 +108,7 @@ static bool voterplan_is_better(const struct voterplan *p, uint32_t chosen,
     return group_a != group_b ? group_a < group_b : a->id < b->id;
 }
 
-/* The best `count` candidates, at most group_max of one group; fewer when there are no more. */
+/* The best `count` candidates, at most group_max per group; fewer if there are not enough. */
 static uint32_t voterplan_choose(const struct voterplan *p, size_t count, size_t group_max)
 {
     uint32_t chosen = 0;
@@ -128,8 +129,8 @@ static uint32_t voterplan_choose(const struct voterplan *p, size_t count, size_t
     return chosen;
 }
 
-/* The same with no majority in one group; fewer voters when that takes it. An empty set when
- * it would cost a living voter. */
+/* Chooses voters so that no redundancy group has a majority, using fewer voters if necessary.
+ * Returns the empty set if that would put an unreliable voter in place of a reliable one. */
 static uint32_t voterplan_spread(const struct voterplan *p, uint32_t unspread)
 {
     const size_t sound = voterplan_count_sound(p, unspread);
@@ -168,7 +169,7 @@ static bool voterplan_is_goal(const struct voterplan *p, uint32_t goal, uint64_t
 
 /* ---- Steps ------------------------------------------------------------------------------ */
 
-/* Whether the living voters are a majority when one is left out (0: none). */
+/* Whether the live voters are a majority after removing the voter `without` (0: none). */
 static bool voterplan_has_quorum(const struct voterplan *p, uint64_t without)
 {
     size_t voters = 0, living = 0;
@@ -183,7 +184,7 @@ static bool voterplan_has_quorum(const struct voterplan *p, uint64_t without)
     return living > voters / 2;
 }
 
-/* Whether a voter but this one is a copy that may be elected. */
+/* Whether a voter other than `without` is a live full node. */
 static bool voterplan_has_copy(const struct voterplan *p, uint64_t without)
 {
     for (size_t i = 0; i < p->members->count; i++) {
@@ -200,8 +201,8 @@ static bool voterplan_can_leave(const struct voterplan *p, uint64_t id)
            (!voterplan_is_copy(p, id) || voterplan_has_copy(p, id));
 }
 
-/* Whom a leader that has no state, or has left the table, hands over to: a living full voter,
- * one that has caught up before others. */
+/* The successor for a leader that is a witness or was removed: a live full voter, preferably
+ * one that has caught up. */
 static const struct voterplan_node *voterplan_successor(const struct voterplan *p,
                                                         uint32_t goal)
 {
@@ -220,7 +221,7 @@ static const struct voterplan_node *voterplan_successor(const struct voterplan *
     return successor;
 }
 
-/* Members without a vote: all nodes of the table, and nobody else. */
+/* Removes non-voters that are no longer in the node table, and adds new nodes as standbys. */
 static struct voterplan_step voterplan_tidy(const struct voterplan *p)
 {
     for (size_t i = 0; i < p->members->count; i++) {
@@ -237,7 +238,7 @@ static struct voterplan_step voterplan_tidy(const struct voterplan *p)
     return voterplan_nothing;
 }
 
-/* Who is to get a vote, one that has caught up before others; NULL: nobody. */
+/* The next node to promote, preferably one that has caught up; NULL if there is none. */
 static const struct voterplan_node *voterplan_choose_promotee(const struct voterplan *p,
                                                               uint32_t goal)
 {
@@ -252,8 +253,8 @@ static const struct voterplan_node *voterplan_choose_promotee(const struct voter
     return promotee;
 }
 
-/* Takes the vote of one that is not to have it, a dead one's first. When the living majority
- * needs all it has, the vote of a dead node that was to keep it goes instead. */
+/* Demotes or removes a voter that is not in the goal set, dead ones first. If the quorum
+ * depends on all of those, it demotes a dead voter of the goal set instead. */
 static struct voterplan_step voterplan_drop(const struct voterplan *p, uint32_t goal)
 {
     uint64_t leaving = 0, dead = 0;
@@ -292,7 +293,7 @@ struct voterplan_step voterplan_next(const struct voterplan *p)
         const struct voterplan_node *successor = voterplan_successor(p, goal);
         if (successor && successor->is_caught_up)
             return (struct voterplan_step){VOTERPLAN_TRANSFER, successor->id};
-        if (successor) /* soon it will have all: a longer step would only hold that up */
+        if (successor) /* about to catch up: another step would only delay the transfer */
             return voterplan_nothing;
     }
     struct voterplan_step step = voterplan_tidy(p);
@@ -302,8 +303,8 @@ struct voterplan_step voterplan_next(const struct voterplan *p)
     const struct voterplan_node *promotee = voterplan_choose_promotee(p, goal);
     if (promotee && !promotee->is_caught_up)
         return (struct voterplan_step){VOTERPLAN_CATCH_UP, promotee->id};
-    /* A vote that moves is first taken, then given: in between their number is even, and
-     * that time is short because the newcomer has caught up. */
+    /* To move a vote, demote first and then promote. The voter count is even in between, but
+     * only briefly, because the new voter has already caught up. */
     if (!promotee || membership_voter_count(p->members) >= voterplan_size(goal)) {
         step = voterplan_drop(p, goal);
         if (step.action != VOTERPLAN_NOTHING)

@@ -5,7 +5,7 @@
 #include "cluster/ha/nodeview.h"
 #include "replication/replica.h"
 
-/* Drops who has left the table: over the years they would be too many. */
+/* Drops nodes that have left the table, which would otherwise accumulate. */
 static void voters_forget(struct voters *v, const struct voters_node *nodes, size_t count)
 {
     size_t left = 0;
@@ -27,12 +27,12 @@ static struct voters_sighting *voters_see(struct voters *v, uint64_t id, bool is
         if (v->sightings[i].id == id)
             seen = &v->sightings[i];
     if (!seen) {
-        seen = &v->sightings[v->count++]; /* one a row: there is room */
+        seen = &v->sightings[v->count++]; /* one entry per row, so it fits */
         *seen = (struct voters_sighting){.id = id, .since_ms = now_ms};
     }
     if (seen->is_alive != is_alive) {
         seen->is_alive = is_alive;
-        seen->since_ms = seen->was_alive ? now_ms : 0; /* a new node has not come back */
+        seen->since_ms = seen->was_alive ? now_ms : 0; /* a new node need not settle */
         seen->was_alive = true;
     }
     return seen;
@@ -83,7 +83,7 @@ struct voterplan_step voters_next(struct voters *v, const struct voters_node *no
     return voterplan_next(&plan);
 }
 
-/* name: the node's, for the log. */
+/* name: the node's name, for the log message. */
 static void voters_do(struct replica *replica, const struct voterplan_step *step,
                       const char *name)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* On the leader, executes the voter plan (voterplan.h) one step at a time. Once a second it
- * checks the node table, the Raft group and node liveness.
+/* On the leader, executes the voter plan (voterplan.h) one step at a time. At each periodic
+ * check it reads the node table, the Raft group and node liveness.
  *
  * Plain data of the cluster thread; zeroed is ready. */
 #pragma once

@@ -14,8 +14,8 @@
 #include "replication/replica.h"
 
 enum {
-    CERT_RENEWAL_RETRY_S = 60,  /* after a certificate could not be made or kept */
-    CERT_RENEWAL_SWAP_S = 3600, /* for a node that is away, to come and hear of a new CA */
+    CERT_RENEWAL_RETRY_S = 60,  /* after failing to create or save a certificate */
+    CERT_RENEWAL_SWAP_S = 3600, /* time for an offline node to return and learn of a new CA */
 };
 
 static int64_t cert_renewal_now_s(void)
@@ -58,7 +58,7 @@ int cert_renewal_open(struct cert_renewal *i, const struct join_client_self *sel
     const int rc = nodecert_load(self->data_dir, &i->cert, why);
     if (rc != 1 || cert_renewal_use(i, links, &trouble) == 0)
         return rc < 0 ? rc : 0;
-    /* A power cut between two of its files leaves this. */
+    /* This happens after a power loss between writing two of the files. */
     log_warn("cluster: the node certificate on disk is unusable, a new one is needed",
              LOG_STR("why", strbuf_span(&trouble).ptr));
     nodecert_done(&i->cert);
@@ -94,8 +94,8 @@ static int64_t cert_renewal_age_s(const Store__AuthorityRow *row)
     return cert_renewal_now_s() - (int64_t)(row->created_us / 1000000);
 }
 
-/* Whom to trust: first the CA that has signed this node, then the one that replaces it, or that
- * it has replaced, for a time. */
+/* Appends the trusted CAs: first the issuer of this node's certificate, then its replacement
+ * or, for a limited time, its predecessor. */
 static void cert_renewal_add_trusted(const Store__AuthorityRow *row, bool is_by_former,
                                      struct strbuf *out)
 {
@@ -122,7 +122,7 @@ int cert_renewal_certify(const Store__AuthorityRow *row, const struct cluster_ca
     return rc;
 }
 
-/* Puts fresh credentials on the disk and in force; rc < 0: they could not even be made. */
+/* Saves and installs new credentials. rc < 0: creating them failed, so only log the error. */
 static void cert_renewal_renew(struct cert_renewal *i, int rc, struct nodecert *fresh,
                                struct links *links, struct strbuf *why)
 {
@@ -138,7 +138,8 @@ static void cert_renewal_renew(struct cert_renewal *i, int rc, struct nodecert *
         log_info("cluster: new node certificate installed");
 }
 
-/* Any node that has the store can: it holds the CA's key. */
+/* Issues this node's own certificate. Any node with the store can, because it has the CA's
+ * key. */
 static void cert_renewal_sign(struct cert_renewal *i, const Store__AuthorityRow *row,
                               struct links *links)
 {
@@ -153,7 +154,7 @@ static void cert_renewal_sign(struct cert_renewal *i, const Store__AuthorityRow 
     cert_renewal_renew(i, rc, &fresh, links, &why);
 }
 
-/* The same key and certificate, but others may be trusted than before. */
+/* Updates the list of trusted CAs, keeping the key and certificate. */
 static void cert_renewal_trust(struct cert_renewal *i, const Store__AuthorityRow *row,
                                bool is_by_former, struct links *links)
 {
@@ -166,18 +167,18 @@ static void cert_renewal_trust(struct cert_renewal *i, const Store__AuthorityRow
     strbuf_add(&fresh.certificate, strbuf_span(&i->cert.certificate));
     strbuf_add(&fresh.key, strbuf_span(&i->cert.key));
     cert_renewal_renew(i, 0, &fresh, links, &why);
-    if (is_fewer) /* one of them may have been let in by a certificate that was forged */
+    if (is_fewer) /* a connection may have used a certificate forged with the old CA */
         links_cut_callers(links);
 }
 
-/* ---- What the store is told ------------------------------------------------------------- */
+/* ---- Proposals --------------------------------------------------------------------------- */
 
 static void cert_renewal_answered(struct proposal *p, void *owner)
 {
     struct cert_renewal *i =
         (struct cert_renewal *)(void *)((char *)p - offsetof(struct cert_renewal, proposal));
     (void)owner;
-    i->is_proposed = false; /* the next look sees what has become of it */
+    i->is_proposed = false; /* the next check sees the outcome */
     proposal_release(p);
 }
 
@@ -249,8 +250,8 @@ static void cert_renewal_tell(struct cert_renewal *i, const Store__NodeRow *row)
     cert_renewal_propose(i, &command);
 }
 
-/* Also a certificate from the future is of no use: the clock was wrong that it was made by, and
- * the other nodes refuse it. */
+/* Also rejects a certificate that is not valid yet: it was issued with a wrong clock, and the
+ * other nodes refuse it. */
 static bool cert_renewal_is_good(const struct cert_renewal *i, int64_t now_s)
 {
     return i->is_there && now_s >= i->from_s && now_s < i->renewal_s;
@@ -261,14 +262,15 @@ static bool cert_renewal_is_resting(const struct cert_renewal *i, int64_t now_s)
     return i->failed_s && now_s >= i->failed_s && now_s < i->failed_s + CERT_RENEWAL_RETRY_S;
 }
 
-/* Whether that CA has signed this node: it is the first that it trusts. */
+/* Whether that CA issued this node's certificate. The issuer is first in the trusted list. */
 static bool cert_renewal_is_by(const struct cert_renewal *i, const char *authority)
 {
     return strncmp(strbuf_span(&i->cert.authority).ptr, authority, strlen(authority)) == 0;
 }
 
-/* Who trusts the former CA alone would refuse a certificate of the new one, and could not even
- * be told of it. */
+/* Renews the certificate or updates the trusted CAs. It switches to a new CA only once the
+ * other nodes know it: a node that trusts only the old CA would refuse our links, and so could
+ * never learn of the new one. */
 static void cert_renewal_keep(struct cert_renewal *i, const Store__AuthorityRow *row,
                               uint64_t known_index, struct links *links)
 {
@@ -290,7 +292,8 @@ void cert_renewal_look(struct cert_renewal *i, const Store__NodeRow *row, uint64
     CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
     if (!row || row->is_removed)
         return;
-    /* Not put off by a proposal: the others hear that this node knows a new CA. */
+    /* Do this even while a proposal is pending: our health report already shows the other nodes
+     * that we have applied the new CA. */
     if (read_node_authority(replica_view(i->replica), &authority) == 1)
         cert_renewal_keep(i, authority, known_index, links);
     if (i->is_proposed)

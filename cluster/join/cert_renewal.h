@@ -38,7 +38,8 @@ struct cert_renewal {
     bool is_proposed;
 };
 
-/* Loads what is on disk and hands it to the links. Returns 0 also when there is nothing. */
+/* Loads the credentials from disk and passes them to the links. Returns 0 even if there are
+ * none. */
 int cert_renewal_open(struct cert_renewal *i, const struct join_client_self *self,
                       struct replica *replica, struct links *links, struct strbuf *why);
 void cert_renewal_done(struct cert_renewal *i);
@@ -55,7 +56,7 @@ int cert_renewal_take(struct cert_renewal *i, struct nodecert *cert, struct link
                       struct strbuf *why);
 
 /* Signs a node's key with the store's CA and fills in ret_cert except for the key. Returns 0;
- * ERR_INVALID: the request cannot be signed; ERR_TLS: the CA is damaged. why gets a
- * sentence. */
+ * ERR_INVALID: the request cannot be signed; ERR_TLS: the CA is damaged. why gets an error
+ * message. */
 int cert_renewal_certify(const Store__AuthorityRow *row, const struct cluster_ca_node *node,
                          struct span request, struct nodecert *ret_cert, struct strbuf *why);

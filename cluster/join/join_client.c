@@ -112,7 +112,7 @@ void join_client_start(const struct join_client_self *self, struct cluster_join 
                                      .deadline_ms = JOIN_CLIENT_ANSWER_MS};
     memcpy(config.fingerprint, join->token.fingerprint, sizeof(config.fingerprint));
     const int rc = joincall_start(&config, join_client_answered, j, &j->call);
-    assert(rc == 0); /* who asked has counted the addresses */
+    assert(rc == 0); /* the caller has validated the address count */
     (void)rc;
     *ret_joining = j;
 }

@@ -20,19 +20,19 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-/* One node at the door. */
+/* One join request in progress. */
 struct join_server {
-    struct proposal proposal; /* first */
+    struct proposal proposal; /* must stay first */
     struct rpc_call *call;
-    const Link__JoinRequest *request; /* lives as long as the call */
+    const Link__JoinRequest *request; /* valid until the call ends */
 };
 
 static const char new_token[] = "create a new token: presencectl node token";
 
-/* ---- Words ------------------------------------------------------------------------------ */
+/* ---- Error messages ---------------------------------------------------------------------- */
 
 static const struct {
-    const char *reason; /* of store.proto, NodeJoin */
+    const char *reason; /* as in NodeJoin (store.proto) */
     const char *says, *hint;
 } refusals[] = {
     {"token-unknown", "the cluster does not know this token", new_token},
@@ -67,14 +67,14 @@ static struct cluster_ca_node join_server_node(const Link__JoinRequest *request)
                                     .address_count = request->n_addresses};
 }
 
-/* ---- After the store has said yes ------------------------------------------------------- */
+/* ---- After NodeJoin is applied ----------------------------------------------------------- */
 
 static void join_server_free_cluster(Store__ClusterRow **row)
 {
     store__cluster_row__free_unpacked(*row, NULL);
 }
 
-/* Signs the node; the leader dials it as soon as it is in the table. */
+/* Issues the node's certificate. The leader dials the node as soon as it is in the table. */
 static void join_server_welcome(struct rpc_call *call, const Link__JoinRequest *request)
 {
     const struct statedb_view *view = replica_view(link_context_of(call)->replica);
@@ -123,10 +123,10 @@ static void join_server_answered(struct proposal *p, void *owner)
     free(a);
 }
 
-/* ---- Before ----------------------------------------------------------------------------- */
+/* ---- Checks before proposing ------------------------------------------------------------- */
 
-/* Why its token lets nobody in, or NULL, as far as this node has heard: a token that was used
- * stays so. */
+/* The reason to reject the token, or NULL. This reads the local replica, which may lag; but a
+ * used token never becomes valid again. */
 static const char *join_server_token_fault(const struct rpc_call *call,
                                            const Link__JoinRequest *request,
                                            uint8_t hash[JOINTOKEN_HASH_SIZE])
@@ -143,8 +143,8 @@ static const char *join_server_token_fault(const struct rpc_call *call,
     return is_used ? "token-used" : NULL;
 }
 
-/* Whatever can be known without the log, so that strangers cannot fill it, and nobody is put
- * into the node table who gets no certificate then. */
+/* Runs every check that needs no log entry, so that unauthenticated clients cannot fill the
+ * log, and no node enters the node table only to be refused a certificate. */
 static bool join_server_check(struct rpc_call *call, const Link__JoinRequest *request,
                               uint8_t hash[JOINTOKEN_HASH_SIZE])
 {

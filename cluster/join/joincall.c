@@ -6,11 +6,13 @@
 #include "base/util/mem.h"
 #include "cluster/link/nodeclient.h"
 
-/*     start -> opened -> answered -> closed */
+/* The order of the callbacks:
+ *
+ *     start -> opened -> answered -> closed */
 struct joincall {
     struct tlsctx *tls;
     struct nodeclient *client;
-    struct nodecall *question; /* NULL: asked */
+    struct nodecall *question; /* NULL once started */
     nodecall_done_fn done;
     void *arg;
 };
@@ -19,7 +21,7 @@ static void joincall_answered(const struct nodecall_answer *answer, void *arg)
 {
     struct joincall *j = arg;
     j->done(answer, j->arg);
-    if (!j->question) /* else the client has ended by itself, before it could be asked */
+    if (!j->question) /* otherwise the connection closed before the call started */
         nodeclient_close(j->client, UV_ECANCELED, "the call is complete");
 }
 

@@ -17,7 +17,7 @@ struct cluster_report;
 struct loop;
 
 enum {
-    CLUSTER_NODES_MAX = 64, /* removed ones too */
+    CLUSTER_NODES_MAX = 64, /* including removed nodes */
     CLUSTER_NAME_SIZE = 64,
     CLUSTER_GROUP_SIZE = 129,
     CLUSTER_ADDRESS_SIZE = 46,
@@ -25,21 +25,21 @@ enum {
     CLUSTER_TEXT_SIZE = 160,
 };
 
-enum { CLUSTER_LIVE_MAX = 3 * 1024 * 1024 }; /* bytes of one message: a frame holds more */
+enum { CLUSTER_LIVE_MAX = 3 * 1024 * 1024 }; /* bytes per message; fits in a frame */
 
 /* Where clients reach a node. */
 struct cluster_clients {
-    const char *address; /* IP; "": nowhere */
+    const char *address; /* IP; "": none */
     uint16_t xmpp_port;  /* with STARTTLS; 0: none */
     uint16_t xmpps_port; /* with direct TLS; 0: none */
 };
 
 struct cluster_config {
-    const char *data_dir; /* cluster/ is made in it: the node's key and certificate */
+    const char *data_dir; /* holds cluster/, with the node's key and certificate */
     uint64_t node_id;
     const char *node_name;
-    const char *address;          /* to listen on; NULL: the first of these */
-    const char *const *addresses; /* where others reach it */
+    const char *address;          /* to listen on; NULL: the first of `addresses` */
+    const char *const *addresses; /* where other nodes reach this one */
     size_t address_count;
     uint16_t port; /* 0: the kernel's choice */
     struct cluster_clients clients;
@@ -69,8 +69,8 @@ struct cluster_live {
 
 /* A batch of live messages to send, which is returned to the sender. Embed it. */
 struct cluster_post {
-    struct message message; /* must stay first; the cluster's until returned */
-    struct loop *home;      /* outlives it */
+    struct message message; /* must stay first; in use until returned() */
+    struct loop *home;      /* must outlive the post */
     uint64_t to;            /* node id; 0: every node that has an open stream */
     struct strbuf
         parcel;       /* link_batch_add(&parcel, LINK_BATCH_LIVE, message) for each message */
@@ -81,9 +81,9 @@ struct cluster_post {
     void (*returned)(struct cluster_post *p, bool is_taken, void *owner);
 };
 
-/* Embed it, fill in the first part. */
+/* A request to join a cluster. Embed it and fill in the first group of fields. */
 struct cluster_join {
-    struct message message; /* the cluster's until joined() */
+    struct message message; /* in use until joined() */
     struct loop *home;
     char addresses[CLUSTER_ADDRESSES_MAX][CLUSTER_ADDRESS_SIZE]; /* of any member */
     size_t address_count;

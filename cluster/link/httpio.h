@@ -12,7 +12,7 @@
 
 #include "base/net/bytestream.h"
 
-enum { HTTPIO_UNSENT_MAX = 256 * 1024 }; /* bytes beyond which nothing more is fetched */
+enum { HTTPIO_UNSENT_MAX = 256 * 1024 }; /* no more output is fetched above this */
 
 /* Operations of one connection type. */
 struct httpio_machine {
@@ -23,7 +23,7 @@ struct httpio_machine {
 extern const struct httpio_machine httpio_server; /* struct http_conn */
 extern const struct httpio_machine httpio_client; /* struct h2_client */
 
-/* Borrows both; a zeroed one is not connected. */
+/* Borrows the stream and the connection. Zeroed means not connected. */
 struct httpio {
     struct bytestream *stream;
     const struct httpio_machine *type;

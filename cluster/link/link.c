@@ -13,23 +13,25 @@
 #include "proto/rpc/rpc_message.h"
 
 enum {
-    LANE_PARCEL_SIZE = 64 * 1024, /* a parcel is closed beyond this */
-    LANE_FEED_SIZE = 128 * 1024,  /* bytes that the connection has to chew on */
-    STEADY_MS = 10000,            /* up for so long: the next pause is short again */
+    LANE_PARCEL_SIZE = 64 * 1024, /* a new parcel starts above this size */
+    LANE_FEED_SIZE = 128 * 1024,  /* bytes queued in the connection at a time */
+    STEADY_MS = 10000,            /* this much uptime resets the backoff */
     WHY_SIZE = 256,
 };
 
 struct lane_parcel {
     struct lane_parcel *next;
-    struct strbuf frame; /* with room for its prefix in front */
+    struct strbuf frame; /* starts with room for the gRPC prefix */
 };
 
-/* What waits, of one class. */
+/* The send queue of one priority class. */
 struct lane {
     struct lane_parcel *first, *last;
 };
 
-/*     pause -> dial -> opened -> greeted -> up
+/* The states of a link (pause is the backoff; greeted means that Hello was accepted):
+ *
+ *     pause -> dial -> opened -> greeted -> up
  *       ^------------- closed -----------/        */
 struct link {
     const struct link_home *home;
@@ -38,8 +40,8 @@ struct link {
     size_t address_count;
     uint16_t port;
 
-    struct nodeclient *client; /* NULL: in a pause */
-    struct rpc_client *carry;  /* not NULL: up */
+    struct nodeclient *client; /* NULL during backoff */
+    struct rpc_client *carry;  /* set while the link is up */
     struct lane lanes[LINK_CLASSES];
     size_t queued; /* bytes in the lanes */
     bool is_turn_end_set, is_closing;
@@ -48,7 +50,7 @@ struct link {
     uint64_t pause_ms, up_since_ms;
 };
 
-/* ---- What waits ----------------------------------------------------------------------- */
+/* ---- Send queues ------------------------------------------------------------------------- */
 
 static void lane_drop(struct lane *lane)
 {
@@ -99,7 +101,8 @@ static void link_drop_queue(struct link *l)
     l->queued = 0;
 }
 
-/* Hands on as much as the connection can take soon, urgent ones first. */
+/* Moves parcels to the connection, urgent ones first, until it has LANE_FEED_SIZE bytes
+ * queued. */
 static void link_pump(struct link *l)
 {
     while (l->carry && rpc_client_queued(l->carry) < LANE_FEED_SIZE) {
@@ -117,7 +120,7 @@ static void link_pump(struct link *l)
     }
 }
 
-/* ---- Down ----------------------------------------------------------------------------- */
+/* ---- Disconnection and backoff ----------------------------------------------------------- */
 
 static void link_forget_addresses(struct link *l)
 {
@@ -147,7 +150,8 @@ static void link_set_pause(struct link *l, int rc)
         l->pause_ms = 0;
     l->up_since_ms = 0;
     l->pause_ms = l->pause_ms ? 2 * l->pause_ms : LINK_PAUSE_MIN_MS;
-    if (l->pause_ms > LINK_PAUSE_MAX_MS || rc == ERR_DENIED) /* a refusal lasts */
+    /* A denial is unlikely to end soon. */
+    if (l->pause_ms > LINK_PAUSE_MAX_MS || rc == ERR_DENIED)
         l->pause_ms = LINK_PAUSE_MAX_MS;
     const uint64_t half_ms = l->pause_ms / 2;
     wheel_set(loop_wheel(l->home->loop), &l->pause,
@@ -168,14 +172,14 @@ static void link_closed(int rc, const char *why, void *arg)
     link_tell(l, false, rc, why);
 }
 
-/* ---- Up ------------------------------------------------------------------------------- */
+/* ---- Handshake and message stream -------------------------------------------------------- */
 
 static void link_carry_received(struct span message, void *arg)
 {
-    (void)message, (void)arg; /* CarryResponse has nothing in it yet */
+    (void)message, (void)arg; /* CarryResponse has no fields yet */
 }
 
-/* While the connection lives the peer has no reason to end it. */
+/* The other node never ends the Carry stream of a working connection, so close the link. */
 static void link_carry_ended(const struct rpc_client_outcome *outcome, void *arg)
 {
     struct link *l = arg;
@@ -213,7 +217,7 @@ static void link_greeted(const struct nodecall_answer *answer, void *arg)
         link_go_up(l);
         return;
     }
-    /* When the connection has ended, closed() is about to come with a better reason. */
+    /* If the connection has already ended, closed() follows with a more specific reason. */
     if (answer->status == RPC_STATUS_UNAUTHENTICATED)
         (void)snprintf(why, sizeof(why),
                        "the node does not trust our certificate: compare the clocks");
@@ -260,7 +264,7 @@ static void link_pause_ended(struct wheel_timer *timer, void *arg)
 {
     struct link *l = arg;
     (void)timer;
-    if (!l->home->tls) { /* nobody has said yet who we are */
+    if (!l->home->tls) { /* no credentials yet */
         link_set_pause(l, 0);
         return;
     }
@@ -276,11 +280,11 @@ static void link_pause_ended(struct wheel_timer *timer, void *arg)
         .arg = l,
     };
     const int rc = nodeclient_open(&config, &l->client);
-    assert(rc == 0); /* link_open() has counted the addresses */
+    assert(rc == 0); /* link_open() has checked the address count */
     (void)rc;
 }
 
-/* ---- The turn's end ------------------------------------------------------------------- */
+/* ---- End of the loop iteration ----------------------------------------------------------- */
 
 static void link_turn_ended(struct message *self, void *owner)
 {
@@ -309,7 +313,7 @@ static void link_call_turn_end(struct link *l)
     loop_at_turn_end(l->home->loop, &l->turn_end);
 }
 
-/* ---- What others call ----------------------------------------------------------------- */
+/* ---- Public functions -------------------------------------------------------------------- */
 
 struct link *link_open(const struct link_home *home, uint64_t peer_id,
                        const char *const *addresses, size_t count, uint16_t port)

@@ -31,18 +31,18 @@ enum {
     LINK_QUEUE_MAX = 8 * 1024 * 1024, /* bytes */
     LINK_PAUSE_MIN_MS = 100,
     LINK_PAUSE_MAX_MS = 5000,
-    LINK_GREET_MS = 5000, /* for the answer to Hello */
+    LINK_GREET_MS = 5000, /* timeout for the reply to Hello */
 };
 
 enum link_class { LINK_URGENT, LINK_ORDINARY, LINK_CLASSES };
 
-/* What all links of a node share; borrowed as long as one is open. */
+/* Shared by all links of a node; borrowed as long as any link is open. */
 struct link_home {
     struct loop *loop;
-    struct tlsctx *tls; /* NULL: nobody is dialed yet */
+    struct tlsctx *tls; /* NULL: no credentials yet, so links do not dial */
     const struct linkhello_self *self;
     struct prng *prng;
-    uint32_t ping_ms, silent_ms; /* 0: nodeclient.h's */
+    uint32_t ping_ms, silent_ms; /* 0: the defaults of nodeclient.h */
     /* rc and why are set when the link is down; why is a human-readable phrase. A link that was
      * never up also reports each failure. Never called from inside link_*(). */
     void (*changed)(struct link *link, bool is_up, int rc, const char *why, void *arg);

@@ -34,7 +34,7 @@ int link_batch_next(struct cursor *in, enum link_batch_channel *ret_channel,
         if (!message)
             return ERR_PROTOCOL;
         if (tag >> 3 > LINK_BATCH_STREAM)
-            continue; /* of a later version */
+            continue; /* a channel of a later version */
         *ret_channel = (enum link_batch_channel)(tag >> 3);
         *ret_message = span_of(message, (size_t)size);
         return 1;

@@ -15,7 +15,7 @@ enum link_batch_channel {
 
 enum {
     LINK_BATCH_MESSAGE_MAX = 4 * 1024 * 1024, /* bytes of one message */
-    LINK_BATCH_FIELD_MAX = 6,                 /* bytes in front of it */
+    LINK_BATCH_FIELD_MAX = 6,                 /* bytes of tag and length before it */
     LINK_BATCH_SIZE_MAX = LINK_BATCH_MESSAGE_MAX + LINK_BATCH_FIELD_MAX,
 };
 

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the handlers of the methods on port 7500 get. Threads: the cluster's. */
+/* The context of the RPC handlers on port 7500.
+ *
+ * Threads: the cluster thread. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

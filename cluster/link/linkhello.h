@@ -35,6 +35,6 @@ bool linkhello_kinds_match(const char *ours, const char *theirs);
 void linkhello_fill(const struct linkhello_self *self, Link__Hello *ret_hello);
 
 /* Checks another node's Hello; name comes from its certificate. Returns the protocol version;
- * or ERR_FOREIGN, ERR_DENIED or ERR_PROTOCOL, and a sentence in why. */
+ * or ERR_FOREIGN, ERR_DENIED or ERR_PROTOCOL, and an error message in why. */
 int linkhello_check(const struct linkhello_self *self, const struct node_subject *name,
                     const Link__Hello *hello, struct strbuf *ret_why);

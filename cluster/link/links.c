@@ -14,13 +14,13 @@
 struct member {
     uint64_t id;
     struct link *link;   /* NULL: not dialed */
-    uint64_t told_place; /* of links_set_peers(); 0: by nobody */
+    uint64_t told_place; /* address hash from links_set_peers(); 0: not listed */
 };
 
 struct links {
     struct links_config config;
     struct linkhello_self self; /* node_id 0: no credentials yet */
-    struct tlsctx *server_tls;  /* the client's is home.tls */
+    struct tlsctx *server_tls;  /* the client context is home.tls */
     struct linkserver *server;
     struct link_home home;
     struct prng prng;
@@ -36,7 +36,7 @@ static struct member *links_find(struct links *l, uint64_t id)
     return NULL;
 }
 
-/* ---- What happens --------------------------------------------------------------------- */
+/* ---- Link and server events -------------------------------------------------------------- */
 
 static void links_changed(struct link *link, bool is_up, int rc, const char *why, void *arg)
 {
@@ -63,7 +63,8 @@ static void links_dial(struct links *l, struct member *m, const char *const *add
         m->link = link_open(&l->home, m->id, addresses, count, port);
 }
 
-/* Who calls us can be called, where it says: the pause before the next try ends. */
+/* A node has connected to us: dial it back at the addresses in its Hello, without waiting for
+ * the backoff. */
 static void links_greeted(const Link__Hello *hello, void *arg)
 {
     struct links *l = arg;
@@ -105,7 +106,7 @@ static const struct linkserver_events server_events = {.judge = links_judge,
                                                        .received = links_received,
                                                        .closed = links_closed};
 
-/* ---- Life ----------------------------------------------------------------------------- */
+/* ---- Opening and closing ----------------------------------------------------------------- */
 
 int links_open(const struct links_config *config, struct links **ret_links)
 {
@@ -157,7 +158,7 @@ uint16_t links_port(const struct links *l)
     return linkserver_port(l->server);
 }
 
-/* ---- Who we are ----------------------------------------------------------------------- */
+/* ---- Credentials ------------------------------------------------------------------------- */
 
 static int links_identify(struct tlsctx *tls, struct node_subject *ret_name,
                           struct strbuf *ret_why)
@@ -172,7 +173,7 @@ static int links_identify(struct tlsctx *tls, struct node_subject *ret_name,
     return rc;
 }
 
-/* Nodes of one cluster know each other well: the newest TLS, and nothing optional. */
+/* Both ends are our own nodes, so require TLS 1.3 and ALPN. */
 static int links_make_tls(enum tlsctx_side side, const struct tlspem *pem,
                           struct tlsctx **ret_tls, struct strbuf *ret_why)
 {
@@ -200,10 +201,10 @@ int links_set_credentials(struct links *l, const struct tlspem *pem, struct strb
         rc = links_identify(server, &name, ret_why);
     if (rc == 0 && !l->home.tls)
         rc = links_make_tls(TLSCTX_CLIENT, pem, &client, ret_why);
-    else if (rc == 0) /* a connection that is being made may use the context */
+    else if (rc == 0) /* replace in place: a pending connection may be using the context */
         rc = tlsctx_replace(l->home.tls, pem, ret_why);
     if (rc == 0 && l->server_tls)
-        rc = tlsctx_replace(l->server_tls, pem, ret_why); /* the same verdict */
+        rc = tlsctx_replace(l->server_tls, pem, ret_why); /* pem was validated above */
     if (rc < 0)
         return rc;
     if (client) {
@@ -225,9 +226,10 @@ void links_set_epoch(struct links *l, uint64_t epoch)
     l->self.epoch = epoch;
 }
 
-/* ---- Whom we know --------------------------------------------------------------------- */
+/* ---- The node list ----------------------------------------------------------------------- */
 
-/* Never 0. What a node says of itself counts until somebody tells another place. */
+/* Hashes a node's addresses and port; never 0. The addresses from a node's Hello stay in use
+ * until this hash changes. */
 static uint64_t links_place(const struct links_peer *peer)
 {
     uint64_t hash = peer->port + 1U;

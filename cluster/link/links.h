@@ -60,7 +60,7 @@ struct links_config {
     void *context; /* for its handlers */
     const struct links_events *events;
     void *arg;
-    uint32_t ping_ms, silent_ms; /* 0: nodeclient.h's */
+    uint32_t ping_ms, silent_ms; /* 0: the defaults of nodeclient.h */
 };
 
 struct links_peer {
@@ -73,7 +73,7 @@ struct links_peer {
 /* Returns 0, or the error from opening the port. */
 int links_open(const struct links_config *config, struct links **ret_links);
 
-/* Ends all links; calls that are open end as UNAVAILABLE. It frees itself. NULL is fine. */
+/* Closes all links; open calls end as UNAVAILABLE. The object frees itself. NULL is fine. */
 void links_close(struct links *l);
 
 uint16_t links_port(const struct links *l);

@@ -2,12 +2,12 @@
 /* The server on port 7500: authentication and method dispatch.
  *
  * A caller with a node certificate first sends Hello (linkhello.h) and may then call all
- * methods. A caller without one is a guest and may call only RPC_ROLE_ANYONE methods (Join). A
- * flood of unauthenticated connections displaces only other unauthenticated ones.
+ * methods. A caller without one (a joining node) may call only RPC_ROLE_ANYONE methods (Join).
+ * A flood of unauthenticated connections displaces only other unauthenticated ones.
  *
  * A node has one connection at a time. The newer one wins, unless it is from an earlier
  * incarnation than one that is still alive. Of two processes with one identity (a copied data
- * directory), the first therefore stays and the second is told why it is refused.
+ * directory), the first therefore stays and the second is refused with the reason.
  *
  * Threads: the loop's own thread only. */
 #pragma once
@@ -27,22 +27,22 @@ struct linkserver; /* opaque */
 enum linkserver_verdict {
     LINKSERVER_WELCOME,
     LINKSERVER_REMOVED,
-    LINKSERVER_LOST, /* declared lost by a recovery: told to stop by ABORTED */
+    LINKSERVER_LOST, /* declared lost by a recovery: ABORTED makes it stop */
 };
 struct tlsctx;
 
 enum {
     LINKSERVER_CONNECTIONS_MAX = 256,
-    LINKSERVER_ACCEPTS_MAX = 100,         /* a second; handshakes cost CPU */
+    LINKSERVER_ACCEPTS_MAX = 100,         /* per second; handshakes cost CPU */
     LINKSERVER_UNAUTHENTICATED_MAX = 128, /* concurrent connections without Hello */
     LINKSERVER_JOINERS_MAX = 16,          /* of those, without a certificate */
-    LINKSERVER_JOINER_BODY_MAX = 16384,   /* bytes of a guest's request */
-    LINKSERVER_SILENT_PINGS = 8,          /* that a caller may miss */
+    LINKSERVER_JOINER_BODY_MAX = 16384,   /* request size without a certificate */
+    LINKSERVER_SILENT_PINGS = 8,          /* pings that a caller may miss */
     LINKSERVER_DOUBTFUL_PINGS = 3,        /* missed: its host may have restarted */
-    LINKSERVER_JOINER_PINGS = 30,         /* lifetime of a guest connection: a minute */
+    LINKSERVER_JOINER_PINGS = 30,         /* lifetime without a certificate: a minute */
 };
 
-/* What a method's role means here. */
+/* The meaning of a method's role on this port. */
 enum { LINKSERVER_ROLE_JOINER = RPC_ROLE_ANYONE, LINKSERVER_ROLE_NODE = RPC_ROLE_OPERATOR };
 
 /* All required. */
@@ -52,7 +52,7 @@ struct linkserver_events {
     /* One message that a node sent; borrowed for the call. */
     void (*received)(uint64_t from, enum link_batch_channel channel, struct span message,
                      void *arg);
-    void (*closed)(void *arg); /* after linkserver_close(): it is gone */
+    void (*closed)(void *arg); /* after linkserver_close(); the server is freed */
 };
 
 struct linkserver_config {
@@ -60,8 +60,8 @@ struct linkserver_config {
     const char *address; /* IP literal */
     uint16_t port;       /* 0: the kernel's choice */
     const struct linkhello_self *self;
-    const struct rpc_table *table; /* beside the links' own; handlers see caller.node_id */
-    void *context;                 /* theirs */
+    const struct rpc_table *table; /* additional methods; handlers see caller.node_id */
+    void *context;                 /* for those handlers */
     uint32_t ping_ms;              /* how often callers ping; 0: NODECLIENT_PING_MS */
     const struct linkserver_events *events;
     void *arg;
@@ -71,12 +71,12 @@ struct linkserver_config {
  * until it has credentials. Returns 0 or a negative error (listener_open()). */
 int linkserver_open(const struct linkserver_config *config, struct linkserver **ret_server);
 
-/* For connections from now on; borrowed. */
+/* Sets the TLS context for new connections; borrowed. */
 void linkserver_set_tls(struct linkserver *s, struct tlsctx *tls);
 
 uint16_t linkserver_port(const struct linkserver *s);
 
-/* Whether a node that was let in has a connection open. */
+/* Whether the node has an accepted connection to us. */
 bool linkserver_is_called_by(const struct linkserver *s, uint64_t node_id);
 
 /* Closes the connections of nodes that are no longer accepted. */

@@ -7,18 +7,18 @@
 
 struct nodecall {
     struct loop *loop;
-    struct rpc_client *call; /* NULL: none could be made */
+    struct rpc_client *call; /* NULL if the call could not start */
     const char *path;
     uint32_t deadline_ms;
     nodecall_done_fn done;
     void *arg;
-    struct strbuf request; /* behind its prefix */
+    struct strbuf request; /* with its gRPC prefix */
     struct strbuf body;    /* of the answer */
     struct wheel_timer deadline;
     struct message refusal;
 };
 
-/* Wipes them: a node that joins says its secret and is told its key. */
+/* Wipes the buffers, because a join request carries the token's secret. */
 static void nodecall_free(struct nodecall *c)
 {
     strbuf_wipe(&c->request);

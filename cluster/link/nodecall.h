@@ -12,14 +12,14 @@
 
 struct nodeclient;
 
-enum { NODECALL_ANSWER_MAX = 16 * 1024 * 1024 }; /* bytes: a piece of a checkpoint fits */
+enum { NODECALL_ANSWER_MAX = 16 * 1024 * 1024 }; /* bytes; fits a snapshot chunk */
 
-/* Borrowed for the call that hands it over. */
+/* Borrowed for the callback. */
 struct nodecall_answer {
     enum rpc_status status;
     struct span body;    /* when OK: the message, packed */
-    struct span message; /* else: a sentence why */
-    struct span hint;    /* and the next step, or SPAN_NONE */
+    struct span message; /* otherwise: the error message */
+    struct span hint;    /* and a hint to fix it, or SPAN_NONE */
 };
 typedef void (*nodecall_done_fn)(const struct nodecall_answer *answer, void *arg);
 

@@ -16,11 +16,14 @@
 
 enum {
     WHY_SIZE = 256,
-    /* Beyond so many bytes in the kernel ours wait here, where urgent ones may overtake. */
+    /* Limit of unsent bytes in the kernel. The rest stays in our queues, where urgent messages
+     * can overtake it. */
     KERNEL_UNSENT_MAX = 128 * 1024,
 };
 
-/*     open -> dialed -> opened (TLS) -> closed
+/* The steps of a connection:
+ *
+ *     open -> dialed -> opened (TLS) -> closed
  *                  any failure ------->        */
 struct nodeclient {
     struct nodeclient_config config; /* addresses are not kept */
@@ -28,9 +31,9 @@ struct nodeclient {
     struct httpio endpoint;
     struct h2_client *http;
     struct wheel_timer pulse;
-    struct message end;  /* of one that has no stream yet */
-    uint32_t unanswered; /* pings since something was heard */
-    int rc;              /* why we ended it; 0: we did not */
+    struct message end;  /* defers closed() if there is no stream yet */
+    uint32_t unanswered; /* pings since the last input */
+    int rc;              /* why we closed the connection, or 0 */
     char why[WHY_SIZE];
 };
 
@@ -169,7 +172,7 @@ static void nodeclient_dialed(int result, void *arg)
         return;
     }
     rc = bytestream_start_tls(n->endpoint.stream, n->config.tls);
-    assert(rc == 0); /* it is new */
+    assert(rc == 0); /* a new stream cannot refuse */
 }
 
 int nodeclient_open(const struct nodeclient_config *config, struct nodeclient **ret_client)

@@ -29,7 +29,7 @@ enum {
 struct nodeclient_events {
     /* TLS verified the peer. name: from its certificate; NULL if that is not a node's. */
     void (*opened)(const struct node_subject *name, void *arg);
-    void (*drained)(void *arg); /* what was written has left; may be NULL */
+    void (*drained)(void *arg); /* all output was sent; may be NULL */
     /* Closed; its calls have already ended. why is a human-readable phrase. rc is
      * UV_ECONNREFUSED only if the host refused the connection. */
     void (*closed)(int rc, const char *why, void *arg);
@@ -41,7 +41,7 @@ struct nodeclient_config {
     const char *const *addresses;
     size_t address_count;
     uint16_t port;
-    uint32_t ping_ms, silent_ms; /* 0: as above */
+    uint32_t ping_ms, silent_ms; /* 0: the defaults above */
     const struct nodeclient_events *events;
     void *arg;
 };

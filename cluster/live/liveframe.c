@@ -4,7 +4,7 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 
-/* Numbers of the fields, and protobuf's wire types. */
+/* Protobuf field numbers and wire types. */
 enum liveframe_field {
     FRAME_ORIGIN = 1,
     FRAME_TARGET,
@@ -35,7 +35,7 @@ static char *frame_put_varint(char *at, uint64_t number)
 
 static char *frame_put(char *at, enum liveframe_field field, uint64_t number)
 {
-    if (number == 0) /* says itself */
+    if (number == 0) /* protobuf omits default values */
         return at;
     *at++ = (char)(field << 3 | frame_types[field]);
     if (frame_types[field] != TYPE_64)
@@ -73,7 +73,8 @@ static uint64_t frame_fixed64(struct cursor *in)
     return number;
 }
 
-/* A field's number; of bytes their size, and they begin at the cursor. */
+/* Reads a field's numeric value. For a bytes field it returns the length, and the bytes follow
+ * at the cursor. */
 static uint64_t frame_value(struct cursor *in, unsigned type)
 {
     switch (type) {
@@ -82,7 +83,7 @@ static uint64_t frame_value(struct cursor *in, unsigned type)
         return cursor_varint(in);
     case TYPE_64:
         return frame_fixed64(in);
-    case TYPE_32: /* of a later version */
+    case TYPE_32: /* a field of a later version */
         (void)cursor_take(in, 4);
         return 0;
     default:

@@ -9,7 +9,7 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 
-enum { LIVEFRAME_HEAD_MAX = 128 }; /* bytes beside the messages */
+enum { LIVEFRAME_HEAD_MAX = 128 }; /* bytes in addition to the messages */
 
 struct liveframe {
     uint64_t origin, target; /* node ids of sender and receiver */

@@ -5,7 +5,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
-/* ---- Posts go home ---------------------------------------------------------------------- */
+/* ---- Returning posts to their loops ------------------------------------------------------ */
 
 static void post_came_home_taken(struct message *self, void *owner)
 {
@@ -21,7 +21,7 @@ static void post_came_home(struct message *self, void *owner)
 
 static void post_has_no_home(struct message *self)
 {
-    (void)self; /* a part of somebody's who has ended */
+    (void)self; /* embedded in its sender, whose loop has stopped */
 }
 
 static void livelink_returned(struct cluster_post *post, bool is_taken, void *arg)
@@ -61,7 +61,7 @@ static void livelink_turn_ended(struct message *self, void *owner)
 
 static void livelink_turn_discarded(struct message *self)
 {
-    (void)self; /* a part of the cluster */
+    (void)self; /* embedded in the cluster: nothing to free */
 }
 
 struct livemesh *livelink_mesh(struct livelink *l)
@@ -99,13 +99,14 @@ void livelink_open(struct livelink *l, struct loop *loop, struct links **links, 
         .beat = {.expired = livelink_beat_due, .arg = l},
         .turn_end = {.deliver = livelink_turn_ended, .discard = livelink_turn_discarded}};
     livemesh_init(&l->mesh, self, &mesh_events, l);
-    l->mesh.run =
-        monoclock_wall_us(); /* several lives may have one number without a majority */
+    /* The clock keeps run numbers increasing across restarts, because incarnations that start
+     * without a quorum can share an epoch. */
+    l->mesh.run = monoclock_wall_us();
     wheel_set(loop_wheel(loop), &l->beat, loop_now_ms(loop) + LIVEMESH_BEAT_MS);
 }
 
 struct livelink_upper {
-    struct message message; /* first */
+    struct message message; /* must stay first */
     struct livelink *link;
     struct cluster_live live;
 };

@@ -14,9 +14,9 @@ static struct livemesh_peer *mesh_find(struct livemesh *m, uint64_t id)
     return NULL;
 }
 
-/* ---- Saying ----------------------------------------------------------------------------- */
+/* ---- Sending ----------------------------------------------------------------------------- */
 
-/* run 0: only what was heard. */
+/* Sends a frame. With run 0 it carries only the acknowledgement. */
 static int peer_frame(struct livemesh *m, struct livemesh_peer *p, uint64_t via, uint64_t run,
                       struct span messages)
 {
@@ -33,12 +33,12 @@ static int peer_frame(struct livemesh *m, struct livemesh_peer *p, uint64_t via,
     strbuf_clear(&m->frame);
     liveframe_format(&frame, &m->frame);
     const int rc = m->events->send(via, run == 0, strbuf_span(&m->frame), m->arg);
-    assert(rc != ERR_TOO_BIG); /* CLUSTER_LIVE_MAX */
+    assert(rc != ERR_TOO_BIG); /* CLUSTER_LIVE_MAX prevents this */
     return rc;
 }
 
-/* A piece of the present run. What was heard goes with it: if it is the way that was heard
- * from, that answer is enough. */
+/* Sends messages of the current run, with a piggybacked acknowledgement. No separate one is
+ * needed if the frame takes the route on which the node's frames arrive. */
 static int peer_say(struct livemesh *m, struct livemesh_peer *p, struct span messages)
 {
     const int rc = peer_frame(m, p, p->via, p->out.run, messages);
@@ -96,7 +96,7 @@ static void peer_lose(struct livemesh *m, struct livemesh_peer *p)
     m->live.lost(p->id, p->is_refused, m->live.arg);
 }
 
-/* The node is lost if there is no open stream to it in a while. */
+/* Starts the deadline after which the node is lost unless a stream to it has opened. */
 static void peer_seek(struct livemesh_peer *p, uint64_t now_ms)
 {
     const uint64_t from_ms = p->begin_ms > now_ms ? p->begin_ms : now_ms;
@@ -112,7 +112,7 @@ static void peer_end_run(struct livemesh_peer *p, uint64_t now_ms)
     peer_seek(p, now_ms);
 }
 
-/* It went wrong though the way is there: the next one may have to wait. */
+/* Ends a run that failed although its route exists, and backs off before the next one. */
 static void peer_fail_run(struct livemesh_peer *p, uint64_t least_ms, uint64_t now_ms)
 {
     const bool was_good = p->is_open && now_ms - p->opened_ms >= LIVEMESH_STEADY_MS;
@@ -124,7 +124,7 @@ static void peer_fail_run(struct livemesh_peer *p, uint64_t least_ms, uint64_t n
     peer_end_run(p, now_ms);
 }
 
-/* Takes the best way that there is now; another one than before begins a run. */
+/* Chooses the best current route. A route change starts a new run. */
 static void peer_review(struct livemesh *m, struct livemesh_peer *p, uint64_t now_ms)
 {
     const uint64_t via = m->epoch && m->live.received
@@ -138,7 +138,7 @@ static void peer_review(struct livemesh *m, struct livemesh_peer *p, uint64_t no
     p->unanswered = 0;
     livestream_begin(&p->out, ++m->run,
                      via == p->id ? LIVESTREAM_WINDOW : LIVESTREAM_RELAYED_WINDOW);
-    (void)peer_say(m, p, SPAN("")); /* the beat repeats it */
+    (void)peer_say(m, p, SPAN("")); /* the greeting; each beat repeats it */
 }
 
 static void mesh_review(struct livemesh *m, uint64_t now_ms)
@@ -147,7 +147,7 @@ static void mesh_review(struct livemesh *m, uint64_t now_ms)
         peer_review(m, &m->peers[i], now_ms);
 }
 
-/* ---- Hearing ---------------------------------------------------------------------------- */
+/* ---- Receiving --------------------------------------------------------------------------- */
 
 static void peer_was_answered(struct livemesh *m, struct livemesh_peer *p,
                               const struct liveframe *frame, uint64_t now_ms)
@@ -204,8 +204,8 @@ static void peer_heard(struct livemesh *m, struct livemesh_peer *p,
     p->owes_answer = true;
 }
 
-/* For nodes that have no link to each other. Only from who speaks itself: no frame goes round.
- */
+/* Relays a frame between nodes that have no direct link. Only frames that come straight from
+ * their origin are relayed, so none can loop. */
 static void mesh_pass_on(const struct livemesh *m, uint64_t from, const struct liveframe *frame,
                          struct span bytes)
 {
@@ -225,7 +225,7 @@ void livemesh_received(struct livemesh *m, uint64_t from, struct span bytes, uin
     struct livemesh_peer *p = mesh_find(m, frame.origin);
     if (!p || !m->epoch || !m->live.received || frame.epoch < p->epoch)
         return;
-    if (frame.epoch > p->epoch) { /* what its former life had heard is gone */
+    if (frame.epoch > p->epoch) { /* the node restarted and lost what it had received */
         p->epoch = frame.epoch;
         if (p->is_open)
             peer_end_run(p, now_ms);
@@ -240,7 +240,7 @@ void livemesh_received(struct livemesh *m, uint64_t from, struct span bytes, uin
     peer_was_answered(m, p, &frame, now_ms);
 }
 
-/* ---- What others know ------------------------------------------------------------------- */
+/* ---- Link and node table updates --------------------------------------------------------- */
 
 void livemesh_link_changed(struct livemesh *m, uint64_t node, bool is_up, bool is_refused,
                            uint64_t now_ms)
@@ -295,7 +295,7 @@ void livemesh_set_nodes(struct livemesh *m, uint64_t epoch, const struct livemes
         peer_end_run(&m->peers[i], now_ms);
     m->epoch = epoch;
     for (size_t i = 0; i < count; i++) {
-        if (nodes[i].is_up) /* maybe since before it was known here */
+        if (nodes[i].is_up) /* the link may predate the node's row */
             liveroute_set_link(&m->route, nodes[i].id, true, now_ms);
         if (nodes[i].id != m->self && !nodes[i].is_witness && !mesh_find(m, nodes[i].id) &&
             m->peer_count < CLUSTER_NODES_MAX)
@@ -304,7 +304,7 @@ void livemesh_set_nodes(struct livemesh *m, uint64_t epoch, const struct livemes
     mesh_review(m, now_ms);
 }
 
-/* ---- The rest --------------------------------------------------------------------------- */
+/* ---- Posts, flushing and beats ----------------------------------------------------------- */
 
 void livemesh_post(struct livemesh *m, struct cluster_post *post, uint64_t now_ms)
 {
@@ -318,8 +318,8 @@ void livemesh_post(struct livemesh *m, struct cluster_post *post, uint64_t now_m
     livepost_offered(shared);
 }
 
-/* Beats without an answer after which a way is no good: few over a third node once our own link
- * is there again. */
+/* The number of unanswered beats after which a route has failed. It is lower for a relay once
+ * the direct link is back. */
 static uint32_t peer_silent_beats(const struct livemesh *m, const struct livemesh_peer *p)
 {
     const bool may_return = p->via != p->id && liveroute_leads(&m->route, p->id, p->id);

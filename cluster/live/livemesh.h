@@ -38,8 +38,8 @@ enum {
 };
 
 struct livemesh_events {
-    /* A frame for `node`, which there is a link to. Returns 0; or a negative error: not sent.
-     */
+    /* Sends a frame over the direct link to `node`. Returns 0, or a negative error if it was
+     * not sent. */
     int (*send)(uint64_t node, bool is_urgent, struct span frame, void *arg);
     void (*returned)(struct cluster_post *post, bool is_taken, void *arg);
 };
@@ -66,12 +66,12 @@ struct livemesh_peer {
 struct livemesh {
     uint64_t self, epoch; /* epoch 0: none yet, nothing is sent */
     const struct livemesh_events *events;
-    void *arg; /* theirs */
+    void *arg; /* for the events */
     struct cluster_live live;
     struct liveroute route;
     struct livemesh_peer peers[CLUSTER_NODES_MAX];
     size_t peer_count;
-    uint64_t run; /* the last that began; later ones have higher numbers */
+    uint64_t run; /* number of the latest run; only increases */
     struct livepost_tray tray;
     struct strbuf messages, frame; /* scratch buffers */
 };

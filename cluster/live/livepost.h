@@ -30,7 +30,8 @@ struct livepost {
     bool wants_taken, is_for_all, is_due, is_taken;
 };
 
-/* Until livepost_offered() it is held by the caller, who needs no bytes. */
+/* The caller holds the new post until livepost_offered(), but does not count as needing its
+ * bytes. */
 struct livepost *livepost_new(struct cluster_post *post, struct livepost_tray *tray);
 
 /* The parcel; borrowed until the tray is emptied. */
@@ -39,11 +40,12 @@ struct span livepost_messages(const struct livepost *p);
 /* Call when all streams that must send it hold it. */
 void livepost_offered(struct livepost *p);
 
-/* A stream must send it. */
+/* Adds a hold for a stream that must send the post. */
 void livepost_hold(struct livepost *p);
-/* The stream has sent it, or never will. */
+/* The stream no longer needs the bytes: it has sent them, or never will. */
 void livepost_unload(struct livepost *p);
-/* Releases a stream's hold. is_done: what the sender waits for has happened. May free it. */
+/* Releases a stream's hold, which may free the post. is_done: the post was sent or
+ * acknowledged, whichever its sender waits for. */
 void livepost_leave(struct livepost *p, bool is_done);
 
 /* Takes the next post to return; NULL: none. */

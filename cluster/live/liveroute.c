@@ -66,7 +66,7 @@ bool liveroute_leads(const struct liveroute *r, uint64_t via, uint64_t target)
     return false;
 }
 
-/* The ids behind `failed` come first, then the lowest. */
+/* Chooses a relay round-robin: the next node id after `failed`, wrapping around. */
 static uint64_t route_third(const struct liveroute *r, uint64_t target, uint64_t failed)
 {
     uint64_t best = 0;

@@ -18,7 +18,7 @@ enum { LIVEROUTE_STEADY_MS = 3000 };
 struct liveroute_node {
     uint64_t id;
     bool is_up;     /* our link to it */
-    bool is_failed; /* it went down, or could not be made */
+    bool is_failed; /* the link went down or could not connect */
     uint64_t since_ms;
     uint64_t reached[CLUSTER_NODES_MAX];
     size_t reached_count;

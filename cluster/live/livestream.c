@@ -10,11 +10,11 @@
 struct livestream_entry {
     struct livestream_entry *next;
     struct livepost *post;
-    size_t at;    /* bytes of it that were said */
-    uint64_t end; /* position behind it, when all was */
+    size_t at;    /* bytes of the post already sent */
+    uint64_t end; /* stream position after the post, once it is fully sent */
 };
 
-/* ---- The end that speaks ---------------------------------------------------------------- */
+/* ---- Sender ------------------------------------------------------------------------------ */
 
 static struct livestream_entry *entry_take(struct livestream_entry **first,
                                            struct livestream_entry **last)
@@ -75,7 +75,8 @@ int livestream_add(struct livestream *s, struct livepost *post)
     return 0;
 }
 
-/* Whole messages from the beginning that fit into room; is_first: one in any case. */
+/* The longest prefix of whole messages that fits in room. With is_first, at least one
+ * message. */
 static struct span entry_cut(struct span messages, size_t room, bool is_first)
 {
     struct cursor in = cursor_of(messages.ptr, messages.size);
@@ -90,7 +91,7 @@ static struct span entry_cut(struct span messages, size_t room, bool is_first)
             break;
         size = end;
     }
-    assert(size > 0 || !is_first); /* link_batch_add() made it */
+    assert(size > 0 || !is_first); /* link_batch_add() writes only valid parcels */
     return span_first(messages, size);
 }
 
@@ -142,7 +143,7 @@ void livestream_was_taken(struct livestream *s, uint64_t position)
         entry_free(entry_take(&s->oldest, &s->newest), true);
 }
 
-/* ---- The end that hears ----------------------------------------------------------------- */
+/* ---- Receiver ---------------------------------------------------------------------------- */
 
 enum livestream_news livestream_hear(struct livestream_heard *h, const struct liveframe *frame)
 {

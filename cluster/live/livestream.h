@@ -19,10 +19,10 @@
 #include "cluster/live/livepost.h"
 
 enum {
-    LIVESTREAM_FRAME_SIZE = 64 * 1024,       /* bytes of messages in a frame; one may be more */
+    LIVESTREAM_FRAME_SIZE = 64 * 1024,       /* message bytes per frame, unless one is larger */
     LIVESTREAM_WINDOW = 1024 * 1024,         /* bytes in flight */
     LIVESTREAM_RELAYED_WINDOW = 256 * 1024,  /* a relay's queue is shared */
-    LIVESTREAM_QUEUE_MAX = 64 * 1024 * 1024, /* bytes that wait for a node */
+    LIVESTREAM_QUEUE_MAX = 64 * 1024 * 1024, /* bytes queued for a node */
 };
 
 /* ---- Sender ---------------------------------------------------------------------------- */

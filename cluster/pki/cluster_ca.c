@@ -28,7 +28,7 @@ struct cluster_ca {
     EVP_PKEY *key;
 };
 
-/* OpenSSL refuses what is asked of it here only for want of memory or randomness. */
+/* For OpenSSL calls that can fail only if memory or randomness runs out. */
 static void cluster_ca_must(bool is_done)
 {
     if (!is_done)
@@ -56,7 +56,7 @@ static X509 *cluster_ca_new_x509(EVP_PKEY *key, int64_t now_s, int64_t until_s)
 
     cluster_ca_must(x && X509_set_version(x, X509_VERSION_3) && X509_set_pubkey(x, key));
     entropy_fill(serial, sizeof(serial));
-    serial[0] = (uint8_t)((serial[0] & 0x7f) | 0x40); /* positive, and of one length */
+    serial[0] = (uint8_t)((serial[0] & 0x7f) | 0x40); /* positive, fixed length */
     BIGNUM *number = BN_bin2bn(serial, sizeof(serial), NULL);
     cluster_ca_must(number && BN_to_ASN1_INTEGER(number, X509_get_serialNumber(x)));
     BN_free(number);
@@ -71,7 +71,7 @@ static void cluster_ca_add_name(X509_NAME *subject, int nid, const char *text)
                                                (const unsigned char *)text, -1, -1, 0) == 1);
 }
 
-/* value: as in openssl's x509v3_config; none of it comes from outside. */
+/* value: in OpenSSL's x509v3_config syntax; never from untrusted input. */
 static void cluster_ca_extend(X509 *x, X509 *issuer, int nid, const char *value)
 {
     X509V3_CTX context;
@@ -182,7 +182,7 @@ static bool cluster_ca_is_our_curve(const EVP_PKEY *key)
            strcmp(group, SN_X9_62_prime256v1) == 0;
 }
 
-/* Returns 0 and the key that wants a certificate. */
+/* Validates a request. Returns 0 and its public key. */
 static int cluster_ca_read_request(struct span pem, EVP_PKEY **ret_key, struct strbuf *why)
 {
     if (pem.size > CLUSTER_CA_REQUEST_MAX)
@@ -216,7 +216,7 @@ static int64_t cluster_ca_seconds(const ASN1_TIME *time)
     return ASN1_TIME_to_tm(time, &parts) == 1 ? timegm(&parts) : 0;
 }
 
-/* A certificate for the key of a request, as yet without a name. */
+/* Creates a certificate for a request's key, without a subject yet. */
 static int cluster_ca_begin(const struct cluster_ca *a, struct span request, int64_t now_s,
                             X509 **ret_certificate, struct strbuf *why)
 {
@@ -251,7 +251,7 @@ static void cluster_ca_push(GENERAL_NAMES *names, int type, ASN1_STRING *value)
     cluster_ca_must(sk_GENERAL_NAME_push(names, name) > 0);
 }
 
-/* The name of a node and its addresses, as who connects to it looks for them. All are good. */
+/* Adds the node's name and addresses as subjectAltNames. They have already been validated. */
 static void cluster_ca_name_node(X509 *x, const struct cluster_ca_node *node)
 {
     CLEANUP(cluster_ca_release_names) GENERAL_NAMES *names = sk_GENERAL_NAME_new_null();

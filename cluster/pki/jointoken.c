@@ -29,7 +29,7 @@ void jointoken_done(struct jointoken *token)
 void jointoken_hash(const uint8_t secret[JOINTOKEN_SECRET_SIZE],
                     uint8_t ret_hash[JOINTOKEN_HASH_SIZE])
 {
-    /* Random bits need no salt, nor a hash that is slow. */
+    /* A random secret needs neither a salt nor a slow hash. */
     if (EVP_Digest(secret, JOINTOKEN_SECRET_SIZE, ret_hash, NULL, EVP_sha256(), NULL) != 1)
         abort(); /* out of memory */
 }
@@ -42,7 +42,7 @@ static uint32_t jointoken_sum(const uint8_t body[JOINTOKEN_BODY_SIZE])
 void jointoken_format(const struct jointoken *token, struct strbuf *out)
 {
     uint8_t bytes[JOINTOKEN_BYTES];
-    unsigned held = 0, bits = 0; /* what is not yet a digit */
+    unsigned held = 0, bits = 0; /* bits not yet encoded */
 
     memcpy(bytes, token->fingerprint, JOINTOKEN_FINGERPRINT_SIZE);
     memcpy(&bytes[JOINTOKEN_FINGERPRINT_SIZE], token->secret, JOINTOKEN_SECRET_SIZE);
@@ -50,7 +50,7 @@ void jointoken_format(const struct jointoken *token, struct strbuf *out)
     for (int i = 0; i < 4; i++)
         bytes[JOINTOKEN_BODY_SIZE + i] = (uint8_t)(sum >> (24 - 8 * i));
 
-    (void)strbuf_reserve(out, JOINTOKEN_TEXT_SIZE); /* so that no copy is left behind */
+    (void)strbuf_reserve(out, JOINTOKEN_TEXT_SIZE); /* a realloc would leak a copy */
     strbuf_add_text(out, "pj1");
     for (size_t i = 0; i < sizeof(bytes); i++) {
         held = held << 8 | bytes[i];
@@ -115,7 +115,7 @@ static int jointoken_check_head(struct span text, struct strbuf *why)
     return 0;
 }
 
-/* The digits as bytes; the zero bits at the end are checked. */
+/* Decodes the digits, and checks that the padding bits at the end are zero. */
 static int jointoken_decode(struct span digits, uint8_t ret_bytes[JOINTOKEN_BYTES],
                             struct strbuf *why)
 {

@@ -19,7 +19,7 @@
 
 enum {
     JOINTOKEN_FINGERPRINT_SIZE = 32, /* SHA-256 of the CA's certificate (cluster_ca.h) */
-    JOINTOKEN_SECRET_SIZE = 16,      /* of entropy_fill() */
+    JOINTOKEN_SECRET_SIZE = 16,      /* from entropy_fill() */
     JOINTOKEN_HASH_SIZE = 32,
     JOINTOKEN_TEXT_SIZE = 87, /* characters */
 };
@@ -29,10 +29,10 @@ struct jointoken {
     uint8_t secret[JOINTOKEN_SECRET_SIZE];
 };
 
-/* Adds the text; out is released by strbuf_wipe(). */
+/* Appends the token's text. Release out with strbuf_wipe(). */
 void jointoken_format(const struct jointoken *token, struct strbuf *out);
 
-/* Space around the text is ignored. ERR_INVALID: a sentence in why says what is wrong. */
+/* Ignores surrounding whitespace. Returns ERR_INVALID with an error message in why. */
 int jointoken_parse(struct span text, struct jointoken *ret_token, struct strbuf *why);
 
 /* The hash under which the store keeps the token. */

@@ -6,7 +6,7 @@
 #include "base/util/err.h"
 #include "base/util/span.h"
 
-/* The one text of a kind in the subject; SPAN_NONE when there is none, or several. */
+/* The value of a subject attribute; SPAN_NONE unless it occurs exactly once. */
 static struct span node_subject_text(const X509_NAME *subject, int nid)
 {
     const int at = X509_NAME_get_index_by_NID(subject, nid, -1);
@@ -16,10 +16,10 @@ static struct span node_subject_text(const X509_NAME *subject, int nid)
     return span_of(ASN1_STRING_get0_data(text), (size_t)ASN1_STRING_length(text));
 }
 
-/* Exactly size bytes, as lower case hex digits. */
+/* Decodes exactly size bytes from lower-case hex. */
 static int node_subject_bytes(struct span hex, uint8_t *ret_bytes, size_t size)
 {
-    static const char digits[16] = "0123456789abcdef"; /* no NUL: it is no digit */
+    static const char digits[16] = "0123456789abcdef"; /* no NUL, which memchr() would match */
     if (hex.size != 2 * size)
         return ERR_DENIED;
     for (size_t i = 0; i < hex.size; i++) {

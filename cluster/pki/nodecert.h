@@ -13,13 +13,13 @@ struct nodecert {
     struct strbuf authority, certificate, key; /* PEM */
 };
 
-/* Returns 1; 0 if there are none yet; or a read error, with a sentence in why. */
+/* Returns 1; 0 if there are no credentials yet; or a read error, with a message in why. */
 int nodecert_load(const char *data_dir, struct nodecert *ret_cert, struct strbuf *why);
 
-/* The key is written first: a certificate is never there without its key. */
+/* Writes the key first, so that a certificate never exists without its key. */
 int nodecert_save(const char *data_dir, const struct nodecert *cert, struct strbuf *why);
 
-/* Borrows. */
+/* The result borrows the credentials. */
 struct tlspem nodecert_pem(const struct nodecert *cert);
 
 /* Wipes the key. */

@@ -7,7 +7,7 @@
 #include "base/util/strbuf.h"
 
 /* Appends the first 64 KiB to out. Returns 1; 0 if there is no file; or a read error, with a
- * sentence in why. */
+ * message in why. */
 int nodefile_read(const char *data_dir, const char *name, struct strbuf *out,
                   struct strbuf *why);
 

@@ -28,7 +28,7 @@ void pem_release_key(EVP_PKEY **key)
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-/* OpenSSL would ask the terminal for the password of an encrypted text. */
+/* Rejects encrypted PEM, for which OpenSSL would prompt on the terminal. */
 /* NOLINTNEXTLINE(readability-non-const-parameter): OpenSSL's type */
 static int pem_no_password(char *buffer, int size, int is_writing, void *arg)
 {
@@ -65,7 +65,7 @@ EVP_PKEY *pem_read_key(struct span text)
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
-/* A buffer that is wiped when it grows and when it goes. */
+/* A memory BIO that wipes its buffer when it is reallocated or freed. */
 static BIO *pem_writer(void)
 {
     BIO *bio = BIO_new(BIO_s_secmem());
@@ -80,7 +80,7 @@ static void pem_take(BIO *bio, int is_written, struct strbuf *out)
     const long size = BIO_get_mem_data(bio, &text);
 
     if (is_written != 1)
-        abort(); /* out of memory: the objects are whole */
+        abort(); /* out of memory, since the objects are valid */
     strbuf_add(out, span_of(text, (size_t)size));
 }
 

@@ -17,7 +17,10 @@
 #include "replication/snapshot/checkpoint.h"
 #include "replication/snapshot/checkpoint_install.h"
 
-/*     want -> ask: open -> offered -> give -> taken -> (pace) ask: chunk -> got -> give -> ...
+/* The functions below run in this order. "ask" sends a request to the source node, and "give"
+ * passes the response to the replica.
+ *
+ *     want -> ask: open -> offered -> give -> taken -> (pace) ask: chunk -> got -> give -> ...
  *                    ^------ pause <- again, when anything fails ------' */
 static void pull_ask(struct checkpointpull *p);
 
@@ -28,9 +31,9 @@ static void pull_end(struct checkpointpull *p)
     p->id = 0;
 }
 
-/* ---- Whom to ask ------------------------------------------------------------------------ */
+/* ---- Choosing the source ----------------------------------------------------------------- */
 
-/* The next member behind the one that was asked in vain; false: all were. */
+/* Switches to the next linked member after the failed source; false if all were tried. */
 static bool pull_choose_next(struct checkpointpull *p)
 {
     const struct replica_group *g = p->group;
@@ -49,7 +52,8 @@ static bool pull_choose_next(struct checkpointpull *p)
     return false;
 }
 
-/* Something failed. What was received stays, and the same checkpoint goes on from there. */
+/* Retries after a failure. Received data is kept, so the same checkpoint resumes where it
+ * stopped. */
 static void pull_again(struct checkpointpull *p, const char *why, bool is_hopeless)
 {
     p->id = 0;
@@ -58,7 +62,7 @@ static void pull_again(struct checkpointpull *p, const char *why, bool is_hopele
     if (is_hopeless || ++p->tries >= CHECKPOINTPULL_TRIES) {
         p->tries = 0;
         if (!pull_choose_next(p)) {
-            pull_end(p); /* the replica says so if it still needs it */
+            pull_end(p); /* the replica asks again if it still needs a snapshot */
             return;
         }
     }
@@ -67,10 +71,10 @@ static void pull_again(struct checkpointpull *p, const char *why, bool is_hopele
 
 enum { PULL_DOUBLINGS_MAX = 7 };
 
-/* ---- To the replica --------------------------------------------------------------------- */
+/* ---- Passing chunks to the replica ------------------------------------------------------- */
 
 struct pull_piece {
-    struct checkpoint_install_piece piece; /* first */
+    struct checkpoint_install_piece piece; /* must stay first */
     struct checkpointpull *pull;
 };
 
@@ -80,7 +84,7 @@ static void piece_free(struct checkpoint_install_piece *piece)
     free(piece);
 }
 
-/* The pause that keeps the rate counts from when the last chunk was asked for. */
+/* Limits the rate. The delay is measured from the request for the last chunk. */
 static void pull_pace(struct checkpointpull *p, size_t size)
 {
     const uint64_t due_ms = p->asked_ms + size * 1000 / CHECKPOINTPULL_RATE;
@@ -139,7 +143,7 @@ static void pull_give(struct checkpointpull *p, ProtobufCBinaryData bytes, bool 
     }
 }
 
-/* ---- From the other node ---------------------------------------------------------------- */
+/* ---- Requests to the source -------------------------------------------------------------- */
 
 static void pull_offered(const struct nodecall_answer *answer, void *arg)
 {
@@ -202,7 +206,7 @@ static void pull_pause_over(struct wheel_timer *timer, void *arg)
     pull_ask(arg);
 }
 
-/* ---- For the cluster -------------------------------------------------------------------- */
+/* ---- Public functions -------------------------------------------------------------------- */
 
 void checkpointpull_init(struct checkpointpull *p)
 {
@@ -212,7 +216,7 @@ void checkpointpull_init(struct checkpointpull *p)
 void checkpointpull_want(struct checkpointpull *p, uint64_t index, uint64_t from)
 {
     if (index > p->index)
-        p->index = index; /* for the next time it is opened */
+        p->index = index; /* applies at the next open */
     if (p->is_active || loop_now_ms(p->loop) < p->not_before_ms)
         return;
     log_info("cluster: required Raft entries were compacted, fetching a snapshot",

@@ -27,7 +27,7 @@ enum {
     CHECKPOINTPULL_RATE = 32 << 20,
     CHECKPOINTPULL_TRIES = 3,        /* per node, without receiving a chunk */
     CHECKPOINTPULL_PAUSE_MS = 500,   /* before another try */
-    CHECKPOINTPULL_OPEN_MS = 600000, /* it hashes all its files first */
+    CHECKPOINTPULL_OPEN_MS = 600000, /* the source first hashes all its files */
     CHECKPOINTPULL_CHUNK_MS = 20000,
 };
 
@@ -38,10 +38,10 @@ struct checkpointpull {
     const struct replica_group *group; /* other possible sources */
 
     bool is_active;
-    uint64_t index;  /* wanted */
-    uint64_t source; /* the node that is asked */
+    uint64_t index;  /* the minimum log index needed */
+    uint64_t source; /* the node being fetched from */
     uint64_t id;     /* of its checkpoint; 0: not open */
-    uint32_t file;   /* the chunk that is next */
+    uint32_t file;   /* position of the next chunk */
     uint64_t offset;
     uint64_t received, size; /* bytes */
     unsigned tries;          /* failed so far */
@@ -52,7 +52,7 @@ struct checkpointpull {
     struct wheel_timer pause;
 };
 
-/* The first four are filled in; the rest is zero. */
+/* The caller fills in the first four fields and zeroes the rest. */
 void checkpointpull_init(struct checkpointpull *p);
 
 /* Starts fetching a snapshot at this index or later, unless a fetch is running. */

@@ -10,7 +10,7 @@
 #include "replication/replica.h"
 
 struct checkpoint_ask {
-    struct checkpoint_source_question question; /* first */
+    struct checkpoint_source_question question; /* must stay first */
     struct rpc_call *call;
 };
 

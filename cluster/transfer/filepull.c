@@ -21,7 +21,9 @@ struct filepull_waiter {
     void *arg;
 };
 
-/*     ask -> got -> store (on a thread for files) -> stored -> ask -> ... -> end
+/* Each chunk is requested, received and then written to disk:
+ *
+ *     ask -> got -> store (in libuv's threadpool) -> stored -> ask -> ... -> end
  *      ^--------- the next node, from the beginning <--'  */
 struct filepull {
     uv_work_t work; /* must stay first */
@@ -35,7 +37,7 @@ struct filepull {
     struct filestore_draft draft;
     uint64_t offset;
     struct strbuf piece;
-    int rc; /* of the last store */
+    int rc; /* of the last disk write */
 };
 
 static void filepull_ask(struct filepull *p);
@@ -57,7 +59,7 @@ static void filepull_end(struct filepull *p, int rc)
     free(p);
 }
 
-/* ---- To the disk ------------------------------------------------------------------------ */
+/* ---- Writing to disk --------------------------------------------------------------------- */
 
 static void filepull_store(uv_work_t *work)
 {
@@ -99,9 +101,9 @@ static void filepull_dropped(uv_work_t *work, int status)
     filepull_ask(p);
 }
 
-/* ---- From the others -------------------------------------------------------------------- */
+/* ---- Fetching from other nodes ----------------------------------------------------------- */
 
-/* A later piece must be of the same file. */
+/* Validates a chunk. Every chunk must have the same label as the first. */
 static bool filepull_takes(struct filepull *p, const Link__FilePiece *piece)
 {
     struct filestore_label label = {0};
@@ -151,7 +153,7 @@ static void filepull_ask(struct filepull *p)
                FILEPULL_PIECE_MS, filepull_got, p);
 }
 
-/* ---- For whom --------------------------------------------------------------------------- */
+/* ---- Starting a transfer ----------------------------------------------------------------- */
 
 static struct filepull *filepull_find(const struct filepull_shared *shared, struct span id)
 {
@@ -184,7 +186,7 @@ int filepull_start(struct filepull_shared *shared, struct span id, const uint64_
     struct filepull_waiter *waiter = mem_zeroed(1, sizeof(*waiter));
     *waiter = (struct filepull_waiter){.next = p->waiters, .done = done, .arg = arg};
     p->waiters = waiter;
-    if (is_new) /* nothing to drop yet: a way to begin on a later turn */
+    if (is_new) /* nothing to drop yet; this only defers the start */
         (void)uv_queue_work(loop_uv(shared->loop), &p->work, filepull_drop, filepull_dropped);
     return 0;
 }

@@ -15,8 +15,8 @@ struct links;
 struct loop;
 
 enum {
-    FILEPULL_MAX = 64,         /* at a time */
-    FILEPULL_SOURCES_MAX = 64, /* nodes that are asked, one after the other */
+    FILEPULL_MAX = 64,         /* concurrent transfers */
+    FILEPULL_SOURCES_MAX = 64, /* nodes tried in turn */
     FILEPULL_PIECE_SIZE = 512 * 1024,
     FILEPULL_PIECE_MS = 10000,
 };

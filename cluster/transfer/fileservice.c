@@ -13,9 +13,9 @@
 #include "cluster/link/links.h"
 #include "proto/rpc/rpc_call.h"
 
-/* ---- Who has what ----------------------------------------------------------------------- */
+/* ---- File placement ---------------------------------------------------------------------- */
 
-/* FNV-1a and a last stir: the same on every node, for ever. */
+/* FNV-1a with a final mix. It must be the same on every node and in every version. */
 static uint64_t fileservice_weight(struct span id, uint64_t node)
 {
     uint64_t hash = UINT64_C(0xcbf29ce484222325) ^ node;
@@ -27,7 +27,7 @@ static uint64_t fileservice_weight(struct span id, uint64_t node)
 
 void fileservice_order(struct span id, uint64_t *nodes, size_t count)
 {
-    for (size_t i = 1; i < count; i++) { /* few: by insertion */
+    for (size_t i = 1; i < count; i++) { /* insertion sort: there are few nodes */
         const uint64_t node = nodes[i], weight = fileservice_weight(id, node);
         size_t at = i;
         for (; at > 0 && fileservice_weight(id, nodes[at - 1]) < weight; at--)
@@ -36,7 +36,7 @@ void fileservice_order(struct span id, uint64_t *nodes, size_t count)
     }
 }
 
-/* The other nodes that can be reached and keep files; a witness does not. */
+/* The other reachable nodes that store files, which excludes witnesses. */
 static size_t fileservice_nodes(const struct fileservice *service, struct span id,
                                 uint64_t ret_nodes[FILEPULL_SOURCES_MAX])
 {
@@ -53,7 +53,7 @@ static size_t fileservice_nodes(const struct fileservice *service, struct span i
     return count;
 }
 
-/* What this node says of a file to others. id: with its NUL; all is borrowed. */
+/* Builds the FileLabel message, which borrows from both arguments. id: NUL-terminated. */
 static Link__FileLabel fileservice_pack_label(char *id, const struct filestore_label *label)
 {
     Link__FileLabel m = LINK__FILE_LABEL__INIT;
@@ -77,7 +77,7 @@ int fileservice_label(const Link__FileLabel *m, struct filestore_label *ret_labe
     return 0;
 }
 
-/* ---- Wishes of this node ---------------------------------------------------------------- */
+/* ---- Local requests ---------------------------------------------------------------------- */
 
 static void ask_came_home(struct message *self, void *owner)
 {
@@ -87,7 +87,7 @@ static void ask_came_home(struct message *self, void *owner)
 
 static void ask_lost(struct message *self)
 {
-    (void)self; /* its home has ended, and who asked with it */
+    (void)self; /* embedded in the requester, whose loop has stopped */
 }
 
 static void ask_answer(struct fileservice_ask *ask, int rc)
@@ -160,7 +160,7 @@ void fileservice_ask(struct fileservice *service, struct fileservice_ask *ask)
     loop_reply(service->pulls.loop, &ask->message);
 }
 
-/* ---- Questions of other nodes ----------------------------------------------------------- */
+/* ---- Requests from other nodes ----------------------------------------------------------- */
 
 struct file_job {
     uv_work_t work; /* must stay first */
@@ -170,7 +170,7 @@ struct file_job {
     uint64_t offset;
     struct filestore_label label, wanted;
     struct strbuf piece;
-    bool is_pulled; /* once is enough */
+    bool is_pulled; /* fetch at most once */
     int rc;
 };
 
@@ -179,7 +179,7 @@ static struct file_job *file_job_new(struct rpc_call *call, const char *id)
     struct file_job *job = mem_zeroed(1, sizeof(*job));
     job->call = call;
     job->service = link_context_of(call)->files;
-    if (strlen(id) == FILESTORE_ID_SIZE) /* else it is no id, and nothing is found */
+    if (strlen(id) == FILESTORE_ID_SIZE) /* otherwise the id stays empty and matches no file */
         memcpy(job->id, id, FILESTORE_ID_SIZE);
     return job;
 }
@@ -237,7 +237,7 @@ void fileservice_read(struct rpc_call *call, const ProtobufCMessage *request)
                         file_job_read_done);
 }
 
-/* Whether the file of that id is the one that the caller has. */
+/* Checks that the local file with this id is the same as the caller's. */
 static void file_job_compare(uv_work_t *work)
 {
     struct file_job *job = (struct file_job *)work;
@@ -260,7 +260,7 @@ static void file_job_copied(int rc, void *arg)
     job->is_pulled = true;
     if (rc < 0 && rc != ERR_EXISTS)
         file_job_fail(job);
-    else /* somebody else's may have been faster */
+    else /* another upload with this id may have won the race */
         (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_compare,
                             file_job_compared);
 }
@@ -277,7 +277,7 @@ static void file_job_compared(uv_work_t *work, int status)
         return;
     }
     if (job->rc == ERR_NOT_FOUND && job->is_pulled)
-        job->rc = ERR_EXISTS; /* one is on its way from somebody else */
+        job->rc = ERR_EXISTS; /* another upload with this id is being written */
     else if (job->rc == ERR_NOT_FOUND)
         job->rc = filepull_start(&job->service->pulls, span_text(job->id), &caller, 1,
                                  file_job_copied, job);

@@ -35,12 +35,12 @@ struct fileservice {
 
 enum fileservice_op {
     FILESERVICE_FETCH, /* get a local copy; ERR_NOT_FOUND: no reachable node has it */
-    /* Copy it to another node. ERR_EXISTS: that has a different file with this id.
+    /* Copy the file to another node. ERR_EXISTS: that node has a different file with this id.
      * ERR_NOT_FOUND: there is no node to copy it to. */
     FILESERVICE_SHARE,
 };
 
-/* Embed it, fill in the first part. */
+/* A request. Embed it and fill in the first group of fields. */
 struct fileservice_ask {
     struct message message; /* must stay first; in use until answered() */
     struct loop *home;

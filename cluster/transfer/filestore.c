@@ -19,7 +19,7 @@
 #define FILESTORE_MAGIC "PSFILE1\n"
 #define FILESTORE_DRAFT ".part"
 
-/* ---- Names ------------------------------------------------------------------------------ */
+/* ---- Paths ------------------------------------------------------------------------------- */
 
 static bool filestore_is_id(struct span id)
 {
@@ -32,7 +32,7 @@ static bool filestore_is_id(struct span id)
 static int filestore_path(const char *data_dir, struct span id, const char *ending,
                           char ret_path[FILESTORE_PATH_SIZE])
 {
-    if (!filestore_is_id(id)) /* nothing but digits ever gets into a path */
+    if (!filestore_is_id(id)) /* only hex digits may reach a path */
         return ERR_INVALID;
     const int size = snprintf(ret_path, FILESTORE_PATH_SIZE, "%s/uploads/%.2s/%.*s%s", data_dir,
                               id.ptr, SPAN_ARG(id), ending);
@@ -175,7 +175,7 @@ int filestore_finish(struct filestore_draft *draft)
                    (int)(strlen(draft->path) - strlen(FILESTORE_DRAFT)), draft->path);
     filestore_folder(path, folder);
     int rc = fsync(draft->fd) < 0 ? -errno : 0;
-    /* link() never replaces a file, whoever else puts one of that id. */
+    /* Unlike rename(), link() never replaces an existing file with this id. */
     if (rc == 0 && link(draft->path, path) < 0)
         rc = errno == EEXIST ? ERR_EXISTS : -errno;
     filestore_drop(draft);
@@ -238,7 +238,7 @@ void filestore_remove(const char *data_dir, struct span id)
         (void)unlink(path);
 }
 
-/* Whether the file of that name has had its time. */
+/* Whether a file or draft has expired. */
 static bool filestore_is_expired(int folder, const char *name, uint64_t before_us,
                                  uint64_t drafts_before_us)
 {

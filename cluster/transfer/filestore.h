@@ -24,7 +24,7 @@ enum {
 struct filestore_label {
     uint64_t size;                  /* bytes of the file */
     uint64_t created_us;            /* wall clock of the receiving node */
-    uint64_t origin;                /* its id; both distinguish two files with one id */
+    uint64_t origin;                /* its node id; with created_us, identifies the upload */
     char type[FILESTORE_TYPE_SIZE]; /* content type */
 };
 
@@ -35,7 +35,7 @@ static inline bool filestore_is_same(const struct filestore_label *a,
     return a->created_us == b->created_us && a->origin == b->origin;
 }
 
-/* A file that is being written. Zeroed is none. */
+/* A file that is being written. Zeroed means none. */
 struct filestore_draft {
     char path[FILESTORE_PATH_SIZE];
     int fd;
@@ -65,5 +65,6 @@ void filestore_remove(const char *data_dir, struct span id);
  * drafts_before_us. Returns the number of files. */
 uint64_t filestore_sweep(const char *data_dir, uint64_t before_us, uint64_t drafts_before_us);
 
-/* Whether the disk has room for uploads: the store keeps as much again for itself. */
+/* Whether the disk has room for size bytes. Uploads must leave twice the store's default
+ * free-space threshold. */
 bool filestore_has_room(const char *data_dir, uint64_t size);

@@ -147,7 +147,7 @@ static void httpd_call_free(struct httpd_call *call)
     free(call);
 }
 
-/* Takes the head over from the exchange, which may end before the handler does. */
+/* Moves the request head out of the exchange, which may end before the handler does. */
 static struct httpd_call *httpd_call_new(struct httpd_connection *c, struct http_exchange *x)
 {
     struct httpd_call *call = mem_zeroed(1, sizeof(*call));

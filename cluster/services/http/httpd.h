@@ -61,14 +61,15 @@ struct httpd_request {
 enum httpd_proxy {
     HTTPD_PROXY_NONE,
     HTTPD_PROXY_HEADER, /* a PROXY header with the client's address comes first */
-    HTTPD_PROXY_SHARED, /* it carries many clients' requests: no limit for its address */
+    HTTPD_PROXY_SHARED, /* carries many clients' requests: no per-address limit */
 };
 
 /* For a port behind proxies. Such a port also accepts path prefixes. */
 struct httpd_proxy_hooks {
     /* Classifies a new connection. May set the address's flags (proxy_header.h). */
     enum httpd_proxy (*accepted)(struct sockaddr_storage *peer, void *arg);
-    void (*failed)(int rc, const struct sockaddr_storage *proxy); /* to read the header */
+    /* Called if reading the PROXY header failed. */
+    void (*failed)(int rc, const struct sockaddr_storage *proxy);
     /* Before each handler. May change request->peer. Returns the text of a 403, or NULL. */
     const char *(*screen)(struct httpd_request *request, void *arg);
 };

@@ -22,7 +22,7 @@ struct webclient_transfer {
     struct curl_slist *headers;
     struct strbuf request, response; /* both may hold secrets */
     struct strbuf networks;
-    bool has_refused, has_connected; /* an address outside, and one inside the networks */
+    bool has_refused, has_connected; /* saw an address outside / inside the networks */
     size_t response_max;
     char error[CURL_ERROR_SIZE];
     webclient_done_fn done;
