@@ -27,10 +27,10 @@
 #include "replication/replica.h"
 
 enum {
-    FIRST_REQUEST_MS = 15000,            /* from accept to the first whole request */
+    FIRST_REQUEST_MS = 15000,            /* from accept to the first complete request */
     IDLE_MS = 300000,                    /* between requests */
-    BUSY_MS = 60000,                     /* then look again */
-    BODY_MAX = RPC_MESSAGE_SIZE_MAX + 5, /* one message and its prefix */
+    BUSY_MS = 60000,                     /* recheck interval while a request is open */
+    BODY_MAX = RPC_MESSAGE_SIZE_MAX + 5, /* one gRPC message and its length prefix */
     GROUPS_MAX = 256
 };
 
@@ -38,7 +38,7 @@ struct admin_conn {
     struct admin_conn_home *home;
     struct admin_conn *next, **where;
     struct listener *listener;
-    struct httpio endpoint; /* joins the byte stream and: */
+    struct httpio endpoint; /* couples the byte stream to `http` */
     struct http_conn *http;
     struct rpc_caller caller;
     struct wheel_timer idle;
@@ -154,7 +154,7 @@ static void conn_cancelled(struct http_exchange *x, void *arg)
         rpc_call_cancelled(x);
 }
 
-/* ---- The stream ----------------------------------------------------------------------- */
+/* ---- Byte stream callbacks --------------------------------------------------------------- */
 
 static void conn_wrote(void *arg)
 {
@@ -218,7 +218,7 @@ static void conn_idle_expired(struct wheel_timer *timer, void *arg)
               loop_now_ms(conn->home->loop) + (is_busy ? BUSY_MS : IDLE_MS));
 }
 
-/* ---- Who calls ------------------------------------------------------------------------ */
+/* ---- Authentication on the admin socket -------------------------------------------------- */
 
 static bool is_in_group(int fd, gid_t primary, gid_t group)
 {
@@ -236,7 +236,7 @@ static bool is_in_group(int fd, gid_t primary, gid_t group)
     return false;
 }
 
-/* Whether the process on the other side of the socket may come in. */
+/* Authenticates the process at the other end of the Unix socket. False if it is refused. */
 static bool conn_read_credentials(const struct admin_conn_home *home, int fd,
                                   struct rpc_caller *ret_caller)
 {
@@ -256,7 +256,7 @@ gid_t admin_conn_share(const char *socket_path)
     const struct group *group = getgrnam("presenced");
     if (!group)
         return (gid_t)-1;
-    /* Without the right to do so only root and our own user get in, as the mode says. */
+    /* If chown() is not permitted, the socket's mode admits only root and the server's user. */
     if (chown(socket_path, (uid_t)-1, group->gr_gid) < 0)
         log_debug("admin: cannot change the group of the socket");
     return group->gr_gid;

@@ -31,7 +31,7 @@ struct admin_conn_home {
     gid_t group;      /* its members are admins on the socket; (gid_t)-1: none */
     bool is_loopback; /* the TLS listener is on loopback, so /metrics is open */
     bool is_closing;
-    struct strbuf openapi; /* made at the first request */
+    struct strbuf openapi; /* built on the first request */
     struct admin_conn *first;
     size_t count;
     void (*ended)(void *arg); /* a connection has closed */

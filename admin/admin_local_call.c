@@ -7,7 +7,7 @@
 #include "admin/admin_server.h"
 #include "proto/rpc/rpc_message.h"
 
-/* ---- The exchange: what a connection would be ------------------------------------------- */
+/* ---- HTTP exchange without a connection -------------------------------------------------- */
 
 static struct admin_local_call *inquiry_of(struct http_exchange *x)
 {
@@ -51,7 +51,7 @@ static void inquiry_end(struct http_exchange *x, const struct httpmsg_field *tra
     struct admin_local_call *q = inquiry_of(x);
     q->status = RPC_STATUS_UNKNOWN;
     for (size_t i = 0; i < count; i++) {
-        if (span_is(trailers[i].name, "grpc-status")) /* text of our own, with its NUL */
+        if (span_is(trailers[i].name, "grpc-status")) /* our own string, so NUL-terminated */
             q->status = (enum rpc_status)strtoul(trailers[i].value.ptr, NULL, 10);
         else if (span_is(trailers[i].name, "grpc-message"))
             rpc_status_unescape(&q->text, trailers[i].value);
@@ -67,7 +67,7 @@ static void inquiry_reset(struct http_exchange *x)
 static const struct http_exchange_ops inquiry_ops = {
     .head = inquiry_head, .body = inquiry_body, .end = inquiry_end, .reset = inquiry_reset};
 
-/* ---- There and back --------------------------------------------------------------------- */
+/* ---- Submitting and completing a call ---------------------------------------------------- */
 
 void admin_local_call_fill(struct admin_local_call *q, const char *path,
                            const ProtobufCMessage *request)
@@ -91,7 +91,7 @@ static void inquiry_arrived(struct message *message, void *owner)
     admin_server_take(owner, &q->caller, &q->exchange);
 }
 
-/* The admin server has ended. */
+/* The admin server stopped before it could run the call. */
 static void inquiry_turned_away(struct message *message)
 {
     struct admin_local_call *q = (struct admin_local_call *)(void *)message;

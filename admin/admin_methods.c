@@ -65,7 +65,7 @@
 #define METHOD(...)       METHOD_OF(__VA_ARGS__, false)
 #define METHOD_PIECE(...) METHOD_OF(__VA_ARGS__, true)
 
-/* Tools for measuring show no certificates. */
+/* Probe methods need no role, because benchmark tools present no client certificate. */
 #define PROBE(method, handle_, is_read)                                                        \
     {                                                                                          \
         .path = "/presenced.admin.v1.ProbeService/" method,                                    \

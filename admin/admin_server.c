@@ -27,7 +27,7 @@
 
 enum {
     MAILBOX_CAPACITY = 1024,
-    CONNECTIONS_MAX = 256, /* of each listener; administrators are few */
+    CONNECTIONS_MAX = 256, /* per listener */
     CHECKS_WAITING_MAX = 16,
     SOCKET_MODE = 0660,
 };
@@ -36,7 +36,7 @@ struct admin_server {
     struct message close; /* from the main thread; must stay first */
     struct admin_server_config config;
     struct services_context services;
-    struct arena methods; /* of the table */
+    struct arena methods; /* holds the table's methods */
     struct rpc_table table;
     struct rpc_host host;
     struct loop *loop;
@@ -45,7 +45,7 @@ struct admin_server {
     struct listener *tcp, *local;
     struct admin_conn_home home;
     struct metric *seconds;
-    struct metric **totals; /* by method and status; NULL: none has ended so */
+    struct metric **totals; /* by method and status; created on first use */
     bool is_started, is_halted, is_closing, is_close_sent;
 };
 
@@ -95,7 +95,8 @@ static void server_call_read(struct readindex_read *read, void *owner)
     server_continue(((struct server_call *)read)->call, read->rc);
 }
 
-/* Who asks for it sees all that any node has acknowledged before. */
+/* Holds a call that needs a linearizable read until the local replica has every write that any
+ * node has acknowledged. Returns false if the call can run at once. */
 static bool server_call_holds(struct rpc_call *call, void *arg)
 {
     struct admin_server *s = arg;
@@ -113,7 +114,7 @@ static bool server_call_holds(struct rpc_call *call, void *arg)
 
 static void server_finish(struct admin_server *s);
 
-/* Finding a metric by its labels is slow, and some methods are called often. */
+/* Caches the counters: lookup by labels is slow, and some methods are called often. */
 static struct metric *server_total(struct admin_server *s, const struct rpc_method *method,
                                    enum rpc_status status)
 {
@@ -303,13 +304,13 @@ void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
 
 /* ---- Closing -------------------------------------------------------------------------- */
 
-/* Comes by whenever a connection or a call has ended during the close. */
+/* Called whenever a connection or call ends. Stops the loop once a closing server is idle. */
 static void server_finish(struct admin_server *s)
 {
     if (!s->is_closing || s->home.count > 0 || s->services.call_count > 0 ||
         s->services.hold_count > 0)
         return;
-    s->is_closing = false; /* once */
+    s->is_closing = false; /* finish only once */
     if (s->config.closed)
         s->config.closed(s->config.arg);
     loop_stop(s->loop);
@@ -364,7 +365,7 @@ void admin_server_free(struct admin_server *s)
         return;
     admin_server_halt(s);
     if (!s->is_started && s->loop) {
-        /* Half open: let the listeners' handles close. */
+        /* Opening failed midway: run the loop so that the listeners' handles close. */
         server_close_listeners(s);
         services_module_close_all(&s->services);
         loop_stop(s->loop);

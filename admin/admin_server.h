@@ -29,13 +29,13 @@ struct rpc_caller;
 struct tlsctx;
 
 struct admin_server_config {
-    const struct node_config *node;  /* borrowed for life */
-    const struct admin_hooks *hooks; /* borrowed for life */
-    struct replica *replica;         /* borrowed for life */
-    struct cluster *cluster;         /* borrowed for life; NULL on a node without links */
-    struct pool *pool;               /* password hashing; borrowed for life */
+    const struct node_config *node;  /* borrowed; outlives the server */
+    const struct admin_hooks *hooks; /* borrowed; outlives the server */
+    struct replica *replica;         /* borrowed; outlives the server */
+    struct cluster *cluster;         /* likewise; NULL on a node without links */
+    struct pool *pool;               /* likewise; for password hashing */
     const char *version;             /* of presenced */
-    /* Tells the owner that the server has closed; may be NULL. */
+    /* Notifies the owner that the server has closed; may be NULL. */
     void (*closed)(void *arg);
     void *arg;
 };

@@ -23,7 +23,7 @@
 
 #define ACCESS_SESSION_PREFIX "pas_"
 
-enum { ACCESS_MAC_SIZE = 2 * ACCESS_CALLER_HASH_SIZE /* digits */ };
+enum { ACCESS_MAC_SIZE = 2 * ACCESS_CALLER_HASH_SIZE /* hex digits */ };
 
 static void access_caller_accept(struct rpc_caller *caller, enum rpc_role role,
                                  const char *kind, const char *name)
@@ -68,7 +68,7 @@ char *access_caller_common_name(const X509 *certificate, struct arena *arena)
     return name;
 }
 
-/* The highest among the subject's organizational units. */
+/* The highest role named by an OU of the certificate's subject. */
 static enum rpc_role access_caller_subject_role(const X509 *certificate)
 {
     const X509_NAME *subject = X509_get_subject_name(certificate);
@@ -83,8 +83,9 @@ static enum rpc_role access_caller_subject_role(const X509 *certificate)
     return highest;
 }
 
-/* For one that the cluster issued, the handshake has proved the key, and the store says the
- * rest. */
+/* Identifies the caller by its client certificate. The handshake has proved possession of the
+ * key. If the store knows that key, it supplies role, expiry and revocation; otherwise the
+ * certificate is verified against tls.admin_ca. */
 static void access_caller_certificate(const struct statedb_view *view,
                                       struct access_trust *trust, const SSL *ssl,
                                       struct arena *arena, struct rpc_caller *caller)
@@ -133,7 +134,8 @@ static void access_caller_token(const struct statedb_view *view, struct span tok
 
 /* ---- Sessions: MAC, nonce, expiry "." user in base64 ------------------------------------- */
 
-/* It covers the version of the user's password, so a new one ends the session. */
+/* Computes a session token's MAC. It covers the version of the user's password, so a password
+ * change ends the session. */
 static bool access_caller_sign(const struct statedb_view *view, struct span user,
                                struct span claims, char ret_digits[ACCESS_MAC_SIZE])
 {

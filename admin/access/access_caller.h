@@ -21,12 +21,12 @@ struct statedb_view;
 #define ACCESS_CALLER_TOKEN_PREFIX "pat_"
 
 enum {
-    ACCESS_CALLER_ID_SIZE = 16,     /* hexadecimal digits of a token's ID */
-    ACCESS_CALLER_SECRET_SIZE = 64, /* and of its secret */
+    ACCESS_CALLER_ID_SIZE = 16,     /* hex digits of a token's ID */
+    ACCESS_CALLER_SECRET_SIZE = 64, /* hex digits of a token's secret */
     ACCESS_CALLER_HASH_SIZE = 32,
 };
 
-/* Sets the caller's role, name and refusal, and leaves its address. */
+/* Sets the caller's role, name and refusal. Does not change its address. */
 void access_caller_identify(const struct statedb_view *view, struct access_trust *trust,
                             const SSL *ssl, const struct httpmsg *request,
                             struct rpc_caller *caller);

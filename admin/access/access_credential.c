@@ -48,7 +48,7 @@ static admin_credential *credential_new(struct rpc_call *call, char *holder, cha
     return c;
 }
 
-/* NULL after failing the call. */
+/* Validates the request and returns a new credential, or fails the call and returns NULL. */
 static admin_credential *credential_begin(struct rpc_call *call, char *holder, char *role)
 {
     bool is_plain = holder[0] && strlen(holder) <= CLUSTER_CA_NAME_MAX;
@@ -75,14 +75,14 @@ static void credential_changed(struct rpc_call *call, const Store__Result *resul
                       "that key is in use, or the credential was changed by someone else");
 }
 
-/* Stores it without its secrets, and then answers with them. */
+/* Stores the credential without its secrets, then answers with the secrets included. */
 static void credential_store(struct rpc_call *call, admin_credential *c,
                              Store__ObjectOp__Mode mode)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     admin_credential stored = *c;
     stored.token = stored.certificate = stored.key = stored.notice;
-    /* A revocation has no expiry: it holds for later certificates with the same key too. */
+    /* A revocation never expires, so it also covers later certificates with the same key. */
     object_batch_put(&batch, call->method->data, &stored, mode)->row->expires_us =
         c->expires_us;
     call->user = c;

@@ -21,10 +21,10 @@
 #include "replication/replica.h"
 
 static const uint64_t login_lifetime_max_us =
-    UINT64_C(7) * 86400 * 1000000; /* of the setting */
+    UINT64_C(7) * 86400 * 1000000; /* the setting's maximum */
 
 struct login_call {
-    struct admin_hooks_login check; /* first */
+    struct admin_hooks_login check; /* must stay first */
     struct rpc_call *call;
 };
 

@@ -13,7 +13,8 @@
 
 enum { AUDIT_REQUEST_TEXT_MAX = 300, AUDIT_REQUEST_ITEMS_MAX = 20 };
 
-/* Only a known setting that is not a secret: a mistyped name may come with one. */
+/* Whether the request names a known setting that is not a secret. The value of an unknown
+ * setting is hidden too, because the name may be a secret setting's, mistyped. */
 static bool audit_request_is_plain_setting(const json_t *request)
 {
     const char *name = json_string_value(json_object_get(request, "name"));
@@ -43,7 +44,7 @@ static bool audit_request_is_secret(const ProtobufCMessageDescriptor *type,
     return false;
 }
 
-/* A false boolean is kept, because it tells "enable" from "disable". */
+/* A false boolean is kept, because it distinguishes "enable" from "disable". */
 static bool audit_request_is_unset(const ProtobufCFieldDescriptor *field, const json_t *value)
 {
     const char *text = json_string_value(value);
@@ -54,7 +55,7 @@ static bool audit_request_is_unset(const ProtobufCFieldDescriptor *field, const 
     return json_is_integer(value) && json_integer_value(value) == 0;
 }
 
-/* Of a configuration object, only what the request names. */
+/* Only those fields of a configuration object that the request names are recorded. */
 static bool audit_request_is_named(const json_t *names, const ProtobufCFieldDescriptor *field)
 {
     for (size_t i = 0; i < json_array_size(names); i++)

@@ -8,10 +8,10 @@
 
 enum { AUDIT_REQUEST_SIZE_MAX = 2000 };
 
-/* The fields that are set, as JSON in the arena. Secrets become "(secret)", and bytes, long
- * texts and lists of messages only a remark on their size. request may be NULL. */
+/* The fields that are set, as JSON in the arena. Secrets become "(secret)"; bytes, long strings
+ * and lists of messages are replaced by a note of their size. request may be NULL. */
 char *audit_request_text(const ProtobufCMessage *request, struct arena *arena);
 
-/* Whom or what it is about: by convention its first field, if that is a text and no secret.
+/* The request's target: by convention its first field, if that is a string and not a secret.
  * Borrowed; "" if there is none. */
 const char *audit_request_subject(const ProtobufCMessage *request);

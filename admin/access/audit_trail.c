@@ -29,7 +29,7 @@ enum {
     AUDIT_PAGE = 100,
     AUDIT_PAGE_MAX = 1000,
     AUDIT_PAGE_BYTES = 512 * 1024,
-    AUDIT_SCAN_MAX = 20000, /* records that one call looks at */
+    AUDIT_SCAN_MAX = 20000, /* records scanned per call */
     AUDIT_NAME_SIZE = 96,
 };
 
@@ -48,7 +48,7 @@ struct audit_trail {
     struct wheel_timer timer;
     struct metric *dropped;
     uint64_t last_us;
-    uint64_t anonymous_due_ms; /* when the rate allows all anonymous records so far */
+    uint64_t anonymous_due_ms; /* rate limit: when the anonymous records so far have drained */
     bool is_closed;
 };
 
@@ -89,7 +89,7 @@ static void audit_written(int rc, const Store__Result *result, void *arg)
     audit_wake(t, is_done ? 0 : AUDIT_RETRY_MS);
 }
 
-/* A repeated record has the same name, so it is stored once. */
+/* Proposes the queued records. A retried record keeps its name, so it is stored only once. */
 static void audit_flush(struct wheel_timer *timer, void *arg)
 {
     (void)timer;
@@ -129,7 +129,7 @@ static bool audit_is_within_rate(struct audit_trail *t)
 static bool audit_is_wanted(const struct rpc_method *method, const struct rpc_caller *caller,
                             enum rpc_status status)
 {
-    if (caller->role < method->role) /* a console asks who it is before the login */
+    if (caller->role < method->role) /* not audited: the console's GetIdentity before login */
         return caller->role > RPC_ROLE_ANYONE ||
                !strstr(method->path, "AuthService/GetIdentity");
     if (strstr(method->path, "AuthService/Log"))

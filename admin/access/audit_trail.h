@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The audit trail: replicated records of the admin API's changes, reads of users' data, logins
- * and refusals, kept for audit.retention.
- *
- * A node proposes a record right after its call has ended. Records wait in memory while the
- * store takes none, such as without a quorum. Beyond that queue's limit, and beyond a rate for
- * callers who are not authenticated, they are dropped and counted.
+ * and refusals, kept for audit.retention. A node proposes a record right after its call has
+ * ended. Records are queued in memory while the store accepts no writes, for example without a
+ * quorum. Records beyond the queue's limit, or beyond the rate limit for unauthenticated
+ * callers, are dropped and counted.
  *
  * Threads: the admin loop. */
 #pragma once
@@ -16,8 +15,8 @@ enum { AUDIT_TRAIL_QUEUE_MAX = 10000, AUDIT_TRAIL_ANONYMOUS_PER_S = 5 };
 
 extern const struct services_module audit_trail_module;
 
-/* Records a call that has ended or was refused for its caller, if it is of those above. request
- * and message may be NULL. */
+/* Records a finished or refused call, if it is of a kind listed above. request and message may
+ * be NULL. */
 void audit_trail_add(struct services_context *services, const struct rpc_method *method,
                      const struct rpc_caller *caller, const ProtobufCMessage *request,
                      enum rpc_status status, const char *message);

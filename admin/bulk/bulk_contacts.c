@@ -28,7 +28,7 @@ static const char *const contacts_columns[CONTACTS_COLUMN_COUNT] = {
     "nickname", "group_name",  "state"};
 
 struct contacts_step {
-    struct hashmap items; /* of this step, by user and contact: rows may add several groups */
+    struct hashmap items; /* this step's, by user and contact: rows may add several groups */
     uint32_t roster_max;
 };
 
@@ -39,8 +39,8 @@ struct contacts_item {
     bool is_from_first_attempt;
 };
 
-/* The bare address for an ID and a domain, or NULL. *ret_is_user: it is a user of this cluster.
- * The ID is the local part of the address, or else the user ID in the directory. */
+/* The bare JID for an ID and a domain, or NULL. The ID is the JID's local part, or else the
+ * user ID in the directory. Sets *ret_is_user if the JID is a user of this cluster. */
 static char *contacts_resolve(struct job_run *run, const char *id, const char *domain,
                               bool *ret_is_user)
 {
@@ -138,7 +138,7 @@ static void contacts_add(struct job_run *run, struct job_item line, struct conta
     job_run_send(run, line, &command);
 }
 
-/* Whether it fits into a roster item and is allowed in XML. */
+/* Whether the text fits into a roster item and is valid in XML. */
 static bool contacts_is_text(const char *text)
 {
     for (const char *c = text; *c; c++)

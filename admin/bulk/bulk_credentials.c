@@ -44,7 +44,7 @@ static void sip_password_step(struct job_run *run)
 const struct job_type bulk_credentials_type = {.name = "set-sip-credentials",
                                                .step = sip_password_step};
 
-/* The digests depend on the user's address, which staging finds or assigns. */
+/* The digests depend on the user's address, which is only known after staging the user. */
 static bool sip_password_stage(struct object_edit *edit,
                                const Presenced__Admin__V1__BulkRowsRequest *ask,
                                const Presenced__Admin__V1__BulkRow *row, bool is_new)

@@ -17,5 +17,5 @@ void bulk_credentials_submit(struct rpc_call *call, const ProtobufCMessage *requ
  * error. is_new: the rows describe users to create. */
 void bulk_credentials_hash(struct rpc_call *call, bool is_new);
 
-/* Gives the user the digests of such a cell. */
+/* Stores the digests from such a cell as the user's SIP credentials. */
 void bulk_credentials_apply(Presenced__Admin__V1__EndUser *user, char *cell);

@@ -34,7 +34,7 @@ static bool export_add_contact(struct span contact, const Store__RosterRow *row,
 {
     struct export_page *page = arg;
     const bool is_subscribed = row->is_to || row->is_pending_out;
-    /* Such an item only records that the other user watches this one. */
+    /* Such an item only records that the contact is subscribed to this user. */
     const bool is_watcher = row->is_from && !is_subscribed && !row->name[0] && !row->n_groups;
     if (!row->is_listed || is_watcher || span_compare(contact, page->after_contact) <= 0)
         return true;

@@ -18,7 +18,7 @@
 
 /* ---- The job -------------------------------------------------------------------------- */
 
-/* The template gives defaults here; the cells of a row override them. */
+/* The template supplies defaults; the cells of a row override them. */
 static bool insert_apply_template(struct job_run *run, const char *name,
                                   Presenced__Admin__V1__EndUser *user,
                                   struct object_error *error)
@@ -109,9 +109,9 @@ const struct job_type bulk_insert_type = {.name = "insert-users", .step = insert
 /* ---- The upload ----------------------------------------------------------------------- */
 
 struct insert_upload {
-    size_t column; /* of the password */
+    size_t column; /* the password column */
     size_t count;
-    Presenced__Admin__V1__BulkRow *rows[BULK_ROWS_PART_MAX]; /* that have a password */
+    Presenced__Admin__V1__BulkRow *rows[BULK_ROWS_PART_MAX]; /* those with a password */
     struct password_hash passwords[BULK_ROWS_PART_MAX];
     struct password_hash_list *hashing;
 };

@@ -9,7 +9,7 @@
 static void line_row_fill(Presenced__Admin__V1__Line *line, const char *field, char *cell,
                           struct arena *arena)
 {
-    struct object_error unused; /* every column is a text */
+    struct object_error unused; /* every column is a string */
     size_t count = 0;
 
     if (!object_value_count_at(line, field)) {

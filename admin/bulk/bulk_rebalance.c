@@ -205,7 +205,7 @@ static int rebalance_by_name(const void *a, const void *b)
     return strcmp((*one)->node, (*other)->node);
 }
 
-/* False after the call has been failed. */
+/* On error, fails the call and returns false. */
 static bool rebalance_check(struct rpc_call *call, const struct statedb_view *view,
                             const char *group)
 {

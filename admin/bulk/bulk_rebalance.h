@@ -2,7 +2,7 @@
 /* BulkService.RebalanceUsers: a job that reassigns users to home nodes by their groups' modes.
  *
  * Automatic assignment (placement.h) is always balanced, so the job only has to undo explicit
- * assignments. It leaves those to groups with the mode "none". Sessions are not moved. */
+ * assignments. It keeps assignments to groups with the mode "none". Sessions are not moved. */
 #pragma once
 
 #include "cluster/services/jobs/job_run.h"

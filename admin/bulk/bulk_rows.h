@@ -7,19 +7,19 @@
 #include "proto/rpc/rpc_call.h"
 
 enum {
-    BULK_ROWS_PART_MAX = 500,         /* rows of one request */
-    BULK_ROWS_PART_SIZE = 512 * 1024, /* bytes of one request */
-    BULK_ROWS_MAX = 10000000,         /* of one job */
+    BULK_ROWS_PART_MAX = 500,         /* rows per request */
+    BULK_ROWS_PART_SIZE = 512 * 1024, /* bytes per request */
+    BULK_ROWS_MAX = 10000000,         /* rows per job */
 };
 
-/* Checks the limits and that each column is known and appears once. False after the call has
- * been failed. */
+/* Checks the limits and that each column is known and appears once. On error, fails the call
+ * and returns false. */
 bool bulk_rows_check(struct rpc_call *call, bool (*is_column)(const char *name));
 
 /* Stores the rows of the call's BulkRowsRequest, and answers with the job. */
 void bulk_rows_store(struct rpc_call *call, const struct job_type *type);
 
-/* The position of a column, or count. */
+/* The index of a column, or count if it is missing. */
 size_t bulk_rows_column(char *const *columns, size_t count, const char *name);
 
 /* One step of a job: calls `each` for the next rows, and ends the job after the last. */

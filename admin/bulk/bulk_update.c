@@ -19,12 +19,12 @@ static void update_user(struct job_run *run, const Presenced__Admin__V1__EndUser
     for (size_t i = 0; i < update->n_fields; i++) {
         object_value_copy(user, update->values, update->fields[i]);
         if (strcmp(update->fields[i], "disabled") == 0)
-            user->ldap_missing = false; /* now it is the administrator's decision */
+            user->ldap_missing = false; /* the administrator's value overrides the LDAP sync */
     }
     const struct object_edit edit = {
         .kind = &kinds_directory_user, .former = former, .object = user};
     const bool is_unchanged = object_edit_is_unchanged(&edit);
-    /* The first attempt may have changed the very field that the query tests. */
+    /* On a retry, the first attempt may already have changed the field that the query tests. */
     const bool was_updated =
         is_unchanged && run->is_repeat && job_run_wrote(run, former->version);
     if (!was_updated &&

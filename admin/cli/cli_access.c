@@ -27,7 +27,7 @@ static char *cli_access_option(const struct cli_command *command, const char *na
     return (char *)(uintptr_t)(value ? value : "");
 }
 
-/* 0 if the option is absent. False after printing the error. */
+/* Parses a duration option; 0 if it is absent. On error, prints it and returns false. */
 static bool cli_access_seconds(const struct cli_command *command, const char *name,
                                uint64_t *ret)
 {
@@ -66,7 +66,7 @@ static int cli_access_add_token(struct cli_command *command)
     return exit_code;
 }
 
-/* The file is created first, so that no certificate is issued for nothing. */
+/* The file is created first, so that no certificate is issued if that fails. */
 static int cli_access_add_certificate(struct cli_command *command)
 {
     Presenced__Admin__V1__CreateAdminCertificateRequest request =

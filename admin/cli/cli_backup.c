@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Backups of the whole cluster. The node gives a copy of what it knows and takes one back; it
- * is locked and unlocked here, so that the passphrase never leaves this process. */
+/* presencectl cluster backup, verify and restore. The node sends or receives a checkpoint. The
+ * file is encrypted and decrypted here, so the passphrase never leaves this process. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -11,19 +11,19 @@
 
 #define SERVICE "/presenced.admin.v1.BackupService/"
 
-enum { RESTORE_PIECE = 512 << 10 }; /* bytes; a node takes calls of 1 MiB */
+enum { RESTORE_PIECE = 512 << 10 }; /* bytes; a request is limited to 1 MiB */
 
 static void backup_close(struct cli_backupfile **f)
 {
     cli_backupfile_close(*f);
 }
 
-/* ---- What people see -------------------------------------------------------------------- */
+/* ---- Progress and summary ---------------------------------------------------------------- */
 
 struct backup_progress {
     const char *what;
     uint64_t done, size; /* bytes */
-    uint64_t shown;      /* percent + 1 */
+    uint64_t shown;      /* last percentage printed, plus 1 */
 };
 
 static void backup_advance(struct backup_progress *p, uint64_t done)
@@ -38,7 +38,7 @@ static void backup_advance(struct backup_progress *p, uint64_t done)
                   cli_output_bytes(room, p->size), percent == 100 ? "\r\033[K" : "");
 }
 
-/* The last line: what is in the file. */
+/* Prints the final line, a summary of the backup. */
 static void backup_tell(const struct cli_command *command, const char *what,
                         const Presenced__Admin__V1__Backup *backup)
 {
@@ -82,7 +82,7 @@ static int backup_add_about(struct cli_backupfile *file,
     return cli_backupfile_add(file, strbuf_span(&bytes), false);
 }
 
-/* One file of the node's copy, from its first byte to the last. */
+/* Copies one file of the node's checkpoint into the backup. */
 static int backup_add_file(struct cli_command *command, struct cli_backupfile *file,
                            const Presenced__Admin__V1__Backup *backup, uint32_t place,
                            struct backup_progress *progress)
@@ -157,7 +157,7 @@ static int backup_open(const struct cli_command *command, struct cli_backupfile 
                : exit_code;
 }
 
-/* Reads it to its end. */
+/* Reads the whole backup, which verifies it. */
 static int backup_check(struct cli_backupfile *file)
 {
     struct backup_progress progress = {.what = "verify",
@@ -183,7 +183,7 @@ int cli_backup_verify(struct cli_command *command)
     return exit_code;
 }
 
-/* One call of the restore. NULL after a failure was told. */
+/* Makes one restore call. On failure prints the error and returns NULL. */
 static Presenced__Admin__V1__RestoreState *restore_call(struct cli_command *command,
                                                         const char *path,
                                                         const ProtobufCMessage *request,
@@ -193,7 +193,8 @@ static Presenced__Admin__V1__RestoreState *restore_call(struct cli_command *comm
                             &presenced__admin__v1__restore_state__descriptor, ret_exit);
 }
 
-/* Sends what the node has not got of bytes that begin at `from` of the whole. */
+/* Uploads the part of `bytes` that the node lacks. `from` is their offset in the whole
+ * backup. */
 static int restore_send(struct cli_command *command, struct span bytes, uint64_t from,
                         Presenced__Admin__V1__RestoreState **state)
 {
@@ -241,7 +242,7 @@ static int restore_files(struct cli_command *command, struct cli_backupfile *fil
     return exit_code;
 }
 
-/* Read twice: nothing of a file that is not whole gets to the node. */
+/* Reads the file twice, verifying it first, so that no part of a damaged backup is uploaded. */
 int cli_backup_restore(struct cli_command *command)
 {
     CLEANUP(backup_close) struct cli_backupfile *checked = NULL;

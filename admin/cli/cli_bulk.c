@@ -132,7 +132,7 @@ static int bulkcli_export(struct cli_command *command)
         cli_output_error(NULL, "%s: %s", path, strerror(errno));
         return CLI_EXIT_USAGE;
     }
-    (void)fputs("\xef\xbb\xbf", file); /* without it, Excel assumes a code page */
+    (void)fputs("\xef\xbb\xbf", file); /* byte order mark, or Excel assumes a code page */
     const int exit_code = bulkcli_write_pages(command, &request, file, &rows);
     (void)fclose(file);
     if (exit_code != CLI_EXIT_OK)

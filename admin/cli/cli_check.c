@@ -10,7 +10,8 @@
 #define WARN PRESENCED__ADMIN__V1__FINDING__STATE__WARN
 #define FAIL PRESENCED__ADMIN__V1__FINDING__STATE__FAIL
 
-/* One line a finding; what passed is shown one line a family unless wide. */
+/* Prints one line per finding. Without -o wide, a passed finding is shown only if it is the
+ * first of its family. */
 static void check_print(const struct cli_command *command,
                         const Presenced__Admin__V1__RunChecksResponse *answer)
 {

@@ -39,7 +39,7 @@ static const char *status_role(const Presenced__Admin__V1__NodeStatus *node)
     return strcmp(node->role, "witness") == 0 ? node->role : node->vote;
 }
 
-/* How long ago a node was heard, by the clock of the node that tells. */
+/* Time since the last contact with a node, by the clock of the reporting node. */
 static const char *status_heard(char *room, uint64_t heard_us, uint64_t now_us)
 {
     if (heard_us == 0)
@@ -61,7 +61,7 @@ static void status_row(struct cli_table *table,
 {
     static const char *const healths[] = {"?", "ok", "DEGRADED", "DOWN"};
     const char *health = (unsigned)node->health < 4 ? healths[node->health] : "?";
-    const bool is_heard = node->heard_us != 0; /* else nothing is known but its name */
+    const bool is_heard = node->heard_us != 0; /* otherwise only its name is known */
     const uint64_t capacity = node->capacity ? node->capacity->total : 0;
     char room[12][CLI_OUTPUT_CELL];
     const char *cells[] = {
@@ -78,7 +78,7 @@ static void status_row(struct cli_table *table,
         node->version,
         node->address,
         node->state,
-        /* wide */
+        /* columns of -o wide */
         node->group,
         cli_output_number(room[6], node->commit_index),
         cli_output_number(room[7], node->applied_index),
@@ -90,7 +90,7 @@ static void status_row(struct cli_table *table,
     cli_output_row(table, cells);
 }
 
-/* Reasons that the last line, about the worst, does not tell; and what is to be known. */
+/* Prints the nodes' reasons that the summary line omits, capacity alarms and topology notes. */
 static void status_print_words(const Presenced__Admin__V1__ClusterStatus *status)
 {
     for (size_t i = 0; i < status->n_nodes; i++) {

@@ -14,6 +14,6 @@ Presenced__Admin__V1__ClusterStatus *cli_cluster_ask(struct cli_command *command
 void cli_cluster_print_notes(const Presenced__Admin__V1__ClusterStatus *status);
 
 /* Sends an order to the node named on the command line and returns an exit code. says: the text
- * to print on success, or NULL if the caller continues. */
+ * to print on success, or NULL to print nothing. */
 int cli_node_order(struct cli_command *command,
                    Presenced__Admin__V1__OrderNodeRequest__Order order, const char *says);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl dns: the records that the zone should have, and a check of what it has. */
+/* presencectl dns: prints the records that the zone needs, or checks the published ones. */
 #include <stdio.h>
 
 #include "admin/cli/cli_verbs.h"
@@ -49,7 +49,8 @@ static void dns_print_finding(const char *text, const char *fix, void *arg)
         (void)printf("       fix: %s\n", fix);
 }
 
-/* A client that finds _cisco-uds takes itself to be inside, and never asks for the proxy. */
+/* A client that resolves _cisco-uds assumes that it is on the internal network and never looks
+ * up the proxy. */
 static int dns_check_outside(struct uds_srv_check *check)
 {
     struct dns_lookup_services inside;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* node drain, which waits for the last client; and dns, which tells clients of the nodes. */
+/* presencectl node drain, which waits until the node's last client has left. */
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -12,7 +12,8 @@
 
 enum {
     LOOK_MS = 250,
-    STUCK_MS = 20000, /* nobody has left for so long: the rest knows no other node */
+    /* Give up if no client leaves for this long: the rest know no other node. */
+    STUCK_MS = 20000,
 };
 
 /* ---- node drain ------------------------------------------------------------------------- */
@@ -46,7 +47,7 @@ static void drain_show(struct drain_progress *p, const Presenced__Admin__V1__Nod
     p->is_shown = true;
 }
 
-/* Until nobody is left, or those who are do not go. */
+/* Polls until the node has no clients, or their number has stopped falling. */
 static int drain_wait(struct cli_command *command)
 {
     struct drain_progress progress = {.is_terminal = isatty(STDERR_FILENO) == 1,

@@ -15,13 +15,13 @@
 
 enum {
     ROWS_A_CALL = 500,
-    BYTES_A_CALL = 256 * 1024, /* of names and passwords; a node takes calls of 1 MiB */
+    BYTES_A_CALL = 256 * 1024, /* of names and passwords; a request is limited to 1 MiB */
 };
 
 struct import_state {
     struct cli_import_report *report;
     struct cli_command command; /* with the current file as its argument */
-    struct arena arena;         /* of the rows of one call */
+    struct arena arena;         /* holds the rows of one call */
     Presenced__Admin__V1__ImportRow *rows[ROWS_A_CALL];
     size_t row_count, row_bytes;
 };

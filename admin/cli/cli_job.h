@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl job ..., and how the verbs that submit a job follow it. All return an exit code.
- */
+/* presencectl job ..., and progress reporting for the verbs that submit a job. All return an
+ * exit code. */
 #pragma once
 
 #include "admin/cli/core/cli_command.h"
@@ -20,7 +20,7 @@ int cli_job_cancel(struct cli_command *command);
  * is 0 if it succeeded and no line failed. */
 int cli_job_follow(struct cli_command *command, const Presenced__Admin__V1__Job *job);
 
-/* Calls a method that answers with a job, and follows that. */
+/* Calls a method that returns a job, then waits for the job as above. */
 int cli_job_submit(struct cli_command *command, const char *path,
                    const ProtobufCMessage *request);
 

@@ -19,7 +19,7 @@ enum {
     ADDRESSES_MAX = 8,
     TOKEN_LINE_SIZE = 256, /* a token has 87 characters */
     LOOK_MS = 200,
-    STUCK_MS = 60000, /* nothing has moved: whoever waits should know */
+    STUCK_MS = 60000, /* report an error after this long without progress */
 };
 
 /* ---- node token ------------------------------------------------------------------------- */
@@ -74,7 +74,7 @@ struct join_place {
     uint32_t port;
 };
 
-/* Names are looked up here, on the machine of the new node. Returns 0 or an exit code. */
+/* Resolves HOST[:PORT] locally, on the new node's machine. Returns 0 or an exit code. */
 static int join_find(const char *where, struct join_place *ret_place)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_family = AF_UNSPEC};
@@ -106,7 +106,7 @@ static int join_find(const char *where, struct join_place *ret_place)
     return 0;
 }
 
-/* A token on the command line can be read by everybody on the machine; "-" hides it. */
+/* Any local user can read the command line, so "--token -" reads from standard input. */
 static const char *join_token(const struct cli_command *command, char room[TOKEN_LINE_SIZE])
 {
     if (!command->token || strcmp(command->token, "-") != 0)
@@ -138,7 +138,8 @@ join_self(const Presenced__Admin__V1__ClusterStatus *status)
     return NULL;
 }
 
-/* A standby is to stay one where an odd number of others votes. */
+/* The node is ready once it is healthy and votes. It stays a standby, and is ready as such, if
+ * the cluster already has an odd number of voters, at least three. */
 static bool join_is_ready(const Presenced__Admin__V1__ClusterStatus *status,
                           const Presenced__Admin__V1__NodeStatus *self)
 {
@@ -163,7 +164,7 @@ static void join_describe(const Presenced__Admin__V1__ClusterStatus *status,
                        status->node_name);
 }
 
-/* Until the new node is as good as the others. */
+/* Polls until the new node is ready, printing its progress. */
 static int join_wait(struct cli_command *command)
 {
     struct join_progress progress = {.is_terminal = isatty(STDERR_FILENO) == 1,

@@ -12,7 +12,7 @@ enum { ROOM_PAGE_SIZE = 500 };
 
 /* ---- room list -------------------------------------------------------------------------- */
 
-/* "members only, moderated" */
+/* Lists the room's properties, such as "members only, moderated". */
 static const char *room_kind(const Presenced__Admin__V1__Room *room, struct strbuf *text)
 {
     const struct {

@@ -56,7 +56,7 @@ int cli_setting_get(struct cli_command *command)
     return setting_show(command, SERVICE "Get", &request.base, false);
 }
 
-/* A secret is not for the command line, where everybody on this machine can read it. */
+/* A secret is never accepted on the command line, which any local user can read. */
 static int setting_set_secret(struct cli_command *command)
 {
     Presenced__Admin__V1__SetSettingRequest request =

@@ -153,7 +153,7 @@ int cli_user_link(struct cli_command *command)
 
 /* ---- disable, enable, role ------------------------------------------------------------ */
 
-/* Calls a method that answers with the user, and says the sentence. */
+/* Calls a method that returns the user, and prints the sentence on success. */
 static int user_alter(struct cli_command *command, const char *path,
                       const ProtobufCMessage *request, const char *sentence)
 {

@@ -4,8 +4,7 @@
 
 #include "admin/cli/core/cli_command.h"
 
-/* Areas with a table of their own. Such a verb takes the place of a generated one
- * (cli_object.h). */
+/* Areas with their own verb table. Such a verb replaces a generated one (cli_object.h). */
 extern const struct cli_verb_table cli_bulk_verbs;
 extern const struct cli_verb_table cli_federation_verbs;
 extern const struct cli_verb_table cli_ldap_verbs;

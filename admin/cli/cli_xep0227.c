@@ -42,7 +42,7 @@ static void portable_open_host(struct portable_export *e, struct span domain)
     strbuf_add(&e->host, domain);
 }
 
-/* user: a bare address. */
+/* Writes one `<user/>`. user is a bare JID. */
 static void portable_export_user(struct portable_export *e, const char *user)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
@@ -84,8 +84,8 @@ static void portable_export_named(struct portable_export *e, const char *name)
         portable_export_user(e, user->user);
 }
 
-/* Writes the users of one domain. Sets next to the least other domain after `after`, or empties
- * it. */
+/* Writes the users of one domain. Sets next to the first domain that sorts after `after`,
+ * skipping this one and the default domain `own`; empty if there is none. */
 static void portable_export_domain(struct portable_export *e, struct span domain,
                                    struct span own, struct span after, struct strbuf *next)
 {
@@ -128,7 +128,7 @@ static void portable_export_all(struct portable_export *e, struct span own)
     }
 }
 
-/* The default domain; empty when the cluster cannot be asked. */
+/* Appends the default domain, or nothing if the status call fails. */
 static void portable_domain(struct portable_export *e, struct strbuf *out)
 {
     Presenced__Admin__V1__GetClusterStatusRequest request =
@@ -140,7 +140,7 @@ static void portable_domain(struct portable_export *e, struct strbuf *out)
     strbuf_add_text(out, status ? status->domain : "");
 }
 
-/* FILE is for its owner alone: it holds what passwords are checked with. */
+/* The file gets mode 0600, because it contains password verifiers. */
 static int portable_export(struct cli_command *command, bool is_archive_only)
 {
     struct portable_export e = {.command = command, .is_archive_only = is_archive_only};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl: the command line of the administration. It knows the API only. */
+/* presencectl, the admin command-line tool. It uses only the admin API. */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -129,7 +129,8 @@ static const struct cli_verb verbs[] = {
      CLI_ARGS_MAX, .run = cli_check_run},
 };
 
-/* Adds a verb after the others of its noun, unless there is one of the same words. */
+/* Inserts a verb after the others of its noun, unless one with the same noun and word
+ * exists. */
 static void verbs_insert(struct cli_verb *all, size_t *count, const struct cli_verb *verb,
                          struct arena *arena)
 {

@@ -21,7 +21,7 @@
 enum {
     EVENT_INTERVAL_MS = 1000,
     EVENT_HISTORY = 600,    /* samples */
-    EVENT_SECONDS_MAX = 60, /* of a stream */
+    EVENT_SECONDS_MAX = 60, /* maximum duration of a stream */
     EVENT_WATCHERS_MAX = 64,
     EVENT_QUEUED_MAX =
         64 << 10, /* bytes that wait for one client before events are held back */
@@ -29,7 +29,7 @@ enum {
 
 struct event_watcher {
     struct rpc_call *call; /* NULL: a free slot */
-    uint64_t tick;         /* the last one that it was sent */
+    uint64_t tick;         /* the last tick sent to it */
     uint64_t last_tick;
 };
 

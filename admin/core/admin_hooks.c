@@ -89,7 +89,7 @@ static void hooks_deliver(struct message *self, void *owner)
 
 static void hooks_discard(struct message *self)
 {
-    /* The home loop waits for its questions before it stops, so this is never called. */
+    /* Never called: the originating loop waits for its pending queries before it stops. */
     (void)self;
 }
 

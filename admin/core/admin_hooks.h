@@ -150,10 +150,10 @@ struct admin_hooks_restore {
 /* A check of a user's password, throttled by the peer's address. */
 struct admin_hooks_login {
     const char *user, *password; /* borrowed for the hook */
-    bool is_sso; /* they are the PKCE verifier and the code of a single sign-on login */
+    bool is_sso; /* user and password hold the PKCE verifier and the code of an SSO login */
     struct sockaddr_storage peer;
-    /* Called once, on the admin loop. status 200: text is the user's address. 401, 429 or 503:
-     * text says why not. */
+    /* Called once, on the admin loop. With status 200, text is the user's address; with 401,
+     * 429 or 503, the error message. */
     void (*checked)(struct admin_hooks_login *login, unsigned status, const char *text);
 };
 

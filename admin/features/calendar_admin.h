@@ -9,14 +9,14 @@
 #include "presenced/admin/v1/calendar.pb-c.h"
 
 struct calendar_admin_query {
-    struct message message; /* first; for the thread that has the query */
-    const char *address;    /* of a user; NULL: asks for the status */
+    struct message message; /* must stay first; used by the thread that holds the query */
+    const char *address;    /* a user's address; NULL requests the status */
     bool is_refresh;
     struct arena arena;
     Presenced__Admin__V1__CalendarStatus status;
     Presenced__Admin__V1__CalendarUser *user;
 
-    /* The requester's. */
+    /* Set by the requester. */
     struct rpc_call *call;
     struct check_report *check;
     struct loop *home;

@@ -4,5 +4,5 @@
 
 #include "cluster/services/object/object_edit.h"
 
-/* The kind's stage hook. */
+/* The stage hook of the calendar server kind. */
 bool calendar_rules_stage(struct object_edit *edit);

@@ -49,7 +49,7 @@ federation_describe(const Store__FederationRoute *route, struct arena *arena)
     return s;
 }
 
-/* A page token is "REMOTE LOCAL" of the last stream shown; a blank sorts before any letter. */
+/* A page token is "REMOTE LOCAL" of the last stream shown; a space sorts before any letter. */
 static void federation_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListFederationRequest *ask = (const void *)request;

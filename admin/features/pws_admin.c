@@ -95,7 +95,7 @@ void pws_admin_answer(struct pws_admin_query *query, int rc)
     loop_reply(query->home, &query->message);
 }
 
-/* user: any name of an end user; it stays as it is if there is no such user. */
+/* user: any name of an end user; passed on unchanged if there is no such user. */
 static void pws_admin_ask(const struct services_context *services,
                           struct pws_admin_query fields)
 {

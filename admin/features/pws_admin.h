@@ -9,16 +9,16 @@
 #include "presenced/admin/v1/pws.pb-c.h"
 
 struct pws_admin_query {
-    struct message message; /* first; for whoever has the query */
+    struct message message; /* must stay first; used by the thread that holds the query */
     void *taker;            /* likewise */
-    /* A listing has what matches either, or with application "" everything. A logout ends the
-     * application's session of that user, or with user "" all its sessions. */
+    /* A listing returns what matches either field, or everything if application is "". A logout
+     * ends the application's session of that user, or all its sessions if user is "". */
     const char *application, *user;
     bool is_logout;
     struct arena arena;
-    Presenced__Admin__V1__PwsStatus status; /* of a logout, only session_count */
+    Presenced__Admin__V1__PwsStatus status; /* for a logout, only session_count */
 
-    /* The requester's. */
+    /* Set by the requester. */
     struct rpc_call *call;
     struct check_report *check;
     struct loop *home;

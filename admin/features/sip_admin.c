@@ -12,7 +12,7 @@
 
 enum {
     SIP_ADMIN_ROWS_MAX = 2000,
-    SIP_ADMIN_TEXT_MAX = 800 << 10 /* an answer is below 1 MiB */
+    SIP_ADMIN_TEXT_MAX = 800 << 10 /* keeps a response below 1 MiB */
 };
 
 void sip_admin_add(struct sip_admin_query *query, const struct sip_admin_row *row)

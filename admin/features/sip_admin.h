@@ -21,12 +21,12 @@ struct sip_admin_row {
 };
 
 struct sip_admin_query {
-    struct message message; /* first; for whoever has the query */
+    struct message message; /* must stay first; used by the thread that holds the query */
     void *taker;            /* likewise */
     enum sip_admin_list list;
     struct span user; /* bare JID; SPAN_NONE for all users */
 
-    /* The requester's. */
+    /* Set by the requester. */
     struct rpc_call *call;
     struct loop *home;
     struct arena arena;

@@ -11,7 +11,7 @@
 #define ASKS(name)    GRPC__REFLECTION__V1__SERVER_REFLECTION_REQUEST__MESSAGE_REQUEST_##name
 #define ANSWERS(name) GRPC__REFLECTION__V1__SERVER_REFLECTION_RESPONSE__MESSAGE_RESPONSE_##name
 
-/* Each answer is queued whether or not the client reads, so a stream has a limit. */
+/* Responses are queued even if the client does not read, so requests per stream are limited. */
 enum { REFLECTION_REQUEST_SIZE = 4096, REFLECTION_REQUESTS_MAX = 1000 };
 
 typedef Grpc__Reflection__V1__ServerReflectionResponse reflection_response;
@@ -36,7 +36,7 @@ static void grpc_reflection_list(reflection_response *answer, struct arena *aren
     answer->list_services_response = list;
 }
 
-/* The file first, then what it imports that this stream has not had yet. */
+/* Adds the file, then those of its imports that this stream has not received yet. */
 static void grpc_reflection_file(reflection_response *answer, size_t file, uint64_t *sent,
                                  struct arena *arena)
 {
@@ -56,7 +56,7 @@ static void grpc_reflection_file(reflection_response *answer, size_t file, uint6
     answer->file_descriptor_response = files;
 }
 
-/* The file that the request names, or file_count. */
+/* The index of the requested file, or file_count if there is none. */
 static size_t grpc_reflection_find(const Grpc__Reflection__V1__ServerReflectionRequest *ask)
 {
     const bool is_name = ask->message_request_case == ASKS(FILE_BY_FILENAME);

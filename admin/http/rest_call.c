@@ -13,10 +13,10 @@
 #include "proto/rpc/rpc_json_input.h"
 #include "proto/rpc/rpc_message.h"
 
-/* rpc_call_begin() reads the request before the handler runs, and nothing of it afterwards, so
- * the call may be freed by an answer from within it. */
+/* rpc_call_begin() reads the request only before the handler runs, so a synchronous response
+ * may free this struct. */
 struct rest_call {
-    struct http_exchange inner; /* first: what the gRPC layer sees */
+    struct http_exchange inner; /* must stay first; the gRPC layer's exchange */
     struct http_exchange *outer;
     const struct rpc_method *method;
     struct rest_request request;
@@ -199,7 +199,8 @@ bool rest_call_has_path(const struct httpmsg *m)
     return span_has_prefix(m->path, SPAN("/v1/"));
 }
 
-/* A browser adds its certificate or cookie to another site's request too. */
+/* Guards against cross-site request forgery: a browser also attaches its certificate or cookie
+ * to requests made by other sites. */
 static bool rest_call_is_cross_site(const struct httpmsg *m)
 {
     const struct span origin = httpmsg_find(m, "origin"),
@@ -232,7 +233,7 @@ static bool rest_call_prepare(struct rest_call *c, const struct rpc_host *host,
                                 : "this node does not serve that method"};
         return false;
     }
-    /* The gRPC layer refuses a caller without the role, whatever the request says. */
+    /* The gRPC layer refuses a caller without the role, so such a request is not parsed. */
     return caller->role < c->method->role || rest_request_read(r, m, c->method);
 }
 

@@ -14,9 +14,9 @@
 
 bool rest_call_has_path(const struct httpmsg *m);
 
-/* The answer may be there when this returns. */
+/* The response may be complete before this returns. */
 void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *caller,
                      struct http_exchange *x);
 
-/* From httpmsg_events.cancelled. */
+/* Call from httpmsg_events.cancelled. */
 void rest_call_cancelled(struct http_exchange *x);

@@ -64,7 +64,8 @@ static json_t *rest_openapi_default(const struct object_field *field, ProtobufCT
                                           : json_string(field->fallback);
 }
 
-/* Limits are extensions, because a response has empty values for what is not set. */
+/* Limits are OpenAPI extensions, because responses have empty values for unset fields, which
+ * would violate standard constraints. */
 static void rest_openapi_add_rules(json_t *schema, const struct object_field *field,
                                    const ProtobufCFieldDescriptor *descriptor)
 {

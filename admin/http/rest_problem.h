@@ -9,13 +9,13 @@
 
 struct rest_problem {
     enum rpc_status code;
-    int status;          /* 0: the one that belongs to the code */
+    int status;          /* 0: derived from the code */
     const char *detail;  /* one sentence */
     const char *hint;    /* may be NULL or empty */
-    const char *allowed; /* of 405: the Allow header */
+    const char *allowed; /* for 405: the Allow header */
 };
 
-/* The caller's reference. */
+/* Returns a new reference. */
 json_t *rest_problem_document(const struct rest_problem *problem);
 
 /* Each ends the exchange. */

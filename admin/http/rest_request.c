@@ -76,7 +76,7 @@ bool rest_request_route(struct rest_request *r, const struct httpmsg *m)
 
 /* ---- Fields ----------------------------------------------------------------------------- */
 
-/* The member for a field, in either spelling. */
+/* The JSON member for a field, by its protobuf name or its camelCase name. */
 static json_t *rest_request_member(json_t *object, const ProtobufCMessageDescriptor *type,
                                    const ProtobufCFieldDescriptor *field)
 {
@@ -93,7 +93,7 @@ static json_t *rest_request_body(struct rest_request *r, const struct httpmsg *m
     json_error_t error;
     if (m->body.size == 0)
         return json_object();
-    /* The second is what `curl -d` sends. */
+    /* The second content type is the default of `curl -d`. */
     if (type && strcasecmp(type, "application/json") != 0 &&
         strcasecmp(type, "application/x-www-form-urlencoded") != 0 &&
         strcasecmp(type, "application/merge-patch+json") != 0) {
@@ -109,7 +109,7 @@ static json_t *rest_request_body(struct rest_request *r, const struct httpmsg *m
     if (body) {
         rest_request_refuse(r, 400, "the body must be a JSON object");
     } else {
-        char *quote = strstr(error.text, " near "); /* it may be a password */
+        char *quote = strstr(error.text, " near "); /* the quoted input may be a password */
         if (quote && json_error_code(&error) != json_error_duplicate_key)
             *quote = '\0';
         rest_request_refuse(r, 400, "the body is not valid JSON: %s, in line %d, column %d",
@@ -122,8 +122,8 @@ static json_t *rest_request_body(struct rest_request *r, const struct httpmsg *m
     return NULL;
 }
 
-/* Wraps a configuration object. What the server sets is ignored, so that a client can send back
- * what it has read. */
+/* Wraps a configuration object in its request. Server-set fields are ignored, so that a client
+ * can send back an object that it has read. */
 static json_t *rest_request_wrap(struct rest_request *r, const struct httpmsg *m,
                                  const ProtobufCMessageDescriptor *type, json_t *object)
 {

@@ -15,7 +15,7 @@
 
 struct object_kind;
 
-/* Zeroed is ready. */
+/* Initialize to zero. */
 struct rest_request {
     struct arena arena;
     const struct rpc_api_route *route;

@@ -17,17 +17,18 @@
 #include "replication/replica.h"
 #include "replication/snapshot/checkpoint.h"
 
-/* One question to the depot, on behalf of a call. */
+/* One request to the checkpoint source, on behalf of a call. */
 struct backup_ask {
-    struct checkpoint_source_question question; /* first */
-    struct readindex_read read; /* before it: what was acknowledged so far is in the copy */
+    struct checkpoint_source_question question; /* must stay first */
+    /* Runs first, so that the checkpoint contains every write acknowledged so far. */
+    struct readindex_read read;
     struct rpc_call *call;
     void (*answered)(struct backup_ask *ask);
     struct wheel_timer retry;
     unsigned retry_count;
 };
 
-/* An older checkpoint is replaced only when nobody has read it for a while. */
+/* Retry while busy: an older checkpoint is replaced only after it has been idle for a while. */
 enum {
     BACKUP_RETRY_MS = 250,
     BACKUP_RETRIES_MAX = CHECKPOINT_SOURCE_IDLE_MS / BACKUP_RETRY_MS + 4,
@@ -93,7 +94,7 @@ static struct backup_ask *backup_ask_new(struct rpc_call *call,
     return ask;
 }
 
-/* ---- What there is ---------------------------------------------------------------------- */
+/* ---- Open -------------------------------------------------------------------------------- */
 
 static void backup_free_checkpoint(Store__Checkpoint **c)
 {
@@ -111,7 +112,7 @@ static void backup_describe(struct backup_ask *ask)
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "cannot read the checkpoint's manifest");
         return;
     }
-    /* Read after the copy was made, so that it is never too low. */
+    /* The format is read after the checkpoint was taken, so it is never too low. */
     answer.format =
         object_store_is_writable(replica_view(services_context_of(call)->replica)) ? 2 : 1;
     answer.domain = (char *)(uintptr_t)domain;
@@ -127,7 +128,7 @@ static void backup_describe(struct backup_ask *ask)
     answer.file_sizes = arena_zeroed(&call->arena, c->n_files * sizeof(uint64_t));
     for (size_t i = 0; i < c->n_files; i++)
         answer.file_sizes[i] = c->files[i]->size;
-    /* It has to come back as one message when it is restored. */
+    /* A restore sends this description back in a single message. */
     if (presenced__admin__v1__backup__get_packed_size(&answer) > RPC_MESSAGE_SIZE_MAX - 64)
         rpc_call_fail(call, RPC_STATUS_OUT_OF_RANGE,
                       "copy the data directory of a stopped node",
@@ -136,8 +137,8 @@ static void backup_describe(struct backup_ask *ask)
         rpc_call_finish(call, &answer.base);
 }
 
-/* Without a leader nobody knows what else was acknowledged; a copy may be wanted all the more.
- */
+/* The linearizable read has ended. Continue even if it failed for lack of a leader, when a
+ * backup may be needed most; the reply then has is_alone set. */
 static void backup_is_up_to_date(struct readindex_read *read, void *owner)
 {
     struct backup_ask *ask =
@@ -166,7 +167,7 @@ void admin_backup_open(struct rpc_call *call, const ProtobufCMessage *request)
         backup_is_up_to_date(&ask->read, NULL);
 }
 
-/* ---- Piece by piece --------------------------------------------------------------------- */
+/* ---- Read -------------------------------------------------------------------------------- */
 
 static void backup_give_piece(struct backup_ask *ask)
 {

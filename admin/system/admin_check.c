@@ -34,11 +34,11 @@
 #include "replication/replica.h"
 
 enum {
-    CONNECT_MS = 1000,   /* to our own ports */
-    FSYNC_SLOW_MS = 100, /* a synced write: a commit costs as much */
+    CONNECT_MS = 1000,   /* timeout for connecting to our own ports */
+    FSYNC_SLOW_MS = 100, /* threshold for a synced write, which every commit needs */
     CLOCK_WARN_MS = 500, /* jump of the wall clock since the start */
     CLOCK_FAIL_MS = 2000,
-    FILES_MIN = 4096, /* open files that a server should be allowed */
+    FILES_MIN = 4096, /* recommended minimum for the open files limit */
 };
 
 #define PASS CHECK_REPORT_PASS
@@ -120,7 +120,7 @@ static bool socket_address(const char *address, uint16_t port, struct sockaddr_s
     return inet_pton(AF_INET6, address, &v6->sin6_addr) == 1;
 }
 
-/* Whether somebody accepts there. Returns 0 or an errno. */
+/* Tries to connect to the port. Returns 0 or an errno. */
 static int port_try(const char *address, uint16_t port)
 {
     struct sockaddr_storage where;
@@ -272,7 +272,7 @@ static void check_limits(struct check_report *c)
 
 /* ---- raft, node: on the admin loop ---------------------------------------------------- */
 
-/* Whether changes can be made, and still could after one failure more. */
+/* Checks that there is a quorum, and that it would survive one more failure. */
 static void check_quorum(struct check_report *c)
 {
     const struct admin_check *run = admin_check_of(c);

@@ -51,8 +51,8 @@ static void cluster_initialised(struct rpc_call *call, const Store__Result *resu
     rpc_call_finish(call, &answer.base);
 }
 
-/* A node that was let in and has no data yet must not found a rival; the call is failed then.
- */
+/* Fails the call if this node has joined a cluster but has no data yet: it must not bootstrap a
+ * second one. */
 static bool cluster_is_joined(struct rpc_call *call)
 {
     struct admin_status_nodes all;
@@ -139,7 +139,8 @@ void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *req
         return;
     entropy_fill(init->id, sizeof(init->id));
     call->user = init;
-    /* Until now there was no log, so that the node could as well have joined a cluster. */
+    /* The Raft log is created only now, so that until this point the node could still join a
+     * cluster. */
     replica_found(services_context_of(call)->replica);
     services_wait_start(call, cluster_propose, "the store does not accept changes");
 }

@@ -66,7 +66,7 @@ void admin_component_list(struct rpc_call *call,
     (void)read_settings(replica_view(services_context_of(call)->replica), component_add, &l);
 }
 
-/* The cluster's domain, and those of its own services. */
+/* Whether the domain is the cluster's own or that of one of its services. */
 static bool component_is_ours(struct span domain, struct span ours)
 {
     static const char *const services[] = {"", READ_ROOM_SERVICE, "upload."};

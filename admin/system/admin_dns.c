@@ -78,7 +78,7 @@ static void dns_add_service(struct dns_list *list, const struct redirect *s,
     }
 }
 
-/* The store does not know the other nodes' SIP ports; they are taken to be this node's. */
+/* The store does not have the other nodes' SIP ports; assume that they equal this node's. */
 static void dns_add_sip(struct dns_list *list, const struct redirect *s, const char *domain)
 {
     const struct node_config *config = services_context_of(list->call)->node;
@@ -95,7 +95,7 @@ static void dns_add_sip(struct dns_list *list, const struct redirect *s, const c
     dns_add_service(list, &nodes, "_sips._tcp", domain, true);
 }
 
-/* These belong in the public zone. The ports, too, are taken to be this node's. */
+/* Federation records, for the public zone. All nodes are assumed to use this node's ports. */
 static void dns_add_federation(struct dns_list *list, const struct redirect *s,
                                const struct directory_domain_list *domains)
 {
@@ -140,7 +140,7 @@ static void dns_add_addresses(struct dns_list *list, const struct redirect_node 
         store__node_row__free_unpacked(row, NULL);
 }
 
-/* host: NULL: each node has its name; else one that stands for all. */
+/* Adds address records: under each node's name if host is NULL, otherwise all under host. */
 static void dns_add_hosts(struct dns_list *list, const struct redirect *s, const char *host)
 {
     for (size_t i = 0; i < s->count; i++) {
@@ -230,7 +230,7 @@ static void dns_add_uds(struct dns_list *list, const struct admin_dns_uds *uds,
     }
 }
 
-/* This one belongs in the public zone. */
+/* The edge proxy's record, for the public zone. */
 static void dns_add_edge(struct dns_list *list, const struct directory_domain_list *domains)
 {
     const Presenced__Admin__V1__RemoteAccess *edge = edge_policy_read(
@@ -274,7 +274,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
     }
     dns_add_federation(&list, &s, &domains);
     dns_add_hosts(&list, &s, NULL);
-    dns_add_hosts(&list, &s, "upload"); /* where uploaded files are, at any node */
+    dns_add_hosts(&list, &s, "upload"); /* any node serves uploaded files */
     dns_add_uds(&list, &uds, &domains, uds.is_remote || s.count == 0);
     dns_add_edge(&list, &domains);
     Presenced__Admin__V1__ListDnsResponse answer =

@@ -12,7 +12,7 @@ struct services_context;
 struct redirect;
 
 enum {
-    ADMIN_DNS_FIRST = 10,  /* priority of a node that is some user's home */
+    ADMIN_DNS_FIRST = 10,  /* priority of a node that is home to users */
     ADMIN_DNS_SECOND = 20, /* of a standby */
     ADMIN_DNS_LAST = 30,   /* of a node in no group, or in one without automatic assignment */
 };
@@ -27,7 +27,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request);
  * profile and no OAuth, and so no client that uses UDS. In the arena; threads: any. */
 struct admin_dns_uds {
     const char **names, **hosts; /* cluster or node names; their host names or addresses */
-    bool *is_fallback;           /* an ILS cluster that clients ask while the hub is down */
+    bool *is_fallback;           /* an ILS cluster that clients use while the hub is down */
     size_t count;
     bool is_remote;
 };

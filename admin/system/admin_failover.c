@@ -16,7 +16,7 @@
 #include "replication/read/read_group.h"
 #include "replication/replica.h"
 
-/* ---- Order ------------------------------------------------------------------------------ */
+/* ---- Failover, fallback, recover and drain ----------------------------------------------- */
 
 static const struct cluster_node *order_find(const struct admin_status_nodes *all,
                                              const char *name)
@@ -27,7 +27,8 @@ static const struct cluster_node *order_find(const struct admin_status_nodes *al
     return NULL;
 }
 
-/* The nodes that stand in for one; read anew, for the picture of the nodes may be older. */
+/* The members of a node's redundancy group. Read from the store, because the snapshot of node
+ * states may be stale. */
 struct order_group {
     uint64_t node_id;
     uint64_t ids[APPLY_GROUP_NODES_MAX];
@@ -53,7 +54,7 @@ static bool order_is_in(const struct order_group *group, uint64_t id)
     return false;
 }
 
-/* Whether another node can take its users; group NULL: any. */
+/* Whether another node can take over this node's users. With group NULL, any node qualifies. */
 static bool order_has_other(const struct admin_status_nodes *all,
                             const struct cluster_node *node, const struct order_group *group)
 {
@@ -71,7 +72,7 @@ struct order_fault {
     const char *text, *hint;
 };
 
-/* Why the order makes no sense now; a NULL text: it does. */
+/* Checks whether the order applies in the node's current state. The text is NULL if it does. */
 static struct order_fault order_check(const struct admin_status_nodes *all,
                                       const struct cluster_node *node,
                                       const struct order_group *group,
@@ -149,7 +150,7 @@ void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
     (void)snprintf(caller, sizeof(caller), "%.63s", call->caller.name);
     utf8_repair(caller);
     body.node_id = node->id;
-    body.order = (Store__OrderKind)ask->order; /* the same numbers */
+    body.order = (Store__OrderKind)ask->order; /* the enums have equal values */
     body.by = caller;
     command.body_case = STORE__COMMAND__BODY_NODE_ORDER;
     command.node_order = &body;

@@ -41,7 +41,7 @@ static char *group_copy(struct rpc_call *call, const char *text)
     return arena_text(&call->arena, span_text(text));
 }
 
-/* ---- Telling ---------------------------------------------------------------------------- */
+/* ---- Reading ----------------------------------------------------------------------------- */
 
 static bool group_count_node(const Store__NodeRow *row, void *arg)
 {
@@ -139,8 +139,8 @@ static void group_stored(struct rpc_call *call, const Store__Result *result)
     }
 }
 
-/* Puts the ids of the named nodes into the command; false, and the call has failed, when there
- * is none of a name. */
+/* Puts the IDs of the named nodes into the command. If a name is unknown or the list is
+ * invalid, fails the call and returns false. */
 static bool group_find_nodes(struct rpc_call *call,
                              const Presenced__Admin__V1__GroupRequest *ask,
                              Store__GroupPut *put)
@@ -179,7 +179,7 @@ static void group_fill(const Presenced__Admin__V1__GroupRequest *ask, Store__Gro
         put->fallback_s = ask->fallback_seconds < 0 ? 0 : (uint32_t)ask->fallback_seconds;
 }
 
-/* put: what is so if the request does not say otherwise. */
+/* put holds the defaults for the fields that the request leaves unset. */
 static void group_propose(struct rpc_call *call, const Presenced__Admin__V1__GroupRequest *ask,
                           Store__GroupPut *put)
 {

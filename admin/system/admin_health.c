@@ -15,7 +15,7 @@
 #include "cluster/services/core/services_context.h"
 #include "replication/replica.h"
 
-enum { WATCH_MS = 500 }; /* how often a watched status is looked at */
+enum { WATCH_MS = 500 }; /* polling interval of a watched status */
 
 #define SERVING         GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__SERVING
 #define NOT_SERVING     GRPC__HEALTH__V1__HEALTH_CHECK_RESPONSE__SERVING_STATUS__NOT_SERVING
@@ -41,8 +41,8 @@ static void readiness_add(struct readiness *r, const char *name, bool is_ok, con
         strbuf_printf(r->out, "[-]%s failed: %s\n", name, why);
 }
 
-/* Clients are better served elsewhere while the others do not count on this node, or while it
- * shows them what was true some time ago. */
+/* The node is not ready while the other nodes consider it down, or while it lags and would
+ * serve stale state. */
 static void readiness_add_standing(struct readiness *r, const struct cluster_nodes *known)
 {
     bool is_down = false, is_late = false;
@@ -56,7 +56,7 @@ static void readiness_add_standing(struct readiness *r, const struct cluster_nod
 }
 
 /* A node without a quorum still serves clients, and may be the only one that does. The check
- * fails only when it is asked for by name. */
+ * fails only when it is requested by name. */
 static void readiness_add_raft(struct readiness *r, const struct replica_status *status)
 {
     if (status->is_ready || !span_is_none(r->only))

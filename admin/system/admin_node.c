@@ -87,7 +87,7 @@ static void token_stored(struct rpc_call *call, const Store__Result *result)
     rpc_call_finish(call, &answer.base);
 }
 
-/* Whether this node has its certificate: else who comes with the token finds no door. */
+/* Whether this node has its node certificate. Without it, a joining node could not connect. */
 static bool token_can_be_used(struct cluster *cluster)
 {
     struct cluster_nodes *known = cluster_nodes(cluster);
@@ -176,7 +176,8 @@ static void node_joined(struct cluster_join *join, void *owner)
     free(joining);
 }
 
-/* Copies the addresses of the cluster; false when one is none. */
+/* Copies the cluster's addresses. False if their number is wrong or one is not an IP
+ * address. */
 static bool join_add_addresses(const Presenced__Admin__V1__JoinNodeRequest *ask,
                                struct cluster_join *join)
 {
@@ -193,7 +194,7 @@ static bool join_add_addresses(const Presenced__Admin__V1__JoinNodeRequest *ask,
     return true;
 }
 
-/* Whether the node is free to join; else the call has been failed. */
+/* Whether this node can join a cluster. If not, fails the call. */
 static bool join_is_possible(struct rpc_call *call)
 {
     const char *domain = directory_account_domain(call);
@@ -318,13 +319,14 @@ void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
 /* ---- Remove ----------------------------------------------------------------------------- */
 
 struct node_removal {
-    struct services_wait wait; /* until the log does not count it any more; must stay first */
+    struct services_wait wait; /* until it has left the Raft configuration; must stay first */
     const char *name;
-    uint64_t id; /* 0: it is this one, or unknown */
+    uint64_t id; /* 0: this node, or unknown */
     uint64_t patience_ms;
 };
 
-/* Who stops the removed node too early takes a vote from the others. */
+/* Answers once the node has left the Raft configuration, or after a timeout. Stopping the
+ * removed node earlier would cost the cluster a vote. */
 static bool removal_is_over(struct rpc_call *call)
 {
     const struct services_context *services = services_context_of(call);

@@ -11,7 +11,7 @@
 #include "replication/read/read_probe.h"
 #include "replication/replica.h"
 
-/* False, and the call has failed, when the service is off. */
+/* Fails the call and returns false if the service is disabled. */
 static bool probe_is_on(struct rpc_call *call)
 {
     if (services_context_of(call)->node->probe.is_enabled)
@@ -96,7 +96,7 @@ static const struct statedb_view *probe_view(const struct rpc_call *call)
     return replica_view(services_context_of(call)->replica);
 }
 
-/* rc: of the read. */
+/* Completes a read call. rc is the result of the read. */
 static void probe_tell(struct rpc_call *call, int rc,
                        const Presenced__Admin__V1__ProbeState *state)
 {

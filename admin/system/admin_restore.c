@@ -18,16 +18,16 @@
 #include "replication/replica.h"
 #include "replication/snapshot/checkpoint_install.h"
 
-enum { RESTORE_FORMAT = 2 }; /* the highest known one: backup.proto */
+enum { RESTORE_FORMAT = 2 }; /* highest supported format (backup.proto) */
 
-/* The last piece is taken: the cluster is there in a moment. */
+/* After the last chunk: waits for the restored cluster to start. */
 struct restore_end {
     struct services_wait wait; /* must stay first */
     struct span cluster_id;
 };
 
 struct restore_piece {
-    struct checkpoint_install_piece piece; /* first */
+    struct checkpoint_install_piece piece; /* must stay first */
     struct rpc_call *call;
     uint8_t cluster_id[ADMIN_CLUSTER_ID_SIZE];
 };
@@ -44,7 +44,7 @@ static void restore_answer(struct rpc_call *call, struct span cluster_id, uint64
     rpc_call_finish(call, &answer.base);
 }
 
-/* ---- The end ---------------------------------------------------------------------------- */
+/* ---- Completion -------------------------------------------------------------------------- */
 
 static bool restore_is_there(struct rpc_call *call)
 {
@@ -77,7 +77,7 @@ static void restore_finish(struct rpc_call *call, const uint8_t *cluster_id)
     services_wait_start(call, restore_is_there, "the new cluster has no leader yet");
 }
 
-/* ---- Pieces ----------------------------------------------------------------------------- */
+/* ---- Chunks ------------------------------------------------------------------------------ */
 
 static void restore_piece_done(struct checkpoint_install_piece *p)
 {
@@ -134,7 +134,7 @@ static void restore_take(struct restore_piece *piece)
     restore_taken(&piece->piece, NULL);
 }
 
-/* Whether this node can begin anew with a backup; else the call has failed. */
+/* Whether the backup can be restored on this node. If not, fails the call. */
 static bool restore_may_begin(struct rpc_call *call, const Presenced__Admin__V1__Backup *backup)
 {
     const char *domain = directory_account_domain(call);

@@ -88,7 +88,7 @@ void admin_setting_list(struct rpc_call *call, const ProtobufCMessage *request)
     rpc_call_finish(call, &answer.base);
 }
 
-/* The key of a name; NULL after the call has been failed. */
+/* Looks up a setting by name, or fails the call and returns NULL. */
 static const struct settings_key *setting_find(struct rpc_call *call, const char *name)
 {
     const struct settings_key *key = settings_find(&cluster_settings_table, span_text(name));
@@ -195,7 +195,7 @@ static bool setting_is_service(struct span word)
     return turnserver_parse(word, &service) == 0;
 }
 
-/* XEP-0363, 5 */
+/* XEP-0363, section 5: upload URLs must use HTTPS. */
 static bool setting_is_https(struct span word)
 {
     return span_has_prefix(word, SPAN("https://"));
@@ -219,7 +219,8 @@ static bool setting_is_scram(struct span word)
     return span_is(word, "none") || verifier_record_named(word) != 0;
 }
 
-/* Lists of words that the table cannot check, by the beginning of their names. */
+/* Validators for settings that are word lists, which the table cannot check. Matched by name
+ * prefix. */
 static const struct setting_list {
     const char *prefix;
     bool (*is_good)(struct span word);
@@ -257,7 +258,8 @@ static bool setting_is_meant(const struct settings_key *key, const char *value,
     return true;
 }
 
-/* The other clusters of an ILS network know this one by its ID. */
+/* Whether this would change cluster.id while ILS is on. The other clusters of the network know
+ * this one by that ID. */
 static bool setting_changes_ils_id(struct rpc_call *call, const struct settings_key *key,
                                    const char *value)
 {
@@ -268,7 +270,7 @@ static bool setting_changes_ils_id(struct rpc_call *call, const struct settings_
     return network.own && strcmp(network.own->member->cluster_id, value) != 0;
 }
 
-/* Fails the call if not. The empty value restores the default. */
+/* Validates a value; fails the call if it is invalid. The empty value restores the default. */
 static bool setting_accepts(struct rpc_call *call, const struct settings_key *key,
                             const char *value)
 {

@@ -30,7 +30,7 @@ static void report_trouble(struct cluster_report *report, const char *text, cons
     (void)snprintf(report->hint, sizeof(report->hint), "%s", hint);
 }
 
-/* Whether others have put this node out for good. */
+/* Whether this node has been permanently removed from the cluster. */
 static bool report_is_removed(struct replica *replica, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
@@ -125,7 +125,7 @@ static void status_fill_self(const struct services_context *services,
     admin_status_look(services->hooks, services->replica, report);
 }
 
-/* ---- All of them ------------------------------------------------------------------------ */
+/* ---- All nodes --------------------------------------------------------------------------- */
 
 static int by_name(const void *a, const void *b)
 {
@@ -172,7 +172,7 @@ void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_
 
 /* ---- GetStatus -------------------------------------------------------------------------- */
 
-/* What the API hands out is never written to. */
+/* Casts away const: the strings of a response are never modified. */
 static char *status_text(const char *constant)
 {
     return (char *)(uintptr_t)constant;
@@ -235,7 +235,8 @@ admin_status_describe(const struct services_context *services, struct arena *are
     struct admin_status_nodes all;
     struct clusterhealth *health = arena_zeroed(arena, sizeof(*health));
     admin_status_collect_nodes(services, arena, &all);
-    /* One without data yet cannot know a leader, and says so of itself. */
+    /* A node without data cannot know a leader yet. Its own report states that, so do not also
+     * report "no leader". */
     clusterhealth_judge(all.nodes, all.count, all.leader_id != 0 || !all.is_initialised,
                         health);
 

@@ -19,7 +19,7 @@ struct replica;
 /* A handler (services_context.h). */
 void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request);
 
-/* Its answer, in the arena. */
+/* Builds the handler's response, in the arena. */
 Presenced__Admin__V1__ClusterStatus *
 admin_status_describe(const struct services_context *services, struct arena *arena);
 

@@ -40,7 +40,7 @@ static void capacity_compare(struct capacity *c, enum capacity_scope scope,
     (void)snprintf(alarm->word.hint, sizeof(alarm->word.hint), "%s", hints[scope]);
 }
 
-/* The position of the other node of a node's group if that is up; otherwise count. */
+/* The index of the other node in this node's group, or count if there is none or it is down. */
 static size_t capacity_partner(const struct capacity *c, const struct cluster_node *nodes,
                                size_t count, size_t node)
 {
@@ -92,7 +92,7 @@ void capacity_assess(struct capacity *c, const struct cluster_node *nodes, size_
         capacity_compare(c, CAPACITY_NODE, c->nodes[i], subject);
     }
     c->worst[CAPACITY_CLUSTER] = cluster;
-    if (cluster.total <= c->node_sessions) /* one node: its own alarm says it all */
+    if (cluster.total <= c->node_sessions) /* a single node: the node alarm suffices */
         return;
     capacity_assess_failover(c, nodes, count, cluster);
     capacity_compare(c, CAPACITY_CLUSTER, cluster, "the cluster has");

@@ -28,13 +28,14 @@ struct capacity_alarm {
 struct capacity {
     uint32_t node_sessions, alarm_percent;          /* the settings; set by the caller */
     struct capacity_usage nodes[CLUSTER_NODES_MAX]; /* in input order */
-    struct capacity_usage worst[CAPACITY_SCOPES];   /* the fullest; 0 of 0: there is none */
+    struct capacity_usage worst[CAPACITY_SCOPES];   /* the fullest per scope; 0 of 0 if none */
     struct capacity_alarm alarms[2 * CLUSTER_NODES_MAX + 2];
     size_t alarm_count;
 };
 
-/* Fills a zeroed assessment that has its settings. In a pair, the survivor must hold the
- * sessions of both nodes. The nodes without a partner that is up fail over to all others. */
+/* Fills in an assessment that is zeroed except for its settings. In a redundancy pair, the
+ * surviving node must hold the sessions of both. A node whose partner is missing or down fails
+ * over to all other nodes. */
 void capacity_assess(struct capacity *c, const struct cluster_node *nodes, size_t count);
 
 /* used / total; 0 without capacity. */

@@ -15,7 +15,7 @@
 
 enum {
     ALARM_POLL_MS = 1000,
-    ALARM_CLEAR_POLLS = 60, /* before the log says so: sessions hover around the threshold */
+    ALARM_CLEAR_POLLS = 60, /* polls until an alarm is logged as cleared, to avoid flapping */
 };
 
 static const struct {
@@ -94,7 +94,7 @@ struct alarm_monitor {
     struct wheel_timer timer;
     struct metric *used, *total;
     struct metric *ratios[CAPACITY_SCOPES], *alarms[CAPACITY_SCOPES];
-    unsigned polls_to_clear[CAPACITY_SCOPES]; /* 0: the log has no open alarm */
+    unsigned polls_to_clear[CAPACITY_SCOPES]; /* 0: no alarm is logged as active */
 };
 
 static void alarm_publish(struct alarm_monitor *m, const struct capacity *c,

@@ -20,8 +20,8 @@ static void certs_free_context(SSL_CTX **context)
     SSL_CTX_free(*context);
 }
 
-/* With only the leaf, a client needs its issuer as a trust anchor. That is plausible if this
- * machine has it as one. */
+/* Warns of a missing intermediate. If only the leaf is served, a client needs its issuer as a
+ * trust anchor, which is plausible if this machine trusts that issuer. */
 static void check_certs_chain(struct check_report *c, SSL_CTX *context, X509 *leaf)
 {
     const struct node_config *node = c->services->node;
@@ -116,7 +116,8 @@ static void check_certs_rooms(struct check_report *c, X509 *certificate, const c
                          host.data);
 }
 
-/* The default domain must be covered; a further one may be on its way. */
+/* A missing certificate is a failure for the default domain, and a warning for the others,
+ * which may still be being set up. */
 static void check_certs_domains(struct check_report *c, X509 *certificate)
 {
     CLEANUP(arena_done) struct arena arena = {0};

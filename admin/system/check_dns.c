@@ -14,9 +14,10 @@
 #include "cluster/services/edge/edge_policy.h"
 #include "replication/replica.h"
 
-enum { CHECK_DOMAINS_MAX = 16 }; /* the first so many are checked */
+enum { CHECK_DOMAINS_MAX = 16 }; /* further domains are not checked */
 
-/* RFC 6761 and RFC 6762: no public DNS knows such names. */
+/* Whether the top-level domain is reserved (RFC 6761, RFC 6762), so that public DNS has no
+ * records for it. */
 static bool domain_is_private(const char *domain)
 {
     static const char *const tops[] = {"example", "test", "invalid", "localhost", "local"};
@@ -80,7 +81,7 @@ void check_dns_run(struct check_report *c)
 
     (void)cluster_settings_load(&settings, view);
     (void)redirect_read(view, 0, &nodes);
-    /* With one node, XMPP clients need no more than its address. */
+    /* With a single node, XMPP clients need no SRV records. */
     const bool needs_xmpp = nodes.count > 1 && services->node->kind == NODE_CONFIG_CENTRAL;
     const char *servers = settings.dns_servers;
     for (size_t i = 0; (needs_xmpp || uds.count > 0 || edge->enabled) && i < domains.count &&

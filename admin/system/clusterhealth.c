@@ -35,7 +35,7 @@ static const char *duration_format(char room[32], uint64_t ms)
 
 /* ---- One node --------------------------------------------------------------------------- */
 
-/* Nothing was heard for long. */
+/* The node has sent no heartbeat for too long. */
 static void judge_silent(const struct cluster_node *node, struct clusterhealth_node *ret)
 {
     char room[32];
@@ -53,7 +53,8 @@ static void judge_silent(const struct cluster_node *node, struct clusterhealth_n
              node->name, node->name);
 }
 
-/* The log says that it is down, and it is heard: it hangs, or has just come back. */
+/* The node is marked down in the log but sends heartbeats: it is stalled, or has just
+ * returned. */
 static void judge_declared(const struct cluster_node *node, struct clusterhealth_node *ret)
 {
     const struct cluster_report *report = &node->report;
@@ -63,7 +64,7 @@ static void judge_declared(const struct cluster_node *node, struct clusterhealth
     word_set(ret->why.hint, "%s", report->trouble[0] ? report->hint : "wait a moment");
 }
 
-/* up_ms: how long the node that judges has been listening. */
+/* up_ms: the uptime of this node, which bounds how long it can have waited for a heartbeat. */
 static void judge_node(const struct cluster_node *node, uint64_t up_ms,
                        struct clusterhealth_node *ret)
 {
@@ -113,7 +114,7 @@ static void judge_node(const struct cluster_node *node, uint64_t up_ms,
     }
 }
 
-/* ---- All of them ------------------------------------------------------------------------ */
+/* ---- The cluster ------------------------------------------------------------------------- */
 
 static bool judge_has_quorum(const struct clusterhealth *h)
 {
@@ -128,7 +129,7 @@ static void judge_votes(const struct cluster_node *nodes, size_t count, struct c
     }
 }
 
-/* Without a leader all that matters is who is missing. */
+/* Without a leader, the worst problem is which voters are missing. */
 static void judge_no_leader(const struct cluster_node *nodes, size_t count,
                             struct clusterhealth *h)
 {
@@ -232,7 +233,8 @@ void clusterhealth_judge(const struct cluster_node *nodes, size_t count, bool ha
     }
     for (size_t i = 0; i < count; i++) {
         const uint64_t applied = nodes[i].report.applied_index;
-        /* Reports are up to a second old, in which much is committed. */
+        /* Reports are up to a second old, and much is committed in a second. So use the node's
+         * own lag figure, unless the node is silent. */
         ret_health->nodes[i].trails_by = nodes[i].report.behind;
         if (nodes[i].silent_ms > CLUSTERHEALTH_SILENT_MS && nodes[i].silent_ms != UINT64_MAX &&
             commit > applied)

@@ -13,7 +13,7 @@
 enum {
     CLUSTERHEALTH_SILENT_MS = 5000,   /* each node reports once a second */
     CLUSTERHEALTH_CLOCK_MS = 2000,    /* more clock skew puts messages out of order */
-    CLUSTERHEALTH_BEHIND_MAX = 20000, /* log entries: seconds' worth on a busy cluster */
+    CLUSTERHEALTH_BEHIND_MAX = 20000, /* log entries; a few seconds on a busy cluster */
     CLUSTERHEALTH_TEXT_SIZE = 400,
     CLUSTERHEALTH_NOTES_MAX = 3,
 };

@@ -7,7 +7,7 @@
 #include "replication/read/read_account.h"
 #include "replication/replica.h"
 
-enum { ANNOUNCEMENT_TEXT_MAX = 10000 }; /* bytes: fits into the smallest stanza of a client */
+enum { ANNOUNCEMENT_TEXT_MAX = 10000 }; /* bytes; fits the smallest client stanza limit */
 
 static void announcement_sent(struct rpc_call *call, const Store__Result *result)
 {
@@ -34,7 +34,7 @@ void admin_announcement_send(struct rpc_call *call, const ProtobufCMessage *requ
     }
     Store__Announce body = STORE__ANNOUNCE__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    body.kind = (Store__Announce__Kind)ask->kind; /* the same numbers */
+    body.kind = (Store__Announce__Kind)ask->kind; /* the enums have equal values */
     body.subject = ask->subject;
     body.text = ask->text;
     body.is_quiet = ask->is_quiet;

@@ -78,7 +78,7 @@ static void archive_purged(struct rpc_call *call, const Store__Result *result)
     rpc_call_finish(call, &answer.base);
 }
 
-/* Step by step: one command holds up everything behind it. */
+/* Purges in batches, because a large command would delay all commands behind it. */
 static void archive_purge_next(struct rpc_call *call)
 {
     const struct archive_purge *purge = call->user;

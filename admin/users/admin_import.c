@@ -18,13 +18,13 @@
 
 struct import {
     const Presenced__Admin__V1__ImportUsersRequest *ask;
-    /* Of the accepted rows, side by side. */
+    /* Parallel arrays for the accepted rows. */
     const char **users;
     uint32_t *lines;
     struct password_hash *passwords;
-    struct password_hash_list *hashing; /* NULL: not, or no longer */
+    struct password_hash_list *hashing; /* NULL unless hashing is in progress */
     size_t count;
-    size_t *proposed; /* which of them the command has */
+    size_t *proposed; /* indexes of the rows in the command */
     size_t proposed_count;
     Presenced__Admin__V1__ImportRefusal **refused;
     size_t refused_count;
@@ -112,8 +112,7 @@ static void import_derived(int rc, void *arg)
     services_propose(call, &command, import_applied);
 }
 
-/* The administrator left, or the node stops: what is not proposed yet is not worth seconds
- * of hashing. */
+/* The client has left or the node is stopping: cancel the hashing, which can take seconds. */
 static void import_gone(struct rpc_call *call)
 {
     const struct import *import = call->user;
@@ -141,7 +140,7 @@ static bool import_check_row(struct rpc_call *call, const struct statedb_view *v
     return rc == 0;
 }
 
-/* Which rows are worth hashing. */
+/* Validates the rows, so that only acceptable ones are hashed. */
 static void import_sift(struct rpc_call *call, const struct statedb_view *view)
 {
     struct import *import = call->user;

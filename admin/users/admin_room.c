@@ -15,10 +15,10 @@
 enum {
     ROOM_PAGE_STANDARD = 100,
     ROOM_PAGE_MAX = 1000,
-    ROOM_USERS_MAX = 1000, /* of each list in an answer */
+    ROOM_USERS_MAX = 1000, /* entries per list in a response */
 };
 
-/* By their numbers in the store. */
+/* Indexed by the stored enum values. */
 static const char *const room_affiliations[] = {"none", "outcast", "member", "admin", "owner"};
 static const char *const room_roles[] = {"none", "visitor", "participant", "moderator"};
 enum { ROOM_AFFILIATIONS = sizeof(room_affiliations) / sizeof(room_affiliations[0]) };
@@ -33,8 +33,8 @@ static char *room_text(struct rpc_call *call, const char *text)
     return arena_text(&call->arena, span_text(text));
 }
 
-/* A room as an administrator writes it, completed and prepared; NULL after the call has
- * failed. */
+/* Converts a room name from an administrator to a prepared bare JID. On error, fails the call
+ * and returns NULL. */
 static char *room_address(struct rpc_call *call, const char *text)
 {
     CLEANUP(strbuf_done) struct strbuf service = {0};
@@ -52,7 +52,7 @@ static char *room_address(struct rpc_call *call, const char *text)
     return (char *)(uintptr_t)room;
 }
 
-/* ---- Telling ---------------------------------------------------------------------------- */
+/* ---- Reading ----------------------------------------------------------------------------- */
 
 static Presenced__Admin__V1__Room *room_describe(struct rpc_call *call, struct span name,
                                                  const Store__RoomRow *row)
@@ -108,7 +108,7 @@ static bool room_add_occupant(const Store__RoomOccupantRow *row, void *arg)
     return room->n_inside < ROOM_USERS_MAX;
 }
 
-/* Answers with the room as the store has it now. */
+/* Answers with the room's current stored state. */
 static void room_answer(struct rpc_call *call, const char *name)
 {
     Store__RoomRow *row = NULL;
@@ -181,7 +181,7 @@ void admin_room_list(struct rpc_call *call, const ProtobufCMessage *request)
 
 /* ---- Changing --------------------------------------------------------------------------- */
 
-/* True when it was done; else the call has failed. */
+/* Whether the command succeeded. If not, fails the call. */
 static bool room_is_done(struct rpc_call *call, const Store__Result *result)
 {
     if (result->outcome == STORE__RESULT__OUTCOME__DONE)

@@ -12,8 +12,8 @@
 
 /* ---- Link ----------------------------------------------------------------------------- */
 
-/* Each asks and the other says yes (RFC 6121, 3.1): both rosters change with each command,
- * and a command that finds its change made already changes nothing. */
+/* Each user sends subscribe and the other answers subscribed (RFC 6121, section 3.1). Each
+ * command updates both rosters and is idempotent. */
 static const struct roster_step {
     bool is_from_user;
     Store__SubscribeKind kind;
@@ -28,7 +28,7 @@ struct roster_link {
     const char *user, *contact;
     uint32_t items_max;
     size_t step;
-    bool is_remote; /* the contact's half is up to its own cluster */
+    bool is_remote; /* the contact's side is handled by its own cluster */
 };
 
 static void roster_link_next(struct rpc_call *call);

@@ -25,7 +25,7 @@ static struct session_ask *sessions_ask_new(struct rpc_call *call)
     return self;
 }
 
-/* A question for the node's workers; without workers it is answered at once. */
+/* Sends a query to the node's workers. Without workers it is answered at once. */
 static void sessions_ask_node(struct session_ask *self, enum admin_hooks_verb verb,
                               void (*answered)(struct admin_hooks_ask *ask, void *owner))
 {
@@ -91,7 +91,7 @@ static char *session_text(struct arena *arena, const char *text)
     return arena_text(arena, span_text(text ? text : ""));
 }
 
-/* The name of a node; "" for one that is gone. */
+/* The name of a node; "" if it no longer exists. */
 static char *session_node(struct rpc_call *call, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
@@ -125,7 +125,7 @@ static Presenced__Admin__V1__Session *session_describe(struct rpc_call *call,
     return session;
 }
 
-/* Sessions that no worker has await resumption. */
+/* Adds a stored session. Unless a worker reports it too, it is awaiting resumption. */
 static bool session_add_stored(const Store__SessionRow *row, void *arg)
 {
     struct admin_hooks_session session = {.user = row->user,
@@ -268,7 +268,8 @@ static void session_tokens_gone(struct rpc_call *call, const Store__Result *resu
     sessions_ask(call, ADMIN_HOOKS_REVOKE, ending->user, ending->resource, sessions_ended);
 }
 
-/* First the tokens, of all clients: or one would be back before its turn comes. */
+/* Revokes the tokens of all the user's clients before any session is ended, so that none can
+ * log in again in between. */
 static void session_revoke_tokens(struct rpc_call *call, const char *user)
 {
     Store__TokensRevoke body = STORE__TOKENS_REVOKE__INIT;

@@ -17,7 +17,7 @@
 #include "replication/replica.h"
 
 enum {
-    TRACE_MESSAGES = 20, /* of a user: the newest in the archive */
+    TRACE_MESSAGES = 20, /* for a user: the newest in the archive */
     TRACE_STEPS_MAX = 1000,
 };
 
@@ -25,8 +25,8 @@ struct trace_call {
     struct admin_hooks_trace ask; /* must stay first */
     struct rpc_call *call;
     const struct statedb_view *view;
-    uint64_t index;                   /* of the one message that is meant; 0: all */
-    const Store__MessageRow *message; /* whose steps are being added */
+    uint64_t index;                   /* of the requested message; 0: all */
+    const Store__MessageRow *message; /* the message being traced */
     uint64_t message_index;
     Presenced__Admin__V1__TraceStep *steps[TRACE_STEPS_MAX];
     size_t count;
@@ -53,7 +53,7 @@ static Presenced__Admin__V1__TraceStep *trace_step(struct trace_call *t, uint64_
     return step;
 }
 
-/* ---- What the store says ---------------------------------------------------------------- */
+/* ---- Steps from the store ---------------------------------------------------------------- */
 
 static Presenced__Admin__V1__TraceStep *trace_fact(struct trace_call *t, const char *what)
 {
@@ -69,7 +69,7 @@ struct trace_session {
     const Store__SessionRow *row;
 };
 
-/* The message has this number in the stream of a session. */
+/* Called for each send mark: `message` went to the session under sequence number seq. */
 static bool trace_mark(uint64_t seq, uint64_t message, void *arg)
 {
     const struct trace_session *s = arg;
@@ -131,7 +131,7 @@ static bool trace_archived(const struct read_archive_row *row, void *arg)
     return true;
 }
 
-/* ---- What the nodes remember ------------------------------------------------------------ */
+/* ---- Steps from the nodes' memory -------------------------------------------------------- */
 
 static int trace_order(const void *a, const void *b)
 {
@@ -184,7 +184,7 @@ static void trace_ask_nodes(struct trace_call *t, const char *user)
         admin_hooks_trace_answer(&t->ask);
 }
 
-/* ---- The question ----------------------------------------------------------------------- */
+/* ---- The request ------------------------------------------------------------------------- */
 
 static void trace_one(struct trace_call *t, const char *subject)
 {

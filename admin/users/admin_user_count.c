@@ -10,13 +10,13 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-enum { CENSUS_STEP = 1000 }; /* users a turn: the loop serves others in between */
+enum { CENSUS_STEP = 1000 }; /* users per loop iteration, so that other calls can run */
 
 struct census {
     struct message step; /* must stay first */
     struct rpc_call *call;
     Presenced__Admin__V1__UserCounts counts;
-    struct strbuf last; /* user */
+    struct strbuf last; /* the last user counted */
     size_t seen;        /* in this step */
 };
 
@@ -66,7 +66,7 @@ static void census_continue(struct message *message, void *owner)
         admin_sessions_count(census->call, census_online);
 }
 
-/* The loop ends after its calls. */
+/* Never called: the loop stops only after its calls have ended. */
 static void census_dropped(struct message *message)
 {
     (void)message;

@@ -146,7 +146,8 @@ static void portable_applied(int rc, const Store__Result *result, void *arg)
         portable_continue(restore);
 }
 
-/* Nothing follows the command that creates the account until it has succeeded. */
+/* Proposes commands up to the window. The command that creates the account must succeed before
+ * any other is proposed. */
 static void portable_continue(struct portable_restore *restore)
 {
     restore->is_proposing = true;

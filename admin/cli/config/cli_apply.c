@@ -38,9 +38,9 @@ static int cli_apply_fail(const struct cli_apply *a, const struct cli_apply_step
     return cli_config_fail(context.data, &a->change.reply);
 }
 
-/* ---- The order -------------------------------------------------------------------------- */
+/* ---- Ordering ---------------------------------------------------------------------------- */
 
-/* The longest chain of references from a kind. */
+/* The length of the longest chain of references that starts at a kind. */
 /* NOLINTNEXTLINE(misc-no-recursion): limit bounds the depth */
 static unsigned cli_apply_depth(const struct object_kind *kind, unsigned limit)
 {
@@ -106,7 +106,7 @@ static int cli_apply_plan(struct cli_apply *a, const struct config_file_cluster 
     return exit_code;
 }
 
-/* ---- The steps -------------------------------------------------------------------------- */
+/* ---- Applying the steps ------------------------------------------------------------------ */
 
 static bool cli_apply_was_synced(struct cli_change *c, char *directory)
 {
@@ -145,7 +145,7 @@ static void cli_apply_sync(struct cli_apply *a, struct cli_apply_step *step)
     a->sync_exit = exit_code ? exit_code : a->sync_exit;
 }
 
-/* The pass after the last one that made progress reports the failures. */
+/* Retries refused steps until a pass makes no progress, then reports the failures. */
 static int cli_apply_steps(struct cli_apply *a)
 {
     struct cli_apply_step *steps = (void *)a->steps.data;
@@ -170,7 +170,7 @@ static int cli_apply_steps(struct cli_apply *a)
     return exit_code;
 }
 
-/* ---- A cluster -------------------------------------------------------------------------- */
+/* ---- One cluster ------------------------------------------------------------------------- */
 
 static const Presenced__Admin__V1__ClusterStatus *cli_apply_status(struct cli_change *c)
 {

@@ -74,8 +74,8 @@ const char *cli_change_path(const struct cli_change *c, const char *path)
     return arena_text(c->arena, strbuf_span(&whole));
 }
 
-/* Sets *ret_text, to NULL if an optional one is missing. Only a multi-line field gets more than
- * the first line. */
+/* Resolves a reference into *ret_text, which is NULL if an optional reference is missing. Only
+ * a multi-line field gets more than the first line. */
 static bool cli_change_resolve(struct cli_change *c, const struct config_file_reference *r,
                                char **ret_text)
 {
@@ -180,9 +180,9 @@ static bool cli_change_group(struct cli_change *c, const struct config_file_item
 
 struct cli_change_object {
     const struct object_kind *kind;
-    const void *now; /* NULL: it is new */
+    const void *now; /* the current object; NULL if it is new */
     void *wanted;
-    char **fields; /* to send */
+    char **fields; /* the fields to send */
     size_t count;
     struct strbuf details;
 };
@@ -198,8 +198,8 @@ static void cli_change_add_values(struct cli_change *c, struct strbuf *out, cons
         strbuf_add_text(out, "(none)");
 }
 
-/* Keeps the fields that differ. Those that the server does not return count only at creation.
- */
+/* Collects the fields that differ. Fields that the server never returns are sent only at
+ * creation. */
 static void cli_change_compare(struct cli_change *c, struct cli_change_object *o)
 {
     const size_t count = o->count;
@@ -271,7 +271,8 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
     if (o->now && o->count == 0)
         return true;
     *object_value_name(request) = item->name;
-    *object_value_version(o->wanted) = 0; /* background work changes some objects */
+    /* No version check: background work changes some objects. */
+    *object_value_version(o->wanted) = 0;
     memcpy(object_value_at(request, "object"), &o->wanted, sizeof(o->wanted));
     *(char ***)object_value_at(request, "fields") = o->fields;
     *object_value_count_at(request, "fields") = o->count;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Brings one setting, group or object of a configuration file into a cluster, or only reports
+/* Applies one setting, group or object of a configuration file to a cluster, or only reports
  * the difference. */
 #pragma once
 
@@ -8,11 +8,11 @@
 struct cli_change {
     struct cli_command *command; /* connected to the cluster */
     struct arena *arena;
-    const char *folder; /* of the file, with its slash; relative references begin there */
+    const char *folder; /* the file's folder, with its slash; base of relative references */
     bool is_dry, is_quiet;
     bool is_empty;          /* only in a dry run: the cluster is not initialised */
-    bool sets_secrets;      /* also of what exists */
-    size_t count;           /* of changes so far */
+    bool sets_secrets;      /* also set the secrets of existing objects */
+    size_t count;           /* changes so far */
     struct cli_reply reply; /* after a failure */
 };
 
@@ -31,5 +31,5 @@ const char *cli_change_noun(const struct config_file_item *item);
 /* Appends a file, or with "-" standard input. Returns 0 or an errno value. */
 int cli_change_read_file(const char *path, size_t size_max, struct strbuf *out);
 
-/* A relative path begins at the folder. NULL stays NULL. */
+/* Resolves a relative path against the folder. NULL stays NULL. */
 const char *cli_change_path(const struct cli_change *c, const char *path);

@@ -55,7 +55,7 @@ static struct config_file_item *cli_config_append(struct config_file_item ***las
     return item;
 }
 
-/* The variable is PRESENCED_ and the words, in capitals. */
+/* Exports a secret as an environment variable named PRESENCED_ plus the words in capitals. */
 static void cli_config_add_secret(struct config_file_item *item,
                                   const struct object_field *field, struct arena *arena)
 {
@@ -146,7 +146,7 @@ static void cli_config_describe(struct config_file_item *item, const struct obje
     }
 }
 
-/* What a central cluster has learned from an ILS hub is not configuration. */
+/* Objects that a central cluster has learned from an ILS hub are not configuration. */
 static bool cli_config_is_learned(const void *object)
 {
     return object_value_field(object, "learned_from") &&

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl config export, diff and apply: what their modules share. */
+/* Code shared by presencectl config export, diff and apply. */
 #pragma once
 
 #include "admin/cli/core/cli_command.h"
@@ -8,7 +8,7 @@
 extern const struct cli_verb_table cli_config_verbs;
 
 /* Calls a method of presenced.admin.v1 and returns its response in the arena. On failure it
- * returns NULL, and the reply, which the caller releases in any case, says why. */
+ * returns NULL and the reply holds the error. The caller always releases the reply. */
 void *cli_config_call(struct cli_command *command, const char *service, const char *method,
                       const void *request, const ProtobufCMessageDescriptor *type,
                       struct arena *arena, struct cli_reply *ret_reply);
@@ -16,8 +16,8 @@ void *cli_config_call(struct cli_command *command, const char *service, const ch
 /* Prints a failed reply, after `context`, and returns the exit code. */
 int cli_config_fail(const char *context, const struct cli_reply *reply);
 
-/* Each reads what the connected cluster has, as `config export` writes it, and returns an exit
- * code. Sections have no `next`. */
+/* Each reads part of the connected cluster's configuration, in the form that `config export`
+ * writes, and returns an exit code. The returned sections have no `next`. */
 int cli_config_read_settings(struct cli_command *command, struct arena *arena,
                              struct config_file_section *ret_section);
 int cli_config_read_groups(struct cli_command *command, struct arena *arena,
@@ -25,6 +25,6 @@ int cli_config_read_groups(struct cli_command *command, struct arena *arena,
 int cli_config_read_kind(struct cli_command *command, const struct object_kind *kind,
                          struct arena *arena, struct config_file_section *ret_section);
 
-/* Whether its objects are configuration, which is exported and pruned. End users and jobs are
- * data. */
+/* Whether the kind's objects are configuration, which is exported and pruned. End users and
+ * jobs are data. */
 bool cli_config_is_exported(const struct object_kind *kind);

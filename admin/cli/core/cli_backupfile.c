@@ -18,12 +18,12 @@ enum { PASSPHRASE_MAX = 1024, READ_SIZE = 256 << 10, BACKUP_FORMAT = 2 };
 
 struct cli_backupfile {
     char *path;
-    struct strbuf beside; /* where it is written; empty: it is in its place, or being read */
+    struct strbuf beside; /* temporary name while writing, otherwise empty */
     FILE *file;
     struct file_cipher *sealing;
-    struct strbuf sealed, plain; /* bytes on their way */
+    struct strbuf sealed, plain; /* ciphertext and plaintext buffers */
     Presenced__Admin__V1__Backup *about;
-    uint64_t left; /* bytes of the files that are to come */
+    uint64_t left; /* file bytes still expected */
 };
 
 static int file_failed(const char *path)
@@ -44,7 +44,7 @@ int cli_backupfile_passphrase(const struct cli_command *command, struct strbuf *
     if (fd < 0)
         return file_failed(path);
     char *line = strbuf_reserve(ret_passphrase, PASSPHRASE_MAX);
-    const ssize_t got = read(fd, line, PASSPHRASE_MAX); /* no buffer keeps a copy */
+    const ssize_t got = read(fd, line, PASSPHRASE_MAX); /* unbuffered, so stdio keeps no copy */
     (void)close(fd);
     line[got > 0 ? got : 0] = '\0';
     ret_passphrase->size = strcspn(line, "\r\n");
@@ -155,7 +155,7 @@ static int file_is_refused(const struct cli_backupfile *f, int rc)
     return CLI_EXIT_REFUSED;
 }
 
-/* Reads more into sealed; false at the end of the file, or when it cannot be read. */
+/* Reads more ciphertext into `sealed`. False at the end of the file or on a read error. */
 static bool file_read_more(struct cli_backupfile *f)
 {
     const size_t got = fread(strbuf_reserve(&f->sealed, READ_SIZE), 1, READ_SIZE, f->file);
@@ -163,7 +163,7 @@ static bool file_read_more(struct cli_backupfile *f)
     return got > 0;
 }
 
-/* The next piece into plain. */
+/* Decrypts the next chunk into `plain`. */
 static int file_next_piece(struct cli_backupfile *f)
 {
     int rc = 0;
@@ -177,7 +177,7 @@ static int file_next_piece(struct cli_backupfile *f)
     return rc == 1 ? CLI_EXIT_OK : file_is_damaged(f);
 }
 
-/* Nothing may follow the last piece. */
+/* Whether the final chunk has been read and nothing follows it. */
 static bool file_is_over(struct cli_backupfile *f)
 {
     return file_cipher_is_over(f->sealing) && f->sealed.size == 0 && !file_read_more(f);

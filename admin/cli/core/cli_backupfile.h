@@ -26,7 +26,8 @@ int cli_backupfile_finish(struct cli_backupfile *f);
 int cli_backupfile_open(const char *path, struct span passphrase,
                         struct cli_backupfile **ret_file);
 const Presenced__Admin__V1__Backup *cli_backupfile_about(const struct cli_backupfile *f);
-/* The next bytes, borrowed until the next call. None marks the end of a complete backup. */
+/* The next bytes, borrowed until the next call. An empty span marks the end of a complete
+ * backup. */
 int cli_backupfile_next(struct cli_backupfile *f, struct span *ret_bytes);
 
 /* Closes the file and deletes it if it is unfinished. Accepts NULL. */

@@ -7,7 +7,7 @@
 #include "proto/http/h2_client.h"
 #include "proto/rpc/rpc_client.h"
 
-enum { ANSWER_MAX = 64 << 20 }; /* bytes: the node's lists are in pages far smaller */
+enum { ANSWER_MAX = 64 << 20 }; /* bytes; list pages are far smaller */
 
 struct cli_client {
     struct cli_transport *transport;
@@ -15,14 +15,14 @@ struct cli_client {
     uint32_t timeout_ms;
     bool is_consistent;
     const char *token;
-    const ProtobufCMessageDescriptor *type; /* of the answer under way */
+    const ProtobufCMessageDescriptor *type; /* of the pending response */
     struct cli_reply *reply;
     bool is_over;
 };
 
 static void client_wrote(void *arg)
 {
-    (void)arg; /* client_run() looks for output itself */
+    (void)arg; /* client_run() fetches the output itself */
 }
 
 struct cli_client *cli_client_open(const struct cli_endpoint *where, struct strbuf *why,
@@ -50,7 +50,7 @@ void cli_client_free(struct cli_client *c)
     free(c);
 }
 
-/* The one message of an answer. */
+/* Unpacks the single message of a unary response. */
 static void client_received(struct span message, void *arg)
 {
     struct cli_client *c = arg;
@@ -77,7 +77,7 @@ static void client_ended(const struct rpc_client_outcome *outcome, void *arg)
         strbuf_add(&reply->hint, outcome->hint);
 }
 
-/* Sends and receives until the call has ended. Returns 0; or a gRPC status. */
+/* Sends and receives until the call has ended. Returns 0 or a gRPC status. */
 static int client_run(struct cli_client *c)
 {
     CLEANUP(strbuf_wipe) struct strbuf out = {0};

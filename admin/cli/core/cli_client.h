@@ -20,7 +20,7 @@ enum cli_exit {
 struct cli_endpoint {
     const char *socket;          /* path, or NULL to use the fields below */
     const char *node;            /* HOST, HOST:PORT or [HOST]:PORT; 9443 is the default */
-    const char *cert, *key, *ca; /* PEM files; ca NULL: the system's */
+    const char *cert, *key, *ca; /* PEM files; ca NULL: the system's CAs */
     const char *token;           /* an API token, or NULL */
     uint32_t timeout_ms;         /* for connecting and for each call */
     bool is_consistent;          /* reads see everything that any node has acknowledged */
@@ -35,9 +35,9 @@ void cli_client_free(struct cli_client *c);
 
 struct cli_reply {
     int status;            /* gRPC status code */
-    struct strbuf message; /* when not 0 */
+    struct strbuf message; /* when status is not 0 */
     struct strbuf hint;
-    ProtobufCMessage *answer; /* when 0 */
+    ProtobufCMessage *answer; /* when status is 0 */
 };
 
 /* Makes one unary call. Always fills in the reply; transport errors become UNAVAILABLE or

@@ -42,7 +42,7 @@ static void help_print_all(const struct cli_verb *verbs, size_t count)
     for (size_t i = 0; i < count; i++) {
         const int width = printf("  %s%s%s %s", verbs[i].noun, verbs[i].word[0] ? " " : "",
                                  verbs[i].word, verbs[i].usage);
-        const bool is_long = width > HELP_COLUMN; /* then the help has a line of its own */
+        const bool is_long = width > HELP_COLUMN; /* then the help text starts a new line */
         (void)printf("%s%*s %s\n", is_long ? "\n" : "",
                      is_long ? HELP_COLUMN : HELP_COLUMN - width, "", verbs[i].help);
     }
@@ -119,7 +119,8 @@ static bool format_parse(const char *text, enum cli_format *ret_format)
     return false;
 }
 
-/* Options with a value. Returns 1 when it was one, 0 when not, -1 when the value is bad. */
+/* Parses a general option that takes a value. Returns 1 if the argument is one, 0 if not, -1 if
+ * its value is invalid. */
 static int option_with_value(struct cli_command *command, struct arguments *a,
                              const char *argument)
 {
@@ -188,7 +189,7 @@ static bool option_flag(struct cli_command *command, const char *argument)
     return false;
 }
 
-/* The same answers for the verb's own options. */
+/* Parses one of the verb's own options. Returns 1, 0 or -1 like option_with_value(). */
 static int option_of_verb(struct cli_command *command, struct arguments *a,
                           const char *argument)
 {
@@ -219,13 +220,13 @@ const char *cli_command_flag(const struct cli_command *command, const char *name
     return NULL;
 }
 
-/* Returns -1 to go on, or an exit code. */
+/* Returns -1 to continue, or an exit code. */
 static int option_add(struct cli_command *command, struct arguments *a, const char *argument)
 {
     int rc = option_of_verb(command, a, strcmp(argument, "-f") == 0 ? "--file" : argument);
     if (rc == 0)
         rc = option_flag(command, argument) ? 1 : option_with_value(command, a, argument);
-    /* Only its name: the value may be a secret put in the wrong place. */
+    /* Errors show only the option's name: the value may be a misplaced secret. */
     const int size = (int)strcspn(argument, "=");
     if (rc < 0)
         return usage_fault(command, "%.*s needs a valid value", size, argument);
@@ -237,7 +238,7 @@ static int option_add(struct cli_command *command, struct arguments *a, const ch
     return exit_code;
 }
 
-/* A word that is no option: noun and word of the verb first, then its arguments. */
+/* Handles a non-option argument: first the verb's noun and word, then its arguments. */
 static int word_add(struct cli_command *command, const struct cli_verb *verbs, size_t count,
                     const char **noun, const char *argument)
 {
@@ -438,7 +439,7 @@ bool cli_command_print(const struct cli_command *command, const void *answer)
     return true;
 }
 
-/* ---- Asking people -------------------------------------------------------------------- */
+/* ---- Prompts ----------------------------------------------------------------------------- */
 
 static bool read_line(FILE *file, char *text, size_t size)
 {
@@ -465,14 +466,14 @@ int cli_command_confirm(const struct cli_command *command, const char *what, con
     return 0;
 }
 
-/* ---- A terminal must get its echo back, also when the question is broken off. */
+/* ---- These signals are caught during a password prompt, so that terminal echo is restored. */
 
 static const int interrupts[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP};
 enum { INTERRUPT_COUNT = sizeof(interrupts) / sizeof(interrupts[0]) };
 
 static void interrupt_came(int number)
 {
-    (void)number; /* the read under way ends with EINTR */
+    (void)number; /* the pending read fails with EINTR */
 }
 
 static void interrupts_hold(struct sigaction *ret_before)

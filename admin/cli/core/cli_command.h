@@ -14,17 +14,17 @@ enum { CLI_ARGS_MAX = 16, CLI_GIVEN_MAX = 128, CLI_SOCKET_SIZE = 256 };
 /* An option of one verb. It follows the verb, and hides a general option of the same name. */
 struct cli_flag {
     const char *name;  /* without "--"; NULL ends a list */
-    const char *value; /* in the help: "FILE"; NULL: it takes none */
+    const char *value; /* placeholder in the help, "FILE"; NULL: takes no value */
     const char *help;
     const void *data; /* for use by the verb */
 };
 
-/* As cli_flag.value: the option alone means true. */
+/* For cli_flag.value: a boolean option, which means true without a value. */
 #define CLI_FLAG_BOOLEAN "[true|false]"
 
 struct cli_given {
     const struct cli_flag *flag;
-    const char *value; /* "true" for an option without one */
+    const char *value; /* "true" for an option without a value */
 };
 
 struct cli_verb_table {

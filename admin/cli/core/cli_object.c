@@ -72,7 +72,7 @@ static const char *verb_path(char room[OBJECT_PATH_SIZE], const struct object_ki
     return room;
 }
 
-/* done: "added"; NULL prints the whole object. */
+/* Calls the method and prints `done` ("added"), or the whole object if done is NULL. */
 static int verb_call(struct cli_command *command, const char *method, const void *request,
                      const char *done)
 {
@@ -206,7 +206,7 @@ static int verb_list(struct cli_command *command)
                                                         .arg = &columns});
 }
 
-/* "Add an LDAP directory.", "List the LDAP directories." */
+/* Builds a help text: "Add an LDAP directory.", "List the LDAP directories." */
 static const char *verb_help(const struct object_kind *kind, const char *action,
                              struct arena *arena)
 {

@@ -13,6 +13,6 @@ enum { CLI_OBJECT_VERBS_MAX = 5 };
 size_t cli_object_verbs(const struct object_kind *kind, struct arena *arena,
                         struct cli_verb *ret_verbs);
 
-/* Prints one object in the wanted format; as a table, one field a line. */
+/* Prints one object in the selected format; as a table, one field per line. */
 void cli_object_print(const struct cli_command *command, const struct object_kind *kind,
                       const void *object);

@@ -93,7 +93,7 @@ const struct cli_flag *cli_object_options(const struct object_kind *kind, bool i
     return flags;
 }
 
-/* path NULL: standard input. Drops a byte order mark. */
+/* Reads a file, or standard input if path is NULL. Drops a byte order mark. */
 static bool option_read_file(const char *path, bool is_one_line, struct strbuf *text)
 {
     FILE *file = path ? fopen(path, "re") : stdin;

@@ -19,9 +19,8 @@ struct cli_object_input {
     size_t field_count;
 };
 
-/* For a new object, asks on the terminal for a required secret that was not given. Options of
- * the verb that set no field are left alone. Returns 0, or an exit code after printing the
- * error. */
+/* For a new object, prompts on the terminal for a required secret that was not given. Ignores
+ * the verb's options that set no field. Returns 0, or an exit code after printing the error. */
 int cli_object_options_read(const struct cli_command *command, const struct object_kind *kind,
                             bool is_new, struct arena *arena,
                             struct cli_object_input *ret_input);

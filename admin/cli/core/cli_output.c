@@ -35,7 +35,7 @@ static int yaml_add_text(yaml_document_t *d, const char *text, yaml_scalar_style
     return yaml_document_add_scalar(d, NULL, (const yaml_char_t *)text, -1, style);
 }
 
-/* Texts are always quoted, so that none reads as a number or a truth value. */
+/* Strings are always quoted, so that none is parsed as a number or boolean. */
 static int yaml_add_json(yaml_document_t *d, json_t *json)
 {
     const char *key;
@@ -100,7 +100,8 @@ struct cli_table *cli_output_table(const char *const *headers, size_t count)
     t->table = scols_new_table();
     if (!t->table)
         abort(); /* out of memory */
-    /* Never cut to the terminal: the reader may scroll, a script may not guess. */
+    /* Never truncate to the terminal's width: users can scroll, and scripts need whole
+     * values. */
     (void)scols_table_set_termforce(t->table, SCOLS_TERMFORCE_NEVER);
     (void)scols_table_set_column_separator(t->table, "  ");
     for (size_t i = 0; i < count && i < COLUMNS_MAX; i++) {
@@ -127,8 +128,8 @@ void cli_output_print(struct cli_table *t)
 
 /* ---- Errors and cells ----------------------------------------------------------------- */
 
-/* Text from outside must neither steer the terminal nor forge a line: C0 and C1 controls become
- * question marks. */
+/* Replaces C0 and C1 control characters by '?', so that untrusted text can neither control the
+ * terminal nor forge a line. */
 static void print_safe(const char *text, FILE *to)
 {
     for (const unsigned char *c = (const unsigned char *)text; *c; c++) {

@@ -24,7 +24,7 @@ struct cli_table *cli_output_table(const char *const *headers, size_t count);
 void cli_output_row(struct cli_table *t, const char *const *cells); /* copied */
 void cli_output_print(struct cli_table *t);                         /* and frees */
 
-/* Prints one line that holds text from outside, with its control characters replaced. */
+/* Prints one line that contains untrusted text, with its control characters replaced. */
 void cli_output_line(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* "presencectl: WHAT" and "hint: …" on standard error. */

@@ -4,7 +4,7 @@
 #include "base/util/cleanup.h"
 #include "proto/rpc/rpc_json.h"
 
-/* A text field of a message, by its name. */
+/* Looks up a string field of a message by name. */
 static char **pages_field(const ProtobufCMessage *message, const char *name)
 {
     const ProtobufCFieldDescriptor *field =

@@ -6,7 +6,7 @@
 
 #include "base/util/cleanup.h"
 
-enum { TABLE_FILE_MAX = 64 << 20 }; /* bytes: a million accounts */
+enum { TABLE_FILE_MAX = 64 << 20 }; /* bytes; enough for a million accounts */
 
 static bool table_file_read(const char *path, struct strbuf *out)
 {

@@ -104,7 +104,7 @@ static int transport_open_tcp(struct cli_transport *t, uint32_t timeout_ms, stru
         const int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
         if (fd < 0)
             continue;
-        transport_set_timeout(fd, timeout_ms); /* connect() heeds SO_SNDTIMEO */
+        transport_set_timeout(fd, timeout_ms); /* connect() honours SO_SNDTIMEO */
         if (connect(fd, a->ai_addr, a->ai_addrlen) == 0) {
             t->fd = fd;
         } else {

@@ -9,9 +9,9 @@
 #include "proto/rpc/rpc_message.h"
 
 enum {
-    UPLOAD_ROWS = 500, /* of one call */
+    UPLOAD_ROWS = 500, /* per call */
     UPLOAD_BYTES = 200 * 1024,
-    UPLOAD_UNPACKED_CELL = 100, /* bytes that unpacking takes beyond the text, at most */
+    UPLOAD_UNPACKED_CELL = 100, /* maximum bytes that unpacking adds to a cell's text */
 };
 
 /* A column of a file, and its name in BulkRowsRequest. */
@@ -83,7 +83,7 @@ struct upload {
     struct arena arena, rows_arena;
     Presenced__Admin__V1__BulkRowsRequest request;
     Presenced__Admin__V1__BulkRow *rows[UPLOAD_ROWS];
-    size_t size; /* of the rows */
+    size_t size; /* bytes in the rows */
 };
 
 static void upload_describe(struct upload *u)

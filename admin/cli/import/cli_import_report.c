@@ -5,7 +5,7 @@
 
 #include "base/util/cleanup.h"
 
-enum { REPORT_WARNINGS_MAX = 1000 }; /* different texts; further ones are printed at once */
+enum { REPORT_WARNINGS_MAX = 1000 }; /* distinct texts; further ones are printed at once */
 
 static bool report_is_data(const struct cli_import_report *r)
 {
@@ -137,7 +137,7 @@ int cli_import_report_end(struct cli_import_report *r, bool has_items)
 {
     if (!report_is_data(r))
         report_print_text(r, has_items);
-    else if (r->exit_code == CLI_EXIT_OK) /* else the error is the one document */
+    else if (r->exit_code == CLI_EXIT_OK) /* otherwise the error is the only document */
         report_print_data(r);
     json_decref(r->refusals);
     json_decref(r->warnings);

@@ -8,7 +8,7 @@
 struct cli_import_report {
     struct cli_command *command;
     bool is_dry_run, is_merge;
-    const char *file; /* being read */
+    const char *file; /* the file being read */
     size_t created, existing, refused;
     size_t items, skipped; /* XEP-0227 only */
     bool has_conflicts;    /* an existing user was refused */

@@ -10,7 +10,7 @@
 enum { IMPORT_USER_BATCH = 256 * 1024 }; /* bytes */
 
 /* Older ejabberd versions write "scram:[HASH,]STORED-KEY,SERVER-KEY,SALT,ITERATIONS" as the
- * password. Returns whether it is one, and then adds it as credentials. */
+ * password. If the text has this form, adds it as SCRAM credentials and returns true. */
 static bool import_user_add_scram(struct cli_import_user *u, struct span text)
 {
     static const char *const names[] = {"stored-key", "server-key", "salt", "iter-count"};

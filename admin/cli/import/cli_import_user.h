@@ -12,7 +12,7 @@
 
 #define CLI_IMPORT_USER_NS "urn:xmpp:pie:0"
 
-enum { CLI_IMPORT_USER_ELEMENT_MAX = 1000 * 1000 }; /* bytes; a node takes calls of 1 MiB */
+enum { CLI_IMPORT_USER_ELEMENT_MAX = 1000 * 1000 }; /* bytes; a request is limited to 1 MiB */
 
 struct cli_import_user {
     struct cli_import_report *report;

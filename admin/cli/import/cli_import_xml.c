@@ -122,8 +122,8 @@ static void pie_closed(size_t depth, void *arg)
     pie_stop_if_failed(f);
 }
 
-/* An included file is in the same folder or below it. An absolute path is that of the exporting
- * machine, so only its last part counts. */
+/* An included file must be in the same folder or below it. An absolute path refers to the
+ * exporting machine, so only its last component is used. */
 static void pie_include(struct pie_file *f, struct span href)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};

@@ -21,7 +21,7 @@ static const char *const roles[] = {"full", "witness", NULL};
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 static const char *const formats[] = {"auto", "logfmt", "json", NULL};
 
-/* Where one listens whose address is not set: config_complete(). */
+/* Help texts for the default listen addresses, which config_complete() assigns. */
 #define LISTENER_FIRST "the first IPv4 and IPv6 entries of addresses"
 #define LISTENER_XMPP  "the first of the xmpp listener"
 #define LISTENER_HERE  "127.0.0.1"
@@ -113,7 +113,7 @@ static const struct settings_table node_table = {
     .key_count = sizeof(node_keys) / sizeof(node_keys[0]),
 };
 
-/* ---- What the table cannot say -------------------------------------------------------- */
+/* ---- Validation and defaults beyond the key table ---------------------------------------- */
 
 static bool is_node_name(const char *name)
 {
@@ -139,7 +139,7 @@ static bool is_any_address(const char *address)
            memcmp(bytes, zeroes, sizeof(bytes)) == 0;
 }
 
-/* Digits and dots alone are a mistyped IPv4 address. */
+/* A text of only digits and dots is a mistyped IPv4 address, not a host name. */
 static bool is_host_name(const char *text)
 {
     const size_t size = strlen(text);
@@ -151,7 +151,7 @@ static bool is_host_name(const char *text)
 struct config_reader {
     struct node_config config; /* must stay first */
     node_config_resolve_fn resolve;
-    char wildcard[NODE_CONFIG_ADDRESS_SIZE]; /* a first entry that only says where to listen */
+    char wildcard[NODE_CONFIG_ADDRESS_SIZE]; /* a wildcard first entry; only for listening */
 };
 
 const char *node_config_add_address(struct node_config *config, const char *address)
@@ -166,7 +166,7 @@ const char *node_config_add_address(struct node_config *config, const char *addr
     return NULL;
 }
 
-/* One entry of addresses. Returns NULL, or what is wrong. */
+/* Adds one entry of `addresses`. Returns NULL or an error text. */
 static const char *config_add_entry(void *arg, struct span text)
 {
     struct config_reader *reader = arg;
@@ -217,7 +217,7 @@ static const char *config_resolve(const char *host, struct node_config *config)
     return wrong;
 }
 
-/* A value that its type allows. Returns NULL, or what is wrong with it. */
+/* Validates a value that has passed its type's checks. Returns NULL or an error text. */
 static const char *config_judge(void *arg, const char *key, const char *value)
 {
     struct node_config *config = arg;
@@ -306,8 +306,8 @@ static void config_complete(struct node_config *config, const char *wildcard)
     config_default_listener(&config->listeners.link, first, NULL);
     config_default_listener(&config->listeners.sip, config->listeners.xmpp.address, NULL);
     config_default_listener(&config->listeners.sips, config->listeners.xmpp.address, NULL);
-    /* Administration stays on this machine unless node.yaml says otherwise, and so do
-     * components: they speak without TLS. */
+    /* By default the admin listener binds to loopback. So does the component listener, which
+     * has no TLS. */
     const char *own = strncmp(first, "127.", 4) == 0 ? first : "127.0.0.1";
     config_default_listener(&config->listeners.admin, own, NULL);
     config_default_listener(&config->listeners.component, own, NULL);
@@ -332,7 +332,8 @@ int node_config_parse_with(const char *file, struct span text, node_config_resol
     reader->resolve = resolve;
     settings_reset(&node_table, config);
     (void)snprintf(config->file, sizeof(config->file), "%s", file);
-    /* A file that does not mention these ports must keep working where they are taken. */
+    /* These listeners are optional unless node.yaml configures them, so that the node still
+     * starts if their ports are in use. */
     config->listeners.services.is_optional = config->listeners.profiles.is_optional = true;
     config->listeners.sip.is_optional = config->listeners.sips.is_optional = true;
     config->listeners.pws.is_optional = true;
@@ -426,8 +427,8 @@ static void print_text(struct strbuf *out, const char *text)
     strbuf_add_byte(out, '"');
 }
 
-/* Opens the sections that lead to a key; returns its last word. The table keeps the keys of
- * a section together. */
+/* Prints the YAML sections that enclose a key and returns the key's last component. The table
+ * keeps the keys of a section together. */
 static const char *print_sections(struct strbuf *out, const char *former, const char *name,
                                   int *ret_depth)
 {
@@ -448,7 +449,8 @@ static const char *print_sections(struct strbuf *out, const char *former, const 
     return name;
 }
 
-/* An explicit address would end the dual stack. */
+/* Whether the key is the address of a dual-stack listener. Printing it would bind the listener
+ * to one IP family only. */
 static bool print_is_dual_stack(const struct node_config *config,
                                 const struct settings_key *key)
 {

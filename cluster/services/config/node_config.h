@@ -30,9 +30,10 @@ enum {
     NODE_CONFIG_DOMAIN_SIZE = 256,
     NODE_CONFIG_ADDRESS_SIZE = 46, /* INET6_ADDRSTRLEN */
     NODE_CONFIG_PATH_SIZE = 1024,
-    NODE_CONFIG_ADDRESSES_MAX = 16,   /* addresses per node */
-    NODE_CONFIG_FILE_MAX = 256 << 10, /* bytes of node.yaml; ours need less than 2 KiB */
-    NODE_CONFIG_FAULTS_MAX = 50       /* errors reported per file */
+    NODE_CONFIG_ADDRESSES_MAX = 16, /* addresses per node */
+    /* Bytes of node.yaml; typical files need less than 2 KiB. */
+    NODE_CONFIG_FILE_MAX = 256 << 10,
+    NODE_CONFIG_FAULTS_MAX = 50 /* errors reported per file */
 };
 
 struct node_config_listener {
@@ -107,7 +108,7 @@ struct node_config {
 int node_config_read(const char *file, struct node_config **ret_config,
                      struct strbuf *ret_faults);
 
-/* Adds a host's IP addresses with node_config_add_address(). Returns NULL, or what is wrong. */
+/* Adds a host's IP addresses with node_config_add_address(). Returns NULL or an error text. */
 typedef const char *(*node_config_resolve_fn)(const char *host, struct node_config *config);
 const char *node_config_add_address(struct node_config *config, const char *address);
 
@@ -131,7 +132,7 @@ size_t node_config_link_addresses(const struct node_config *config,
 
 /* The address at which clients reach this node: the listener's, or the node's first if that is
  * a wildcard. "" for a witness or if no client port is open. Clients of a telephony node use
- * the services listener. The host name stands for the node's first address. Borrowed. */
+ * the services listener. The host name, if any, replaces the node's first address. Borrowed. */
 const char *node_config_client_address(const struct node_config *config);
 
 /* "central" or "telephony". */

@@ -15,15 +15,15 @@ struct yaml_reader {
     yaml_parser_t parser;
     struct strbuf *faults;
     size_t fault_count;
-    bool is_broken;                       /* no YAML any more: nothing follows */
-    bool is_seen[NODE_YAML_KEYS_MAX + 1]; /* the last: the list */
+    bool is_broken;                       /* after a syntax error; parsing stops */
+    bool is_seen[NODE_YAML_KEYS_MAX + 1]; /* the last entry is for the list key */
     char sections[NODE_YAML_KEYS_MAX][NODE_YAML_NAME_MAX];
     size_t section_count;
 };
 
-/* ---- Faults --------------------------------------------------------------------------- */
+/* ---- Error reporting --------------------------------------------------------------------- */
 
-/* The line of the file, what is not printable shown as '?'. */
+/* Finds the line with this zero-based number, without its newline. */
 static void fault_line(struct yaml_reader *r, size_t number, struct span *ret_line)
 {
     struct span rest = r->text;
@@ -80,7 +80,7 @@ static size_t event_width(const yaml_event_t *e)
 
 /* ---- Events --------------------------------------------------------------------------- */
 
-/* The next event, which the caller deletes; false when the text is no YAML (told). */
+/* Reads the next event, which the caller deletes. Reports a syntax error and returns false. */
 static bool reader_next(struct yaml_reader *r, yaml_event_t *ret_event)
 {
     if (r->is_broken)
@@ -93,7 +93,7 @@ static bool reader_next(struct yaml_reader *r, yaml_event_t *ret_event)
     return false;
 }
 
-/* Over the rest of a node whose first event is e. */
+/* Skips the rest of the YAML node that begins with the event `first`. */
 static void reader_skip(struct yaml_reader *r, const yaml_event_t *first)
 {
     int depth =
@@ -131,7 +131,7 @@ static bool is_section(const struct yaml_reader *r, const char *path)
 
 static void tell_unknown(struct yaml_reader *r, const char *prefix, const yaml_event_t *key)
 {
-    /* What could stand here: the next words behind the prefix. */
+    /* Candidates for a suggestion: the name components that can follow the prefix. */
     char words[NODE_YAML_KEYS_MAX + 1][NODE_YAML_NAME_MAX];
     const char *candidates[NODE_YAML_KEYS_MAX + 2];
     size_t count = 0;
@@ -158,7 +158,7 @@ static void tell_unknown(struct yaml_reader *r, const char *prefix, const yaml_e
                  SPAN_ARG(word));
 }
 
-/* Notes a key or section; tells and returns false when it came before. */
+/* Marks a key or section as seen. Reports a duplicate and returns false for it. */
 static bool note_seen(struct yaml_reader *r, bool *is_seen, const yaml_event_t *key)
 {
     if (*is_seen)
@@ -213,7 +213,7 @@ static void read_scalar(struct yaml_reader *r, const struct settings_key *key,
         const char *said = why.data ? why.data : "is not allowed";
         const size_t named = strlen(key->name);
         if (strncmp(said, key->name, named) == 0 && strncmp(said + named, ": ", 2) == 0)
-            said += named + 2; /* it may name the key itself */
+            said += named + 2; /* do not repeat the key's name */
         fault_at(r, e->start_mark, event_width(e), hint, "%s: %s", key->name, said);
         return;
     }
@@ -256,7 +256,7 @@ static void read_list(struct yaml_reader *r)
 
 static void read_mapping(struct yaml_reader *r, const char *prefix, int depth);
 
-/* The value behind a key, whatever it is. */
+/* Reads the value of a key: a scalar, the list or a nested mapping. */
 static void read_value(struct yaml_reader *r, const char *prefix, const yaml_event_t *key,
                        const yaml_event_t *e, int depth)
 {
@@ -303,10 +303,10 @@ static void read_value(struct yaml_reader *r, const char *prefix, const yaml_eve
     }
 }
 
-/* Behind its start event, up to and with its end. */
+/* Reads a mapping from after its start event through its end event. */
 static void read_mapping(struct yaml_reader *r, const char *prefix, int depth)
 {
-    assert(depth < NODE_YAML_DEPTH_MAX); /* no deeper than the keys' dots */
+    assert(depth < NODE_YAML_DEPTH_MAX); /* bounded by the dots in the key names */
     for (;;) {
         yaml_event_t key;
         if (!reader_next(r, &key))

@@ -8,13 +8,13 @@
 #include "proto/auth/saslprep.h"
 
 struct password_hash_list {
-    struct message start; /* done is never called from within the start */
+    struct message start; /* defers the start, so done is never called re-entrantly */
     struct pool *pool;
     struct loop *home;
     uint32_t iterations;
     struct password_hash *rows;
-    size_t count, next; /* rows; the first that no job has */
-    unsigned jobs;      /* under way */
+    size_t count, next; /* rows in total; the first row not yet given to a job */
+    unsigned jobs;      /* running */
     int rc;
     password_hash_done_fn done;
     void *arg;
@@ -28,7 +28,7 @@ struct password_job {
 
 static void password_list_continue(struct password_hash_list *list);
 
-/* On a pool thread. */
+/* Runs on a pool thread. */
 static void password_work(struct pool_job *job)
 {
     struct password_job *self = (struct password_job *)(void *)job;
@@ -44,7 +44,7 @@ static void password_work(struct pool_job *job)
         scram_verifier_derive_many((enum scram_verifier_kind)(k + 1), asks, self->count,
                                    self->list->iterations);
     }
-    /* What is wrong with a password is wrong with it for every kind. */
+    /* A password is invalid for all verifier kinds or for none, so the last results suffice. */
     for (size_t i = 0; i < self->count; i++)
         rows[i].rc = asks[i].rc;
 }
@@ -64,7 +64,7 @@ static void password_discarded(struct message *message)
     free(message);
 }
 
-/* Fills the places for jobs; reports when nothing is left. */
+/* Submits jobs up to the concurrency limit. Calls done and frees the list once none is left. */
 static void password_list_continue(struct password_hash_list *list)
 {
     while (list->rc == 0 && list->next < list->count && list->jobs < PASSWORD_HASH_JOBS_MAX) {
@@ -81,7 +81,8 @@ static void password_list_continue(struct password_hash_list *list)
         const int rc = pool_submit(list->pool, &self->job);
         if (rc < 0) {
             free(self);
-            /* A full pool: wait for our own job to come home, if there is one. */
+            /* The pool is full. Retry when one of this list's jobs completes; fail if none is
+             * running. */
             if (list->jobs == 0)
                 list->rc = rc;
             break;

@@ -59,6 +59,6 @@ bool services_context_has_users(struct rpc_call *call);
 bool services_context_has_directory(struct rpc_call *call);
 
 /* The key after which a page of a list begins: the page token, or for the first page the last
- * key that can precede the prefix. Empty: the list's start. In the call's arena. */
+ * key that can precede the prefix. Empty for the start of the list. In the call's arena. */
 struct span services_context_page_start(struct rpc_call *call, const char *token,
                                         const char *prefix);

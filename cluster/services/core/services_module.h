@@ -16,7 +16,7 @@ struct job_type;
 struct object_hooks;
 
 struct services_module {
-    /* Beyond those that each kind of object has. */
+    /* In addition to the standard methods of each object kind. */
     const struct rpc_method *methods;
     size_t method_count;
     const struct object_hooks *hooks;
@@ -25,13 +25,13 @@ struct services_module {
     size_t check_count;
     const struct job_type *const *job_types;
     size_t job_type_count;
-    /* Before the admin loop runs; it may set timers on api->loop. Returns the module's state.
-     */
+    /* Called before the admin loop runs; may set timers on that loop. Returns the module's
+     * state. */
     void *(*open)(struct services_context *services);
-    /* On the admin loop: cancels timers and starts nothing new. The loop runs on until every
-     * services_context_hold() is released and every proposal is answered. */
+    /* Called on the admin loop: cancels timers and starts no new work. The loop keeps running
+     * until every services_context_hold() is released and every proposal is answered. */
     void (*close)(void *state);
-    /* After the loop has ended. */
+    /* Called after the loop has ended. */
     void (*free)(void *state);
 };
 
@@ -58,7 +58,7 @@ void services_module_register(const struct services_module *const *list, size_t 
 /* The nth registered module, or NULL after the last. Threads: any. */
 const struct services_module *services_module_at(size_t n);
 
-/* What the module's open() returned. */
+/* The state that the module's open() returned. */
 void *services_module_state(const struct services_context *services,
                             const struct services_module *module);
 

@@ -26,6 +26,7 @@ void services_propose_for(struct services_context *services, const Store__Comman
 /* Whether such a command was applied. If not, fails the call with the reason. */
 bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Result *result);
 
-/* Fails the call, with the commands that work then, if this node observes that there is no
- * quorum. For a handler whose own checks would give a misleading answer in that state. */
+/* Fails the call if this node observes that there is no quorum, with a hint naming the commands
+ * that still work. For a handler whose own checks would give a misleading answer in that
+ * state. */
 bool services_propose_has_quorum(struct rpc_call *call);

@@ -16,7 +16,7 @@ bool directory_appuser_stage(struct object_edit *edit)
 {
     Presenced__Admin__V1__AppUser *user = edit->object;
 
-    /* RFC 7617, 2: HTTP Basic cannot carry such a name. */
+    /* RFC 7617, section 2: an HTTP Basic user name cannot contain a colon. */
     if (user && strchr(user->name, ':'))
         return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                  "the name of an application user cannot contain a colon");

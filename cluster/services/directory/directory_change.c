@@ -46,7 +46,7 @@ static bool change_uses_directory_uri(const struct statedb_view *view)
     return is_uri;
 }
 
-/* A user without a directory URI gets the address of the other scheme. */
+/* Assigns the IM address. A user without a directory URI falls back to the user-id scheme. */
 static bool change_assign_address(struct object_edit *edit, Presenced__Admin__V1__EndUser *user,
                                   const char *folded_id)
 {
@@ -95,7 +95,8 @@ static bool change_has_free_id(struct object_edit *edit,
                              other->address);
 }
 
-/* Whoever can change how an administrator logs in has that administrator's role. */
+/* Changing how an administrator logs in requires that administrator's role; otherwise the
+ * caller could take over the account. */
 static bool change_is_allowed(struct object_edit *edit,
                               const Presenced__Admin__V1__EndUser *user)
 {

@@ -52,7 +52,7 @@ struct directory_domain_list directory_domain_all(const struct statedb_view *vie
     return list;
 }
 
-/* Whether a domain is that of the rooms or of the upload service. */
+/* Whether the domain is reserved for rooms or for the upload service. */
 static bool domain_is_reserved(struct span domain, struct span own)
 {
     const struct span label = span_first(domain, span_index(domain, '.') + 1);

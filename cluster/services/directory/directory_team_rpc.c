@@ -123,7 +123,7 @@ struct team_page {
     struct arena *arena;
     void **items; /* messages */
     size_t count, max;
-    const char *last, *next; /* next: token of another page, or "" */
+    const char *last, *next; /* next: token of the next page, or "" */
 };
 
 static struct team_page team_page_new(struct rpc_call *call, uint32_t requested)
@@ -134,7 +134,7 @@ static struct team_page team_page_new(struct rpc_call *call, uint32_t requested)
     return page;
 }
 
-/* Whether there is room for it; else another page follows. */
+/* Whether the page has room for another item. If not, sets the next page's token. */
 static bool team_page_has_room(struct team_page *page)
 {
     if (page->count == page->max)
@@ -212,7 +212,7 @@ void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage
     rpc_call_finish(call, &answer.base);
 }
 
-/* ---- Of one user ------------------------------------------------------------------------ */
+/* ---- Teams of one user ------------------------------------------------------------------- */
 
 static bool team_add_name(struct span name, void *arg)
 {

@@ -36,7 +36,8 @@ const char *directory_user_fold_id(struct span user_id, struct arena *arena)
     return arena_text(arena, prepared);
 }
 
-/* The uuid of an account without an entry; it is kept when the entry is made. RFC 9562, B.2. */
+/* Derives the uuid of an account that has no directory entry (RFC 9562, appendix B.2). An entry
+ * created later keeps it. */
 static char *entry_derived_uuid(struct span address, struct arena *arena)
 {
     enum { UUID_SIZE = 37 };
@@ -87,7 +88,8 @@ static int entry_of_account(const struct statedb_view *view, struct span address
         store__object_row__free_unpacked(row, NULL);
     if (!user)
         return ERR_CORRUPT;
-    /* The account decides, as `user disable` and `user enable` change only that. */
+    /* The account row is authoritative, because `user disable` and `user enable` change only
+     * that row. */
     user->disabled = account->is_disabled;
     user->ldap_missing = user->ldap_missing && account->is_disabled &&
                          account->credentials_index <= user->version;
@@ -118,7 +120,7 @@ static int entry_by_index(const struct statedb_view *view, uint32_t index, const
                    : rc;
 }
 
-/* By an address as typed. */
+/* Looks up a user by an address that has not been prepared yet. */
 static int entry_by_text(const struct statedb_view *view, struct span text, struct arena *arena,
                          Presenced__Admin__V1__EndUser **ret_user)
 {
@@ -200,7 +202,7 @@ int directory_user_by_field(const struct statedb_view *view, const char *field,
         if (rc != 0 || index != READ_OBJECT_UUID || value.size <= UUID_VERSION_AT ||
             folded[UUID_VERSION_AT] != '8')
             return rc;
-        /* No index has the accounts without an entry. */
+        /* Accounts without a directory entry are in no index, so scan them. */
         rc = read_users(view, SPAN_NONE, SIZE_MAX, entry_search_derived, &search);
     }
     if (rc < 0 || search.count != 1)
@@ -223,7 +225,7 @@ int directory_user_find(const struct statedb_view *view, struct span name, struc
 
 struct entry_walk {
     const struct statedb_view *view;
-    struct arena arena; /* of one user */
+    struct arena arena; /* holds one user at a time */
     object_store_fn each;
     void *arg;
     int rc;

@@ -32,7 +32,7 @@ int directory_user_by_field(const struct statedb_view *view, const char *field,
                             struct span value, struct arena *arena,
                             Presenced__Admin__V1__EndUser **ret_user);
 
-/* By a name as someone types it: user ID, IM address, directory URI or mail, in this order. */
+/* By a name as typed by a user: user ID, IM address, directory URI or mail, in this order. */
 int directory_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
                         Presenced__Admin__V1__EndUser **ret_user);
 
@@ -48,7 +48,7 @@ static inline bool directory_user_has_im(const Presenced__Admin__V1__EndUser *us
 }
 
 /* A user ID as the local part of an address (XEP-0106, then nodeprep), which is also the form
- * in which IDs are compared. NULL when it holds a character that no address can. */
+ * in which IDs are compared. NULL if it has a character that is invalid in an address. */
 const char *directory_user_fold_id(struct span user_id, struct arena *arena);
 
 /* The role of an enabled user, or RPC_ROLE_UNSET. */

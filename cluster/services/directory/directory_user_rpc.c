@@ -61,7 +61,7 @@ static void user_add_details(struct rpc_call *call, Presenced__Admin__V1__User *
     directory_team_rpc_fill(call, user);
 }
 
-/* Answers with the user as the store has it now. */
+/* Answers with the user's current stored state. */
 static void user_answer(struct rpc_call *call, const char *name)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
@@ -97,8 +97,8 @@ void directory_user_rpc_get(struct rpc_call *call, const ProtobufCMessage *reque
 struct user_page {
     struct span prefix;
     struct arena *arena;
-    bool is_disabled; /* only these are wished */
-    struct span last; /* the last that was looked at */
+    bool is_disabled; /* list only disabled users */
+    struct span last; /* the last user scanned */
     Presenced__Admin__V1__User **users;
     size_t count, seen, max;
     bool has_more;
@@ -153,8 +153,8 @@ void directory_user_rpc_list(struct rpc_call *call, const ProtobufCMessage *requ
 
 /* ---- Create and SetPassword ----------------------------------------------------------- */
 
-/* directory_account_jid() of an account that may be there. Nobody changes that of somebody who
- * may do more: who sets a password can sign in with it, and has the role. */
+/* Like directory_account_jid(), but fails the call if the account exists and has a higher role
+ * than the caller. Otherwise the caller could set its password, log in and gain that role. */
 static const char *user_to_change(struct rpc_call *call, const char *text)
 {
     CLEANUP(user_row_free) Store__UserRow *row = NULL;
@@ -271,7 +271,8 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
                               const char *user, const char *password)
 {
     struct services_context *services = services_context_of(call);
-    /* Who makes an account learns of one that is there no more than that. */
+    /* Creation skips the role check, so it reveals only that an account exists, not its
+     * role. */
     const char *name = mode == STORE__USER_PUT__MODE__CREATE ? directory_account_jid(call, user)
                                                              : user_to_change(call, user);
     if (!name)
@@ -281,7 +282,8 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
     struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
     change->mode = mode;
     change->name = name;
-    change->password.password = span_text(password); /* of the request: lives as the call */
+    /* Borrowed from the request, which lives as long as the call. */
+    change->password.password = span_text(password);
     call->user = change;
     (void)password_hash_derive(services->pool, services->loop, settings.auth_iterations,
                                &change->password, 1, user_derived, call);
@@ -301,7 +303,7 @@ void directory_user_rpc_set_password(struct rpc_call *call, const ProtobufCMessa
 
 /* ---- SetDisabled and SetRole ------------------------------------------------------------ */
 
-/* Proposes what changes an account that is there, and answers with it. */
+/* Proposes a change to an existing account, and answers with the account. */
 static void user_propose(struct rpc_call *call, const char *name, const Store__Command *command)
 {
     struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
@@ -310,8 +312,8 @@ static void user_propose(struct rpc_call *call, const char *name, const Store__C
     services_propose(call, command, user_changed);
 }
 
-/* A user whom an LDAP sync disabled is from now on disabled by the administrator, and stays so
- * when the LDAP entry returns. False if the user is not such a one. */
+/* Marks a user that an LDAP sync disabled as disabled by the administrator, so that it stays
+ * disabled when its LDAP entry returns. Returns false if that does not apply. */
 static bool user_keep_disabled(struct rpc_call *call, const char *name)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};

@@ -72,9 +72,9 @@ void edge_policy_log_failure(int rc, const struct sockaddr_storage *proxy)
                  LOG_STR("proxy", address), LOG_RC(rc));
 }
 
-/* Each proxy appends its own peer, so the list is read from its end, up to the first address
- * that is no proxy's. Whatever precedes that is the client's own claim. Returns whether an edge
- * proxy was passed. */
+/* Each proxy appends its own peer to X-Forwarded-For, so the list is read backwards up to the
+ * first address that is not a proxy. Earlier entries come from the client and are not trusted.
+ * Returns whether the request passed through an edge proxy. */
 static bool edge_follow_forwarded(const edge_config *config, const struct httpmsg *request,
                                   struct sockaddr_storage *peer)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Applies the remote access configuration to a client: which proxies are believed about its
- * address, whether it is outside, and how it may authenticate then.
+/* Applies the remote access configuration to a client: which proxies are trusted to report its
+ * address, whether it is outside the network, and how it may then authenticate.
  *
- * The result is kept in the flags of the client's address (proxy_header.h), so the code that
- * authenticates needs nothing but the address that it already has for throttling.
+ * The result is stored in the flags of the client's address (proxy_header.h), so authentication
+ * code needs only the address that it already has for throttling.
  *
  * Threads: any, with a view of that thread. */
 #pragma once
@@ -17,7 +17,7 @@ struct statedb_view;
 
 enum edge_flag {
     EDGE_OUTSIDE = 1,     /* through an edge proxy */
-    EDGE_FORWARDS = 2,    /* the connection is a proxy's, whose X-Forwarded-For counts */
+    EDGE_FORWARDS = 2,    /* from a proxy whose X-Forwarded-For is trusted */
     EDGE_DISABLED = 4,    /* this and the following: only together with EDGE_OUTSIDE */
     EDGE_NO_PASSWORD = 8, /* on UDS, SOAP and XMPP */
     EDGE_NO_FORM = 16,    /* no password at the OAuth authorization endpoint */
@@ -41,8 +41,8 @@ bool edge_policy_accept(const struct statedb_view *view, bool is_http,
 /* Logs why a proxy's connection ended before its header did (proxy_reader.h). */
 void edge_policy_log_failure(int rc, const struct sockaddr_storage *proxy);
 
-/* For each HTTP request: takes the address from X-Forwarded-For if that counts, and renews the
- * flags. peer: a copy of the connection's, unless this request is its last. A request with a
- * path prefix is outside wherever it comes from. */
+/* Call for each HTTP request: takes the address from X-Forwarded-For if that is trusted, and
+ * updates the flags. peer must be a copy of the connection's address, unless this is its last
+ * request. A request with a path prefix counts as outside, whatever its source. */
 void edge_policy_apply(const struct statedb_view *view, const struct httpmsg *request,
                        bool has_prefix, struct sockaddr_storage *peer);

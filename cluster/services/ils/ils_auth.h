@@ -17,27 +17,27 @@ struct tlsctx;
 
 enum ils_auth_side { ILS_AUTH_CALLER, ILS_AUTH_CALLEE };
 
-/* A context with the node's certificate that verifies nothing by itself. The caller frees it.
- * NULL: why says why not. */
+/* A TLS context with the node's certificate, which does no verification by itself. The caller
+ * frees it. On failure returns NULL and appends the reason to why. */
 struct tlsctx *ils_auth_tls(const struct node_config *node, enum ils_auth_side side,
                             struct strbuf *why);
 
 /* IlsConfig.password_key for a password. Takes tens of milliseconds. */
 char *ils_auth_derive(const char *password, struct arena *arena);
 
-/* Whether TLS authentication is off or accepts the other side. host: what the certificate must
- * name, or NULL. */
+/* Whether TLS authentication is off or accepts the other side. host: the name that the
+ * certificate must have, or NULL. */
 bool ils_auth_check_certificate(const Presenced__Admin__V1__IlsConfig *config,
                                 struct bytestream *stream, const char *host,
                                 struct strbuf *why);
 
-/* A Hello from this side, in the arena. */
+/* Builds the Hello of the given side, in the arena. */
 Peering__IlsHello *ils_auth_hello(const Presenced__Admin__V1__IlsConfig *config,
                                   const Peering__IlsMember *own,
                                   const struct bytestream *stream, enum ils_auth_side side,
                                   struct arena *arena);
 
-/* Whether the Hello from that side uses the same methods and the same password. */
+/* Whether a Hello from the given side uses the same methods and password as this cluster. */
 bool ils_auth_check_hello(const Presenced__Admin__V1__IlsConfig *config,
                           const Peering__IlsHello *hello, const struct bytestream *stream,
                           enum ils_auth_side side, struct strbuf *why);

@@ -18,11 +18,11 @@ enum { ILS_HELLO_MS = 10000 };
 
 struct ils_client {
     struct services_context *services;
-    struct arena arena; /* of config */
+    struct arena arena; /* holds config */
     struct ils_client_config config;
     struct tlsctx *tls;
     struct nodeclient *connection;
-    struct wheel_timer refusal; /* in place of a connection that cannot be opened */
+    struct wheel_timer refusal; /* reports a failure to connect asynchronously */
     struct strbuf why;
     const ProtobufCMessageDescriptor *answer; /* of the open call */
     ils_client_fn done;                       /* NULL: closed */
@@ -30,7 +30,8 @@ struct ils_client {
     bool is_calling;
 };
 
-/* A call that began while the connection was closing ends after it. */
+/* Frees the client, unless a call is still open: a call that began while the connection was
+ * closing ends after the connection. */
 static void ils_client_release(struct ils_client *c)
 {
     c->done = NULL;

@@ -9,8 +9,8 @@
 struct services_context;
 struct ils_client;
 
-/* answer is NULL after a failure, which `why` explains; the client is then gone. Both are
- * borrowed. It is never called synchronously. */
+/* After a failure, answer is NULL, `why` has the reason and the client is invalid. Both
+ * arguments are borrowed. Never called synchronously. */
 typedef void (*ils_client_fn)(void *answer, const char *why, void *arg);
 
 /* Copied by ils_client_open(). */
@@ -31,5 +31,5 @@ struct ils_client *ils_client_open(struct services_context *services,
 void ils_client_call(struct ils_client *c, const char *path, const void *request,
                      const ProtobufCMessageDescriptor *answer, uint32_t deadline_ms);
 
-/* done is not called any more. Accepts NULL. */
+/* done is not called after this. Accepts NULL. */
 void ils_client_close(struct ils_client *c);

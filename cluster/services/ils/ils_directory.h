@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which cluster is home to a user.
- *
- * A cluster publishes the user IDs, mail addresses and directory URIs of its home users in 256
- * pages; a key's digest selects its page. The pages with one number are adjacent in the store,
- * so a lookup is one short scan of the local replica, however many clusters there are.
+/* Maps users to their home clusters. A cluster publishes the user IDs, mail addresses and
+ * directory URIs of its home users in 256 pages; a key's digest selects its page. Pages with
+ * the same number are adjacent in the store, so a lookup is one short scan of the local
+ * replica, however many clusters there are.
  *
  * Threads: any. */
 #pragma once
@@ -29,8 +28,8 @@ struct ils_home {
     const Peering__Endpoint *node; /* with a UDS address */
 };
 
-/* Looks in the other clusters; of several, the first cluster ID in the alphabet wins. keys: a
- * set of ils_directory_key. The result lives in the arena. */
+/* Looks up a user in the other clusters. If several match, the alphabetically first cluster ID
+ * wins. keys: a set of ils_directory_key. The result is in the arena. */
 bool ils_directory_find(const struct statedb_view *view, unsigned keys, struct span name,
                         struct arena *arena, struct ils_home *ret_home);
 

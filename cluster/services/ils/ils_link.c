@@ -22,7 +22,7 @@ enum {
     ILS_ANSWER_MS = 20000,
     ILS_RETRY_STEP_MS = 200,
     ILS_RETRY_MAX_MS = 5000,
-    ILS_GRACE_MS = 2000, /* a failover at the other end is not an outage */
+    ILS_GRACE_MS = 2000, /* a failover of the neighbour is not an outage */
 };
 
 struct ils_link {
@@ -34,11 +34,11 @@ struct ils_link {
     uint64_t retry_ms, failed_ms; /* the first failure of this outage */
     char error[256];
 
-    struct arena arena; /* of the snapshot */
+    struct arena arena; /* holds the snapshot */
     Peering__IlsSnapshot *snapshot;
     size_t entry, page; /* the next ones to compare */
     const char *conflict;
-    bool is_stale; /* the pages were not those of the snapshot */
+    bool is_stale; /* fetched pages did not match the snapshot */
     bool is_recorded;
     bool is_writing, is_closed;
 };
@@ -71,7 +71,8 @@ static void ils_link_watch(struct ils_link *l, uint64_t digest, uint32_t wait_s)
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 
-/* After a refused write the next tick starts over, because a row has changed meanwhile. */
+/* A write is refused if a row has changed meanwhile. The link then reconnects at the next
+ * tick. */
 static void ils_link_written(int rc, const Store__Result *result, void *arg)
 {
     struct ils_link *l = arg;
@@ -93,8 +94,8 @@ static void ils_link_write(struct ils_link *l, struct object_batch *batch)
 
 /* ---- Merging a snapshot ----------------------------------------------------------------- */
 
-/* Asks for the entry's next pages that differ from the stored ones. Returns false if none does.
- */
+/* Requests the entry's next pages that differ from the stored ones. Returns false if none
+ * does. */
 static bool ils_link_fetch(struct ils_link *l, const Peering__IlsMember *stored,
                            const Peering__IlsMember *wanted)
 {
@@ -119,7 +120,7 @@ static bool ils_link_fetch(struct ils_link *l, const Peering__IlsMember *stored,
     return true;
 }
 
-/* Stages a change for the current entry, or asks for its pages. Returns false if the entry
+/* Stages a change for the current entry, or requests its pages. Returns false if the entry
  * needs neither. */
 static bool ils_link_merge_entry(struct ils_link *l, const struct ils_network *network,
                                  const Peering__IlsPages *pages, struct object_batch *batch)
@@ -149,7 +150,8 @@ static bool ils_link_merge_entry(struct ils_link *l, const struct ils_network *n
     return true;
 }
 
-/* The contact counts as later than the last `ils sync`, whatever that node's clock said. */
+/* Records a successful contact. Its time is forced past that of the last `ils sync`, which may
+ * come from another node's clock. */
 static void ils_link_stage_contact(struct ils_link *l, const struct ils_network *network,
                                    struct object_batch *batch)
 {
@@ -252,7 +254,8 @@ static void ils_link_answered(void *answer, const char *why, void *arg)
         ils_link_merge(l, answer);
 }
 
-/* Tries the neighbour's nodes in turn, and then the registration server if that is its. */
+/* Tries the neighbour's nodes in turn, then the registration server if it belongs to this
+ * neighbour. */
 static void ils_link_connect(struct ils_link *l, const struct ils_network *network,
                              const Peering__IlsMember *member)
 {
@@ -276,7 +279,8 @@ static void ils_link_connect(struct ils_link *l, const struct ils_network *netwo
     l->client = ils_client_open(l->services, &config, ils_link_answered, l);
 }
 
-/* Records an outage once all addresses have failed, and then at most one reason in 10 s. */
+/* Records an outage once all addresses have failed, then updates its reason at most every 10
+ * s. */
 static bool ils_link_report(struct ils_link *l, const Peering__IlsCluster *row)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};

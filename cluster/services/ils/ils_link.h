@@ -22,5 +22,5 @@ const char *ils_link_name(const struct ils_link *l);
 void ils_link_tick(struct ils_link *l, const struct ils_network *network,
                    const Peering__IlsCluster *row);
 
-/* It frees itself, now or later. */
+/* The link is freed now, or after its pending write. */
 void ils_link_close(struct ils_link *l);

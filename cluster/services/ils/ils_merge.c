@@ -40,7 +40,7 @@ Peering__IlsSnapshot *ils_merge_snapshot(const struct ils_network *network, bool
     return snapshot;
 }
 
-/* Whether a hub hears this from a cluster that may say it. */
+/* Whether a hub may accept data about this member from this neighbour. */
 static bool ils_merge_is_credible(const struct ils_network *network,
                                   const Peering__IlsCluster *from,
                                   const Peering__IlsMember *member)
@@ -88,7 +88,7 @@ Peering__IlsCluster *ils_merge_row(const struct ils_network *network,
     row->via = from->name;
     if (stored == from && !is_neighbour) /* it has moved to another hub */
         row->via = object_rules_fold(span_text(row->member->hub), arena);
-    if (!is_neighbour) /* otherwise the link to it knows better */
+    if (!is_neighbour) /* otherwise its own link is authoritative */
         row->error = entry->error;
     row->is_syncing = entry->is_syncing;
     return row;

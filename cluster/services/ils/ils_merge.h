@@ -18,7 +18,7 @@ Peering__IlsSnapshot *ils_merge_snapshot(const struct ils_network *network, bool
 enum ils_merge_action {
     ILS_MERGE_IGNORE,
     ILS_MERGE_TAKE,
-    ILS_MERGE_DROP,     /* the neighbour has become the spoke of an unknown hub */
+    ILS_MERGE_DROP,     /* the neighbour has become a spoke of an unknown hub */
     ILS_MERGE_CONFLICT, /* the cluster ID belongs to another cluster here */
 };
 
@@ -27,7 +27,7 @@ enum ils_merge_action ils_merge_action(const struct ils_network *network,
                                        const Peering__IlsCluster *from,
                                        const Peering__IlsMember *member);
 
-/* The row for an entry that is taken, with the digests of the pages stored so far. */
+/* The row for an accepted entry, with the digests of the pages stored so far. */
 Peering__IlsCluster *ils_merge_row(const struct ils_network *network,
                                    const Peering__IlsCluster *from,
                                    const Peering__IlsCluster *entry, struct arena *arena);

@@ -54,7 +54,7 @@ static const char *ils_message_member_fault(Peering__IlsMember *member)
     if ((member->n_digests != 0 && member->n_digests != ILS_STORE_PAGES) ||
         member->n_endpoints > ILS_ENDPOINTS_MAX)
         return "there are more than 64 endpoints, or not 256 digests";
-    member->base.n_unknown_fields = 0; /* they would be stored without a limit */
+    member->base.n_unknown_fields = 0; /* unknown fields would be stored without a size limit */
     for (size_t i = 0; i < member->n_endpoints; i++) {
         Peering__Endpoint *at = member->endpoints[i];
         at->base.n_unknown_fields = 0;

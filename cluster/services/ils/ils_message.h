@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Validates what another cluster has sent, before anything else reads it. The functions return
- * what is wrong (static), or NULL. They accept NULL, and replace control characters in texts
- * that are shown to administrators.
- *
- * Pure. */
+/* Validates messages from another cluster before any other code reads them. The functions
+ * return a static error text, or NULL. They accept NULL, and replace control characters in
+ * texts that are shown to administrators. Pure. */
 #pragma once
 
 #include "cluster/services/ils/ils_store.h"

@@ -72,8 +72,8 @@ static bool ils_methods_admit(const struct ils_network *network, const Peering__
     return why->size == 0;
 }
 
-/* Registers a new neighbour at a hub, follows a change of its role or addresses, or forgets one
- * that leaves. */
+/* Registers a new neighbour at a hub, updates its role or addresses, or removes one that
+ * leaves. */
 static void ils_methods_stage_caller(const struct ils_network *network,
                                      const Peering__IlsHello *hello, struct object_batch *batch)
 {
@@ -143,7 +143,7 @@ static void ils_methods_hello(struct rpc_call *call, const ProtobufCMessage *req
                              ils_methods_registered, call);
 }
 
-/* Fails the call if not. */
+/* Fails the call if the connection has not authenticated. */
 static bool ils_methods_is_authenticated(struct rpc_call *call)
 {
     if (((const struct ils_conn *)call->caller.line)->cluster[0])

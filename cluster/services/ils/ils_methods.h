@@ -11,7 +11,8 @@ struct metric;
 
 extern const struct rpc_table ils_methods_table;
 
-/* Answers the connection's Watch call if the clusters have changed or its time is up. */
+/* Answers the connection's Watch call if the clusters have changed or the call has timed
+ * out. */
 void ils_methods_answer_watch(struct ils_conn *c);
 
 /* Counts the refused Hello calls. */

@@ -46,7 +46,7 @@ static bool ils_module_read(struct rpc_call *call, struct ils_network *ret_netwo
     return ret_network->own != NULL;
 }
 
-/* A change that met a newer row is repeated. */
+/* A change that conflicted with a newer row is retried. */
 static void ils_module_stored(struct rpc_call *call, const Store__Result *result)
 {
     if (result->outcome != STORE__RESULT__OUTCOME__DONE)

@@ -18,23 +18,25 @@
 #include "replication/replica.h"
 
 enum {
-    /* The pause after a scan, in its durations. The longer one applies while no directory entry
-     * has changed; an account may still have. */
+    /* The pause after a scan, as a multiple of its duration. The longer one applies while no
+     * directory entry has changed, although an account may have. */
     ILS_PAUSE_FACTOR = 3,
     ILS_IDLE_PAUSE_FACTOR = 50,
-    ILS_COMPARE_MS = 1000, /* of the own row with the store, unless the keys have changed */
+    /* Interval for comparing this cluster's row with the store; a key change is compared at
+     * once. */
+    ILS_COMPARE_MS = 1000,
 };
 
 struct ils_publisher {
     struct pool_job scan; /* must stay first */
     struct services_context *services;
     struct pool *pool;
-    struct ils_directory directory; /* the scan's while it runs */
+    struct ils_directory directory; /* owned by the scan while it runs */
     int scan_rc;
-    uint64_t scan_us, scanned_us;          /* the last one's duration and end */
-    uint64_t applied_index, users_version; /* at its start */
-    uint64_t term;                         /* at its start */
-    uint64_t compare_ms;                   /* when the own row is next compared */
+    uint64_t scan_us, scanned_us;          /* duration and end of the last scan */
+    uint64_t applied_index, users_version; /* at the start of the last scan */
+    uint64_t term;                         /* likewise */
+    uint64_t compare_ms;                   /* when this cluster's row is next compared */
     uint64_t keys_version;                 /* at the last comparison */
     bool is_scanning, is_writing;
 };
@@ -63,7 +65,7 @@ static void ils_publisher_scanned(struct message *message, void *owner)
 
 static void ils_publisher_discard(struct message *message)
 {
-    (void)message; /* part of the publisher */
+    (void)message; /* embedded in the publisher */
 }
 
 static void ils_publisher_consider_scan(struct ils_publisher *p,
@@ -92,7 +94,7 @@ static void ils_publisher_consider_scan(struct ils_publisher *p,
     p->term = status->term;
 }
 
-/* ---- The own row ------------------------------------------------------------------------ */
+/* ---- This cluster's row ------------------------------------------------------------------ */
 
 static void ils_publisher_list_nodes(const struct statedb_view *view,
                                      Peering__IlsMember *member, struct arena *arena)
@@ -104,7 +106,7 @@ static void ils_publisher_list_nodes(const struct statedb_view *view,
     if (topology_read(view, arena, &topology) < 0)
         return;
     for (size_t i = 0; i < 2 * topology.count; i++) {
-        const bool is_down = i >= topology.count; /* those come last */
+        const bool is_down = i >= topology.count; /* down nodes come last */
         const struct topology_node *node = &topology.nodes[is_down ? i - topology.count : i];
         const Peering__IlsNode *row = NULL;
         if (node->is_down == is_down &&
@@ -118,7 +120,7 @@ static void ils_publisher_list_nodes(const struct statedb_view *view,
     }
 }
 
-/* Takes the pages that differ, as many as fit a command. Returns whether more do. */
+/* Lists the changed pages, as many as fit into one command. Returns whether more remain. */
 static bool ils_publisher_list_pages(const struct ils_directory *directory,
                                      const Peering__IlsMember *stored, Peering__IlsPages *pages,
                                      struct arena *arena)
@@ -171,7 +173,7 @@ static void ils_publisher_stage_own(const struct ils_publisher *p,
     ils_store_stage(batch, row, pages.pages, pages.n_pages);
 }
 
-/* A row that remains after this cluster has left, or after the row's source has. */
+/* Finds a row that is left over after this cluster, or the row's source, left the network. */
 static const Peering__IlsCluster *ils_publisher_orphan(const struct ils_network *network)
 {
     for (size_t i = 0; i < network->count; i++) {

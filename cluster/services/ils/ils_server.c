@@ -14,7 +14,7 @@
 enum {
     ILS_BODY_MAX = 64 << 10,
     ILS_ACCEPTS_PER_SECOND = 50,  /* a connection can try one password */
-    ILS_UNAUTHENTICATED_MAX = 64, /* connections; the oldest makes room */
+    ILS_UNAUTHENTICATED_MAX = 64, /* connections; the oldest is evicted */
     ILS_PER_CLUSTER_MAX = 4,      /* likewise */
     ILS_IDLE_MS = 30000,
 };

@@ -13,7 +13,7 @@
 struct services_context;
 struct ils_server;
 
-/* rpc_call.caller.line, as long as the call has its exchange. */
+/* Reached through rpc_call.caller.line; valid as long as the call has its exchange. */
 struct ils_conn {
     struct ils_server *server;
     struct ils_conn *next, **where;
@@ -22,24 +22,26 @@ struct ils_conn {
     struct wheel_timer deadline;
     char cluster[PEER_INFO_NAME_MAX + 1]; /* the caller, once it has authenticated */
     bool has_greeted, is_hub;
-    struct rpc_call *watch;  /* that waits for a change */
-    uint64_t watch_until_ms; /* it is answered then */
+    struct rpc_call *watch;  /* the pending Watch call */
+    uint64_t watch_until_ms; /* its deadline */
     uint64_t watch_version;  /* of the clusters, when they were last compared */
 };
 
-/* It does not listen yet. The calls' host has the services_context as its `arg`. */
+/* Creates the server, which does not listen yet. The calls' host has the services_context as
+ * its `arg`. */
 struct ils_server *ils_server_new(struct services_context *services);
 
-/* Opens the port unless it is open, and takes a renewed certificate. false: why says why not.
- */
+/* Opens the port if needed, and loads a renewed certificate. On failure returns false and
+ * appends the reason to why. */
 bool ils_server_listen(struct ils_server *s, struct strbuf *why);
 
 /* Answers the Watch calls that are due. Call several times a second. */
 void ils_server_tick(struct ils_server *s);
 
-/* Ends all connections, which have to authenticate again; the second also closes the port. */
+/* Both close all connections, which must then authenticate again. The second also closes the
+ * port. */
 void ils_server_disconnect(struct ils_server *s);
 void ils_server_stop(struct ils_server *s);
 
-/* After the loop has ended. */
+/* Call after the loop has ended. */
 void ils_server_free(struct ils_server *s);

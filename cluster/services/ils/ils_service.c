@@ -26,9 +26,9 @@ struct ils_service {
     struct ils_link *links[ILS_STORE_CLUSTERS_MAX];
     size_t link_count;
     struct wheel_timer tick;
-    struct arena arena; /* of the network */
+    struct arena arena; /* holds `network` */
     struct ils_network network;
-    uint64_t config_version, clusters_version; /* when that was read */
+    uint64_t config_version, clusters_version; /* when `network` was read */
     uint64_t link_digest;
     struct metric *gauges[ILS_STATUS_COUNT];
     uint64_t suspended_until_ms;

@@ -7,11 +7,11 @@
 
 struct services_context;
 
-/* Follows a change of the configuration now, so that the port is open when the command returns.
- */
+/* Applies a configuration change at once, so that the port is open when the command returns. */
 void ils_service_refresh(struct services_context *services);
 
-/* Closes this node's links while the cluster leaves, as they would register it again. */
+/* Closes this node's links while the cluster is leaving, because they would register it
+ * again. */
 void ils_service_suspend_links(struct services_context *services);
 
 /* The module's open, close and free (services_module.h). */

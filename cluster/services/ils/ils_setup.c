@@ -101,7 +101,8 @@ static bool ils_setup_check_spokes(struct object_edit *edit, const struct ils_ne
 
 /* ---- Staging ---------------------------------------------------------------------------- */
 
-/* It is kept in the configuration, so a cluster that is restored from a backup stays itself. */
+/* The cluster's instance ID. It is stored in the configuration, so a cluster restored from a
+ * backup keeps its identity. */
 static char *ils_setup_instance(const struct object_edit *edit)
 {
     Store__ClusterRow *cluster = NULL;
@@ -172,15 +173,15 @@ bool ils_setup_stage(struct object_edit *edit)
     return true;
 }
 
-/* ---- Asking other clusters -------------------------------------------------------------- */
+/* ---- Calls to other clusters ------------------------------------------------------------- */
 
 /* In the call's arena. */
 struct ils_setup {
     struct rpc_call *call;
     struct object_edit *edit;
     struct ils_client *client;
-    size_t *open_count; /* leaving: the neighbours that have not answered */
-    const char *name;   /* leaving: this neighbour */
+    size_t *open_count; /* when leaving: neighbours that have not answered */
+    const char *name;   /* when leaving: this neighbour's name */
 };
 
 /* The configuration is staged again, as both clusters' rows may have changed meanwhile. */
@@ -273,7 +274,7 @@ void ils_setup_approve(struct rpc_call *call, struct object_edit *edit)
     struct replica_status status;
 
     replica_status(services->replica, &status);
-    if (!status.is_ready) { /* no other cluster may hear of a change that cannot be stored */
+    if (!status.is_ready) { /* do not announce a change that cannot be stored */
         object_rpc_proceed(call, object_value_fail(&edit->error, RPC_STATUS_UNAVAILABLE,
                                                    "presencectl cluster status",
                                                    "this cluster has no quorum"));

@@ -13,7 +13,7 @@ enum ils_status {
     ILS_STATUS_LOCAL,
     ILS_STATUS_UP_TO_DATE,
     ILS_STATUS_SYNCING,
-    ILS_STATUS_UNREACHABLE, /* it, or the cluster that passes its data on */
+    ILS_STATUS_UNREACHABLE, /* the cluster, or the one that relays its data */
     ILS_STATUS_COUNT,
 };
 

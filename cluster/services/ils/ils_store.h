@@ -46,21 +46,21 @@ Peering__IlsCluster *ils_store_find(const struct ils_network *network, const cha
 bool ils_store_is_neighbour(const struct ils_network *network,
                             const Peering__IlsMember *member);
 
-/* The cluster from which a hub has first-hand data of a member: a hub itself, a spoke of this
- * hub itself, and otherwise the spoke's hub. */
+/* The cluster from which a hub gets first-hand data about a member: the member itself if it is
+ * a hub or a spoke of this hub, otherwise the member's hub. */
 const char *ils_store_source(const struct ils_network *network,
                              const Peering__IlsMember *member);
 
 /* A copy without keys and digests. */
 Peering__IlsMember *ils_store_identity(const Peering__IlsMember *member, struct arena *arena);
 
-/* A copy of a row, or a new row if it is NULL, with another member. The digests stay those of
- * the stored pages. */
+/* A copy of a row, or a new row if it is NULL, with another member. It keeps the digests of the
+ * stored pages. */
 Peering__IlsCluster *ils_store_with_member(const Peering__IlsCluster *row,
                                            const Peering__IlsMember *member,
                                            struct arena *arena);
 
-/* The same for a member from a Hello, which also leaves the stored keys alone. */
+/* The same for a member from a Hello; it also keeps the stored keys. */
 Peering__IlsCluster *ils_store_with_identity(const Peering__IlsCluster *row,
                                              const Peering__IlsMember *identity,
                                              struct arena *arena);
@@ -75,7 +75,8 @@ bool ils_store_is_equal(const void *message, const void *other);
 uint64_t ils_store_digest(struct span text);
 uint64_t ils_store_page_digest(const Peering__IlsMember *member, size_t number);
 
-/* The beginning of the names of all clusters' pages with this number, and one such name. */
+/* The name prefix shared by all clusters' pages with this number, and the name of one such
+ * page. */
 char *ils_store_page_name(size_t number, const char *cluster, struct arena *arena);
 
 /* Stages a row with new pages, and updates its digests. The batch is refused if the stored row

@@ -10,11 +10,10 @@ void job_api_list(struct rpc_call *call, const ProtobufCMessage *request);
 void job_api_get_report(struct rpc_call *call, const ProtobufCMessage *request);
 void job_api_cancel(struct rpc_call *call, const ProtobufCMessage *request);
 
-/* The local replica, or NULL after the call has been failed: on a witness, or before
- * `cluster init`. */
+/* The local replica. On a witness or before `cluster init`, fails the call and returns NULL. */
 const struct statedb_view *job_api_view(struct rpc_call *call);
 
-/* A job in the call's arena, or NULL after the call has been failed. */
+/* Reads a job into the call's arena, or fails the call and returns NULL. */
 Presenced__Admin__V1__Job *job_api_read(struct rpc_call *call, const char *id);
 
 /* Proposes a batch that writes a job, and answers with the job. Replaces call->user. */

@@ -20,14 +20,14 @@
 
 enum {
     JOB_PAUSE_MS = 1000,
-    JOB_COMMANDS_IN_FLIGHT = 64, /* users' messages queue behind at most this many */
+    JOB_COMMANDS_IN_FLIGHT = 64, /* bounds the delay for users' messages */
     JOB_CHUNK_LINES = 500,
     JOB_LINE_SUBJECT_MAX = 200, /* bytes */
     JOB_LINE_MESSAGE_MAX = 500,
     JOB_MESSAGE_MAX = 1500,
 };
 
-/* An operation of the step's batch, or a command of its own. */
+/* An operation in the step's batch, or a separate command. */
 struct job_change {
     struct proposal proposal; /* must stay first; unused by an operation */
     struct job_change *next;
@@ -39,7 +39,8 @@ struct job_change {
 
 /* ---- Reporting ------------------------------------------------------------------------ */
 
-/* Reports are printed on terminals, and their texts come from files and LDAP servers. */
+/* Truncates a text and replaces its control characters. Reports are printed on terminals, and
+ * their texts come from files and LDAP servers. */
 static char *job_printable(struct arena *arena, const char *text, size_t size_max)
 {
     char *copy = arena_text(arena, utf8_cut(span_text(text), size_max));
@@ -57,7 +58,7 @@ void job_run_report(struct job_run *run, struct job_item item, const char *kind,
     const bool is_error = strcmp(kind, "error") == 0;
     job->failed += is_error;
     job->warnings += strcmp(kind, "warning") == 0;
-    /* Other lines leave room for errors. */
+    /* Lines other than errors stop at a fifth of the limit, to leave room for errors. */
     if (job->checkpoint->report_lines >= JOB_RUN_REPORT_MAX / (is_error ? 1 : 5)) {
         job->omitted_lines++;
         return;
@@ -254,7 +255,8 @@ static void job_propose(struct job_run *run, struct proposal *p,
     services_context_hold(run->services);
 }
 
-/* False if the outcome is not known; the job is then started again from its stored row. */
+/* Returns false if the proposal's outcome is unknown; the job then restarts from its stored
+ * row. */
 static bool job_take_answer(struct job_run *run, const struct proposal *p)
 {
     run->pending_count--;

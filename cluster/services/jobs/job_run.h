@@ -18,7 +18,7 @@ struct services_context;
 struct job_run;
 
 enum {
-    JOB_RUN_STEP_ROWS = 250, /* changes of a step: keeps each log entry quick to apply */
+    JOB_RUN_STEP_ROWS = 250, /* changes per step; keeps each log entry quick to apply */
     JOB_RUN_REPORT_MAX = 10000,
     JOB_RUN_CONCURRENT_MAX = 3, /* jobs whose type is_concurrent */
 };
@@ -35,16 +35,16 @@ struct job_type {
 struct job_item {
     uint32_t line;
     const char *subject;
-    uint32_t *counter; /* of the job, raised when the change is applied; may be NULL */
+    uint32_t *counter; /* a counter of the job, incremented when applied; may be NULL */
 };
 
 struct job_run {
     struct services_context *services;
     const struct statedb_view *view;
     Presenced__Admin__V1__Job *job;
-    void *state;               /* the type's */
+    void *state;               /* owned by the job type */
     bool is_repeat;            /* this step may have been applied before a takeover */
-    struct arena scratch;      /* lives for one step */
+    struct arena scratch;      /* reset for each step */
     struct object_batch batch; /* of this step */
 
     /* Private. */
@@ -52,7 +52,7 @@ struct job_run {
     struct arena arena, report_arena;
     struct wheel_timer timer;
     struct job_change *changes, **changes_tail;
-    struct job_change *unsent; /* where the step's next command is looked for */
+    struct job_change *unsent; /* where to look for the step's next command */
     size_t change_count, pending_count;
     Presenced__Admin__V1__JobReportLine **lines;
     size_t line_count;
@@ -77,8 +77,8 @@ void job_run_free(struct job_run *run);
 
 bool job_run_is_full(const struct job_run *run);
 
-/* Validates and stages a change of a user (former NULL: creation), or reports why not. In a dry
- * run it is only reported. Returns the operation, or NULL. */
+/* Validates and stages a change of a user (former NULL: creation), or reports the error. In a
+ * dry run the change is only reported. Returns the operation, or NULL. */
 Store__ObjectOp *job_run_edit(struct job_run *run, struct job_item item,
                               const Presenced__Admin__V1__EndUser *former,
                               Presenced__Admin__V1__EndUser *user);

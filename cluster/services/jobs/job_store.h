@@ -51,5 +51,5 @@ void job_store_delete_chunk(struct object_batch *batch, const Presenced__Admin__
 /* Gives a job its final state and releases its lock. The texts are borrowed. */
 void job_store_end(Presenced__Admin__V1__Job *job, const char *state, const char *message);
 
-/* Deletes the input that an ended job has left, as far as the batch has room. */
+/* Deletes the remaining input of a finished job, as far as the batch has room. */
 void job_store_delete_input(struct object_batch *batch, const Presenced__Admin__V1__Job *job);

@@ -15,8 +15,8 @@
 enum {
     LDAPAUTH_THREADS = 8,
     LDAPAUTH_QUEUE_MAX = 1024,
-    LDAPAUTH_RETRY_MS = 60000, /* for which a failed server is tried last */
-    LDAPAUTH_PROBES_MAX = 3,   /* threads that may wait for servers that have all failed */
+    LDAPAUTH_RETRY_MS = 60000, /* how long a failed server is tried last */
+    LDAPAUTH_PROBES_MAX = 3,   /* threads that may wait for failed servers */
     LDAPAUTH_SERVER_SLOTS = 256,
 };
 
@@ -24,7 +24,7 @@ struct ldapauth {
     struct pool *pool;
     struct atomic_cell is_closing;
     struct atomic_cell probe_count;
-    struct atomic_cell retry_ms[LDAPAUTH_SERVER_SLOTS]; /* by hash of the URI; 0: it works */
+    struct atomic_cell retry_ms[LDAPAUTH_SERVER_SLOTS]; /* by URI hash; 0: healthy */
 };
 
 struct ldapauth_request {
@@ -37,7 +37,7 @@ struct ldapauth_request {
     enum ldapauth_result result;
     struct atomic_cell is_abandoned;
 
-    /* The loop's. */
+    /* Used only on the caller's loop. */
     ldapauth_done_fn done;
     void *arg;
     struct wheel_timer deadline;
@@ -73,7 +73,7 @@ static int ldapauth_add_match(struct ldapconn *c, LDAPMessage *entry, void *arg)
     return 0;
 }
 
-/* Returns 1 accepted, 0 rejected, or a negative error if this server cannot tell. */
+/* Returns 1 if accepted, 0 if rejected, or a negative error if this server gave no verdict. */
 static int ldapauth_ask_server(struct ldapauth_request *r, struct ldapconn *c, size_t server)
 {
     struct ldapschema schema = {0};
@@ -146,7 +146,8 @@ static void ldapauth_work(struct pool_job *job)
             1U << i;
     if (ldapauth_ask_servers(r, healthy) || !failed)
         return;
-    /* A directory that hangs must leave threads for the other directories. */
+    /* Limit the threads that retry failed servers, so that a hung directory cannot starve the
+     * others. */
     if (atomic_cell_raise(&r->auth->probe_count, 1) <= LDAPAUTH_PROBES_MAX)
         (void)ldapauth_ask_servers(r, failed);
     atomic_cell_lower(&r->auth->probe_count, 1);
@@ -196,7 +197,7 @@ static void ldapauth_deliver(struct message *message, void *owner)
         ldapauth_release(message);
         return;
     }
-    r->references--; /* the job's; the caller's is released by the answer */
+    r->references--; /* the job's; ldapauth_answer() releases the caller's */
     ldapauth_answer(r, r->result);
 }
 
@@ -225,7 +226,7 @@ struct ldapauth_request *ldapauth_check(struct ldapauth *auth, struct loop *loop
     if (!ldapsource_load_for_bind(view, user->ldap_directory, &r->arena, &r->source))
         r->result = LDAPAUTH_NOT_CONFIGURED;
     else if (password.size == 0 || memchr(password.ptr, '\0', password.size))
-        r->result = LDAPAUTH_REJECTED; /* a server may take either for an anonymous bind */
+        r->result = LDAPAUTH_REJECTED; /* a server may treat either as an anonymous bind */
     else if (pool_submit(auth->pool, &r->job) == 0)
         return r;
     loop_later(loop, &r->job.done);

@@ -18,7 +18,7 @@ struct ldapauth_request; /* opaque */
 struct loop;
 struct statedb_view;
 
-enum { LDAPAUTH_DEADLINE_MS = 10000 }; /* from ldapauth_check() to its callback, at most */
+enum { LDAPAUTH_DEADLINE_MS = 10000 }; /* maximum from ldapauth_check() to its callback */
 
 enum ldapauth_result {
     LDAPAUTH_ACCEPTED,
@@ -40,7 +40,7 @@ typedef void (*ldapauth_done_fn)(enum ldapauth_result result, void *arg);
 int ldapauth_new(struct ldapauth **ret_auth);
 
 /* Interrupts the checks in progress and ends the threads. The loops of the requests must still
- * exist, but may be stopped. NULL is fine. */
+ * exist, but may be stopped. Accepts NULL. */
 void ldapauth_free(struct ldapauth *auth);
 
 /* Whether users of this LDAP directory authenticate by bind. NULL: whether any users do. */

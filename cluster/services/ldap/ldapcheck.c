@@ -11,7 +11,7 @@
 
 enum {
     LDAPCHECK_SERVERS_MAX = 3,
-    LDAPCHECK_BUDGET_MS = 15000, /* after which no further server is probed */
+    LDAPCHECK_BUDGET_MS = 15000, /* no further server is probed after this */
 };
 
 /* The servers of one directory, or of LDAP authentication. */

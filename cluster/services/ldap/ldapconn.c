@@ -187,8 +187,8 @@ static void ldapconn_set_options(struct ldapconn *c)
         (void)ber_sockbuf_ctrl(buffer, LBER_SB_OPT_SET_MAX_INCOMING, &size_max);
 }
 
-/* libldap reads a PEM bundle only from a path, so a configured CA goes through a memory file.
- */
+/* libldap reads a PEM bundle only from a path, so a configured CA is passed as a memory
+ * file. */
 static int ldapconn_set_trust(struct ldapconn *c, const char *ca_certificate)
 {
     char path[64] = "/etc/ssl/certs/ca-certificates.crt";
@@ -294,7 +294,8 @@ int ldapconn_bind(struct ldapconn *c, const char *dn, struct span password)
 
 /* ---- Searching ------------------------------------------------------------------------ */
 
-/* Active Directory refers every search of a domain root to these partitions without users. */
+/* Active Directory refers every search of a domain root to these partitions, which hold no
+ * users. */
 static bool ldapconn_is_system_partition(const char *uri)
 {
     return strcasestr(uri, "/CN=Configuration,") || strcasestr(uri, "/DC=DomainDnsZones,") ||

@@ -23,7 +23,7 @@ struct ldapconn_config {
     const char *bind_password;
 };
 
-/* Zero it and set the first two fields. */
+/* Initialize to zero and set the first two fields. */
 struct ldapconn {
     const struct atomic_cell *cancel; /* nonzero interrupts; may be NULL */
     uint32_t timeout_ms;              /* for each response to a search */
@@ -74,7 +74,7 @@ bool ldapconn_value(struct ldapconn *c, LDAPMessage *entry, const char *attribut
 /* Appends a value for use in a filter (RFC 4515, 3). */
 void ldapconn_escape(struct strbuf *filter, struct span value);
 
-/* Checks without network access; any thread. Each returns NULL or what is wrong. */
+/* Checks without network access; any thread. Each returns NULL or an error text. */
 const char *ldapconn_uri_fault(const char *uri);
 const char *ldapconn_dn_fault(const char *dn);
 const char *ldapconn_filter_fault(const char *filter);

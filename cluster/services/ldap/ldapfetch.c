@@ -49,7 +49,7 @@ static char *ldapfetch_copy(struct ldapfetch *f, struct span text)
     return copy;
 }
 
-/* A trimmed copy with blanks for control characters; NULL if it is not UTF-8. */
+/* A trimmed copy with control characters replaced by spaces; NULL if it is not UTF-8. */
 static const char *ldapfetch_text(struct ldapfetch *f, struct span value)
 {
     if (!utf8_is_valid(value))
@@ -121,7 +121,8 @@ static void ldapfetch_mark_incomplete(struct ldapfetch *f, const char *why, cons
     f->is_incomplete = true;
 }
 
-/* Runs a paged subtree search. A limit of the server or a referral leaves a usable result. */
+/* Runs a paged subtree search. After a server limit or a referral, the partial result is
+ * usable. */
 static int ldapfetch_search(struct ldapfetch *f, struct ldapconn *c,
                             struct ldapconn_search *search)
 {

@@ -37,13 +37,13 @@ struct ldapfetch_user {
     const char *dn;
     const char *id;                             /* NULL: the server returned none */
     const char *values[LDAPSCHEMA_FIELD_COUNT]; /* "" where absent */
-    const char *bad_attribute;                  /* whose value is not text, or NULL */
+    const char *bad_attribute; /* an attribute whose value is not text, or NULL */
     struct ldapfetch_link *groups;
     const char *address; /* for the caller */
     size_t visit;        /* private */
 };
 
-/* Zero it and set `source`. */
+/* Initialize to zero and set `source`. */
 struct ldapfetch {
     const struct ldapsource *source;
     struct atomic_cell cancel;     /* set it to interrupt */
@@ -51,7 +51,7 @@ struct ldapfetch {
 
     /* The result. */
     int rc;                /* negative: no server delivered a result */
-    bool is_incomplete;    /* entries may be missing, so nobody may be treated as gone */
+    bool is_incomplete;    /* entries may be missing, so no user counts as removed */
     struct strbuf message; /* why it failed or is incomplete */
     struct strbuf skipped; /* why earlier servers were not used */
     const char *server;

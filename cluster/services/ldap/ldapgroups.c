@@ -11,13 +11,14 @@
 
 enum {
     GROUPS_NAME_MAX = 64,     /* bytes of a team name */
-    GROUPS_TEAMS_MAX = 16,    /* of one user */
+    GROUPS_TEAMS_MAX = 16,    /* per user */
     GROUPS_SHARED_MAX = 1000, /* members of a shared contact group */
     GROUPS_PER_CONTACT = 64,  /* groups of a roster item */
     GROUPS_STEP_USERS = 250,
 };
 
-/* A contact that was in no group is also put here, so that it outlasts the shared group. */
+/* A contact that was in no group is also put into this one, so that it survives the removal of
+ * the shared group. */
 #define GROUPS_PERSONAL "Contacts"
 
 /* ---- Names ---------------------------------------------------------------------------- */
@@ -61,7 +62,7 @@ static void groups_classify(struct ldapsync *s, struct ldapfetch_group *group)
                        GROUPS_SHARED_MAX, GROUPS_PERSONAL);
 }
 
-/* Stores the old and new names first, so that an interrupted sync forgets none. */
+/* Stores the old and new names first, so that an interrupted sync loses none. */
 bool ldapgroups_prepare(struct ldapsync *s)
 {
     struct job_run *run = s->run;
@@ -118,7 +119,7 @@ static char *groups_address(struct ldapsync *s, struct ldapfetch_user *entry)
 struct groups_names {
     char *names[GROUPS_PER_CONTACT];
     size_t count;
-    const struct ldapfetch_user *entry; /* of the contact whose groups they are */
+    const struct ldapfetch_user *entry; /* the contact that has these groups */
 };
 
 static bool groups_names_have(char *const *names, size_t count, const char *name)
@@ -141,7 +142,7 @@ static void groups_names_add(struct groups_names *list, const char *name)
 struct groups_step {
     struct ldapsync *sync;
     struct hashmap leaving, joining;
-    struct groups_names current; /* teams of the user at hand */
+    struct groups_names current; /* teams of the current user */
     uint32_t roster_max;
 };
 
@@ -246,8 +247,8 @@ static void groups_put_contact(struct groups_roster *r, struct span contact,
     job_run_send(run, (struct job_item){0, r->user, NULL}, &command);
 }
 
-/* Removes a contact unless the other user keeps this one: removal cancels both subscriptions.
- */
+/* Removes a contact, unless the contact has this user in a personal group: removal cancels both
+ * subscriptions. */
 static bool groups_remove_contact(struct groups_roster *r, struct span contact)
 {
     struct ldapsync *s = r->step->sync;
@@ -270,7 +271,8 @@ static bool groups_remove_contact(struct groups_roster *r, struct span contact)
     return true;
 }
 
-/* Others may have been put into a group of the same name by the user. */
+/* Whether the contact is a user of this directory. The user may have added other contacts to a
+ * group with the same name. */
 static bool groups_is_synced(const struct ldapsync *s, struct span contact)
 {
     Presenced__Admin__V1__EndUser *user = NULL;
@@ -369,7 +371,7 @@ bool ldapgroups_apply(struct ldapsync *s)
         if (address && hashmap_count(&s->contact_groups) > 0)
             compared += groups_sync_roster(&step, entry, address);
     }
-    groups_send_teams(s->run, &step.leaving); /* first, as that makes room */
+    groups_send_teams(s->run, &step.leaving); /* first, to free team slots */
     groups_send_teams(s->run, &step.joining);
     return s->position == s->fetch.user_count;
 }

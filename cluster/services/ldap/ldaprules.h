@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The stage hooks of the LDAP kinds: what their field rules cannot check. Threads: any. */
+/* Stage hooks of the LDAP kinds: validation beyond their field rules. Threads: any. */
 #pragma once
 
 #include "cluster/services/object/object_edit.h"

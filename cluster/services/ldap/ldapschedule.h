@@ -12,7 +12,7 @@
 bool ldapschedule_read_time(const char *text, uint64_t *ret_us);
 char *ldapschedule_write_time(uint64_t us, struct arena *arena);
 
-/* 0: the directory has no interval. */
+/* Returns 0 if the directory has no interval. */
 uint64_t ldapschedule_interval_us(const Presenced__Admin__V1__LdapDirectory *directory);
 
 /* The first scheduled time after the last sync began; it may have passed. 0: there is none. */

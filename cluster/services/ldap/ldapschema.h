@@ -36,6 +36,6 @@ int ldapschema_resolve(struct ldapconn *c, const struct ldapsource *source,
 bool ldapschema_entry_id(const struct ldapschema *schema, struct ldapconn *c,
                          LDAPMessage *entry, struct strbuf *out);
 
-/* Checks of a directory's settings; any thread. Each returns NULL or what is wrong. */
+/* Checks of a directory's settings; any thread. Each returns NULL or an error text. */
 const char *ldapschema_attribute_fault(const char *attribute);
 const char *ldapschema_mapping_fault(const char *mapping);

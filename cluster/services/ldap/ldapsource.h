@@ -21,14 +21,14 @@ struct ldapsource {
     struct ldapconn_config connection;
     const char *search_base;
     const char *server_type;                /* "auto", "active-directory" or "openldap" */
-    const char *user_id_attribute;          /* "": that of the server type */
-    const char *user_filter, *group_filter; /* NULL: that of the server type */
+    const char *user_id_attribute;          /* "": the server type's default */
+    const char *user_filter, *group_filter; /* NULL: the server type's default */
     bool is_sync_enabled;
     bool is_own_server; /* the connection is the directory's, so LDAP IDs can be compared */
 };
 
-/* name: of a directory, or its uuid in braces. False if there is none or it cannot be read.
- * The arena then holds a password: release it with arena_wipe(). */
+/* name: a directory's name, or its uuid in braces. False if there is none or it cannot be read.
+ * The arena receives a password: release it with arena_wipe(). */
 bool ldapsource_load(const struct statedb_view *view, const char *name, struct arena *arena,
                      struct ldapsource *ret_source);
 

@@ -118,7 +118,8 @@ static bool sync_await_entries(struct ldapsync *s)
 
 /* ---- Deciding ------------------------------------------------------------------------- */
 
-/* One user may always leave, or a small directory could never lose one unattended. */
+/* Enforces max_disable_percent. Disabling a single user is allowed above the limit, or a small
+ * directory would always need confirmation. */
 static bool sync_check_share(struct ldapsync *s)
 {
     struct job_run *run = s->run;

@@ -24,7 +24,7 @@ enum { LDAPSYNC_STEP_USERS = 1000 }; /* compared in one step */
 struct ldapsync {
     struct pool_job fetching; /* must stay first */
     struct services_context *services;
-    struct job_run *run; /* NULL: it has ended while the fetch was in progress */
+    struct job_run *run; /* NULL: the job ended during the fetch */
     struct arena arena;
     struct ldapsource source;
     struct ldapfetch fetch;
@@ -32,7 +32,7 @@ struct ldapsync {
     size_t phase, position;
 
     size_t active_count;            /* enabled users of the directory */
-    struct ldapfetch_link *missing; /* addresses of those who have no entry any more */
+    struct ldapfetch_link *missing; /* addresses of users whose entry is gone */
     size_t missing_count;
     struct hashmap by_user_id;            /* entries, for a relink */
     struct hashmap teams, contact_groups; /* names that this directory manages */

@@ -48,7 +48,7 @@ static bool ldapusers_visit(const void *object, void *arg)
         s->missing = link;
         s->missing_count++;
     } else if (user->ldap_missing && job_run_wrote(run, user->version)) {
-        run->job->disabled++; /* before a leader change */
+        run->job->disabled++; /* disabled before a leader change */
     }
     return scan->count < LDAPSYNC_STEP_USERS;
 }
@@ -145,7 +145,7 @@ static bool ldapusers_match(struct ldapsync *s, const struct ldapfetch_user *ent
                        user->ldap_directory);
         return false;
     }
-    /* A local user becomes an LDAP user. A synced one is not handed to another person. */
+    /* A local user becomes an LDAP user. A synced user is not reassigned to another person. */
     const bool may_relink = run->job->checkpoint->relink &&
                             (!ldapusers_is_ours(s, user) || ldapusers_is_missing(s, user));
     if (is_same_entry || !user->ldap_id[0] || may_relink)
@@ -169,7 +169,7 @@ ldapusers_merge(struct ldapsync *s, const struct ldapfetch_user *entry,
     for (size_t i = 0; i < LDAPSCHEMA_FIELD_COUNT; i++)
         if (s->fetch.schema.attributes[i])
             *(const char **)object_value_at(user, ldapschema_field(i)) = entry->values[i];
-    /* The manager's entry may be among those that an incomplete result lacks. */
+    /* An incomplete result may lack the manager's entry. */
     if (former && s->fetch.is_incomplete && !user->manager[0])
         user->manager = former->manager;
     user->ldap_directory = s->source.directory->name;

@@ -33,7 +33,7 @@ struct lockout_scan {
     struct directory_domain_list names;
     struct lockout_domain *domains; /* parallel to names */
     bool has_plain;
-    const char *directory; /* of the last LDAP user, and: */
+    const char *directory; /* the last LDAP user's; uses_ldap caches its setting */
     bool uses_ldap;
 };
 

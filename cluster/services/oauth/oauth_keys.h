@@ -50,8 +50,8 @@ bool oauth_keys_has_sources(const struct statedb_view *view);
 /* Whether one of them has no stored keys. */
 bool oauth_keys_has_empty_source(const struct statedb_view *view);
 
-/* The key with an ID, any key of an issuer, and the key that this cluster uses for new tokens.
- * They return 1 and a key that lives in the arena, 0, or a store error. */
+/* Look up the key with an ID, any key of an issuer, or the key that this cluster uses for new
+ * tokens. They return 1 and a key in the arena, 0, or a store error. */
 int oauth_keys_find(const struct statedb_view *view, const char *id, struct arena *arena,
                     struct oauth_key *ret_key);
 int oauth_keys_find_issuer(const struct statedb_view *view, struct span issuer,

@@ -10,7 +10,7 @@
 
 #define REVOCATION_RECENT "recent "
 
-enum { REVOCATION_RECENT_MS = 24 * 3600 * 1000 }; /* the longest life of an access token */
+enum { REVOCATION_RECENT_MS = 24 * 3600 * 1000 }; /* maximum access token lifetime */
 
 /* Object names: "id ID", "used ID", "user ADDRESS" and "user ADDRESS CLIENT". An address has no
  * space. Client IDs compare without regard to case. */
@@ -37,7 +37,7 @@ static Store__ObjectOp *revocation_stage(struct object_batch *batch, char *name,
     return op;
 }
 
-/* A second row for key sync, whose name sorts the newest first. */
+/* Stages a second row, for key sync. Its name sorts newest first. */
 static void revocation_stage_recent(struct object_batch *batch, const char *id,
                                     const char *address, const char *client_id, uint64_t now_ms)
 {
@@ -59,7 +59,7 @@ void oauth_revocation_stage_id(struct object_batch *batch, const char *id, uint6
     const uint64_t now_ms = monoclock_wall_us() / 1000;
     (void)revocation_stage(batch, revocation_name("id", id, "", &batch->arena), now_ms,
                            expires_s);
-    if (expires_s == 0) /* an OAuth grant; other clusters know nothing of a SOAP session */
+    if (expires_s == 0) /* an OAuth grant; SOAP sessions are local to a cluster */
         revocation_stage_recent(batch, id, "", "", now_ms);
 }
 
@@ -86,7 +86,7 @@ int oauth_revocation_list_recent(const struct statedb_view *view, object_store_f
                              each, arg);
 }
 
-/* Whether there is such a revocation that was made at or after a time. */
+/* Whether such a revocation was made at or after the given time. */
 static int revocation_find(const struct statedb_view *view, const char *scope,
                            const char *subject, const char *client_id, uint64_t since_ms)
 {

@@ -1,21 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Replicated revocations. Tokens are not stored, so a revocation is an object that says which
- * tokens to refuse; it expires after the last of them has. Threads: any. */
+/* Replicated revocations. Tokens are not stored, so a revocation is an object that describes
+ * the tokens to refuse. It expires after the last of them.
+ *
+ * Threads: any. */
 #pragma once
 
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/auth/jwt/jwt_token.h"
 
-/* The longest that anything descended from one login can live: a refresh token of 90 days, then
- * an access token, then a SOAP session. */
+/* The maximum total lifetime of the credentials derived from one login: a refresh token of 90
+ * days, then an access token, then a SOAP session. */
 enum { OAUTH_REVOCATION_KEEP_S = 125 * 24 * 3600 };
 
 /* Revokes the tokens with this ID, and the session keys and one-time passwords obtained with
  * them. expires_s: when the last of them ends; 0: unknown. */
 void oauth_revocation_stage_id(struct object_batch *batch, const char *id, uint64_t expires_s);
 
-/* Revokes what a user has obtained until now. client_id "": through any client, or none. */
+/* Revokes all credentials issued to a user so far. client_id "": through any client, or
+ * none. */
 void oauth_revocation_stage_user(struct object_batch *batch, const char *address,
                                  const char *client_id);
 
@@ -27,7 +30,7 @@ void oauth_revocation_stage_copy(const struct statedb_view *view, struct object_
                                  const char *id, const char *address, const char *client_id,
                                  uint64_t revoked_ms);
 
-/* The TokenRevocations of users and grants of the last day, the newest first. Returns 0 or a
+/* The TokenRevocations of users and grants from the last day, newest first. Returns 0 or a
  * store error. */
 int oauth_revocation_list_recent(const struct statedb_view *view, object_store_fn each,
                                  void *arg);
@@ -37,7 +40,7 @@ int oauth_revocation_applies(const struct statedb_view *view, const struct jwt_c
                              const char *address);
 int oauth_revocation_is_used(const struct statedb_view *view, const char *id);
 
-/* Whether the result of such a batch says that its first operation was done. */
+/* Whether the first operation of such a batch succeeded. */
 static inline bool oauth_revocation_is_done(const Store__Result *result)
 {
     return result->n_rows > 0 && result->rows[0] == STORE__RESULT__OUTCOME__DONE;

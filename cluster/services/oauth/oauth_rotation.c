@@ -23,7 +23,7 @@
 
 enum { ROTATION_POLL_MS = 100, ROTATION_UUID_BYTES = 16, ROTATION_NEW_KEYS = 2 };
 
-/* The first keys of a cluster. */
+/* State for creating a cluster's first keys. */
 struct rotation_first {
     struct services_context *services;
     struct wheel_timer timer;
@@ -223,7 +223,7 @@ static void rotation_committed(struct rpc_call *call, const Store__Result *resul
     oauth_rotation_list(call, NULL);
 }
 
-/* Retires or deletes the present keys. Returns how many remain. The operations expect the
+/* Retires or deletes the current keys. Returns how many remain. The operations expect the
  * versions that were read, so only one of two concurrent rotations succeeds. */
 static size_t rotation_stage_old(const struct rotation_job *job,
                                  const struct oauth_key_list *own, struct object_batch *batch)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Makes this cluster's token keys: the first ones by itself on the leader, later ones on
- * request. Keys are generated on the pool. Threads: the admin loop. */
+/* Creates this cluster's token keys: the first ones automatically on the leader, later ones on
+ * request. Keys are generated on the pool.
+ *
+ * Threads: the admin loop. */
 #pragma once
 
 #include "cluster/services/core/services_context.h"

@@ -86,7 +86,7 @@ void oauth_sharing_stage_import(const struct statedb_view *view, struct span doc
     json_t *json = json_loadb(document.ptr, document.size, JSON_REJECT_DUPLICATES, NULL);
     const json_t *entries = json_object_get(json, "revocations");
     const size_t count = json_array_size(entries);
-    /* The oldest first, so that a user's latest revocation is the one that stays. */
+    /* Oldest first, so that a user's latest revocation wins. */
     for (size_t i = count < OAUTH_SHARING_REVOCATIONS_MAX ? count
                                                           : OAUTH_SHARING_REVOCATIONS_MAX;
          i > 0; i--)

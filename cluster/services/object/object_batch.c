@@ -57,7 +57,7 @@ static char *batch_new_uuid(struct arena *arena)
     return uuid;
 }
 
-/* A copy of an array of pointers with one more. */
+/* Copies an array of pointers and appends one. */
 static void *batch_append(struct arena *arena, const void *items, size_t *count,
                           const void *item)
 {

@@ -43,7 +43,7 @@ Store__ObjectOp *object_batch_put(struct object_batch *batch, const struct objec
 Store__ObjectOp *object_batch_delete(struct object_batch *batch, const struct object_kind *kind,
                                      struct span name);
 
-/* Adds an index entry beyond those that the kind's fields give. */
+/* Adds an index entry in addition to those derived from the kind's fields. */
 void object_batch_index(struct object_batch *batch, Store__ObjectOp *op, uint32_t index,
                         const char *value, bool is_unique);
 
@@ -53,6 +53,6 @@ bool object_batch_is_full(const struct object_batch *batch);
 /* Borrowed until the batch changes. */
 const Store__Command *object_batch_command(struct object_batch *batch);
 
-/* Whether the nth operation was done; otherwise says why not, with the names involved. */
+/* Whether the nth operation succeeded. If not, describes the error, with the names involved. */
 bool object_batch_outcome(const struct object_batch *batch, const Store__Result *result,
                           size_t n, struct object_error *ret_error);

@@ -35,7 +35,7 @@ int object_edit_list(const struct statedb_view *view, const struct object_kind *
                        : object_store_list(view, kind, SPAN(""), after, each, arg);
 }
 
-/* Replaces a reference by the name as the referenced object spells it. */
+/* Normalizes a reference to the referenced object's own spelling of its name. */
 static bool edit_resolve(struct object_edit *edit, const struct object_field *field,
                          char **name)
 {

@@ -34,16 +34,16 @@ struct object_edit {
     struct object_error error;
 };
 
-/* What a kind does differently. Any function may be NULL. */
+/* Per-kind overrides. Any function may be NULL. */
 struct object_hooks {
     const struct object_kind *kind;
-    /* In place of object_store_read() and object_store_list(). */
+    /* Replace object_store_read() and object_store_list(). */
     int (*read)(const struct statedb_view *view, struct span name, struct arena *arena,
                 void *ret_object);
     int (*list)(const struct statedb_view *view, struct span after, object_store_fn each,
                 void *arg);
-    const char *key_field; /* that orders the list, if not "name" */
-    /* After the field rules. Checks what they cannot, calls object_edit_put(), and may add
+    const char *key_field; /* the list's sort key, if not "name" */
+    /* Runs after the field rules. Makes further checks, calls object_edit_put(), and may add
      * operations after that. Returns false with edit->error set and nothing added. */
     bool (*stage)(struct object_edit *edit);
     /* After stage, for a change through the API that another server must accept first. It calls
@@ -54,7 +54,7 @@ struct object_hooks {
     /* After a change through the API is applied. It ends the call, now or later, with
      * object_rpc_reply(). Admin loop; the edit lives as long as the call. */
     void (*committed)(struct rpc_call *call, const struct object_edit *edit);
-    /* In place of the Delete handler. */
+    /* Replaces the Delete handler. */
     void (*remove)(struct rpc_call *call, const void *object);
 };
 

@@ -20,8 +20,8 @@ enum {
     OBJECT_PAGE_DEFAULT = 100,
     OBJECT_PAGE_MAX = 1000,
     OBJECT_PAGE_BYTES = 512 * 1024,
-    /* An update that names no version is repeated when the object changed under it, or when
-     * this node had not yet applied the latest change. */
+    /* An update without a version is retried if the object changed concurrently, or if this
+     * node had not yet applied the latest change. */
     OBJECT_ATTEMPTS_MAX = 5,
 };
 
@@ -66,7 +66,7 @@ void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, con
     return NULL;
 }
 
-/* A copy in the call's arena that may leave the node. */
+/* A copy without secrets, in the call's arena. */
 static void *object_call_public(struct rpc_call *call, const struct object_kind *kind,
                                 const void *object)
 {
@@ -75,7 +75,7 @@ static void *object_call_public(struct rpc_call *call, const struct object_kind 
     ProtobufCMessage *copy = object_value_clone(object, &call->arena);
 
     object_rules_clear(kind, copy, OBJECT_SECRET | OBJECT_PASSWORD);
-    copy->n_unknown_fields = 0; /* of a later version: they may be secrets */
+    copy->n_unknown_fields = 0; /* fields of a later version may be secrets */
     rpc_message_pack(copy, &bytes);
     if (rpc_message_unpack(kind->type, strbuf_span(&bytes), &call->arena, &copy) < 0)
         copy = object_value_new(kind->type, &call->arena);
@@ -214,7 +214,8 @@ static void object_call_hashed(int rc, void *arg)
     }
 }
 
-/* Whether the call goes on without hashing a password first. */
+/* Returns true if the call can continue at once. Otherwise it has started hashing the password,
+ * or has failed the call. */
 static bool object_call_has_password(struct rpc_call *call, struct object_call *c)
 {
     const struct object_kind *kind = c->edit.kind;

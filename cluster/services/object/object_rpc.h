@@ -22,5 +22,5 @@ void object_rpc_proceed(struct rpc_call *call, bool is_approved);
 /* Ends a call with the error. */
 void object_rpc_fail(struct rpc_call *call, const struct object_error *error);
 
-/* An object for a handler, in the call's arena; NULL after the call has been failed. */
+/* Reads an object for a handler into the call's arena, or fails the call and returns NULL. */
 void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, const char *name);

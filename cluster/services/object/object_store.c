@@ -94,7 +94,7 @@ int object_store_find(const struct statedb_view *view, const struct object_kind 
 struct store_walk {
     const struct statedb_view *view;
     const struct object_kind *kind;
-    struct arena arena; /* of one object */
+    struct arena arena; /* holds one object at a time */
     object_store_fn each;
     void *arg;
     int rc;

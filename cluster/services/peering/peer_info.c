@@ -79,7 +79,7 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
     b.is_named = strcmp(settings.cluster_id, "StandAloneCluster") != 0;
     b.info->name = arena_text(arena, span_text(settings.cluster_id));
     (void)read_node_table(view, info_add_node, &b);
-    b.wants_down = true; /* last, and without a client address */
+    b.wants_down = true; /* down nodes are listed last, without a client address */
     const size_t up_count = b.info->n_endpoints;
     (void)read_node_table(view, info_add_node, &b);
     for (size_t i = up_count; i < b.info->n_endpoints; i++)

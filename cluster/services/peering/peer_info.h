@@ -25,10 +25,10 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
 /* Where peers reach this node, and where its users log in. */
 Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct arena *arena);
 
-/* 0: not a certificate. */
+/* Returns 0 if it is not a certificate. */
 uint64_t peer_info_id(const char *authority);
 
-/* What is wrong with a peer's description, or NULL. */
+/* Validates a peer's description. Returns NULL or an error text. */
 const char *peer_info_fault(const Peering__ClusterInfo *info);
 
 bool peer_info_is_name(const char *name);

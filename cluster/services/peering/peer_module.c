@@ -18,7 +18,7 @@ static const struct statedb_view *peer_view(const struct rpc_call *call)
     return replica_view(services_context_of(call)->replica);
 }
 
-/* Fails the call if there is none. */
+/* Looks up a peer by name. Fails the call if there is none. */
 static Store__PeerRow *peer_named(struct rpc_call *call, const char *name)
 {
     if (!services_context_has_directory(call))

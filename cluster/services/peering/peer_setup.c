@@ -65,7 +65,7 @@ static struct peer_setup *setup_begin(struct rpc_call *call, const char *name)
     return setup;
 }
 
-/* The port opens a moment after the cluster has got its CA. */
+/* The port opens shortly after the cluster gets its peering CA. */
 static void setup_await_listener(struct wheel_timer *timer, void *arg)
 {
     struct peer_setup *setup = arg;
@@ -102,7 +102,7 @@ static void setup_identity_stored(struct rpc_call *call, const Store__Result *re
     setup_await_listener(&setup->poll, setup);
 }
 
-/* The store keeps the CA that it already has. */
+/* Creates the peering CA if needed. The store keeps an existing one. */
 static void setup_ensure_identity(struct rpc_call *call, void (*listening)(struct rpc_call *))
 {
     CLEANUP(strbuf_wipe) struct strbuf certificate = {0}, key = {0};

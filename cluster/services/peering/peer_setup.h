@@ -11,5 +11,5 @@
 void peer_setup_token(struct rpc_call *call, const ProtobufCMessage *request);
 void peer_setup_add(struct rpc_call *call, const ProtobufCMessage *request);
 
-/* A sentence for the reason of a refused ADD step. */
+/* The error message for a refused ADD step. */
 const char *peer_setup_refusal(const char *reason);

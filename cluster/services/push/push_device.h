@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads and stages push registrations. One is an object named "USER/HASH", so a user's lie side
- * by side and are removed with the user. It expires unless its client registers again.
+/* Reads and stages push registrations. Each is an object named "USER/HASH", so a user's
+ * registrations are adjacent and are removed with the user. A registration expires unless its
+ * client renews it.
  *
  * Threads: any. */
 #pragma once

@@ -43,7 +43,7 @@ static void push_complete_app(struct services_context *services, void *object,
 
 /* ---- Registrations ---------------------------------------------------------------------- */
 
-/* NULL after the call has failed. */
+/* On error, fails the call and returns NULL. */
 static Presenced__Admin__V1__PushDeviceList *push_find_devices(struct rpc_call *call,
                                                                const ProtobufCMessage *request)
 {

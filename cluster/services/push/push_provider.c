@@ -238,7 +238,7 @@ struct push_provider_result push_provider_read_login(const struct webclient_resp
                             arena);
 }
 
-/* FCM's own code, or "BAD_TOKEN" for an invalid argument that is the token. */
+/* FCM's error code, or "BAD_TOKEN" if the invalid argument is the device token. */
 static const char *provider_fcm_reason(const json_t *error)
 {
     const json_t *details = json_object_get(error, "details");

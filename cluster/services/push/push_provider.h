@@ -7,7 +7,7 @@
 #include "cluster/services/http/webclient.h"
 #include "proto/rpc/object/kinds_push.h"
 
-/* Apple wants a new provider token every 20 to 60 minutes. */
+/* Apple requires a new provider token every 20 to 60 minutes. */
 enum { PUSH_PROVIDER_APNS_TOKEN_S = 40 * 60 };
 
 struct push_provider_message {
@@ -21,17 +21,17 @@ struct push_provider_message {
 enum push_provider_verdict {
     PUSH_PROVIDER_SENT,
     PUSH_PROVIDER_DEAD_TOKEN,
-    PUSH_PROVIDER_REFUSED,      /* repeating does not help */
-    PUSH_PROVIDER_RETRY_DEVICE, /* later, for this device */
-    PUSH_PROVIDER_RETRY_APP,    /* later, for all devices */
+    PUSH_PROVIDER_REFUSED,      /* permanent; do not retry */
+    PUSH_PROVIDER_RETRY_DEVICE, /* retry later for this device */
+    PUSH_PROVIDER_RETRY_APP,    /* retry later for all devices */
     PUSH_PROVIDER_RENEW_BEARER,
 };
 
 struct push_provider_result {
     enum push_provider_verdict verdict;
-    uint32_t wait_s;    /* the least time before a retry */
+    uint32_t wait_s;    /* minimum delay before a retry */
     const char *error;  /* for the administrator */
-    const char *bearer; /* of a login */
+    const char *bearer; /* obtained by a login */
     uint32_t valid_s;
 };
 

@@ -65,7 +65,8 @@ int main(void)
         (void)fputs("presenced-saml is run by presenced to verify a SAML response\n", stderr);
         return 2;
     }
-    /* Only the metadata's keys count, and xmlsec would take long to load the system's CAs. */
+    /* Only the metadata's keys are trusted, and xmlsec would take long to load the system's
+     * CAs. */
     /* NOLINTNEXTLINE(concurrency-mt-unsafe): there is one thread */
     (void)setenv("SSL_CERT_FILE", "/dev/null", 1);
     /* The libraries would write parts of the response into the server's log. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The check family "sso", and the results of test logins. Threads: as admin_check.h says. */
+/* The check family "sso", and the results of test logins. Threads: see check_report.h. */
 #pragma once
 
 #include "cluster/services/core/check_report.h"

@@ -25,7 +25,7 @@ enum { SSO_NONCE_SIZE = 16 };
 
 /* ---- Objects ---------------------------------------------------------------------------- */
 
-/* Of two keys made at once, the first stays. */
+/* If two keys are created concurrently, the first one wins. */
 static void sso_stage_key(struct object_batch *batch, bool is_renewal)
 {
     CLEANUP(strbuf_wipe) struct strbuf pem = {0}, certificate = {0};

@@ -28,7 +28,8 @@ const Presenced__Admin__V1__SingleSignOn *sso_site_settings(const struct statedb
     return settings;
 }
 
-/* As browsers write it: in lower case up to the path, and without the default port. */
+/* Adds a URL, normalized as browsers do: lower case up to the path, and without the default
+ * port. */
 static const char *site_add_url(struct sso_site *site, const char *origin, const char *path,
                                 struct arena *arena)
 {
@@ -61,7 +62,8 @@ static void site_add_nodes(struct sso_site *site, const struct node_config *node
         const char *url = site_add_host(site, topology->nodes[i].address, port, "", arena);
         if (!site->own_url && strcmp(topology->nodes[i].name, node->name) == 0)
             site->own_url = url;
-        strbuf_printf(&name, "%s.%s", topology->nodes[i].name, domain); /* presencectl dns */
+        /* As `presencectl dns` names it. */
+        strbuf_printf(&name, "%s.%s", topology->nodes[i].name, domain);
         (void)site_add_host(site, name.data, port, "", arena);
     }
     site->inside_count = site->url_count;

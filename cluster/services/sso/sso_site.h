@@ -15,21 +15,21 @@ struct node_config;
 #define SSO_SITE_TEST_PATH    "/ssosp/test"
 #define SSO_SITE_CONSOLE_PATH "/ssosp/console/login"
 
-enum { SSO_SITE_LOGIN_S = 600 }; /* for a user to log in at the provider */
+enum { SSO_SITE_LOGIN_S = 600 }; /* time allowed for a login at the provider */
 
 struct sso_site {
     const Presenced__Admin__V1__SingleSignOn *settings;
     const Presenced__Admin__V1__SamlKey *key; /* NULL: there is none yet */
     const char *entity_id;
-    /* Without a final '/'. The first inside_count are for browsers inside, the rest lead
-     * through the edge proxy. */
+    /* Without a final '/'. The first inside_count are for browsers on the internal network; the
+     * rest lead through the edge proxy. */
     char **urls;
     size_t url_count, inside_count;
     const char *own_url;      /* where to send an administrator's browser */
-    const char *own_edge_url; /* this node's through the edge proxy, or NULL */
+    const char *own_edge_url; /* this node's URL through the edge proxy, or NULL */
 };
 
-/* The other nodes are taken to have this node's port. Returns 0 or a store error. */
+/* Assumes that all nodes use this node's port. Returns 0 or a store error. */
 int sso_site_read(const struct statedb_view *view, const struct node_config *node,
                   struct arena *arena, struct sso_site *ret_site);
 
@@ -48,7 +48,7 @@ const char *sso_site_metadata(const struct sso_site *site, struct arena *arena);
  * https://HOST[:PORT], optionally followed by a path. */
 struct span sso_site_host(const char *url);
 
-/* The base URL inside with this host, or NULL. */
+/* The internal base URL with this host, or NULL. */
 const char *sso_site_find_host(const struct sso_site *site, struct span host);
 
 /* Whether the user may log in to the console with a password while it uses single sign-on: an

@@ -13,7 +13,7 @@ int service_profile_default(const struct statedb_view *view, struct arena *arena
     size_t count = 0;
     const int rc = object_store_all(view, &kinds_telephony_profile, arena, &all, &count);
     *ret_profile = NULL;
-    /* Two concurrent changes can leave two defaults; the later one counts. */
+    /* Two concurrent changes can leave two defaults; the later one wins. */
     for (size_t i = 0; rc == 0 && i < count; i++)
         if (all[i]->is_default && (!*ret_profile || all[i]->version > (*ret_profile)->version))
             *ret_profile = all[i];
@@ -56,7 +56,7 @@ int service_profile_section(const struct statedb_view *view,
     return 0;
 }
 
-/* Of several central clusters the first by name counts. */
+/* With several central clusters, the first by name is used. */
 static int profile_central_servers(const struct statedb_view *view, struct arena *arena,
                                    struct service_profile_servers *servers)
 {

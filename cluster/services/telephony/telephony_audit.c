@@ -183,7 +183,8 @@ static void audit_got_profiles(const struct telephony_remote_reply *reply, void 
     audit_ask_users(a);
 }
 
-/* A host name is not resolved: clients may see another DNS than this node. */
+/* Whether the host may be a node of this cluster. Host names are not resolved, because clients
+ * may use a different DNS than this node. */
 static bool audit_may_be_ours(const struct topology *topology, const char *host)
 {
     struct cidr wanted, node;
@@ -213,7 +214,7 @@ static void audit_check_services(struct audit *a, const struct xml_node *service
             "%s: no UC service points to a node of this central cluster", a->cluster->name);
 }
 
-/* The first request also shows whether the stored status is still true. */
+/* The first request also shows whether the stored status is current. */
 static void audit_got_services(const struct telephony_remote_reply *reply, void *arg)
 {
     struct audit *a = arg;

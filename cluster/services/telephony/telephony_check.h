@@ -6,7 +6,7 @@
 
 enum { TELEPHONY_CHECK_NAMES_SIZE = 160 };
 
-/* Users who share a problem: their number and the first few names. Ready when zeroed. */
+/* Users who share a problem: their number and the first few names. Initialize to zero. */
 struct telephony_check_tally {
     size_t count, named_count;
     char names[TELEPHONY_CHECK_NAMES_SIZE];
@@ -20,7 +20,7 @@ size_t telephony_check_report(struct check_report *c, const char *id,
                               const struct telephony_check_tally *tally, const char *place,
                               const char *problem, const char *fix);
 
-/* Default listeners that were left out at the start. Admin loop. */
+/* Reports default listeners that could not be opened at startup. Admin loop. */
 void telephony_check_listeners(struct check_report *c);
 
 /* On a telephony cluster: users enabled for IM, and users without an IM server. Any thread. */

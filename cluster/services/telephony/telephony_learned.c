@@ -85,7 +85,7 @@ telephony_learned_hub(const struct statedb_view *view,
     return learned_find(&s, cluster->learned_from, false);
 }
 
-/* Whether another hub that works passes the entry on. */
+/* Whether another working hub also advertises the entry. */
 static bool learned_has_other_hub(const struct learned_sync *s,
                                   const Presenced__Admin__V1__TelephonyCluster *entry)
 {
@@ -125,7 +125,7 @@ learned_entry(const struct learned_sync *s,
     return entry;
 }
 
-/* A hub that has not received the keys yet leaves the stored ones alone. */
+/* If the hub has not received the keys yet, the stored ones are kept. */
 static void learned_stage_keys(const struct learned_sync *s,
                                Presenced__Admin__V1__TelephonyCluster *entry,
                                const struct xml_node *element, struct object_batch *batch)

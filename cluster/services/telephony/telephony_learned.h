@@ -12,8 +12,8 @@
 struct statedb_view;
 struct xml_node;
 
-/* Stages the differences to a hub's answer to getTokenKeys; NULL removes all that was learned
- * from it. Returns false if more remains than fits the batch. Threads: any. */
+/* Stages the differences from a hub's response to getTokenKeys; NULL removes everything learned
+ * from that hub. Returns false if the batch could not hold all changes. Threads: any. */
 bool telephony_learned_stage(const struct statedb_view *view,
                              const Presenced__Admin__V1__TelephonyCluster *hub,
                              const struct xml_node *answer, struct object_batch *batch);

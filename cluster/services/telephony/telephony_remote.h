@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One AXL request to a telephony cluster, with its failures sorted into the statuses that an
- * administrator sees. Threads: the web client's loop. */
+/* One AXL request to a telephony cluster, with its failures classified into the statuses that
+ * an administrator sees. Threads: the web client's loop. */
 #pragma once
 
 #include "cluster/services/http/webclient.h"
@@ -11,7 +11,7 @@ enum telephony_remote_status {
     TELEPHONY_REMOTE_OK,
     TELEPHONY_REMOTE_UNREACHABLE, /* no trusted connection, no answer in time, or busy */
     TELEPHONY_REMOTE_REFUSED,     /* wrong credentials, or no AXL role */
-    TELEPHONY_REMOTE_UNSUPPORTED, /* it answers, but not with what was asked for */
+    TELEPHONY_REMOTE_UNSUPPORTED, /* it responds, but not as expected */
 };
 
 /* Borrowed for the callback. */
@@ -30,7 +30,7 @@ void telephony_remote_ask(struct webclient *client,
                           const char *operation, const char *arguments, uint32_t timeout_ms,
                           telephony_remote_fn done, void *arg);
 
-/* Sorts an HTTP response. Texts live in the arena. */
+/* Classifies an HTTP response. Texts are in the arena. */
 struct telephony_remote_reply telephony_remote_read(const struct webclient_response *response,
                                                     const char *operation, struct arena *arena);
 

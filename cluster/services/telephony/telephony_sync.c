@@ -27,21 +27,21 @@
 enum {
     KEYSYNC_TICK_MS = 1000,
     KEYSYNC_PERIOD_MS = 60000,
-    KEYSYNC_GAP_MS = 1000, /* between syncs of one cluster that tokens can cause */
+    KEYSYNC_GAP_MS = 1000, /* minimum between token-triggered syncs of one cluster */
     KEYSYNC_TIMEOUT_MS = 5000,
     KEYSYNC_STAMP_SECONDS = 3600, /* a sync that changes nothing is stored this often */
     KEYSYNC_ATTEMPTS_MAX = 4,
-    KEYSYNC_HUB_REPEATS = 2, /* a spoke's new key may still be on its way to the hub */
+    KEYSYNC_HUB_REPEATS = 2, /* a spoke's new key may not have reached the hub yet */
     KEYSYNC_UUID_SIZE = 40,
     KEYSYNC_STATUSES = TELEPHONY_REMOTE_UNSUPPORTED + 1,
 };
 
-/* When this node syncs one cluster. */
+/* This node's sync schedule for one cluster. */
 struct keysync_schedule {
     struct keysync_schedule *next;
     char uuid[KEYSYNC_UUID_SIZE];
     uint64_t started_ms; /* 0: never */
-    unsigned repeats;    /* further syncs after the wanted one */
+    unsigned repeats;    /* further syncs after the requested one */
     bool is_wanted, is_running, is_seen;
 };
 
@@ -60,7 +60,7 @@ struct keysync_run {
     uint64_t version; /* of the cluster object when the request was sent */
     unsigned attempts;
     bool is_background;
-    bool has_more; /* not all clusters of a hub have fitted the command */
+    bool has_more; /* the hub's clusters did not all fit into the command */
     telephony_sync_done_fn done;
     void *arg;
 };
@@ -81,7 +81,7 @@ static void keysync_end(struct keysync_run *run, enum rpc_status status, const c
     free(run);
 }
 
-/* NULL after ending the run. */
+/* Reads the cluster to sync, or its hub. On failure ends the run and returns NULL. */
 static Presenced__Admin__V1__TelephonyCluster *keysync_read(struct keysync_run *run,
                                                             struct arena *arena)
 {
@@ -137,7 +137,8 @@ static void keysync_stored(int rc, const Store__Result *result, void *arg)
     }
 }
 
-/* Stages the keys of a reply and notes what it says in cluster. Adds a reason unless OK. */
+/* Stages the keys of a reply and copies its other fields into cluster. Appends a reason unless
+ * the result is OK. */
 static enum telephony_remote_status
 keysync_take_keys(const struct statedb_view *view, const struct xml_node *result,
                   Presenced__Admin__V1__TelephonyCluster *cluster, struct object_batch *batch,
@@ -174,7 +175,8 @@ static void keysync_profile_sent(const struct telephony_remote_reply *reply, voi
                  LOG_STR("why", reply->reason));
 }
 
-/* Passes the IM servers of our default profile on, or that there are none. Returns which. */
+/* Sends the IM servers of this cluster's default profile, possibly none. Returns whether there
+ * were any. */
 static bool keysync_send_profile(struct keysync *sync,
                                  const Presenced__Admin__V1__TelephonyCluster *cluster,
                                  struct arena *arena)
@@ -344,7 +346,8 @@ static void keysync_look(struct keysync *sync, const char *wanted)
             continue;
         struct keysync_schedule *s = keysync_schedule_of(sync, all[i]->uuid);
         const uint64_t since_ms = s->started_ms ? now_ms - s->started_ms : UINT64_MAX;
-        /* Strangers' tokens must not get the AXL user locked out. */
+        /* After a refusal, sync only on schedule: tokens from unauthenticated clients must not
+         * get the AXL user locked out. */
         const bool is_refused =
             strcmp(all[i]->status, telephony_remote_status_name(TELEPHONY_REMOTE_REFUSED)) == 0;
         s->is_seen = true;

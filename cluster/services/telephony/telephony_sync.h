@@ -2,8 +2,8 @@
 /* Key sync: fetches the token keys of telephony clusters and stores them with a status.
  *
  * The leader syncs every cluster once a minute. Any node syncs on an administrator's request,
- * and when it meets a token with an unknown key. Stored keys stay valid while a cluster cannot
- * be reached. Nothing here blocks the loop.
+ * and when it receives a token with an unknown key. Stored keys stay valid while a cluster
+ * cannot be reached. Nothing here blocks the loop.
  *
  * Threads: the admin loop, unless stated. */
 #pragma once
@@ -14,7 +14,7 @@ struct services_context;
 struct object_error;
 struct webclient;
 
-/* Asks for a sync of the cluster with this uuid (empty: of all) as soon as the rate limit
+/* Requests a sync of the cluster with this uuid (empty: all clusters) as soon as the rate limit
  * allows. Any thread. */
 void telephony_sync_request(struct services_context *services, struct span uuid);
 

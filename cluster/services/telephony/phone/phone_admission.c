@@ -124,7 +124,7 @@ static void admission_refresh(struct phone_admission *a)
 
 /* ---- The decision ----------------------------------------------------------------------- */
 
-/* The longest prefix that holds the address, or -1. */
+/* The length of the longest prefix that matches the address, or -1. */
 static int admission_match(struct span networks, const uint8_t address[CIDR_ADDRESS_SIZE])
 {
     const struct cidr *all = (const void *)networks.ptr;
@@ -136,7 +136,7 @@ static int admission_match(struct span networks, const uint8_t address[CIDR_ADDR
     return bits;
 }
 
-/* NULL, or why the CA does not vouch for the source's certificate. */
+/* Verifies the source's certificate against the CA. Returns NULL or the reason for failure. */
 static const char *admission_verify(const char *ca, const struct phone_admission_source *source)
 {
     X509_STORE *store = phone_certificate_store(ca);

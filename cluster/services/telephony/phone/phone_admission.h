@@ -32,14 +32,14 @@ struct phone_admission_verdict {
     bool is_trusted;
     const char *gateway; /* the name of the presence gateway; NULL for any other peer */
     const char *trunk;   /* the name of the SIP trunk that leads to the peer, or NULL */
-    /* If not trusted: what is missing, for the log. A source that is configured in part
-     * (is_known) should get 403 rather than a digest challenge, unless it has credentials. */
+    /* If not trusted: what is missing, for the log. A partly configured source (is_known)
+     * should get 403 rather than a digest challenge, unless it has credentials. */
     const char *reason;
     bool is_known;
 };
 
 struct phone_admission *phone_admission_new(struct replica *replica);
-void phone_admission_free(struct phone_admission *admission); /* NULL is fine */
+void phone_admission_free(struct phone_admission *admission); /* accepts NULL */
 
 struct phone_admission_verdict
 phone_admission_check(struct phone_admission *admission,

@@ -42,7 +42,7 @@ static bool phone_acl_covers(const struct statedb_view *view, const char *host,
     return true;
 }
 
-/* Reports the first thing that keeps the gateway from being admitted. */
+/* Reports the first problem that prevents the gateway's admission. */
 static bool phone_check_gateway_tls(struct check_report *c, const struct statedb_view *view,
                                     const Presenced__Admin__V1__PresenceGateway *gateway,
                                     struct arena *arena)
@@ -60,7 +60,7 @@ static bool phone_check_gateway_tls(struct check_report *c, const struct statedb
     const bool has_subject =
         object_store_read(view, &kinds_phone_subject, span_text(gateway->address), arena,
                           &subject) == 1;
-    /* Its certificate may have another name than its address. */
+    /* The name in its certificate may differ from its address. */
     if (is_selected || (!has_subject && context->n_peer_subjects > 0))
         return true;
     if (has_subject)

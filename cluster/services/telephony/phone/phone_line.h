@@ -25,5 +25,5 @@ struct phone_line_list phone_line_by_number_or_device(const struct statedb_view 
  * text as it is. */
 char *phone_line_device(struct span text, struct arena *arena);
 
-/* The stage hook of the kind. */
+/* The stage hook of the line kind. */
 bool phone_line_stage(struct object_edit *edit);

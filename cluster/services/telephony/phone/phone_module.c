@@ -57,7 +57,7 @@ static void phone_line_state_set(struct rpc_call *call, const Store__Result *res
     object_rpc_reply(call, &edit);
 }
 
-/* NULL after the call has been failed. */
+/* On error, fails the call and returns NULL. */
 static const Presenced__Admin__V1__Line *phone_find_line(struct rpc_call *call,
                                                          const char *name)
 {
@@ -101,7 +101,7 @@ static void phone_set_line_state(struct rpc_call *call, const ProtobufCMessage *
     const Presenced__Admin__V1__Line *line = phone_find_line(call, ask->name);
     if (!line)
         return;
-    state.expires_us = state.flags ? 0 : 1; /* an idle line keeps no object */
+    state.expires_us = state.flags ? 0 : 1; /* an idle line stores no object */
     if (has_state)
         phone_state_put(&batch, line, PHONE_STATE_SOURCE_API, &state);
     if (dnd >= 0)

@@ -51,8 +51,8 @@ static void setup_ask_trunk(struct trunk_setup *setup)
     CLEANUP(xml_builder_done) struct xml_builder arguments = {0};
     struct webclient *client = telephony_sync_client(services_context_of(setup->call));
 
-    if (!setup->is_update) { /* both clusters usually have one CA; an update keeps a later
-                                choice */
+    /* Both clusters usually share a CA. An update keeps a CA that was chosen later. */
+    if (!setup->is_update) {
         xml_builder_open(&arguments, "sipTrunk");
         xml_builder_leaf(&arguments, "caCertificate", setup->cluster->ca_certificate);
     }
@@ -72,7 +72,7 @@ static void setup_trunk_answered(const struct telephony_remote_reply *reply, voi
     struct trunk_setup *setup = arg;
 
     if (reply->status == TELEPHONY_REMOTE_UNSUPPORTED && setup->is_update) {
-        setup->is_update = false; /* there is none yet */
+        setup->is_update = false; /* the trunk does not exist yet */
         setup_ask_trunk(setup);
         return;
     }

@@ -84,7 +84,8 @@ static int hosts_compare(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* A name without an address of its own may stand for the targets of its SRV records. */
+/* Resolves a host name. If it has no address records, resolves the targets of its SIP SRV
+ * records. */
 static int hosts_lookup(const char *servers, const char *name, struct dns_lookup_addresses *ret)
 {
     static const char *const services[] = {"_sip._tcp", "_sips._tcp", "_sip._udp"};
@@ -134,7 +135,7 @@ static bool hosts_resolve_one(struct hosts_run *run, const char *servers, char *
     return true;
 }
 
-/* On the check thread. */
+/* Runs on the check thread. */
 static void hosts_work(struct pool_job *job)
 {
     struct hosts_run *run = (struct hosts_run *)(void *)job;

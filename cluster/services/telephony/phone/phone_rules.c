@@ -22,7 +22,7 @@ static bool phone_is_on_kind(struct object_edit *edit, enum node_config_kind kin
                              "only a %s cluster can have a %s", name, edit->kind->title);
 }
 
-/* A peer subject's name has the host format, so its rules judge any host. */
+/* Validates any host with the rules for a peer subject's name, which has the host format. */
 static bool phone_is_host(struct object_edit *edit, char *text)
 {
     Presenced__Admin__V1__TlsPeerSubject probe = PRESENCED__ADMIN__V1__TLS_PEER_SUBJECT__INIT;

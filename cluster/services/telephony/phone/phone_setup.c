@@ -57,10 +57,10 @@ bool phone_setup_check_order(struct object_edit *edit)
                              former->name, gateway->name);
 }
 
-/* ---- Setup in one step ------------------------------------------------------------------ */
+/* ---- One-step setup ---------------------------------------------------------------------- */
 
-/* Stages another object. References are left to the store, since they may lead to objects of
- * the same batch. */
+/* Stages another object. References are checked by the store, since they may point to objects
+ * of the same batch. */
 static bool setup_put(struct object_edit *edit, const struct object_kind *kind,
                       const void *former, void *object)
 {
@@ -156,7 +156,7 @@ bool phone_setup_stage(struct object_edit *edit)
     return is_good && setup_select_subject(edit, gateway->tls_context, NULL, cluster->address);
 }
 
-/* ---- The change of address -------------------------------------------------------------- */
+/* ---- Address change ---------------------------------------------------------------------- */
 
 /* In the call's arena. */
 struct readdress {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Ties phone presence to a telephony cluster's object: the setup in one step, the order rules,
- * and the change of address. Threads: the admin loop; staging, any. */
+/* Connects phone presence to a telephony cluster's object: one-step setup, ordering rules and
+ * address changes. Threads: the admin loop; staging on any thread. */
 #pragma once
 
 #include "cluster/services/object/object_edit.h"
@@ -10,9 +10,9 @@
 /* Refuses to remove a telephony cluster, or to change its address, while it has a gateway. */
 bool phone_setup_check_order(struct object_edit *edit);
 
-/* After the cluster's own operation: adds what is missing of its gateway, incoming ACL, TLS
- * peer subject and the subject's place in the TLS context. On failure the batch must be
- * dropped. */
+/* Call after staging the cluster's own operation. Adds its gateway, incoming ACL, TLS peer
+ * subject and the subject's entry in the TLS context, where missing. On failure the batch must
+ * be dropped. */
 bool phone_setup_stage(struct object_edit *edit);
 
 /* PhonePresenceService/Readdress. */

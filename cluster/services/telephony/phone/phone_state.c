@@ -96,7 +96,7 @@ void phone_state_set_dnd(struct object_batch *batch, const struct statedb_view *
     CLEANUP(arena_done) struct arena arena = {0};
     Presenced__Admin__V1__LineState state = PRESENCED__ADMIN__V1__LINE_STATE__INIT;
 
-    /* Written in any case: this node may not have seen the latest change yet. */
+    /* Always write: this node may not have seen the latest change yet. */
     state.flags = is_on ? PHONE_STATE_DND : 0;
     state.expires_us = is_on ? 0 : 1;
     phone_state_put(batch, line, PHONE_STATE_SOURCE_DND, &state);

@@ -33,7 +33,7 @@ struct phone_state_sources phone_state_sources(const struct statedb_view *view,
                                                const Presenced__Admin__V1__Line *line,
                                                struct arena *arena);
 
-/* The state of two lines together; start with PHONE_STATE_UNREGISTERED. */
+/* Combines the states of two lines; start with PHONE_STATE_UNREGISTERED. */
 uint32_t phone_state_merge(uint32_t a, uint32_t b);
 uint32_t phone_state_of_lines(const struct statedb_view *view, struct phone_line_list lines);
 
@@ -53,7 +53,7 @@ void phone_state_delete(struct object_batch *batch,
 void phone_state_set_dnd(struct object_batch *batch, const struct statedb_view *view,
                          const Presenced__Admin__V1__Line *line, bool is_on);
 
-/* What a request to a telephony cluster is about: a user, a directory number or a device. */
+/* The target of a request to a telephony cluster: a user, a directory number or a device. */
 struct phone_state_target {
     const char *key; /* the user's address, the number, or the device's name in lower case */
     bool is_user;

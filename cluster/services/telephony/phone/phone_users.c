@@ -71,7 +71,7 @@ static void user_cache_validate(struct phone_users *users)
     users->version = version;
 }
 
-/* `user disable` and `user remove` need not change an object. */
+/* Rechecks the account, because `user disable` and `user remove` may change no object. */
 static bool user_cache_is_active(struct phone_users *users, struct cached_user *entry)
 {
     Store__UserRow *account = NULL;
@@ -205,7 +205,7 @@ static bool number_search_add(const void *object, void *arg)
     return search->count < 2;
 }
 
-/* A number that several users of the gateway have finds none of them. */
+/* A number shared by several users of the gateway matches none of them. */
 static Presenced__Admin__V1__EndUser *user_by_telephone_number(const struct statedb_view *view,
                                                                const char *gateway,
                                                                struct span number,

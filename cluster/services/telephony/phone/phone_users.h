@@ -13,7 +13,7 @@ struct phone_users;
 struct replica;
 
 struct phone_users *phone_users_new(struct replica *replica);
-void phone_users_free(struct phone_users *users); /* NULL is fine */
+void phone_users_free(struct phone_users *users); /* accepts NULL */
 
 /* The user of an Authorization header, or NULL. username and realm are without quotes. */
 const char *phone_users_credential(struct phone_users *users, struct span username,
