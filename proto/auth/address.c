@@ -16,8 +16,8 @@
 #include "base/util/strbuf.h"
 #include "base/util/utf8.h"
 
-/* A mapping that has not settled after this many rounds is refused: what the store keys by
- * must prepare to itself. No known text needs more than two. */
+/* A string that still changes after this many stringprep rounds is refused, because store keys
+ * must be fixed points of preparation. No known text needs more than two. */
 enum { ROUNDS_MAX = 4 };
 
 enum { LABEL_MAX = 63 }; /* RFC 1035, 2.3.4 */
@@ -29,7 +29,7 @@ static char address_lower(char byte)
     return byte;
 }
 
-/* What one ASCII byte becomes in a local part (0: Nodeprep forbids it; RFC 6122, A.5). */
+/* Maps one ASCII byte of a local part. Returns 0 if Nodeprep forbids it (RFC 6122, A.5). */
 static char local_byte(char byte)
 {
     if (byte <= ' ' || byte > '~' || strchr("\"&'/:<>@", byte))
@@ -69,7 +69,8 @@ static int ascii_part(struct span text, char (*map)(char), struct address_part *
     return 0;
 }
 
-/* Runs a stringprep profile over NUL-terminated text in place until it no longer changes it. */
+/* Applies a stringprep profile to NUL-terminated text in place until the text stops
+ * changing. */
 static int address_settle(char *text, size_t capacity, const Stringprep_profile *profile)
 {
     char before[ADDRESS_TEXT_MAX + 1];
@@ -88,19 +89,19 @@ static int address_settle(char *text, size_t capacity, const Stringprep_profile 
     return ERR_INVALID;
 }
 
-/* Any text through a profile into a buffer of ADDRESS_TEXT_MAX + 1 bytes. */
+/* Prepares any text with a profile, into a buffer of ADDRESS_TEXT_MAX + 1 bytes. */
 static int address_prepare(struct span text, const Stringprep_profile *profile, char *scratch)
 {
     if (text.size > ADDRESS_TEXT_MAX)
         return ERR_TOO_BIG;
-    if (memchr(text.ptr, 0, text.size) || !utf8_is_valid(text)) /* libidn wants both */
+    if (memchr(text.ptr, 0, text.size) || !utf8_is_valid(text)) /* libidn requires both */
         return ERR_INVALID;
     memcpy(scratch, text.ptr, text.size);
     scratch[text.size] = 0;
     return address_settle(scratch, ADDRESS_TEXT_MAX + 1, profile);
 }
 
-/* The length and emptiness that only the prepared text can show. */
+/* Stores a prepared part. Its length can be checked only after preparation. */
 static int address_keep(const char *prepared, struct address_part *storage,
                         struct span *ret_part)
 {
@@ -156,8 +157,8 @@ static char domain_byte(char byte)
     return lower;
 }
 
-/* RFC 3490, 4.1 step 3 (STD3 rules) for a name of lower-case ASCII letters, digits, '-'
- * and '.'; also says whether some label is an A-label, which must be made Unicode. */
+/* Checks the STD3 rules (RFC 3490, 4.1 step 3) for a name of lower-case ASCII letters, digits,
+ * '-' and '.'. Also reports whether it has an A-label, which must be converted to Unicode. */
 static bool are_domain_labels(struct span name, bool *ret_has_alabel)
 {
     bool has_alabel = false;
@@ -175,7 +176,7 @@ static bool are_domain_labels(struct span name, bool *ret_has_alabel)
     return true;
 }
 
-/* An IPv6 literal in its one canonical spelling (RFC 5952, which inet_ntop() writes). */
+/* Converts an IPv6 literal to its canonical form (RFC 5952), which inet_ntop() writes. */
 static int ipv6_domain(struct span text, struct address_part *storage, struct span *ret_part)
 {
     char literal[INET6_ADDRSTRLEN + 2] = "";
@@ -195,7 +196,7 @@ static int ipv6_domain(struct span text, struct address_part *storage, struct sp
     return 0;
 }
 
-/* Nameprep, ToUnicode of each label, then ToASCII as the judge (RFC 6122, 2.2). */
+/* Applies Nameprep and ToUnicode to each label, then validates with ToASCII (RFC 6122, 2.2). */
 static int idna_domain(struct span text, struct address_part *storage, struct span *ret_part)
 {
     const int flags = IDNA_ALLOW_UNASSIGNED | IDNA_USE_STD3_ASCII_RULES;
@@ -203,7 +204,8 @@ static int idna_domain(struct span text, struct address_part *storage, struct sp
     int rc = address_prepare(text, stringprep_nameprep, scratch);
     if (rc < 0)
         return rc;
-    CLEANUP(mem_release) char *unicode = NULL; /* IDNA's four kinds of dot are '.' in it */
+    /* With IDNA's four label separators mapped to '.'. */
+    CLEANUP(mem_release) char *unicode = NULL;
     if (idna_to_unicode_8z8z(scratch, &unicode, flags) != IDNA_SUCCESS)
         return ERR_INVALID;
     size_t size = strlen(unicode);
@@ -218,7 +220,7 @@ static int idna_domain(struct span text, struct address_part *storage, struct sp
     if (idna_to_ascii_8z(unicode, &ascii, flags) != IDNA_SUCCESS ||
         !are_domain_labels(span_text(ascii), &has_alabel))
         return ERR_INVALID;
-    /* The judge also sees to it that a second preparation changes nothing. */
+    /* The round trip through ASCII also ensures that preparation is idempotent. */
     CLEANUP(mem_release) char *again = NULL;
     if (idna_to_unicode_8z8z(ascii, &again, flags) != IDNA_SUCCESS ||
         strcmp(again, unicode) != 0)
@@ -234,7 +236,7 @@ int address_domain(struct span text, struct address_part *storage, struct span *
         return ipv6_domain(text, storage, ret_part);
     if (!address_is_ascii(text))
         return idna_domain(text, storage, ret_part);
-    if (text.size > 1 && text.ptr[text.size - 1] == '.') /* RFC 7622, 3.2: the root's dot */
+    if (text.size > 1 && text.ptr[text.size - 1] == '.') /* RFC 7622, 3.2: strip a final dot */
         text.size--;
     struct span part = SPAN_NONE;
     const int rc = ascii_part(text, domain_byte, storage, &part);

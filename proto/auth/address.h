@@ -23,21 +23,21 @@
 struct arena;
 struct strbuf;
 
-#define ADDRESS_PART_MAX 1023                       /* RFC 6122, 2.1: bytes a part */
+#define ADDRESS_PART_MAX 1023                       /* RFC 6122, 2.1: bytes per part */
 #define ADDRESS_TEXT_MAX (3 * ADDRESS_PART_MAX + 2) /* parts, '@' and '/' */
 
-/* Room for any prepared address. Do not copy: addresses point into it. */
+/* Storage for any prepared address. Do not copy: addresses point into it. */
 struct address_text {
     char bytes[ADDRESS_TEXT_MAX + 1]; /* NUL-terminated after success */
 };
 
-/* Room for one prepared part. */
+/* Storage for one prepared part. */
 struct address_part {
     char bytes[ADDRESS_PART_MAX + 1];
 };
 
-/* Only as made by the functions below: the parts lie side by side in one text.
- * An absent local part or resource is SPAN_NONE. */
+/* Create it only with the functions below: the parts are adjacent in one string. An absent
+ * local part or resource is SPAN_NONE. */
 struct address {
     struct span local;
     struct span domain;
@@ -47,7 +47,7 @@ struct address {
 /* Splits and prepares. ret_address borrows from storage. */
 int address_parse(struct span text, struct address_text *storage, struct address *ret_address);
 
-/* The same into memory of the arena. */
+/* The same, with storage in the arena. */
 int address_parse_in(struct span text, struct arena *arena, struct address *ret_address);
 
 /* Prepares one part; *ret_part borrows from storage. */
@@ -55,8 +55,8 @@ int address_local(struct span text, struct address_part *storage, struct span *r
 int address_domain(struct span text, struct address_part *storage, struct span *ret_part);
 int address_resource(struct span text, struct address_part *storage, struct span *ret_part);
 
-/* Puts prepared parts together; local and resource may be SPAN_NONE. Each part must be no
- * longer than ADDRESS_PART_MAX, and must not lie in storage. */
+/* Joins prepared parts; local and resource may be SPAN_NONE. No part may be longer than
+ * ADDRESS_PART_MAX or point into storage. */
 void address_join(struct span local, struct span domain, struct span resource,
                   struct address_text *storage, struct address *ret_address);
 
@@ -81,7 +81,7 @@ struct span address_domain_of(struct span prepared);
 /* Appends a prepared domain in the ASCII form that DNS and URIs use (xn-- labels). */
 void address_add_ascii_domain(struct strbuf *out, struct span domain);
 
-/* Whether a new account may have this prepared local part: no code point that Unicode 3.2
- * does not assign (libidn's tables cannot prepare those for sure). Foreign addresses and
- * resources may have them. */
+/* Whether a new account may have this prepared local part: all its code points must be assigned
+ * in Unicode 3.2, because libidn's tables cannot prepare others reliably. Remote addresses and
+ * resources may have unassigned ones. */
 bool address_is_assigned(struct span local);

@@ -19,6 +19,6 @@ struct certificate_identity {
     size_t count;
 };
 
-/* Reads the names; count 0 when there is none. */
+/* Reads the names; count is 0 if there are none. */
 void certificate_identity_read(const X509 *certificate, struct arena *arena,
                                struct certificate_identity *ret_identity);

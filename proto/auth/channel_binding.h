@@ -26,7 +26,7 @@ enum channel_binding_type {
 
 struct channel_binding {
     uint8_t bytes[CHANNEL_BINDING_SIZE_MAX];
-    size_t size; /* 0: this connection has none of the type */
+    size_t size; /* 0: this connection has no binding of this type */
 };
 
 struct channel_binding_set {

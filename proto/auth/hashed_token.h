@@ -41,11 +41,11 @@ void hashed_token_make(const uint8_t random[HASHED_TOKEN_RANDOM_SIZE],
                        char ret_text[HASHED_TOKEN_TEXT_SIZE],
                        uint8_t ret_key[HASHED_TOKEN_KEY_SIZE]);
 
-/* The two parts of the client's message, borrowed; proof has HASHED_TOKEN_KEY_SIZE bytes.
- * ERR_INVALID when it is no such message. */
+/* Splits the client's message into its two parts, borrowed; proof has HASHED_TOKEN_KEY_SIZE
+ * bytes. ERR_INVALID if it is malformed. */
 int hashed_token_parse(struct span message, struct span *ret_user, struct span *ret_proof);
 
-/* Whether the proof is that of the token with this key. binding: the channel's value, empty
+/* Whether the proof matches the token with this key. binding: the channel binding data, empty
  * for HASHED_TOKEN_UNBOUND. */
 bool hashed_token_matches(const uint8_t key[HASHED_TOKEN_KEY_SIZE], struct span binding,
                           const uint8_t proof[HASHED_TOKEN_KEY_SIZE]);

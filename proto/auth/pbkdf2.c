@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* OpenSSL 3 deprecates the low-level hashes in favour of EVP, which has no call to go on
- * from a saved state without allocating: pbkdf2.h has what that costs. They stay in
- * libcrypto for its whole version 3. */
+/* OpenSSL 3 deprecates the low-level hashes in favour of EVP, which cannot resume from a saved
+ * state without allocating; pbkdf2.h shows the cost. They remain in libcrypto throughout
+ * version 3. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include "proto/auth/pbkdf2.h"
 
@@ -14,7 +14,7 @@
 
 #include "proto/auth/pbkdf2_lanes.h"
 
-/* The chaining words come first in each of them, and are all that a compression changes. */
+/* In each context the chaining words come first, and a compression changes nothing else. */
 union pbkdf2_state {
     SHA_CTX sha1;
     SHA256_CTX sha256;
@@ -77,7 +77,7 @@ size_t pbkdf2_size(enum pbkdf2_hash hash)
     return pbkdf2_kinds[hash].size;
 }
 
-/* HMAC's padded key as the first block of an inner or outer hash (RFC 2104). */
+/* Compresses HMAC's padded key as the first block of the inner or outer hash (RFC 2104). */
 static void absorb_key(const struct pbkdf2_kind *kind, const uint8_t *key, uint8_t pad,
                        uint8_t *ret_words)
 {
@@ -92,7 +92,7 @@ static void absorb_key(const struct pbkdf2_kind *kind, const uint8_t *key, uint8
     OPENSSL_cleanse(block, sizeof(block));
 }
 
-/* The chaining words, big endian. */
+/* Writes the chaining words in big-endian order. */
 static void pbkdf2_write_words(const struct pbkdf2_kind *kind, const union pbkdf2_state *state,
                                uint8_t *out)
 {
@@ -111,11 +111,12 @@ static void pbkdf2_write_words(const struct pbkdf2_kind *kind, const union pbkdf
     }
 }
 
-/* All iterations but the first. */
+/* Runs all iterations but the first. */
 static void pbkdf2_iterate(const struct pbkdf2_kind *kind, struct pbkdf2_lane *lane,
                            uint32_t iterations)
 {
-    /* A message of one digest after one block of key: padding and length never change. */
+    /* Each hash input is one key block and one digest, so its padding and length are
+     * constant. */
     uint8_t block[BLOCK_MAX] = {0};
     const size_t bits = (kind->block_size + kind->size) * 8;
     memcpy(block, lane->sum, kind->size);
@@ -139,7 +140,7 @@ static void pbkdf2_iterate(const struct pbkdf2_kind *kind, struct pbkdf2_lane *l
     OPENSSL_cleanse(block, sizeof(block));
 }
 
-/* The first iteration, and what all others start from. */
+/* Runs the first iteration, and precomputes the inner and outer states for the others. */
 static void pbkdf2_begin(const struct pbkdf2_kind *kind, struct span password, struct span salt,
                          struct pbkdf2_lane *lane)
 {
@@ -191,7 +192,7 @@ void pbkdf2_derive_many(enum pbkdf2_hash hash, const struct pbkdf2_ask *asks, si
 {
     const size_t width = pbkdf2_lanes_width(hash);
     size_t i = 0;
-    /* Lanes that are less than three eighths full are slower than none. */
+    /* Below three eighths of the lanes, the scalar code is faster. */
     while (width > 0 && (count - i) * 8 >= width * 3) {
         const size_t now = count - i < width ? count - i : width;
         pbkdf2_derive_in_lanes(hash, asks + i, now, iterations);

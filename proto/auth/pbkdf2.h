@@ -1,20 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* PBKDF2 with HMAC-SHA-1, -256 or -512 for one block of output: Hi() of RFC 5802, 2.2.
  *
- * Our own loop over OpenSSL's compression functions. It starts every HMAC from two states
- * that have the padded password in them already, so an iteration is two compressions and
- * nothing else. Many passwords go through it together, in lanes (pbkdf2_lanes.h), where the
- * processor has AVX-512. Measured on a Zen 5 with SHA extensions, CPU ms for each password
- * and 10,000 iterations:
+ * A custom loop over OpenSSL's compression functions. Every HMAC starts from precomputed inner
+ * and outer states, so an iteration is only two compressions. With AVX-512, many passwords are
+ * hashed in parallel lanes (pbkdf2_lanes.h). Measured on a Zen 5 with SHA extensions, in CPU ms
+ * per password at 10,000 iterations:
  *
  *                        SHA-1   SHA-256   SHA-512   all three
  *   PKCS5_PBKDF2_HMAC     1.76      1.88      3.93        7.57
  *   pbkdf2_derive         0.80      0.83      2.50        4.13
  *   pbkdf2_derive_many    0.19      0.28      0.71        1.18
  *
- * tests/bench/README.md has what that means for an import.
+ * tests/bench/README.md shows the effect on an import.
  *
- * Threads: any, but never a loop's: it takes milliseconds by intention. */
+ * Threads: any but a loop thread, because it deliberately takes milliseconds. */
 #pragma once
 
 #include <stddef.h>
@@ -22,7 +21,7 @@
 
 #include "base/util/span.h"
 
-#define PBKDF2_SALT_MAX 64 /* bytes; more is asserted against */
+#define PBKDF2_SALT_MAX 64 /* bytes; enforced by an assertion */
 #define PBKDF2_OUT_MAX  64
 #define PBKDF2_MANY     16 /* passwords that fill the lanes of every hash */
 
@@ -44,7 +43,7 @@ struct pbkdf2_ask {
     uint8_t *out;
 };
 
-/* The same for many passwords: several at once where the processor can, else one after
- * another. Best in multiples of PBKDF2_MANY. */
+/* The same for many passwords: in parallel if the processor supports it, otherwise
+ * sequentially. Fastest for multiples of PBKDF2_MANY. */
 void pbkdf2_derive_many(enum pbkdf2_hash hash, const struct pbkdf2_ask *asks, size_t count,
                         uint32_t iterations);

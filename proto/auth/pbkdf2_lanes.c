@@ -5,7 +5,7 @@
 #include <openssl/crypto.h>
 #include <string.h>
 
-/* The vectors compile everywhere; only with AVX-512 are they faster than single words. */
+/* The vector code compiles everywhere, but beats scalar code only with AVX-512. */
 #if defined(__x86_64__)
 #define AVX512     __attribute__((target("avx512f")))
 #define HAS_AVX512 __builtin_cpu_supports("avx512f")
@@ -90,7 +90,8 @@ AVX512 static void lanes_compress_sha1(const union lanes *from, union lanes *blo
     memcpy(block->of32, made, sizeof(made));
 }
 
-/* FIPS 180-4, 6.2.2 and 6.4.2: they differ in words, constants and distances. */
+/* FIPS 180-4, 6.2.2 and 6.4.2. SHA-256 and SHA-512 differ in word size, constants and
+ * rotations. */
 #define SHA2_ROUND(k, SUM0, SUM1, a, b, c, d, e, f, g, h, i)                                   \
     (h) += SUM1(e) + CHOOSE(e, f, g) + ((k) + w[i]);                                           \
     (d) += (h);                                                                                \
@@ -165,7 +166,7 @@ static uint8_t *word_of(union lanes *v, const struct lanes_kind *kind, size_t wo
     return v->bytes + word * VECTOR_SIZE + lane * kind->word_size;
 }
 
-/* Between the words of the wire, big endian, and ours: little, as x86 is. */
+/* Converts a word between big-endian and the little-endian order of x86. */
 static void copy_reversed(uint8_t *to, const uint8_t *from, size_t size)
 {
     for (size_t i = 0; i < size; i++)
@@ -187,7 +188,8 @@ void pbkdf2_lanes_iterate(enum pbkdf2_hash hash, struct pbkdf2_lane *lanes, size
         union lanes inner, outer, block, sum;
     } work = {0};
 
-    /* A message of one digest after one block of key: padding and length never change. */
+    /* Each hash input is one key block and one digest, so its padding and length are
+     * constant. */
     const uint8_t end = 0x80;
     const uint64_t bits = (BLOCK_WORDS + kind->words) * size * 8;
     for (size_t l = 0; l < count; l++) {

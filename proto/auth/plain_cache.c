@@ -15,14 +15,14 @@ enum { DIGEST_SIZE = 32 };
 struct plain_entry {
     uint64_t credentials_index;
     uint64_t checked_ms;
-    uint64_t number; /* of the put that made it: its place in the ring */
+    uint64_t number; /* insertion number; gives its slot in the ring */
     uint8_t digest[DIGEST_SIZE];
     size_t user_size;
     char user[];
 };
 
-/* The ring holds the entries in the order they were made; one that was replaced or
- * forgotten leaves a hole, which the ring passes over when it comes by. */
+/* The ring holds the entries in insertion order. A replaced or removed entry leaves an empty
+ * slot until the ring wraps around. */
 struct plain_cache {
     struct hashmap entries; /* user -> struct plain_entry */
     struct plain_entry **ring;

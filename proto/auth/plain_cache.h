@@ -27,7 +27,7 @@ void plain_cache_free(struct plain_cache *c);
 /* Replaces PLAIN_CACHE_LIFETIME_MS for this cache. */
 void plain_cache_set_lifetime(struct plain_cache *c, uint64_t lifetime_ms);
 
-/* Whether this password was right for these credentials within the lifetime. */
+/* Whether this password was verified for these credentials within the lifetime. */
 bool plain_cache_has(const struct plain_cache *c, struct span user, uint64_t credentials_index,
                      struct span password, uint64_t now_ms);
 
@@ -35,5 +35,5 @@ bool plain_cache_has(const struct plain_cache *c, struct span user, uint64_t cre
 void plain_cache_put(struct plain_cache *c, struct span user, uint64_t credentials_index,
                      struct span password, uint64_t now_ms);
 
-/* The user is gone, disabled or has a new password. */
+/* Call when the user is removed or disabled, or has a new password. */
 void plain_cache_forget(struct plain_cache *c, struct span user);

@@ -10,7 +10,7 @@
  * ret_name. *ret_token borrows from the message. */
 
 /* gs2-header, then key=value pairs separated by 0x01, one of which is "auth=Bearer TOKEN". An
- * empty auth value, which asks for the server's error report, gives an empty token. */
+ * empty auth value, which requests the server's error report, gives an empty token. */
 int sasl_bearer_oauth_parse(struct span message, struct strbuf *ret_name,
                             struct span *ret_token);
 

@@ -21,7 +21,7 @@ struct sasl_mechanism {
     bool is_plus;
 };
 
-/* Strongest first: many clients take the first that they know. */
+/* Strongest first: many clients choose the first mechanism that they support. */
 static const struct sasl_mechanism sasl_mechanisms[] = {
     {"EXTERNAL", FAMILY_EXTERNAL, 0, false},
     {"SCRAM-SHA-512-PLUS", FAMILY_SCRAM, SCRAM_VERIFIER_SHA_512, true},
@@ -36,11 +36,11 @@ static const struct sasl_mechanism sasl_mechanisms[] = {
 };
 enum { SASL_MECHANISMS = sizeof(sasl_mechanisms) / sizeof(sasl_mechanisms[0]) };
 
-/* The same of tokens. */
+/* Token mechanisms, also strongest first. */
 static const enum hashed_token_kind sasl_tokens[HASHED_TOKEN_KINDS] = {
     HASHED_TOKEN_EXPORTER, HASHED_TOKEN_END_POINT, HASHED_TOKEN_UNBOUND};
 
-/* NULL: it is one for tokens. */
+/* Returns NULL for a token mechanism. */
 static const struct sasl_mechanism *find_mechanism(const char *name)
 {
     for (size_t i = 0; i < SASL_MECHANISMS; i++)
@@ -108,7 +108,7 @@ void sasl_exchange_init(struct sasl_exchange *x, const struct sasl_exchange_offe
     exchange_offer_tokens(x);
 }
 
-/* Forgets the try under way, secrets first. */
+/* Discards the current attempt and wipes its secrets. */
 static void exchange_reset(struct sasl_exchange *x)
 {
     scram_done(&x->scram);
@@ -128,7 +128,7 @@ void sasl_exchange_done(struct sasl_exchange *x)
     *x = (struct sasl_exchange){0};
 }
 
-/* The results of the call before this one. */
+/* Clears the results of the previous call. */
 static void exchange_clear(struct sasl_exchange *x)
 {
     strbuf_clear(&x->output);
@@ -149,7 +149,7 @@ static enum sasl_exchange_action exchange_failed(struct sasl_exchange *x,
     return SASL_EXCHANGE_FAILURE;
 }
 
-/* Who is signed in stays so, as that user, and never becomes another. */
+/* Refuses any SASL element after success: an authenticated stream never changes its user. */
 static enum sasl_exchange_action exchange_is_over(struct sasl_exchange *x)
 {
     x->condition = SASL_CONDITION_MALFORMED_REQUEST;
@@ -182,7 +182,7 @@ static enum sasl_exchange_action exchange_asks(struct sasl_exchange *x,
     return action;
 }
 
-/* Sets x->user from a name as the client sent it: a local part, or a bare address here. */
+/* Sets x->user from the client's user name: a local part, or a bare JID in this domain. */
 static bool take_user(struct sasl_exchange *x, struct span name)
 {
     if (span_index(name, '@') == name.size)
@@ -198,7 +198,7 @@ static bool take_user(struct sasl_exchange *x, struct span name)
     return true;
 }
 
-/* RFC 6120, 6.3.8: who signs in acts as nobody else. */
+/* RFC 6120, 6.3.8. The authorization identity must be empty or the user's own bare JID. */
 static bool is_own_authzid(const struct sasl_exchange *x, struct span authzid)
 {
     if (authzid.size == 0)
@@ -209,7 +209,7 @@ static bool is_own_authzid(const struct sasl_exchange *x, struct span authzid)
            span_equal(a.local, x->user) && span_equal(a.domain, x->offer.domain);
 }
 
-/* Both identities of a try; the action is meaningful when it returns false. */
+/* Validates the authcid and authzid. On failure sets *ret_failure and returns false. */
 static bool take_identities(struct sasl_exchange *x, struct span name, struct span authzid,
                             enum sasl_exchange_action *ret_failure)
 {
@@ -328,7 +328,7 @@ static enum sasl_exchange_action begin_bearer(struct sasl_exchange *x, bool is_v
     return exchange_asks(x, SASL_EXCHANGE_NEED_BEARER);
 }
 
-/* The first bytes of a try, wherever they came from. */
+/* Handles the client's initial response, whether it came in <auth/> or in <response/>. */
 static enum sasl_exchange_action begin_with(struct sasl_exchange *x, struct span text)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
@@ -351,7 +351,7 @@ static enum sasl_exchange_action begin_with(struct sasl_exchange *x, struct span
     return action;
 }
 
-/* Begins a try of one of the names. */
+/* Begins an attempt with a mechanism, which must be one of `names`. */
 static enum sasl_exchange_action exchange_begin(struct sasl_exchange *x,
                                                 const char *const *names, size_t count,
                                                 struct span mechanism, struct span initial)
@@ -379,7 +379,7 @@ static enum sasl_exchange_action exchange_begin(struct sasl_exchange *x,
     if (initial.size)
         return begin_with(x, initial);
     x->state = SASL_EXCHANGE_AWAITS_INITIAL;
-    return SASL_EXCHANGE_CHALLENGE; /* RFC 4422, 5.1: an empty one */
+    return SASL_EXCHANGE_CHALLENGE; /* RFC 4422, 5.1: an empty challenge */
 }
 
 enum sasl_exchange_action sasl_exchange_begin(struct sasl_exchange *x, struct span mechanism,
@@ -411,13 +411,13 @@ static enum sasl_exchange_action finish_scram(struct sasl_exchange *x, struct sp
         return exchange_guessed(x);
     if (rc > 0)
         return exchange_failed(x, (enum sasl_condition)rc, x->scram.why);
-    if (x->is_account_disabled) /* said only to who knows the password */
+    if (x->is_account_disabled) /* revealed only after a correct proof */
         return exchange_failed(x, SASL_CONDITION_ACCOUNT_DISABLED, NULL);
     base64_encode(&x->output, strbuf_span(&answer));
     return exchange_succeeded(x);
 }
 
-/* What a verdict that was asked for comes to. */
+/* Converts the caller's verdict into an action. */
 static enum sasl_exchange_action exchange_judged(struct sasl_exchange *x,
                                                  enum sasl_exchange_verdict verdict)
 {
@@ -434,7 +434,7 @@ static enum sasl_exchange_action exchange_judged(struct sasl_exchange *x,
     case SASL_EXCHANGE_WRONG:
         break;
     }
-    /* A certificate is no guess, and nobody guesses a token. */
+    /* Only a wrong password counts as a failed login: nothing else can be guessed. */
     return is_plain ? exchange_guessed(x)
                     : exchange_failed(x, SASL_CONDITION_NOT_AUTHORIZED, NULL);
 }
@@ -492,7 +492,8 @@ enum sasl_exchange_action sasl_exchange_credentials(
     CLEANUP(strbuf_done) struct strbuf challenge = {0};
     CLEANUP(strbuf_done) struct strbuf nonce_text = {0};
     sasl_exchange_downgrade_hash(x, x->kind, &hash);
-    base64_encode(&nonce_text, span_of(nonce, SASL_EXCHANGE_NONCE_SIZE)); /* no comma in it */
+    /* A SCRAM nonce must not contain a comma, and base64 has none. */
+    base64_encode(&nonce_text, span_of(nonce, SASL_EXCHANGE_NONCE_SIZE));
     scram_challenge(&x->scram, verifier, strbuf_span(&nonce_text), strbuf_span(&hash),
                     &challenge);
     base64_encode(&x->output, strbuf_span(&challenge));
@@ -569,7 +570,7 @@ static int exchange_name_order(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* The names in the order of their octets, joined by %x1E. */
+/* Appends the names sorted by octet value and joined by %x1E. */
 static void exchange_add_sorted(struct strbuf *out, const char *const *names, size_t count)
 {
     const char *sorted[SASL_EXCHANGE_MECHANISMS_MAX];

@@ -32,34 +32,34 @@
 #define SASL_EXCHANGE_MECHANISMS_MAX 10
 #define SASL_EXCHANGE_NONCE_SIZE     18 /* random bytes */
 
-/* What this stream can be offered. Without TLS nothing is. */
+/* What can be offered on this stream. Without TLS, no mechanism is offered. */
 struct sasl_exchange_offer {
     struct span domain; /* prepared; copied */
-    bool is_tls;        /* PLAIN and all else only under TLS */
+    bool is_tls;        /* every mechanism requires TLS */
     unsigned kinds;     /* SCRAM_VERIFIER_BIT()s that every account of the domain has */
     bool has_plain;     /* policy */
     bool has_oauth;     /* OAUTHBEARER */
     bool has_vtg;       /* CISCO-VTG-TOKEN */
     struct channel_binding_set bindings;            /* of this connection */
-    const struct certificate_identity *certificate; /* NULL: none; borrowed to done() */
+    const struct certificate_identity *certificate; /* NULL: none; borrowed until done() */
 };
 
 enum sasl_exchange_action {
-    SASL_EXCHANGE_WAIT,             /* nothing: an answer came too late */
+    SASL_EXCHANGE_WAIT,             /* do nothing: the answer was outdated */
     SASL_EXCHANGE_CHALLENGE,        /* send output */
     SASL_EXCHANGE_NEED_CREDENTIALS, /* find user's verifier of `kind`: _credentials() */
     SASL_EXCHANGE_NEED_PLAIN_CHECK, /* check user's password: _verdict() */
-    SASL_EXCHANGE_NEED_EXTERNAL,    /* is there such an account? _verdict() */
+    SASL_EXCHANGE_NEED_EXTERNAL,    /* check that the account exists: _verdict() */
     SASL_EXCHANGE_NEED_TOKEN,       /* find the token for this proof: _token() */
     SASL_EXCHANGE_NEED_BEARER,      /* verify the token in `password`: _bearer() */
-    SASL_EXCHANGE_SUCCESS,          /* user signed in; send output, which may be empty */
+    SASL_EXCHANGE_SUCCESS,          /* authenticated; send output, which may be empty */
     SASL_EXCHANGE_FAILURE,          /* send condition and why; see is_exhausted */
 };
 
 enum sasl_exchange_verdict {
     SASL_EXCHANGE_RIGHT,
-    SASL_EXCHANGE_WRONG,       /* password, or no such user */
-    SASL_EXCHANGE_DISABLED,    /* right, but the account is disabled */
+    SASL_EXCHANGE_WRONG,       /* wrong password, or no such user */
+    SASL_EXCHANGE_DISABLED,    /* correct, but the account is disabled */
     SASL_EXCHANGE_UNAVAILABLE, /* cannot be checked now */
     SASL_EXCHANGE_EXPIRED,     /* a valid token that has expired */
 };
@@ -67,10 +67,10 @@ enum sasl_exchange_verdict {
 enum sasl_exchange_state {
     SASL_EXCHANGE_IDLE,
     SASL_EXCHANGE_AWAITS_INITIAL, /* begun without an initial response */
-    SASL_EXCHANGE_AWAITS_ANSWER,  /* the caller's */
+    SASL_EXCHANGE_AWAITS_ANSWER,  /* waiting for the caller's answer */
     SASL_EXCHANGE_AWAITS_FINAL,   /* SCRAM's last message */
     SASL_EXCHANGE_AWAITS_ACK,     /* of OAUTHBEARER's error report */
-    SASL_EXCHANGE_DONE,           /* signed in */
+    SASL_EXCHANGE_DONE,           /* authenticated */
 };
 
 struct sasl_exchange {
@@ -84,17 +84,17 @@ struct sasl_exchange {
 
     const char *mechanism; /* last tried, one of the lists above; NULL: unknown name */
     uint64_t question;     /* number of the last NEED_... */
-    enum sasl_exchange_action asked; /* which one that was */
+    enum sasl_exchange_action asked; /* its action */
     enum sasl_exchange_state state;
     unsigned tries;
 
-    /* results */
+    /* Results. */
     enum scram_verifier_kind kind; /* with NEED_CREDENTIALS */
     struct span user;              /* prepared local part; borrowed from user_text */
     struct strbuf output;
     struct strbuf password;               /* with NEED_PLAIN_CHECK; wiped by the next call */
     enum hashed_token_kind token;         /* with NEED_TOKEN, and for sasl_exchange_proves() */
-    uint8_t proof[HASHED_TOKEN_KEY_SIZE]; /* the same */
+    uint8_t proof[HASHED_TOKEN_KEY_SIZE]; /* likewise */
     const char *why;                      /* constant sentence, or NULL */
     enum sasl_condition condition;
     bool is_guess;     /* this FAILURE was a wrong password or proof: count it */
@@ -117,7 +117,7 @@ void sasl_exchange_done(struct sasl_exchange *x);
  * empty one (RFC 6120, 6.4.2). */
 enum sasl_exchange_action sasl_exchange_begin(struct sasl_exchange *x, struct span mechanism,
                                               struct span initial);
-/* The same for a mechanism of the list of tokens (XEP-0484). */
+/* The same for a token mechanism (XEP-0484). */
 enum sasl_exchange_action sasl_exchange_begin_token(struct sasl_exchange *x,
                                                     struct span mechanism, struct span initial);
 
@@ -130,9 +130,9 @@ enum sasl_exchange_action sasl_exchange_respond(struct sasl_exchange *x, struct 
 /* <abort/> */
 enum sasl_exchange_action sasl_exchange_abort(struct sasl_exchange *x);
 
-/* Answers NEED_CREDENTIALS number `question`. verdict: RIGHT with a verifier of x->kind (for
- * an unknown user a fake one, scram_verifier_fake()), DISABLED the same, or UNAVAILABLE (then
- * NULL). nonce: fresh random bytes. */
+/* Answers NEED_CREDENTIALS number `question`. verdict: RIGHT or DISABLED with a verifier of
+ * x->kind (for an unknown user a fake one, scram_verifier_fake()), or UNAVAILABLE with NULL.
+ * nonce: fresh random bytes. */
 enum sasl_exchange_action sasl_exchange_credentials(
     struct sasl_exchange *x, uint64_t question, enum sasl_exchange_verdict verdict,
     const struct scram_verifier *verifier, const uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE]);
@@ -148,15 +148,15 @@ enum sasl_exchange_action sasl_exchange_bearer(struct sasl_exchange *x, uint64_t
                                                enum sasl_exchange_verdict verdict,
                                                struct span user, const char *why);
 
-/* With NEED_TOKEN: whether the proof is that of a token with this key. */
+/* With NEED_TOKEN: whether the proof matches a token with this key. */
 bool sasl_exchange_proves(const struct sasl_exchange *x,
                           const uint8_t key[HASHED_TOKEN_KEY_SIZE]);
 
-/* Answers NEED_TOKEN number `question`. key: the token's when the verdict is RIGHT. */
+/* Answers NEED_TOKEN number `question`. key: the token's key if the verdict is RIGHT. */
 enum sasl_exchange_action sasl_exchange_token(struct sasl_exchange *x, uint64_t question,
                                               enum sasl_exchange_verdict verdict,
                                               const uint8_t key[HASHED_TOKEN_KEY_SIZE]);
 
-/* XEP-0474, 5.1: base64 of the hash over exactly what this stream was offered; appended. */
+/* Appends the base64 downgrade protection hash of this stream's offer (XEP-0474, 5.1). */
 void sasl_exchange_downgrade_hash(const struct sasl_exchange *x, enum scram_verifier_kind kind,
                                   struct strbuf *out);

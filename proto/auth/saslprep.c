@@ -7,7 +7,7 @@
 #include "base/util/err.h"
 #include "base/util/utf8.h"
 
-/* Printable ASCII is its own preparation. */
+/* SASLprep leaves printable ASCII unchanged. */
 static bool is_prepared_password(struct span text)
 {
     for (size_t i = 0; i < text.size; i++)

@@ -22,5 +22,6 @@ struct saslprep_text {
  */
 #define SASLPREP_MIXED_DIRECTION ERR_PROTOCOL
 
-/* Returns 0; ERR_INVALID: empty, not UTF-8, or a forbidden character; ERR_TOO_BIG; or that. */
+/* Returns 0; ERR_INVALID if the text is empty, is not UTF-8 or has a forbidden character;
+ * ERR_TOO_BIG; or SASLPREP_MIXED_DIRECTION. */
 int saslprep_apply(struct span text, struct saslprep_text *ret_text);

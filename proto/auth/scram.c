@@ -9,14 +9,14 @@
 #include "base/util/err.h"
 #include "base/util/utf8.h"
 
-/* Malformed, with the sentence that says how. */
+/* Fails with malformed-request and the given reason. */
 static int scram_refused(struct scram *s, const char *why)
 {
     s->why = why;
     return SASL_CONDITION_MALFORMED_REQUEST;
 }
 
-/* Takes the field before the next comma off `rest`; false when there is no comma. */
+/* Removes the field before the next comma from `rest`. False if there is no comma. */
 static bool scram_take_field(struct span *rest, struct span *ret_field)
 {
     const size_t size = span_index(*rest, ',');
@@ -64,7 +64,7 @@ static bool is_scram_nonce(struct span nonce)
     return nonce.size > 0;
 }
 
-/* An extension we do not know must still look like one, and may not be mandatory. */
+/* An unknown extension must be well-formed and must not be mandatory (`m=`). */
 static bool is_scram_extension(struct span field)
 {
     if (field.size < 3 || field.ptr[1] != '=')
@@ -75,7 +75,7 @@ static bool is_scram_extension(struct span field)
            utf8_is_valid(field);
 }
 
-/* gs2-cbind-flag against what was offered (RFC 5802, 6). */
+/* Checks gs2-cbind-flag against the offer (RFC 5802, 6). */
 static int scram_check_flag(struct scram *s, struct span flag)
 {
     if (span_has_prefix(flag, SPAN("p="))) {
@@ -157,7 +157,7 @@ void scram_challenge(struct scram *s, const struct scram_verifier *verifier, str
     strbuf_add(out, strbuf_span(&s->server_first));
 }
 
-/* c= must be the GS2 header of the first message and our own view of the channel. */
+/* c= must be the GS2 header of the first message plus the server's channel binding data. */
 static int scram_check_binding(struct scram *s, struct span encoded)
 {
     CLEANUP(strbuf_done) struct strbuf got = {0};
@@ -238,7 +238,7 @@ int scram_finish(struct scram *s, struct span client_final, struct strbuf *out)
     strbuf_add(&auth_message, covered);
     if (!is_proof_right(s, strbuf_span(&auth_message), (const uint8_t *)proof.data)) {
         s->is_wrong_proof = true;
-        s->why = NULL; /* of a wrong password no more is said than that */
+        s->why = NULL; /* give no detail about a wrong password */
         return SASL_CONDITION_NOT_AUTHORIZED;
     }
     uint8_t signature[SCRAM_VERIFIER_KEY_MAX];

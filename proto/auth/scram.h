@@ -27,7 +27,7 @@
 struct scram_terms {
     enum scram_verifier_kind kind;
     bool is_plus;                               /* the mechanism's name ends in -PLUS */
-    bool was_plus_offered;                      /* some -PLUS stood in the list */
+    bool was_plus_offered;                      /* some -PLUS mechanism was offered */
     const struct channel_binding_set *bindings; /* borrowed until scram_done() */
 };
 
@@ -37,7 +37,7 @@ struct scram {
     struct strbuf gs2_header;
     struct strbuf client_first_bare;
     struct strbuf server_first;
-    struct strbuf nonce;   /* the client's, then both */
+    struct strbuf nonce;   /* the client's part, later with the server's */
     struct strbuf user;    /* as sent, unescaped, not prepared */
     struct strbuf authzid; /* empty: none */
     struct scram_verifier verifier;

@@ -53,7 +53,7 @@ bool scram_verifier_is_sound(const struct scram_verifier *v)
            v->iterations <= SCRAM_VERIFIER_ITERATIONS_MAX;
 }
 
-/* What is left when the salted password is there (RFC 5802, 3). */
+/* Derives StoredKey and ServerKey from SaltedPassword (RFC 5802, 3). */
 static void verifier_make_keys(const uint8_t *salted, struct scram_verifier *v)
 {
     uint8_t client_key[PBKDF2_OUT_MAX];
@@ -64,7 +64,7 @@ static void verifier_make_keys(const uint8_t *salted, struct scram_verifier *v)
     OPENSSL_cleanse(client_key, sizeof(client_key));
 }
 
-/* At most PBKDF2_MANY of them. */
+/* Derives at most PBKDF2_MANY verifiers. */
 static void verifier_derive_some(enum scram_verifier_kind kind, struct scram_verifier_ask *asks,
                                  size_t count, uint32_t iterations)
 {
@@ -88,7 +88,7 @@ static void verifier_derive_some(enum scram_verifier_kind kind, struct scram_ver
             span_of(prepared[sound].bytes, prepared[sound].size), asks[i].salt, salted[sound]};
         sound++;
     }
-    if (sound > 0) /* else the kind may be none */
+    if (sound > 0) /* otherwise the kind may be invalid */
         pbkdf2_derive_many(verifier_kinds[kind].hash, passwords, sound, iterations);
     for (size_t i = 0; i < sound; i++)
         verifier_make_keys(salted[i], verifiers[i]);
@@ -147,7 +147,8 @@ void scram_verifier_fake(enum scram_verifier_kind kind, struct span key, struct 
     fake_bytes(key, user, &made, 's', bytes);
     memcpy(made.salt, bytes, made.salt_size);
     fake_bytes(key, user, &made, 'k', bytes);
-    memcpy(made.stored_key, bytes, scram_verifier_key_size(kind)); /* nobody sees either */
+    /* Neither key is ever sent. */
+    memcpy(made.stored_key, bytes, scram_verifier_key_size(kind));
     memcpy(made.server_key, bytes, scram_verifier_key_size(kind));
     *ret_verifier = made;
 }

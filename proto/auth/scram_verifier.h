@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* SCRAM verifier: what is stored of a password (RFC 5802, 5803, 7677), enough to check a
- * proof or a plain password, not enough to sign in with.
+/* SCRAM verifier: the stored form of a password (RFC 5802, 5803, 7677). It suffices to check a
+ * proof or a plain password, but not to log in.
  *
- * Plain data, copied freely; wipe it with scram_verifier_wipe(). Deriving and matching
- * take milliseconds: on the pool, never on a loop. Randomness (salt) is passed in.
+ * Plain data that may be copied; wipe it with scram_verifier_wipe(). Deriving and matching take
+ * milliseconds, so run them on the pool, never on a loop. The caller supplies the salt.
  * Threads: any; no state. */
 #pragma once
 
@@ -21,15 +21,14 @@ enum scram_verifier_kind {
 
 #define SCRAM_VERIFIER_KINDS          3
 #define SCRAM_VERIFIER_KEY_MAX        64
-#define SCRAM_VERIFIER_SALT_SIZE      16 /* of the salts we make */
+#define SCRAM_VERIFIER_SALT_SIZE      16 /* of generated salts */
 #define SCRAM_VERIFIER_SALT_MAX       64
 #define SCRAM_VERIFIER_ITERATIONS_MIN 4096 /* RFC 7677, 4 */
-#define SCRAM_VERIFIER_ITERATIONS_MAX                                                          \
-    1000000                             /* 0.1 to 0.4 s: beyond lies denial of service         \
-                                         */
-#define SCRAM_VERIFIER_ITERATIONS 10000 /* default */
+/* Takes 0.1 to 0.4 s; more would allow denial of service. */
+#define SCRAM_VERIFIER_ITERATIONS_MAX 1000000
+#define SCRAM_VERIFIER_ITERATIONS     10000 /* default */
 
-/* One bit a kind, for sets of kinds. */
+/* One bit per kind, for sets of kinds. */
 #define SCRAM_VERIFIER_BIT(kind) (1U << (kind))
 #define SCRAM_VERIFIER_ALL       (2U | 4U | 8U)
 
@@ -70,10 +69,10 @@ struct scram_verifier_ask {
 void scram_verifier_derive_many(enum scram_verifier_kind kind, struct scram_verifier_ask *asks,
                                 size_t count, uint32_t iterations);
 
-/* Whether this is the password. Takes as long as deriving. */
+/* Whether the password matches the verifier. Takes as long as deriving. */
 bool scram_verifier_matches(const struct scram_verifier *v, struct span password);
 
-/* Whether numbers and sizes are in range; for records that come from elsewhere. */
+/* Whether numbers and sizes are in range; for imported records. */
 bool scram_verifier_is_sound(const struct scram_verifier *v);
 
 /* Makes a fake verifier for an unknown user. The salt is the same for the same key, user, kind

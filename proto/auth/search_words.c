@@ -14,7 +14,7 @@ static bool search_words_is_letter(char c)
 static void search_words_add_one(struct search_words *w, struct span word, struct arena *arena)
 {
     struct address_part storage;
-    struct span folded; /* as names of users are */
+    struct span folded; /* like a user name */
     if (address_local(word, &storage, &folded) < 0 || folded.size == 0)
         return;
     folded = utf8_cut(folded, SEARCH_WORDS_SIZE_MAX);

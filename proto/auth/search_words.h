@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The words by which the user search finds a person, folded like the local part of an address.
- * Pure; the words live in the arena. */
+/* The words under which the user search indexes a person, folded like the local part of an
+ * address. Pure; the words live in the arena. */
 #pragma once
 
 #include "base/util/arena.h"
@@ -8,7 +8,7 @@
 
 enum {
     SEARCH_WORDS_MAX = 16,
-    SEARCH_WORDS_SIZE_MAX = 64, /* bytes; a longer word is found by its beginning */
+    SEARCH_WORDS_SIZE_MAX = 64, /* bytes; a longer word is truncated */
 };
 
 struct search_words {
@@ -16,5 +16,5 @@ struct search_words {
     size_t count;
 };
 
-/* Adds the words of a text that are not there yet, as long as there is room. */
+/* Adds the new words of a text, as long as there is room. */
 void search_words_add(struct search_words *w, struct span text, struct arena *arena);

@@ -37,7 +37,7 @@ static struct span digest_hash(enum sip_digest_algorithm algorithm, const struct
     }
     if (EVP_Digest(text.data, text.size, hash, &size,
                    algorithm == SIP_DIGEST_MD5 ? EVP_md5() : EVP_sha256(), NULL) != 1)
-        size = 0; /* FIPS mode has no MD5; nothing verifies then */
+        size = 0; /* FIPS mode has no MD5; verification then fails */
     return hex_write(span_of(hash, size), ret_hex);
 }
 
@@ -178,7 +178,8 @@ int sip_digest_parse(struct span value, struct arena *arena, struct sip_digest *
 
 /* ---- Nonces ----------------------------------------------------------------------------- */
 
-/* The input has a fixed layout and the hash is truncated, so it cannot be extended. */
+/* Computes a nonce's MAC. The input has a fixed layout and the hash is truncated, which rules
+ * out length extension. */
 static void digest_sign(const uint8_t key[SIP_DIGEST_KEY_SIZE], struct span client,
                         const char *stamp, char ret_hex[SIP_DIGEST_HEX_MAX])
 {

@@ -42,7 +42,7 @@ struct span sip_digest_ha1(enum sip_digest_algorithm algorithm, struct span user
  * another scheme or an unknown algorithm, or ERR_PROTOCOL. */
 int sip_digest_parse(struct span value, struct arena *arena, struct sip_digest *ret_digest);
 
-/* Whether the response is right. The comparison takes constant time. */
+/* Whether the digest response is correct. The comparison takes constant time. */
 bool sip_digest_verify(const struct sip_digest *digest, struct span method, struct span ha1);
 
 /* Makes a nonce for the client at an IP address. issued: seconds since 1970. */

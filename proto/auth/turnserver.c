@@ -24,7 +24,7 @@ static const struct {
     {"turns", "tcp", 5349, true},
 };
 
-/* ":port", or nothing: then *port stays. */
+/* Parses ":port". An empty text leaves *port unchanged. */
 static int turnserver_parse_port(struct span text, uint32_t *port)
 {
     uint32_t number = 0;
@@ -95,8 +95,8 @@ bool turnserver_is_restricted(const struct turnserver *s)
     return false;
 }
 
-/* A TURN server sees the name, and so does whoever listens: it tells users apart, for quotas,
- * and names none. */
+/* The TURN server and any eavesdropper see the user name. It is a keyed hash, which
+ * distinguishes users for quotas without identifying them. */
 void turnserver_make_credentials(struct span secret, struct span user, uint64_t expires_us,
                                  struct turnserver_credentials *ret_credentials)
 {

@@ -17,8 +17,8 @@ struct turnserver {
     uint32_t port;
 };
 
-/* Reads "turn:turn.example:3478?transport=udp"; port and transport have defaults, an IPv6
- * address stands in brackets. Returns 0 or ERR_INVALID. */
+/* Parses "turn:turn.example:3478?transport=udp". Port and transport have defaults; an IPv6
+ * address is in brackets. Returns 0 or ERR_INVALID. */
 int turnserver_parse(struct span uri, struct turnserver *ret_server);
 
 /* Whether the server needs credentials. */

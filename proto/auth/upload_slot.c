@@ -9,7 +9,7 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 
-enum { SLOT_DIGITS_MAX = 12 }; /* of a time: till the year 33658 */
+enum { SLOT_DIGITS_MAX = 12 }; /* digits of a time; enough until the year 33658 */
 
 static bool slot_is_plain(char c)
 {
@@ -29,7 +29,7 @@ void upload_slot_path(struct span id, struct span name, struct strbuf *out)
     strbuf_add_text(out, UPLOAD_SLOT_PATH);
     strbuf_add(out, id);
     strbuf_add_byte(out, '/');
-    if (name.size > UPLOAD_SLOT_NAME_MAX) /* its end says what it is */
+    if (name.size > UPLOAD_SLOT_NAME_MAX) /* keep the end, which has the extension */
         name = span_from(name, name.size - UPLOAD_SLOT_NAME_MAX);
     for (size_t i = 0; i < name.size; i++) {
         const char c = name.ptr[i];
@@ -47,7 +47,7 @@ static char slot_lower(char c)
     return (char)(c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c);
 }
 
-/* "text/plain" of "Text/Plain; charset=utf-8". */
+/* Appends the normalized media type: "Text/Plain; charset=utf-8" becomes "text/plain". */
 static void slot_add_type(struct span type, struct strbuf *out)
 {
     type = span_first(type, span_index(type, ';'));
@@ -122,7 +122,7 @@ bool upload_slot_allows(struct span query, struct upload_slot *slot, uint64_t no
         return false;
     slot_sign(slot, slot->type, key, wanted);
     bool is_right = CRYPTO_memcmp(wanted, given.ptr, sizeof(wanted)) == 0;
-    slot_sign(slot, SPAN(""), key, wanted); /* no type was asked for */
+    slot_sign(slot, SPAN(""), key, wanted); /* a slot requested without a type */
     is_right |= CRYPTO_memcmp(wanted, given.ptr, sizeof(wanted)) == 0;
     return is_right;
 }

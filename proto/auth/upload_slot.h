@@ -27,13 +27,13 @@ struct upload_slot {
     struct span id;   /* UPLOAD_SLOT_ID_SIZE digits, lower case */
     uint64_t until_s; /* since 1970 */
     uint64_t size;    /* bytes of the file */
-    struct span type; /* as asked for; empty: any. Parameters do not count */
+    struct span type; /* as requested; empty: any. Parameters are ignored */
 };
 
 /* Derives the slot key from a secret that also has other uses. */
 void upload_slot_key(struct span secret, uint8_t ret_key[UPLOAD_SLOT_KEY_SIZE]);
 
-/* Adds the path: id and name, which is cut from the front when it is too long. */
+/* Appends the path: id and name. A name that is too long loses its beginning. */
 void upload_slot_path(struct span id, struct span name, struct strbuf *out);
 
 /* Appends the query that authorizes the upload. */

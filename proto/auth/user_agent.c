@@ -6,7 +6,7 @@
 #include "base/util/cleanup.h"
 #include "proto/auth/address.h"
 
-enum { USER_AGENT_SUFFIX_SIZE = 8 }; /* bytes: 16 digits tell the clients of one user apart */
+enum { USER_AGENT_SUFFIX_SIZE = 8 }; /* bytes; 16 hex digits distinguish a user's clients */
 
 static void user_agent_hash(const char *purpose, struct span user, struct span id,
                             uint8_t ret_hash[SHA256_DIGEST_LENGTH])

@@ -13,7 +13,7 @@
 
 #define USER_AGENT_KEY_SIZE 16
 #define USER_AGENT_ID_MAX   256 /* bytes; it should be a UUID */
-#define USER_AGENT_TAG_MAX  64  /* bytes of a client's name for itself in a resource */
+#define USER_AGENT_TAG_MAX  64  /* bytes of the client's tag in a resource */
 
 /* user: prepared bare address. */
 void user_agent_key(struct span user, struct span id, uint8_t ret_key[USER_AGENT_KEY_SIZE]);

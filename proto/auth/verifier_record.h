@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Verifier record: SCRAM verifiers as the store keeps them (Verifier of store.proto), and
- * the way from a new password to the records of a UserPut.
+/* SCRAM verifiers in their stored form (Verifier of store.proto), and deriving the records of a
+ * UserPut from a new password.
  *
  *     entropy_fill(salts); verifier_record_derive(password, ..., &set)   on the pool
  *     put.verifiers = set.pointers; put.n_verifiers = set.count;
  *
- * Pure; any thread. A set points into itself: it is not copied or moved. */
+ * Pure; any thread. A set points into itself, so do not copy or move it. */
 #pragma once
 
 #include "presenced/store/v1/store.pb-c.h"
@@ -34,8 +34,8 @@ void verifier_record_fill(const struct scram_verifier *v, Store__Verifier *ret_r
 /* ERR_CORRUPT if the record is invalid. */
 int verifier_record_read(const Store__Verifier *record, struct scram_verifier *ret_verifier);
 
-/* The verifier of a kind among a user's records: 1 found, 0 there is none (or only one that
- * cannot be read). */
+/* Finds the verifier of a kind among a user's records. Returns 1 if found, 0 if there is none
+ * or it cannot be read. */
 int verifier_record_find(Store__Verifier *const *records, size_t count,
                          enum scram_verifier_kind kind, struct scram_verifier *ret_verifier);
 

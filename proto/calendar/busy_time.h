@@ -19,7 +19,7 @@ struct busy_time_period {
     int64_t start_s, end_s;
 };
 
-/* Set the window and zero the rest. The periods are in order and do not touch. */
+/* Set the window and zero the rest. The periods are sorted and neither overlap nor adjoin. */
 struct busy_time {
     struct busy_time_period window;
     struct busy_time_period periods[BUSY_TIME_PERIODS_MAX];

@@ -27,7 +27,7 @@ enum freebusy_state {
     FREEBUSY_FAILED,
 };
 
-/* A mailbox that is neither read nor has an error was not asked for: poll it again. */
+/* A mailbox with neither a result nor an error was not queried: poll it again. */
 struct freebusy_mailbox {
     const char *address, *user_id; /* input */
     struct busy_time busy;
@@ -77,10 +77,10 @@ struct freebusy {
     enum freebusy_state state;
     struct freebusy_request request;
     const char *error;      /* for the states that concern the server */
-    uint32_t retry_after_s; /* 0: the server named no time */
+    uint32_t retry_after_s; /* 0: the server gave no delay */
     struct arena arena;     /* holds secrets: the caller wipes it */
 
-    /* The protocol's. */
+    /* Used by the protocol. */
     const struct freebusy_protocol *protocol;
     size_t request_count;
     bool is_asking_token, has_new_token;
@@ -107,6 +107,6 @@ const char *freebusy_error(struct freebusy *poll, const char *format, ...)
 /* The "https://HOST[:PORT]" of a URL; empty if it has none, or has user information. */
 struct span freebusy_origin(const char *url);
 
-/* A link in a response (a URL or an absolute path) as a URL in the arena. NULL if it leaves the
- * origin of the request, which alone may see the credentials. */
+/* Resolves a link in a response (a URL or an absolute path) to a URL in the arena. NULL if it
+ * leaves the request's origin, because no other origin may see the credentials. */
 const char *freebusy_resolve(struct freebusy *poll, struct span link);

@@ -43,8 +43,8 @@ static void caldav_begin(struct freebusy *poll)
                                     "<c:schedule-calendar-transp/></d:prop></d:propfind>"));
 }
 
-/* Asks only for the properties that decide the busy time; a server may send more. The range is
- * a day wider on both sides, because the server may place floating times in another zone. */
+/* Requests only the properties that determine the busy time; a server may send more. The range
+ * is a day wider on both sides, because the server may place floating times in another zone. */
 static void caldav_ask_events(struct freebusy *poll)
 {
     static const char *const properties[] = {"UID",    "DTSTART", "DTEND",   "DURATION",

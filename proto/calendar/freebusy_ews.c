@@ -47,7 +47,7 @@ static void ews_begin(struct freebusy *poll)
     }
     xml_builder_close(&b);
     xml_builder_open(&b, "t:FreeBusyViewOptions");
-    xml_builder_open(&b, "t:TimeWindow"); /* whole days, as Microsoft's own client asks */
+    xml_builder_open(&b, "t:TimeWindow"); /* whole days, like Microsoft's own client */
     xml_builder_leaf(&b, "t:StartTime",
                      busy_time_format(first_day * BUSY_TIME_DAY_S, false, time));
     xml_builder_leaf(&b, "t:EndTime",

@@ -19,7 +19,7 @@ enum {
     GRAPH_SLOT_MINUTES = 60,    /* of availabilityView, which is not read */
 };
 
-/* "" if it is missing or no string. */
+/* "" if it is missing or not a string. */
 static const char *graph_text(const json_t *object, const char *key)
 {
     const char *text = json_string_value(json_object_get(object, key));

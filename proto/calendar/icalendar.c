@@ -28,7 +28,7 @@ struct icalendar_object {
     struct busy_time *busy;
     icalcomponent *root;
     icaltimezone *default_zone;
-    /* Set of start times that EXDATE or RECURRENCE-ID take from the series. An object has one
+    /* Set of start times that EXDATE or RECURRENCE-ID remove from the series. An object has one
      * UID (RFC 4791, 4.1). */
     struct hashmap excluded;
 };
@@ -48,7 +48,7 @@ struct icalendar_event {
 
 static icaltimezone *icalendar_system_zone(const char *name)
 {
-    /* libical makes a file name of it. */
+    /* libical uses the name as a file name. */
     static const char allowed[] =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/_+-";
     return name[strspn(name, allowed)] ? NULL : icaltimezone_get_builtin_timezone(name);
@@ -331,8 +331,8 @@ static char *icalendar_next_line(char *line, size_t size, void *arg)
     return count ? line : NULL;
 }
 
-/* Line by line, to count the components. It stops at the object's end, because libical writes
- * to stderr about an END without a BEGIN. */
+/* Parses line by line, to count the components. Stops at the object's end, because libical
+ * writes to stderr about an END without a BEGIN. */
 static const char *icalendar_parse(const char *text, icalcomponent **ret_root)
 {
     size_t count = 0;

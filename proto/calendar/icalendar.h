@@ -18,7 +18,7 @@ struct icalendar_reader {
     size_t work; /* 0 at first; limits the occurrences of all objects together */
 };
 
-/* Adds the object's busy time. Returns NULL, or a static text that says what is wrong. */
+/* Adds the object's busy time. Returns NULL or a static error text. */
 const char *icalendar_read(struct icalendar_reader *reader, const char *text,
                            struct busy_time *busy);
 

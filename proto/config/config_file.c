@@ -46,7 +46,7 @@ static yaml_node_t *config_file_node(struct config_file_reader *r, int id)
     return yaml_document_get_node(&r->document, id);
 }
 
-/* An unquoted null is the empty text. NULL after a refusal. */
+/* An unquoted null is the empty string. NULL after an error. */
 static char *config_file_text(struct config_file_reader *r, const yaml_node_t *n,
                               const char *what)
 {
@@ -88,7 +88,7 @@ static bool config_file_each_pair(struct config_file_reader *r, const yaml_node_
     return is_good;
 }
 
-/* A list of values; one value is a list of one. NULL after a refusal. */
+/* A list of values; a single value is a list of one. NULL after an error. */
 static char **config_file_list(struct config_file_reader *r, const yaml_node_t *n,
                                const char *what, size_t *ret_count)
 {
@@ -207,7 +207,7 @@ static bool config_file_group_key(struct config_file_reader *r, char *key, yaml_
            config_file_refuse(r, value, "fallback_seconds must be a positive number or manual");
 }
 
-/* Prepends it; config_file_section() restores the order. NULL after a refusal. */
+/* Prepends an item; config_file_section() restores the order. NULL after an error. */
 static struct config_file_item *config_file_add(struct config_file_reader *r,
                                                 struct config_file_section *section,
                                                 const yaml_node_t *n)
@@ -335,7 +335,7 @@ static void config_file_start(yaml_parser_t *parser, struct span text)
                                  text.size);
 }
 
-/* libyaml's time is quadratic in the depth, so that is limited before a document is loaded. */
+/* libyaml's time is quadratic in the nesting depth, so the depth is checked before loading. */
 static bool config_file_is_shallow(struct span text, struct strbuf *why)
 {
     yaml_parser_t parser;

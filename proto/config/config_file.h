@@ -38,7 +38,7 @@ struct config_file_item {
     struct config_file_reference *references;
 };
 
-/* A top-level key that lists things, even if there are none. */
+/* A top-level key with a list of items, which may be empty. */
 struct config_file_section {
     struct config_file_section *next;
     const char *name; /* "settings", "groups" or a kind's noun */
@@ -57,5 +57,5 @@ struct config_file_cluster {
 int config_file_parse(struct span text, struct arena *arena,
                       struct config_file_cluster **ret_clusters, struct strbuf *why);
 
-/* The word for a GroupMode. */
+/* The name of a GroupMode. */
 const char *config_file_group_mode(Presenced__Admin__V1__GroupMode mode);

@@ -4,5 +4,6 @@
 
 #include "proto/config/config_file.h"
 
-/* Appends it, beginning with "---". Of the connection it writes only the domain. */
+/* Appends the document, beginning with "---". The domain is the only connection field
+ * written. */
 void config_writer_cluster(const struct config_file_cluster *cluster, struct strbuf *out);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The path prefix with which a client outside addresses a server through an edge proxy, as
+/* The path prefix with which an external client addresses a server through an edge proxy, as
  * Cisco's Expressway defines it: "/" and base64 of "DOMAIN" or "DOMAIN/SCHEME/HOST/PORT". The
  * padding is optional. Pure. */
 #pragma once

@@ -11,7 +11,7 @@ struct h2_client {
     nghttp2_session *session;
     struct h2_client_events events;
     struct h2_request *requests;
-    bool is_busy;    /* inside nghttp2, or fetching: do not call out for output */
+    bool is_busy;    /* inside nghttp2 or fetching: suppress wrote() */
     bool is_leaving; /* no more requests */
 };
 
@@ -21,7 +21,7 @@ struct h2_request {
     const struct h2_request_events *events; /* NULL: cancelled */
     void *arg;
     int32_t id;
-    bool is_whole; /* all of the answer has come */
+    bool is_whole; /* the response is complete */
     struct httpmsg answer;
     struct h2_transfer body;
 };
@@ -49,7 +49,7 @@ static void h2_client_end(struct h2_request *r, int rc)
     free(r);
 }
 
-/* ---- What nghttp2 tells --------------------------------------------------------------- */
+/* ---- nghttp2 callbacks ------------------------------------------------------------------- */
 
 static int h2_client_on_field(nghttp2_session *session, const nghttp2_frame *frame,
                               const uint8_t *name, size_t name_size, const uint8_t *value,
@@ -74,7 +74,7 @@ static int h2_client_on_body(nghttp2_session *session, uint8_t flags, int32_t id
     return 0;
 }
 
-/* The answer may end before the request does: nothing more is sent then. */
+/* If the response ends before the request does, the rest of the request is not sent. */
 static int h2_client_on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
     struct h2_client *c = user;
@@ -198,7 +198,7 @@ struct h2_request *h2_client_request(struct h2_client *c, const struct httpmsg_f
     c->requests = r;
     const nghttp2_data_provider provider = h2_transfer_provider(&r->body);
     r->id = nghttp2_submit_request(c->session, NULL, head, count, &provider, r);
-    if (r->id < 0) { /* after a billion requests the numbers are used up */
+    if (r->id < 0) { /* stream IDs run out after a billion requests */
         r->events = NULL;
         h2_client_end(r, ERR_CLOSED);
         c->is_leaving = true;

@@ -18,9 +18,9 @@ struct h2_client;  /* opaque */
 struct h2_request; /* opaque */
 
 enum {
-    H2_CLIENT_WINDOW = 4 * 1024 * 1024,      /* flow control of each answer */
-    H2_CLIENT_WINDOW_ALL = 16 * 1024 * 1024, /* and of all together */
-    H2_CLIENT_FIELDS_MAX = 16                /* of a request */
+    H2_CLIENT_WINDOW = 4 * 1024 * 1024,      /* flow control window of each response */
+    H2_CLIENT_WINDOW_ALL = 16 * 1024 * 1024, /* and of the connection */
+    H2_CLIENT_FIELDS_MAX = 16                /* per request */
 };
 
 /* Filled in by the connection's owner. */
@@ -32,7 +32,8 @@ struct h2_client_events {
 
 /* Filled in by the requester; borrowed until ended(). */
 struct h2_request_events {
-    void (*received)(struct h2_request *r, struct span bytes, void *arg); /* of its body */
+    /* A chunk of the body. */
+    void (*received)(struct h2_request *r, struct span bytes, void *arg);
     /* The request ended and r is freed. rc 0: the response is complete; its fields are the
      * headers, including ":status", and the trailers. ERR_PROTOCOL: the server aborted it.
      * ERR_CLOSED: the connection ended first. */
@@ -42,13 +43,13 @@ struct h2_request_events {
 /* events is copied. Queues our preface and SETTINGS. */
 struct h2_client *h2_client_new(const struct h2_client_events *events);
 
-/* Ends all requests. NULL is fine. */
+/* Ends all requests. Accepts NULL. */
 void h2_client_free(struct h2_client *c);
 
-/* Takes bytes. Returns 0, or ERR_PROTOCOL: close. */
+/* Feeds received bytes. Returns 0, or ERR_PROTOCOL if the connection must be closed. */
 int h2_client_receive(struct h2_client *c, struct span bytes);
 
-/* Adds a bounded piece of output; call it again when that went out. Returns 0 or
+/* Appends a bounded chunk of output; call again once that is sent. Returns 0 or
  * ERR_PROTOCOL. */
 int h2_client_fetch(struct h2_client *c, struct strbuf *out);
 
@@ -59,15 +60,15 @@ bool h2_client_is_done(const struct h2_client *c);
 void h2_client_ping(struct h2_client *c);
 
 /* Begins a request; fields include ":method", ":scheme", ":path" and ":authority" (copied, at
- * most H2_CLIENT_FIELDS_MAX). Its body follows by h2_client_send() until h2_client_finish().
- * NULL: this connection takes no more requests, open another. */
+ * most H2_CLIENT_FIELDS_MAX). Send its body with h2_client_send() and end it with
+ * h2_client_finish(). Returns NULL if this connection takes no more requests; open another. */
 struct h2_request *h2_client_request(struct h2_client *c, const struct httpmsg_field *fields,
                                      size_t count, const struct h2_request_events *events,
                                      void *arg);
 void h2_client_send(struct h2_request *r, struct span bytes);
 void h2_client_finish(struct h2_request *r);
 
-/* Bytes of its body that were not fetched yet: the server or the wire is slow. */
+/* Body bytes not fetched yet, because the server or the network is slow. */
 size_t h2_client_queued(const struct h2_request *r);
 
 /* Cancels the request and frees r; ended() is not called. */

@@ -16,7 +16,7 @@ struct h2_session {
     size_t bodies_size; /* of all open requests */
     size_t stream_count;
     struct h2_stream *streams;
-    bool is_busy; /* inside nghttp2, or fetching: do not call out for output */
+    bool is_busy; /* inside nghttp2 or fetching: suppress wrote() */
 };
 
 struct h2_stream {
@@ -24,11 +24,11 @@ struct h2_stream {
     struct h2_session *session;
     struct h2_stream *next, **where;
     int32_t id;
-    bool is_requested; /* the handler knows it */
-    bool is_ended;     /* the handler is done with it */
-    bool is_streamed;  /* the handler takes the body as it comes */
-    bool is_whole;     /* all of the request has come */
-    size_t held_size;  /* of a streamed body, bytes that the window still lacks */
+    bool is_requested; /* passed to the handler */
+    bool is_ended;     /* the handler has ended the response */
+    bool is_streamed;  /* the handler streams the body */
+    bool is_whole;     /* the request is complete */
+    size_t held_size;  /* streamed body bytes not yet returned to the window */
     struct h2_transfer output;
 };
 
@@ -62,7 +62,7 @@ static void h2_session_wrote(struct h2_session *s)
         s->events.wrote(s->events.arg);
 }
 
-/* ---- Answering ------------------------------------------------------------------------ */
+/* ---- Responses --------------------------------------------------------------------------- */
 
 enum { ANSWER_FIELDS_MAX = 16 };
 
@@ -158,7 +158,7 @@ static const struct http_exchange_ops h2_ops = {.head = h2_head,
                                                 .queued = h2_queued,
                                                 .head_only = h2_head_only};
 
-/* ---- What nghttp2 tells --------------------------------------------------------------- */
+/* ---- nghttp2 callbacks ------------------------------------------------------------------- */
 
 static int h2_on_begin(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
@@ -243,7 +243,7 @@ static void h2_on_head(struct h2_session *s, struct h2_stream *t)
         m->authority = httpmsg_find(m, "host");
     if (t->is_whole || !s->events.opened)
         return;
-    t->is_requested = true; /* it may be ended from within */
+    t->is_requested = true; /* opened() may end the exchange */
     t->is_streamed = s->events.opened(&t->exchange, s->events.arg);
     t->is_requested = t->is_streamed;
 }
@@ -270,7 +270,8 @@ static int h2_on_frame(nghttp2_session *session, const nghttp2_frame *frame, voi
     return 0;
 }
 
-/* RFC 9113, 8.1: who has answered a request that still goes on tells the peer to stop. */
+/* RFC 9113, 8.1: after a complete response to an incomplete request, RST_STREAM with NO_ERROR
+ * stops the client from sending the rest. */
 static int h2_on_sent(nghttp2_session *session, const nghttp2_frame *frame, void *user)
 {
     (void)user;

@@ -18,28 +18,28 @@
 struct h2_session;
 
 enum {
-    H2_SESSION_STREAMS_MAX = 64,             /* open at a time */
+    H2_SESSION_STREAMS_MAX = 64,             /* concurrent */
     H2_SESSION_BODIES_MAX = 8 * 1024 * 1024, /* bytes of request bodies held at a time */
-    H2_SESSION_WINDOW = 1024 * 1024,         /* flow control, of each stream */
+    H2_SESSION_WINDOW = 1024 * 1024,         /* flow control window of each stream */
 };
 
 /* body_max: bytes of a request's body. events is copied. Queues our SETTINGS. */
 struct h2_session *h2_session_new(size_t body_max, const struct httpmsg_events *events);
 
-/* Cancels what is open. NULL is fine. */
+/* Cancels open requests. Accepts NULL. */
 void h2_session_free(struct h2_session *s);
 
-/* Takes bytes. Returns 0, or ERR_PROTOCOL: send what there is to send and close. */
+/* Feeds received bytes. Returns 0, or ERR_PROTOCOL: send the remaining output and close. */
 int h2_session_receive(struct h2_session *s, struct span bytes);
 
-/* Adds output to out, 256 KiB and a frame at most; call again when that went
- * out. Returns 0 or ERR_PROTOCOL. */
+/* Appends at most 256 KiB plus one frame of output; call again once that is sent. Returns 0 or
+ * ERR_PROTOCOL. */
 int h2_session_fetch(struct h2_session *s, struct strbuf *out);
 
 /* Whether there is no more input or output; if so, close. */
 bool h2_session_is_done(const struct h2_session *s);
 
-/* No new streams from now on (GOAWAY); open ones go on. */
+/* Sends GOAWAY: no new streams are accepted, and open ones continue. */
 void h2_session_shut(struct h2_session *s);
 
 size_t h2_session_stream_count(const struct h2_session *s);

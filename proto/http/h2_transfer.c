@@ -9,7 +9,7 @@
 
 enum {
     CONTINUATIONS_MAX = 8,     /* CVE-2024-28182 */
-    KEPT_SIZE_MAX = 64 * 1024, /* of a buffer that is empty */
+    KEPT_SIZE_MAX = 64 * 1024, /* capacity that an empty buffer may keep */
 };
 
 void h2_transfer_done(struct h2_transfer *t)
@@ -40,7 +40,7 @@ static void transfer_took(struct h2_transfer *t, size_t size)
         strbuf_clear(&t->bytes);
 }
 
-/* nghttp2 asks for the next piece of the body. */
+/* nghttp2 callback: supplies the next chunk of the body. */
 static ssize_t transfer_read(nghttp2_session *session, int32_t id, uint8_t *buffer, size_t size,
                              uint32_t *flags, nghttp2_data_source *source, void *user)
 {
@@ -73,7 +73,7 @@ nghttp2_data_provider h2_transfer_provider(struct h2_transfer *t)
 
 void h2_transfer_add(struct h2_transfer *t, struct span bytes)
 {
-    if (t->sent > t->bytes.size / 2) { /* seldom enough to cost nothing per byte */
+    if (t->sent > t->bytes.size / 2) { /* compact rarely, for amortized O(1) cost */
         strbuf_consume(&t->bytes, t->sent);
         t->sent = 0;
     }
@@ -84,7 +84,7 @@ void h2_transfer_end(struct h2_transfer *t, const struct httpmsg_field *trailers
 {
     assert(count <= H2_TRANSFER_TRAILERS_MAX);
     for (size_t i = 0; i < count; i++) {
-        /* One allocation holds name and value: they outlive the caller's. */
+        /* Copy name and value into one allocation: they must outlive the caller's strings. */
         char *copy = mem_zeroed(trailers[i].name.size + trailers[i].value.size + 1, 1);
         memcpy(copy, trailers[i].name.ptr, trailers[i].name.size);
         if (trailers[i].value.size)
@@ -114,7 +114,7 @@ nghttp2_option *h2_transfer_option(void)
     nghttp2_option_set_max_continuations(option, CONTINUATIONS_MAX);
     nghttp2_option_set_max_settings(option, 32);
     nghttp2_option_set_max_outbound_ack(option, 256);
-    /* Streams that are closed need not be remembered for a priority tree. */
+    /* Closed streams need not be retained for the priority tree. */
     nghttp2_option_set_no_closed_streams(option, 1);
     return option;
 }

@@ -15,25 +15,25 @@ enum {
     H2_TRANSFER_RESETS_BURST = 200,     /* CVE-2023-44487: then 20 a second */
 };
 
-/* The body that we send on one stream. Ready when zeroed. */
+/* The outgoing body of one stream. Initialize to zero. */
 struct h2_transfer {
     struct strbuf bytes;
-    size_t sent; /* of bytes, those that nghttp2 has */
+    size_t sent; /* how much of `bytes` nghttp2 has taken */
     nghttp2_nv trailers[H2_TRANSFER_TRAILERS_MAX];
     size_t trailer_count;
-    bool is_ended;    /* nothing comes behind bytes */
-    bool is_deferred; /* nghttp2 waits for more */
+    bool is_ended;    /* no data follows `bytes` */
+    bool is_deferred; /* nghttp2 is waiting for more data */
 };
 
 void h2_transfer_done(struct h2_transfer *t);
 
-/* For a submit; t is borrowed until the stream closes. */
+/* The data provider for nghttp2_submit_*(); t is borrowed until the stream closes. */
 nghttp2_data_provider h2_transfer_provider(struct h2_transfer *t);
 
 void h2_transfer_add(struct h2_transfer *t, struct span bytes);
 void h2_transfer_end(struct h2_transfer *t, const struct httpmsg_field *trailers, size_t count);
 
-/* Tells nghttp2 that there is more, if it waits. */
+/* Resumes the stream if nghttp2 is waiting for data. */
 void h2_transfer_continue(struct h2_transfer *t, nghttp2_session *session, int32_t id);
 
 static inline size_t h2_transfer_queued(const struct h2_transfer *t)
@@ -47,5 +47,5 @@ nghttp2_nv h2_transfer_field(struct span name, struct span value);
 /* Limits against floods (SETTINGS, PING, CONTINUATION, resets). The caller deletes it. */
 nghttp2_option *h2_transfer_option(void);
 
-/* Adds output, H2_TRANSFER_FETCH_MAX and a frame at most. Returns 0 or ERR_PROTOCOL. */
+/* Appends at most H2_TRANSFER_FETCH_MAX plus one frame of output. Returns 0 or ERR_PROTOCOL. */
 int h2_transfer_fetch(nghttp2_session *session, struct strbuf *out);

@@ -11,8 +11,8 @@
 enum {
     LEADING_LINES_MAX = 4,    /* empty lines before a request (RFC 9112, 2.2) */
     INPUT_SLACK = 64 * 1024,  /* pipelined behind a request that is being served */
-    OVERHEAD_MAX = 16 * 1024, /* chunk sizes, extensions, trailers beyond ... */
-    OVERHEAD_FACTOR = 8       /* ... this many times the body: one-byte chunks pass */
+    OVERHEAD_MAX = 16 * 1024, /* allowed chunk sizes, extensions and trailers ... */
+    OVERHEAD_FACTOR = 8       /* ... plus this times the body, so one-byte chunks pass */
 };
 
 enum http1_phase { PHASE_HEAD, PHASE_BODY, PHASE_SERVING, PHASE_DONE, PHASE_SWITCHED };
@@ -24,20 +24,20 @@ struct http1 {
     llhttp_t parser;
     llhttp_settings_t settings;
     enum http1_phase phase;
-    int leading_lines; /* empty, since the last request */
-    int refusal;       /* HTTP status that a callback found, or 0 */
+    int leading_lines; /* empty lines since the last request */
+    int refusal;       /* HTTP error status set by a callback, or 0 */
     bool is_head_done, is_complete, is_keep_alive, is_receiving, is_continue_due;
     bool is_cancellable;
-    bool is_too_big;  /* the body, to be handed over whole */
-    bool is_taken;    /* it is handed over as it comes */
-    size_t body_size; /* bytes of it so far */
+    bool is_too_big;  /* the body is too large to buffer */
+    bool is_taken;    /* the handler streams the body */
+    size_t body_size; /* body bytes so far */
     struct strbuf in, out;
     size_t body_wire_size; /* bytes of the body phase, framing included */
     struct strbuf target, name, value;
-    bool is_value; /* the last of name and value to grow */
+    bool is_value; /* value, not name, was appended to last */
     int answer_status;
-    bool is_streamed; /* its head is out already, with the length that the handler named */
-    bool is_chunked;  /* the same without a length: the handler asked for chunks */
+    bool is_streamed; /* the response head is sent, with the handler's length */
+    bool is_chunked;  /* the same with chunked encoding instead of a length */
     struct strbuf answer_head, answer_body;
 };
 
@@ -46,7 +46,7 @@ static struct http1 *http1_of(struct http_exchange *x)
     return (struct http1 *)(void *)x;
 }
 
-/* ---- What llhttp tells ---------------------------------------------------------------- */
+/* ---- llhttp callbacks -------------------------------------------------------------------- */
 
 static int http1_flush_field(struct http1 *h)
 {
@@ -89,7 +89,7 @@ static int http1_on_value(llhttp_t *parser, const char *at, size_t size)
     return 0;
 }
 
-/* The methods that we may ever serve; llhttp knows those of RTSP and ICE too. */
+/* The methods that may be served; llhttp also accepts those of RTSP and ICE. */
 static const char *http1_method(const llhttp_t *parser)
 {
     switch (parser->method) {
@@ -114,7 +114,8 @@ static const char *http1_method(const llhttp_t *parser)
     }
 }
 
-/* What llhttp lets pass and we do not. Returns an HTTP status, or 0. */
+/* Rejects requests that llhttp accepts but this server does not. Returns an HTTP status, or
+ * 0. */
 static int http1_judge(struct http1 *h, const llhttp_t *parser)
 {
     struct httpmsg *m = &h->exchange.request;
@@ -163,7 +164,7 @@ static int http1_on_body(llhttp_t *parser, const char *at, size_t size)
     struct http1 *h = parser->data;
     h->body_size += size;
     if (h->is_taken) {
-        if (h->phase == PHASE_BODY) /* else it was answered */
+        if (h->phase == PHASE_BODY) /* otherwise already answered */
             h->events.received(&h->exchange, span_of(at, size), h->events.arg);
         return 0;
     }
@@ -183,17 +184,17 @@ static int http1_on_complete(llhttp_t *parser)
     return HPE_PAUSED;
 }
 
-/* ---- Answering ------------------------------------------------------------------------ */
+/* ---- Responses --------------------------------------------------------------------------- */
 
 static void http1_next(struct http1 *h);
 
-/* RFC 9110, 8.6: with these a length is forbidden, or means something else. */
+/* RFC 9110, 8.6: with 1xx, 204 and 304, Content-Length is forbidden or has another meaning. */
 static bool http1_has_length(int status)
 {
     return status >= 200 && status != 204 && status != 304;
 }
 
-/* The head, with the length of what follows. */
+/* Writes the response head, with Content-Length unless length is empty. */
 static void http1_write_head(struct http1 *h, struct span length)
 {
     strbuf_printf(&h->out, "HTTP/1.1 %d %s\r\n", h->answer_status,
@@ -245,7 +246,7 @@ static void http1_body(struct http_exchange *x, struct span bytes)
     }
 }
 
-/* Returns what follows the answer. */
+/* Writes the rest of the response and returns the next phase. */
 static enum http1_phase http1_write_answer(struct http1 *h)
 {
     char length[24] = "";
@@ -272,7 +273,7 @@ static void http1_end(struct http_exchange *x, const struct httpmsg_field *trail
     h->is_cancellable = false;
     httpmsg_done(&x->request);
     if (h->is_receiving)
-        return; /* the loop of http1_receive() goes on */
+        return; /* the loop in http1_receive() continues */
     if (h->phase == PHASE_HEAD)
         http1_next(h);
     h->events.wrote(h->events.arg);
@@ -298,7 +299,7 @@ static const struct http_exchange_ops http1_ops = {.head = http1_head,
                                                    .reset = http1_reset,
                                                    .queued = http1_queued};
 
-/* A request that cannot be served: its status, and no further one on this connection. */
+/* Responds with an error status and ends the connection. */
 static int http1_refuse(struct http1 *h, int status)
 {
     strbuf_printf(&h->out, "HTTP/1.1 %d %s\r\ncontent-length: 0\r\nconnection: close\r\n\r\n",
@@ -309,8 +310,8 @@ static int http1_refuse(struct http1 *h, int status)
 
 /* ---- Reading -------------------------------------------------------------------------- */
 
-/* The head up to and with its empty line. Returns its size, 0 when more is needed, or a
- * negative HTTP status. Nothing here is left to llhttp's mercy. */
+/* Validates the request head through its empty line, without relying on llhttp. Returns its
+ * size, 0 if more bytes are needed, or a negative HTTP status. */
 static int http1_scan(struct span in)
 {
     size_t line = 0, lines = 0;
@@ -367,7 +368,8 @@ static long http1_feed(struct http1 *h, struct span bytes)
     return -400;
 }
 
-/* Reads a head if it is there. Returns 1 to go on, 0 for more bytes, or an error. */
+/* Reads a request head if it is complete. Returns 1 to continue, 0 if more bytes are needed, or
+ * an error. */
 static int http1_read_head(struct http1 *h)
 {
     while (h->in.size >= 2 && memcmp(h->in.data, "\r\n", 2) == 0) {
@@ -395,7 +397,7 @@ static int http1_read_head(struct http1 *h)
         h->is_cancellable = true;
         h->is_taken = h->events.opened(&h->exchange, h->events.arg);
         if (h->phase != PHASE_BODY)
-            return 1; /* answered: nobody wants the body */
+            return 1; /* already answered; the body is not needed */
         h->is_cancellable = h->is_taken;
     }
     if (h->is_too_big && !h->is_taken)
@@ -429,7 +431,7 @@ static int http1_read_body(struct http1 *h)
     return 1;
 }
 
-/* Reads as far as the buffer and the one request at a time allow. */
+/* Parses the buffered input, serving one request at a time. */
 static int http1_read(struct http1 *h)
 {
     h->is_receiving = true;
@@ -442,7 +444,7 @@ static int http1_read(struct http1 *h)
 
 static void http1_next(struct http1 *h)
 {
-    (void)http1_read(h); /* a refusal is in the output and PHASE_DONE says so */
+    (void)http1_read(h); /* an error leaves its response and PHASE_DONE */
 }
 
 struct http1 *http1_new(size_t body_max, const struct httpmsg_events *events)
@@ -481,7 +483,7 @@ void http1_free(struct http1 *h)
 int http1_receive(struct http1 *h, struct span bytes)
 {
     if (h->phase == PHASE_DONE)
-        return 0; /* nobody reads what follows the end */
+        return 0; /* discard input after the last response */
     if (h->in.size + bytes.size > HTTPMSG_HEAD_MAX + h->body_max + INPUT_SLACK)
         return ERR_TOO_BIG;
     strbuf_add(&h->in, bytes);

@@ -26,20 +26,20 @@ struct http1;
 /* body_max: bytes of a request's body. events is copied. */
 struct http1 *http1_new(size_t body_max, const struct httpmsg_events *events);
 
-/* Cancels what is open. NULL is fine. */
+/* Cancels an open request. Accepts NULL. */
 void http1_free(struct http1 *h);
 
-/* Takes bytes. Returns 0, or ERR_PROTOCOL / ERR_TOO_BIG: a last answer is in the output,
- * send it and close. */
+/* Feeds received bytes. Returns 0, or ERR_PROTOCOL or ERR_TOO_BIG: send the final response in
+ * the output and close. */
 int http1_receive(struct http1 *h, struct span bytes);
 
 /* Changes the body limit, but not below the size already received. */
 void http1_set_body_max(struct http1 *h, size_t body_max);
 
-/* Bytes of the request's body that have come. */
+/* Bytes of the request's body received so far. */
 size_t http1_body_size(const struct http1 *h);
 
-/* The output so far is added to out and forgotten. */
+/* Moves the pending output to out. */
 void http1_fetch(struct http1 *h, struct strbuf *out);
 
 /* Whether to close once the output has been sent. */

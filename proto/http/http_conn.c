@@ -19,7 +19,7 @@ static void http_conn_choose(struct http_conn *c, bool is_h2)
     if (is_h2) {
         c->h2 = h2_session_new(c->body_max, &c->events);
     } else {
-        struct httpmsg_events whole = c->events; /* its handlers stream over HTTP/2 only */
+        struct httpmsg_events whole = c->events; /* handlers stream bodies only over HTTP/2 */
         whole.opened = NULL;
         c->http1 = http1_new(c->body_max, &whole);
     }

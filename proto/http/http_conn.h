@@ -16,25 +16,25 @@
 
 struct http_conn;
 
-/* body_max: bytes of a request's body. alpn: what TLS agreed on, or SPAN_NONE. events is
+/* body_max: bytes of a request's body. alpn: the negotiated protocol, or SPAN_NONE. events is
  * copied. */
 struct http_conn *http_conn_new(size_t body_max, struct span alpn,
                                 const struct httpmsg_events *events);
 
-/* Cancels what is open. NULL is fine. */
+/* Cancels open requests. Accepts NULL. */
 void http_conn_free(struct http_conn *c);
 
-/* Takes bytes. Returns 0; or an error: send what there is to send, then close. */
+/* Feeds received bytes. Returns 0, or an error: send the remaining output, then close. */
 int http_conn_receive(struct http_conn *c, struct span bytes);
 
-/* Adds a bounded piece of output; call it again when that has been sent. Returns 0, or an
- * error: close. */
+/* Appends a bounded chunk of output; call again once that is sent. Returns 0, or an error if
+ * the connection must be closed. */
 int http_conn_fetch(struct http_conn *c, struct strbuf *out);
 
 /* Whether to close once all output has been sent. */
 bool http_conn_is_done(const struct http_conn *c);
 
-/* Whether a request is being served; if not, an idle deadline may close. */
+/* Whether a request is being served; if not, an idle timeout may close the connection. */
 bool http_conn_is_busy(const struct http_conn *c);
 
 /* Graceful shutdown: open requests are answered, new ones are not accepted. */

@@ -3,7 +3,7 @@
 
 #include <stdbool.h>
 
-/* Takes digits off the front; a number that is too large becomes the largest. False: none. */
+/* Consumes leading digits, saturating at UINT64_MAX. False if there are none. */
 static bool range_number(struct span *text, uint64_t *ret_number)
 {
     uint64_t number = 0;
@@ -36,7 +36,7 @@ enum http_range_outcome http_range_parse(struct span field, uint64_t size, uint6
         return HTTP_RANGE_ALL;
     if (has_first ? first >= size : last == 0 || size == 0)
         return HTTP_RANGE_NONE;
-    if (!has_first) { /* the last so many bytes */
+    if (!has_first) { /* a suffix range: the last N bytes */
         *ret_size = last < size ? last : size;
         *ret_from = size - *ret_size;
         return HTTP_RANGE_PART;

@@ -17,7 +17,7 @@ void httpmsg_done(struct httpmsg *m)
 void httpmsg_add_body(struct httpmsg *m, struct span bytes)
 {
     if (m->body.size + bytes.size >= m->body.capacity) {
-        /* strbuf's own growth would leave the former copy behind in freed memory. */
+        /* Grow by hand: realloc() would leave a copy of the body, unwiped, in freed memory. */
         struct strbuf larger = {0};
         (void)strbuf_reserve(&larger, 2 * m->body.size + bytes.size);
         strbuf_add(&larger, strbuf_span(&m->body));
@@ -48,7 +48,7 @@ int httpmsg_add(struct httpmsg *m, struct span name, struct span value)
     return 0;
 }
 
-/* Behind "http://host" of an absolute target (RFC 9112, 3.2.2). */
+/* Strips "http://host" from an absolute target (RFC 9112, 3.2.2). */
 static struct span target_path(struct span target)
 {
     static const struct span schemes[] = {{"http://", 7}, {"https://", 8}};

@@ -27,17 +27,17 @@ struct httpmsg {
     struct arena arena;
     struct span method, authority;
     struct span path;  /* as sent, without the query; begins with '/' or is "*" */
-    struct span query; /* behind the '?'; SPAN_NONE without one */
+    struct span query; /* after the '?'; SPAN_NONE without one */
     struct httpmsg_field *fields;
     size_t field_count;
-    size_t head_size; /* bytes, of names and values and 32 a field (RFC 9113, 6.5.2) */
+    size_t head_size; /* bytes of names and values, plus 32 per field (RFC 9113, 6.5.2) */
     struct strbuf body;
 };
 
-/* Ready when zeroed. Wipes the body, which may contain passwords. */
+/* Frees a message, which may be zeroed. Wipes the body, which may contain passwords. */
 void httpmsg_done(struct httpmsg *m);
 
-/* Appends to the body; its size is the caller's to limit. */
+/* Appends to the body; the caller limits its size. */
 void httpmsg_add_body(struct httpmsg *m, struct span bytes);
 
 /* Adds a copy of a header field, its name in lower case. ERR_TOO_BIG beyond the limits. */
@@ -54,7 +54,7 @@ struct span httpmsg_find(const struct httpmsg *m, const char *name);
 /* How many fields have this name. */
 size_t httpmsg_count(const struct httpmsg *m, const char *name);
 
-/* Whether the query has this word, alone or with a value: "verbose", "verbose=1". */
+/* Whether the query has this parameter, with or without a value: "verbose", "verbose=1". */
 bool httpmsg_has_query(const struct httpmsg *m, const char *word);
 
 /* "Not Found"; never NULL. */
@@ -87,10 +87,10 @@ struct http_exchange {
     bool is_head_sent;
 };
 
-/* Filled in by whoever serves the requests. */
+/* Filled in by the request handler. */
 struct httpmsg_events {
-    /* A request is there. The exchange lives until httpmsg_end(), httpmsg_abort() or
-     * cancelled(), whichever comes first; answering may take any time. */
+    /* A complete request has arrived. The exchange lives until httpmsg_end(), httpmsg_abort()
+     * or cancelled(), whichever comes first; the response may take any time. */
     void (*requested)(struct http_exchange *x, void *arg);
     /* May be NULL. The headers have arrived and a body follows. Return true to stream it
      * through received(); requested() is then not called. It may respond at once; over HTTP/1 a
@@ -108,13 +108,13 @@ struct httpmsg_events {
     void *arg;
 };
 
-/* Answers: the head once, then any number of bodies, then the end with its trailers (HTTP/1
- * drops them). */
+/* To respond: send the head once, then any number of body chunks, then the end with its
+ * trailers (HTTP/1 drops them). */
 void httpmsg_head(struct http_exchange *x, int status, const struct httpmsg_field *fields,
                   size_t count);
 void httpmsg_body(struct http_exchange *x, struct span bytes);
 void httpmsg_end(struct http_exchange *x, const struct httpmsg_field *trailers, size_t count);
-/* Ends without a proper answer: the stream is reset, an HTTP/1 connection closed. */
+/* Aborts the response: resets the stream, or closes an HTTP/1 connection. */
 void httpmsg_abort(struct http_exchange *x);
 
 /* Releases size bytes delivered by received(), so the peer may send as many more. */
@@ -123,9 +123,9 @@ void httpmsg_consumed(struct http_exchange *x, size_t size);
 /* HTTP/2: raises the window of a streamed body to size bytes, for a long round trip. */
 void httpmsg_widen(struct http_exchange *x, size_t size);
 
-/* Bytes of the answer that wait because the client does not read. */
+/* Response bytes that are queued because the client is not reading. */
 size_t httpmsg_queued(struct http_exchange *x);
 
-/* A whole answer at once. */
+/* Sends a whole response at once. */
 void httpmsg_answer(struct http_exchange *x, int status, const char *content_type,
                     struct span body);

@@ -13,7 +13,7 @@ enum websocket_opcode {
     OPCODE_MORE = 0,
     OPCODE_TEXT = 1,
     OPCODE_BINARY = 2,
-    OPCODE_CONTROL = 8, /* from here on */
+    OPCODE_CONTROL = 8, /* this and higher opcodes are control frames */
     OPCODE_CLOSE = 8,
     OPCODE_PING = 9,
     OPCODE_PONG = 10,
@@ -46,14 +46,14 @@ static int websocket_fail(struct websocket *w, enum websocket_code code, const c
     return 1;
 }
 
-/* The head of a frame (RFC 6455, 5.2). */
+/* A frame header (RFC 6455, 5.2). */
 struct websocket_head {
     uint64_t size;
     unsigned opcode;
     bool is_last;
     bool has_mask;
     bool has_reserved;
-    bool is_long_winded; /* its length would have fitted into fewer bytes */
+    bool is_long_winded; /* the length is not minimally encoded */
 };
 
 static uint64_t head_number(struct cursor *c, unsigned size)
@@ -92,7 +92,7 @@ static bool head_read(struct cursor *in, struct websocket_head *ret_head, uint8_
     return true;
 }
 
-/* What is wrong with a frame; NULL: nothing. */
+/* Validates a frame header. Returns NULL or an error text. */
 static const char *head_fault(const struct websocket *w, const struct websocket_head *head)
 {
     const bool is_control = head->opcode >= OPCODE_CONTROL;
@@ -119,7 +119,7 @@ static void unmask(struct websocket *w, struct span bytes, char *to)
     w->mask_at = (at + bytes.size) & 3U;
 }
 
-/* A control frame, all of it. Returns 1; or 0, and more bytes are needed. */
+/* Reads a whole control frame. Returns 1, or 0 if more bytes are needed. */
 static int websocket_control(struct websocket *w, struct cursor *in,
                              const struct websocket_head *head,
                              struct websocket_event *ret_event)
@@ -144,8 +144,8 @@ static int websocket_control(struct websocket *w, struct cursor *in,
     return 1;
 }
 
-/* The next frame's head, and a control frame as a whole. Returns 1 and an event, 0 when more
- * bytes are needed, or -1: a piece of a message has begun. */
+/* Reads the next frame header, and the payload too for a control frame. Returns 1 and an event,
+ * 0 if more bytes are needed, or -1 if a data frame has begun. */
 static int websocket_begin(struct websocket *w, struct websocket_event *ret_event)
 {
     const struct span rest = span_from(strbuf_span(&w->input), w->taken);
@@ -178,7 +178,8 @@ static int websocket_begin(struct websocket *w, struct websocket_event *ret_even
     return rc;
 }
 
-/* Moves what is there of a piece to the message. Returns whether the piece is whole. */
+/* Appends the data frame's available payload to the message. Returns whether the frame is
+ * complete. */
 static bool websocket_collect(struct websocket *w)
 {
     const struct span rest = span_from(strbuf_span(&w->input), w->taken);
@@ -263,9 +264,9 @@ void websocket_close(struct strbuf *out, enum websocket_code code)
     websocket_frame(out, OPCODE_CLOSE, span_of(bytes, sizeof(bytes)));
 }
 
-/* ---- The greeting --------------------------------------------------------------------- */
+/* ---- Opening handshake ------------------------------------------------------------------- */
 
-/* Whether one of the fields of a name has a word in its list (RFC 9110, 5.6.1). */
+/* Whether a header field of this name has the token in its list (RFC 9110, 5.6.1). */
 static bool greeting_has(const struct httpmsg *m, const char *name, const char *word)
 {
     for (size_t i = 0; i < m->field_count; i++) {

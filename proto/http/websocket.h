@@ -32,7 +32,7 @@ enum websocket_kind {
     WEBSOCKET_TEXT, /* payload: a whole message, valid UTF-8 */
     WEBSOCKET_PING, /* payload: for websocket_pong() */
     WEBSOCKET_PONG,
-    WEBSOCKET_CLOSE,  /* the peer ends it; nothing follows */
+    WEBSOCKET_CLOSE,  /* the peer has closed; nothing follows */
     WEBSOCKET_FAILED, /* code and why; nothing follows */
 };
 
@@ -63,7 +63,7 @@ void websocket_done(struct websocket *w);
 /* Takes a copy of the bytes. */
 void websocket_feed(struct websocket *w, struct span bytes);
 
-/* Returns 1 and what has come, or 0 when more bytes are needed. */
+/* Returns 1 and the next event, or 0 if more bytes are needed. */
 int websocket_next(struct websocket *w, struct websocket_event *ret_event);
 
 /* Frames to send. */
@@ -71,7 +71,7 @@ void websocket_text(struct strbuf *out, struct span message);
 void websocket_pong(struct strbuf *out, struct span payload);
 void websocket_close(struct strbuf *out, enum websocket_code code);
 
-/* Whether a request opens a WebSocket of a protocol (RFC 6455, 4.2.1). Returns 0 and the value
- * of the answer's sec-websocket-accept; or the HTTP status of a refusal. */
+/* Validates an opening handshake for a subprotocol (RFC 6455, 4.2.1). Returns 0 and the value
+ * for Sec-WebSocket-Accept, or an HTTP error status. */
 int websocket_greet(const struct httpmsg *request, const char *protocol,
                     struct strbuf *ret_accept);

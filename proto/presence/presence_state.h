@@ -23,7 +23,7 @@ enum {
 
 /* Bits, in ascending order of precedence. Nodes exchange them: never renumber. */
 enum presence_state_activity {
-    PRESENCE_STATE_AVAILABLE = 1 << 0, /* said explicitly; from a phone it clears DND */
+    PRESENCE_STATE_AVAILABLE = 1 << 0, /* set explicitly; from a phone it clears DND */
     PRESENCE_STATE_CHAT = 1 << 1,      /* XMPP's "chat" */
     PRESENCE_STATE_IDLE = 1 << 2,
     PRESENCE_STATE_AWAY = 1 << 3,
@@ -78,6 +78,6 @@ enum presence_state_activity presence_state_summary(uint32_t activities);
  * "extended-away", "busy", "meeting", "on-the-phone" or "dnd". */
 const char *presence_state_name(const struct presence_state *s);
 
-/* Appends it as a presenced.live.v1.State, and the inverse, which is NULL for other bytes. */
+/* Encode as a presenced.live.v1.State, and decode; decoding returns NULL for invalid input. */
 void presence_state_pack(const struct presence_state *s, struct strbuf *out);
 struct presence_state *presence_state_unpack(struct span bytes);

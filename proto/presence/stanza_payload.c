@@ -8,7 +8,7 @@
 #define STANZA_PAYLOAD_RPID   "urn:ietf:params:xml:ns:pidf:rpid"
 #define STANZA_PAYLOAD_STATES "http://jabber.org/protocol/chatstates"
 
-/* The first row with a <show/> is what that value means. */
+/* When parsing, the first row with a given <show/> value wins. */
 static const struct stanza_payload_activity {
     enum presence_state_activity activity;
     const char *show, *rpid, *status;

@@ -35,7 +35,7 @@ enum pws_error pws_pidf_read_basic(struct span value, bool is_override, struct a
         return PWS_AVAILABLE_OVERRIDE;
     if (activities == PRESENCE_STATE_DND && !is_override)
         return PWS_DND_NO_OVERRIDE;
-    is_override = is_override && activities; /* other clients keep a user available */
+    is_override = is_override && activities; /* UNAVAILABLE cannot override other clients */
     struct presence_state_tuple *tuple = arena_zeroed(arena, sizeof(*tuple));
     tuple->id = is_override ? SPAN(PWS_PIDF_OVERRIDE) : SPAN(PWS_PIDF_TUPLE);
     tuple->is_open = activities != 0;

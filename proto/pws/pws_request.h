@@ -36,12 +36,12 @@ struct pws_request {
     bool is_soap;
     enum soap_envelope_version version;
     struct span key;      /* the session key; at an end user's login, the application's */
-    struct span user;     /* who logs in, or the user in a REST path */
+    struct span user;     /* the user logging in, or the user in a REST path */
     struct span password; /* SPAN_NONE: there is none */
     struct span url;
     uint32_t id;           /* of the endpoint or subscription to change; 0: create one */
     uint32_t endpoint_id;  /* of a subscription; 0: not given */
-    uint32_t expiry_s;     /* 0: keep the subscription's */
+    uint32_t expiry_s;     /* 0: keep the subscription's expiry */
     struct span *contacts; /* as written */
     size_t contact_count;  /* 0 with PWS_UNSUBSCRIBE: all */
     bool is_forced, is_rich;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the .proto files of the admin API say beyond what protobuf-c keeps: HTTP routes, the
- * OpenAPI document and the file descriptors. deploy/cmake/api_tables.py generates the data, and
+/* Data from the admin API's .proto files that protobuf-c drops: HTTP routes, the OpenAPI
+ * document and the file descriptors. deploy/cmake/api_tables.py generates the data, and
  * explains the routes. Immutable. */
 #pragma once
 

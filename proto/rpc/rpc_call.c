@@ -20,7 +20,7 @@ static void call_head(struct http_exchange *x)
         httpmsg_head(x, 200, fields, 1);
 }
 
-/* Head (if need be) and trailers. The exchange is gone afterwards. */
+/* Sends the headers if needed, then the trailers. The exchange is invalid afterwards. */
 static void call_answer(struct http_exchange *x, enum rpc_status status, const char *message,
                         const char *hint)
 {
@@ -81,7 +81,7 @@ uint64_t rpc_call_timeout_parse(struct span text)
     return ms ? ms : 1;
 }
 
-/* Whether this is gRPC at all; if not it has been answered in plain HTTP. */
+/* Whether the request is gRPC. If not, answers it in plain HTTP. */
 static bool call_is_grpc(struct http_exchange *x)
 {
     const struct httpmsg *m = &x->request;
@@ -99,7 +99,7 @@ static bool call_is_grpc(struct http_exchange *x)
     return true;
 }
 
-/* The one message of a request. Returns NULL, or what is wrong with it. */
+/* Unpacks the single message of a request. Returns NULL or an error text. */
 static const char *call_read(struct rpc_call *call, const struct httpmsg *m,
                              enum rpc_status *ret_status, ProtobufCMessage **ret_request)
 {
@@ -131,7 +131,8 @@ static const char *call_read(struct rpc_call *call, const struct httpmsg *m,
     return unpacked < 0 ? "the message does not match the method's request type" : NULL;
 }
 
-/* method: NULL if it is unknown, which only those who may read are told. */
+/* method is NULL if it is unknown. Only callers with at least the viewer role learn that a
+ * method does not exist. */
 static void call_refuse_role(const struct rpc_host *host, const struct rpc_caller *caller,
                              const struct rpc_method *method, struct http_exchange *x)
 {
@@ -184,7 +185,7 @@ static void call_free(struct rpc_call *call)
     free(call);
 }
 
-/* NULL: it was refused. */
+/* Returns NULL if the request was refused. */
 static struct rpc_call *call_new(const struct rpc_host *host, const struct rpc_caller *caller,
                                  struct http_exchange *x)
 {
@@ -234,7 +235,7 @@ bool rpc_call_open(const struct rpc_host *host, const struct rpc_caller *caller,
     return true;
 }
 
-/* One message or the end. Returns false when the call is over or must be. */
+/* Delivers one message, or the end of the stream. Returns whether to continue reading. */
 static bool call_read_on(struct rpc_call *call, bool is_end)
 {
     const struct rpc_method *method = call->method;
@@ -264,7 +265,8 @@ void rpc_call_received(struct http_exchange *x, struct span bytes)
     struct rpc_call *call = x->user;
     if (!call)
         return;
-    /* At once: a message may be larger than the window, and what is held is limited by it. */
+    /* Release the window at once, because a message may be larger than the window. The message
+     * size limit bounds the buffered data. */
     httpmsg_consumed(x, bytes.size);
     call->is_reading = true;
     rpc_frame_feed(&call->reader, span_is_none(bytes) ? SPAN("") : bytes);

@@ -25,17 +25,18 @@ struct rpc_caller {
     enum rpc_role role;
     char name[RPC_CALL_NAME_SIZE]; /* for the log: "uid 0", "CN=ops" */
     char address[48];              /* its IP address; "" if it has none */
-    char refusal[160];             /* why what it presented gives no role; or "" */
-    char session[24];              /* the host's: names its login session; or "" */
-    uint64_t node_id;              /* where nodes of a cluster call; else 0 */
-    void *line;                    /* the host's: the call's connection */
+    char refusal[160];             /* why its credentials give no role, or "" */
+    char session[24];              /* set by the host: its login session, or "" */
+    uint64_t node_id;              /* the calling cluster node, or 0 */
+    void *line;                    /* set by the host: the call's connection */
 };
 
 /* The server; borrowed as long as calls are open. */
 struct rpc_host {
     const struct rpc_table *table;
-    void *context; /* the handlers' */
-    /* Around each call that reaches a handler; may be NULL. ended() is the last use. */
+    void *context; /* for the handlers */
+    /* Called before and after each call that reaches a handler; may be NULL. The call is
+     * invalid after ended(). */
     void (*began)(struct rpc_call *call, void *arg);
     void (*ended)(struct rpc_call *call, enum rpc_status status, void *arg);
     /* The caller lacks the method's role, so no handler runs. May be NULL. */
@@ -47,54 +48,54 @@ struct rpc_host {
     void *arg;
 };
 
-/* Handlers read it; only arena, user and gone are theirs. */
+/* Handlers may read all fields, but write only arena, user and gone. */
 struct rpc_call {
     const struct rpc_host *host;
     const struct rpc_method *method;
     struct rpc_caller caller;
     struct http_exchange *exchange;  /* NULL: the client is gone */
     uint64_t timeout_ms;             /* requested by the client; 0: none */
-    enum rpc_status status;          /* answered with */
-    const char *failure;             /* during ended(): the sentence, or NULL */
-    struct arena arena;              /* dies with the call */
-    const ProtobufCMessage *request; /* in it; NULL for a client's stream */
+    enum rpc_status status;          /* the status that was sent */
+    const char *failure;             /* during ended(): the error message, or NULL */
+    struct arena arena;              /* freed with the call */
+    const ProtobufCMessage *request; /* in the arena; NULL for a client stream */
     void *user;                      /* the handler's */
     void *host_data;                 /* the host's */
-    struct rpc_frame_reader reader;  /* of a client's stream */
+    struct rpc_frame_reader reader;  /* for a client stream */
     bool is_reading, is_over;        /* ended while reading: freed afterwards */
     /* Set by long-running handlers; called when the client is gone. */
     void (*gone)(struct rpc_call *call);
 };
 
-/* Serves an exchange: the answer may be there when this returns, the call freed. */
+/* Serves an exchange. The call may be answered and freed before this returns. */
 void rpc_call_begin(const struct rpc_host *host, const struct rpc_caller *caller,
                     struct http_exchange *x);
 
 /* Resumes a call that the host delayed. */
 void rpc_call_continue(struct rpc_call *call);
 
-/* From httpmsg_events.opened: starts a client-streaming call and returns true. For other calls
- * it returns false, and rpc_call_begin() follows when the request is complete. */
+/* Call from httpmsg_events.opened: starts a client-streaming call and returns true. For other
+ * calls it returns false, and rpc_call_begin() follows when the request is complete. */
 bool rpc_call_open(const struct rpc_host *host, const struct rpc_caller *caller,
                    struct http_exchange *x);
 
-/* From httpmsg_events.received. */
+/* Call from httpmsg_events.received. */
 void rpc_call_received(struct http_exchange *x, struct span bytes);
 
-/* From httpmsg_events.cancelled. An exchange that is no call is left alone. */
+/* Call from httpmsg_events.cancelled. Ignores an exchange that is not a gRPC call. */
 void rpc_call_cancelled(struct http_exchange *x);
 
-/* The deadline has passed: the client is answered now; the handler goes on. */
+/* Call when the deadline has passed: answers the client now, while the handler continues. */
 void rpc_call_expire(struct rpc_call *call);
 
 /* Streaming methods: sends one message. */
 void rpc_call_send(struct rpc_call *call, const ProtobufCMessage *message);
 
-/* Ends with OK; a unary call with its answer, a stream with NULL. Frees the call. */
+/* Ends the call with OK and frees it. Pass the response for a unary call, NULL for a stream. */
 void rpc_call_finish(struct rpc_call *call, const ProtobufCMessage *message);
 
-/* Ends with a failure: one sentence, and the next step for the caller (or NULL), which
- * travels as `presenced-hint`. Frees the call. */
+/* Ends the call with an error and frees it. The message is one sentence. The hint, which may be
+ * NULL, is the caller's next step and is sent as `presenced-hint`. */
 void rpc_call_fail(struct rpc_call *call, enum rpc_status status, const char *hint,
                    const char *format, ...) __attribute__((format(printf, 4, 5)));
 

@@ -11,7 +11,7 @@
 #include "proto/rpc/rpc_frame.h"
 #include "proto/rpc/rpc_message.h"
 
-enum { TEXT_MAX = 4096 }; /* bytes of a status message that are taken */
+enum { TEXT_MAX = 4096 }; /* bytes kept of a status message */
 
 struct rpc_client {
     struct h2_request *request;
@@ -19,7 +19,7 @@ struct rpc_client {
     void *arg;
     size_t message_max;
     struct rpc_frame_reader reader;
-    bool is_reading, is_over; /* over while reading: freed behind that */
+    bool is_reading, is_over; /* ended while reading: freed afterwards */
 };
 
 static void client_call_free(struct rpc_client *c)
@@ -38,7 +38,7 @@ static void client_call_end(struct rpc_client *c, enum rpc_status status, const 
     client_call_free(c);
 }
 
-/* Ends it from our side. */
+/* Cancels the request and ends the call with a local error. */
 static void client_call_give_up(struct rpc_client *c, enum rpc_status status,
                                 const char *message)
 {
@@ -46,9 +46,9 @@ static void client_call_give_up(struct rpc_client *c, enum rpc_status status,
     client_call_end(c, status, message);
 }
 
-/* ---- The answer ----------------------------------------------------------------------- */
+/* ---- The response ------------------------------------------------------------------------ */
 
-/* At most three digits, or -1. */
+/* Parses at most three digits; -1 otherwise. */
 static int client_number(struct span digits)
 {
     uint32_t number = 0;
@@ -110,7 +110,8 @@ struct rpc_client *rpc_client_begin(struct h2_client *h2,
 {
     char timeout[16];
     const uint32_t ms = config->timeout_ms;
-    /* At most eight digits: beyond a day, seconds do. */
+    /* grpc-timeout has at most eight digits, so timeouts above about a day are sent in
+     * seconds. */
     (void)snprintf(timeout, sizeof(timeout), ms < 100000000 ? "%um" : "%uS",
                    ms < 100000000 ? ms : ms / 1000);
     size_t count = 7;

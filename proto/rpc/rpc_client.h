@@ -15,7 +15,7 @@
 
 struct rpc_client; /* a call; opaque */
 
-/* How it ended. Texts are borrowed for the call of ended(). */
+/* The outcome of a call. Texts are borrowed for the duration of ended(). */
 struct rpc_client_outcome {
     enum rpc_status status; /* transport failures are UNAVAILABLE */
     struct span message;    /* a sentence, never SPAN_NONE */
@@ -24,42 +24,42 @@ struct rpc_client_outcome {
 
 /* Borrowed until ended(). */
 struct rpc_client_events {
-    /* One message of the answer, packed; borrowed for the call. */
+    /* One packed response message; borrowed for the callback. */
     void (*received)(struct span message, void *arg);
-    /* Over, the call is gone. Not called after rpc_client_cancel(). Like received(), never
-     * called from within rpc_client_begin(). */
+    /* The call has ended and is freed. Not called after rpc_client_cancel(). Like received(),
+     * never called from within rpc_client_begin(). */
     void (*ended)(const struct rpc_client_outcome *outcome, void *arg);
 };
 
-/* Borrowed for rpc_client_begin() only, but events. */
+/* Borrowed only during rpc_client_begin(), except for events. */
 struct rpc_client_config {
     const char *path; /* "/presenced.admin.v1.UserService/Get" */
     const char *authority;
     const char *agent;
-    uint32_t timeout_ms;               /* told to the server; 0: none */
-    size_t message_max;                /* bytes of a message of the answer */
-    const struct httpmsg_field *field; /* one more of the request; NULL: none */
+    uint32_t timeout_ms;               /* sent as grpc-timeout; 0: none */
+    size_t message_max;                /* bytes per response message */
+    const struct httpmsg_field *field; /* an extra request header; NULL: none */
     const char *authorization;         /* NULL: none */
     const struct rpc_client_events *events;
     void *arg;
 };
 
-/* NULL: the connection takes no more calls, open another. */
+/* Returns NULL if the connection takes no more calls; open another. */
 struct rpc_client *rpc_client_begin(struct h2_client *h2,
                                     const struct rpc_client_config *config);
 
 /* Sends one message. */
 void rpc_client_send(struct rpc_client *c, const ProtobufCMessage *message);
-/* Messages that are packed already, each behind its prefix (rpc_frame_fill()). */
+/* Sends messages that are already packed, each with its prefix (rpc_frame_fill()). */
 void rpc_client_send_frames(struct rpc_client *c, struct span frames);
 
-/* No more messages from us. */
+/* Half-closes the call: no more messages are sent. */
 void rpc_client_finish(struct rpc_client *c);
 
 /* Bytes that the connection has not taken yet. */
 size_t rpc_client_queued(const struct rpc_client *c);
 
-/* The deadline has passed: ends it with DEADLINE_EXCEEDED. */
+/* Call when the deadline has passed: ends the call with DEADLINE_EXCEEDED. */
 void rpc_client_expire(struct rpc_client *c);
 
 /* Cancels the call; no event follows. */

@@ -7,7 +7,7 @@
 
 int rpc_frame_parse(struct cursor *in, size_t body_size_max, struct rpc_frame *ret_frame)
 {
-    struct cursor c = *in; /* commit only when the whole frame is there */
+    struct cursor c = *in; /* advance only past a complete frame */
 
     const uint8_t flag = cursor_u8(&c);
     const uint32_t size = cursor_u32be(&c);

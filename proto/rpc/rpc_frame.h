@@ -27,12 +27,12 @@ int rpc_frame_parse(struct cursor *in, size_t body_size_max, struct rpc_frame *r
 /* Adds the prefix of an uncompressed body of that many bytes, at most UINT32_MAX. */
 void rpc_frame_format(struct strbuf *out, size_t body_size);
 
-/* The same, into room that was left for it. */
+/* The same, into space reserved for it. */
 void rpc_frame_fill(char prefix[RPC_FRAME_PREFIX_SIZE], size_t body_size);
 
-/* Reassembles frames from a stream's chunks. Ready when zeroed. */
+/* Reassembles frames from a stream's chunks. Initialize to zero. */
 struct rpc_frame_reader {
-    struct strbuf held; /* the beginning of a frame whose rest is still to come */
+    struct strbuf held; /* the beginning of an incomplete frame */
     struct cursor in;
 };
 
@@ -41,7 +41,7 @@ void rpc_frame_reader_done(struct rpc_frame_reader *r);
 /* Adds a chunk, borrowed until rpc_frame_next() returns 0. */
 void rpc_frame_feed(struct rpc_frame_reader *r, struct span bytes);
 
-/* The next frame, as rpc_frame_parse() gives it; its body lives until the next call. 0: feed
- * more. */
+/* The next frame, as from rpc_frame_parse(); its body is valid until the next call. Returns 0
+ * if more bytes are needed. */
 int rpc_frame_next(struct rpc_frame_reader *r, size_t body_size_max,
                    struct rpc_frame *ret_frame);

@@ -53,7 +53,7 @@ static int message_check(const ProtobufCMessageDescriptor *type, struct span byt
                 return rc;
             break;
         }
-        default: /* groups: gone since proto3 */
+        default: /* groups, which proto3 removed */
             return ERR_PROTOCOL;
         }
     }
@@ -69,7 +69,7 @@ struct counted_memory {
 static void *counted_alloc(void *data, size_t size)
 {
     struct counted_memory *memory = data;
-    /* Unknown fields arrive one small piece each: count what the arena rounds up. */
+    /* Each unknown field is a small allocation, so count the arena's rounding too. */
     const size_t cost = size + 2 * sizeof(void *);
     if (cost > memory->left) {
         memory->is_exhausted = true;

@@ -13,9 +13,9 @@
 #include "base/util/strbuf.h"
 
 enum {
-    RPC_MESSAGE_SIZE_MAX = 1024 * 1024,  /* bytes of a packed message */
-    RPC_MESSAGE_GROWTH_MAX = 8,          /* unpacked at most so many times ... */
-    RPC_MESSAGE_GROWTH_BASE = 64 * 1024, /* ... the packed size and this */
+    RPC_MESSAGE_SIZE_MAX = 1024 * 1024, /* bytes of a packed message */
+    RPC_MESSAGE_GROWTH_MAX = 8, /* unpacked size limit: this times the packed size ... */
+    RPC_MESSAGE_GROWTH_BASE = 64 * 1024, /* ... plus this */
     RPC_MESSAGE_DEPTH_MAX = 16
 };
 

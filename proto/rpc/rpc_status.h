@@ -35,7 +35,7 @@ int rpc_status_http(int status);
 /* The status that a client assumes from the HTTP status when grpc-status is missing. */
 enum rpc_status rpc_status_of_http(int http);
 
-/* Of an error code of base/util/err.h. */
+/* The status for an error code of base/util/err.h. */
 enum rpc_status rpc_status_of_err(int rc);
 
 /* Percent-encoding of grpc-message: bytes outside of printable ASCII, and '%'. */

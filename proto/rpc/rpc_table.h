@@ -30,11 +30,11 @@ struct rpc_method {
     const char *path; /* "/presenced.admin.v1.UserService/Get" */
     const ProtobufCMessageDescriptor *in, *out;
     enum rpc_kind kind;
-    enum rpc_role role; /* needed */
+    enum rpc_role role; /* the minimum role */
     bool is_consistent; /* delayed until the handler sees all acknowledged writes */
     bool is_piece;      /* one of many calls of a transfer: logged only on failure */
-    /* Called with a request of type `in`, which lives as long as the call; a client's stream
-     * begins with NULL. It ends the call once, then or later, by rpc_call_finish() or
+    /* Called with a request of type `in`, which lives as long as the call, or with NULL to
+     * begin a client stream. It ends the call once, now or later, by rpc_call_finish() or
      * rpc_call_fail(). */
     void (*handle)(struct rpc_call *call, const ProtobufCMessage *request);
     /* RPC_KIND_CLIENT_STREAM: one packed message, borrowed for this callback; SPAN_NONE ends
@@ -52,6 +52,6 @@ struct rpc_table {
 /* NULL when there is none. */
 const struct rpc_method *rpc_table_find(const struct rpc_table *t, struct span path);
 
-/* "viewer"; and back: RPC_ROLE_UNSET for another word. */
+/* Convert a role to its name ("viewer") and back; an unknown name gives RPC_ROLE_UNSET. */
 const char *rpc_table_role_name(enum rpc_role role);
 enum rpc_role rpc_table_role_parse(struct span name);

@@ -9,7 +9,7 @@
 #include "base/util/utf8.h"
 #include "proto/auth/address.h"
 
-/* The byte that two hexadecimal digits at the start of text stand for, or -1. */
+/* The byte encoded by two hex digits at the start of text, or -1. */
 static int uri_hex_byte(struct span text)
 {
     int byte = 0;

@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <string.h>
 
-/* In each direction the first row that matches counts. */
+/* In each direction the first matching row wins. */
 static const struct {
     unsigned status;
     const char *condition;

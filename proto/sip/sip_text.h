@@ -13,8 +13,8 @@ struct span sip_text_trim(struct span text);
 
 bool sip_text_is_token(struct span text);
 
-/* Takes the next item off a list and trims it. A separator inside quotes or angle brackets does
- * not count. Returns SPAN_NONE at the end. */
+/* Removes the next item from a list and trims it. A separator inside quotes or angle brackets
+ * is ignored. Returns SPAN_NONE at the end. */
 struct span sip_text_next(struct span *list, char separator);
 
 /* What precedes the parameters: "active" of "active;expires=60". */

@@ -19,7 +19,7 @@
 #include "proto/sip/sipmsg_scan.h"
 
 struct sipmsg_storage {
-    struct sipmsg message; /* first */
+    struct sipmsg message; /* must stay first */
     msg_t *sofia;
     struct arena arena;
     char text[];
@@ -80,7 +80,7 @@ static enum sipmsg_scheme sipmsg_scheme_of(const url_t *url)
     }
 }
 
-/* Whether it can stand in a request line and between angle brackets. */
+/* Whether the URI is safe in a request line and between angle brackets. */
 static bool sipmsg_is_uri_text(struct span text)
 {
     for (size_t i = 0; i < text.size; i++) {
@@ -118,7 +118,7 @@ int sipmsg_uri_parse(struct span text, struct arena *arena, struct sipmsg_uri *r
     return sipmsg_read_uri(&url, arena, ret_uri) ? 0 : ERR_INVALID;
 }
 
-/* ---- Header fields: each function returns NULL, or what is wrong ------------------------- */
+/* ---- Header fields: each function returns NULL or an error text -------------------------- */
 
 static bool sipmsg_read_token(struct span text, struct span *ret_token)
 {

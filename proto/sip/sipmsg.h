@@ -61,7 +61,7 @@ struct sipmsg_party {
 
 struct sipmsg_contact {
     struct sipmsg_uri uri;
-    struct span params; /* those of the header field but expires: ";q=0.5;+sip.instance=..." */
+    struct span params; /* the field's parameters except expires: ";q=0.5;+sip.instance=..." */
     uint32_t expires;
     bool has_expires;
 };
@@ -121,7 +121,7 @@ struct sipmsg {
  * be answered: not SIP, a bad response, or a request without Via. */
 int sipmsg_parse(struct span bytes, struct sipmsg **ret_message);
 
-/* NULL is allowed. */
+/* Accepts NULL. */
 void sipmsg_free(struct sipmsg *message);
 
 /* Parses a URI without angle brackets into the arena. Returns 0 or ERR_INVALID. */

@@ -2,7 +2,7 @@
 /* The checks that run before sofia-sip sees a message. One linear pass splits the header
  * section into fields, enforces the limits of sipmsg.h, and delimits the body.
  *
- * The scan goes on after a fault and leaves out the bad fields, so that a clean error response
+ * The scan continues after an error and omits the bad fields, so that a clean error response
  * can be built from the others. Pure. */
 #pragma once
 
@@ -11,11 +11,11 @@
 struct sipmsg_scan {
     struct span start_line;
     struct sipmsg_header headers[SIPMSG_HEADERS_MAX];
-    bool is_typed[SIPMSG_HEADERS_MAX]; /* sofia-sip is to parse this field */
+    bool is_typed[SIPMSG_HEADERS_MAX]; /* the field is passed to sofia-sip */
     size_t header_count;
     struct span body;
     bool has_via;
-    unsigned fault; /* the first one: a status, or 0 */
+    unsigned fault; /* SIP status of the first error, or 0 */
     const char *fault_reason;
 };
 

@@ -25,9 +25,10 @@ struct soap_envelope {
     const char *error;                /* after a failure: its reason */
 };
 
-/* Reads a message into the arena. fallback is the version reported when the message does not
- * tell its own. A mandatory header block outside the namespace understood_ns (NULL: none) is an
- * error. Returns 0, or ERR_PROTOCOL or ERR_TOO_BIG with version, fault and error set. */
+/* Reads a message into the arena. fallback is the version reported when the message's own
+ * cannot be determined. A mandatory header block outside the namespace understood_ns (NULL:
+ * none) is an error. Returns 0, or ERR_PROTOCOL or ERR_TOO_BIG with version, fault and error
+ * set. */
 int soap_envelope_parse(struct span bytes, enum soap_envelope_version fallback,
                         const char *understood_ns, struct arena *arena,
                         struct soap_envelope *ret_envelope);

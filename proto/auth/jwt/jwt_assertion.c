@@ -73,7 +73,7 @@ static void assertion_add_json(struct strbuf *out, const json_t *value)
     free(text);
 }
 
-/* RFC 7518, 3.4: R and S side by side, in place of DER. Returns the size, or 0. */
+/* Converts a DER signature to R concatenated with S (RFC 7518, 3.4). Returns the size, or 0. */
 static size_t assertion_flatten(unsigned char *signature, size_t size)
 {
     const unsigned char *der = signature;

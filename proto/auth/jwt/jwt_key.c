@@ -103,8 +103,8 @@ bool jwt_key_is_base64url(struct span text)
     return text.size % 4 != 1 && last % (text.size % 4 == 2 ? 16 : 4) == 0;
 }
 
-/* Whether the members that cjose decodes are well-formed, and those the type needs are there.
- */
+/* Whether the members that cjose decodes are well-formed, and the type's required members are
+ * present. */
 static bool jwt_key_has_members(const json_t *json)
 {
     static const char *const names[] = {"k", "n", "e", "d", "p", "q", "dp", "dq", "qi"};

@@ -35,7 +35,7 @@ struct jwt_key *jwt_key_generate(enum jwt_key_use use, struct span issuer);
  * symmetric key whose ID matches its thumbprint. */
 struct jwt_key *jwt_key_parse(struct span text);
 
-/* NULL is allowed. */
+/* Accepts NULL. */
 void jwt_key_free(struct jwt_key *key);
 
 /* Appends the JWK. An encryption key is always written with its secret; a signing key has its

@@ -148,7 +148,7 @@ struct jwt_reading {
     json_t *payload;    /* of the layer that was opened last */
 };
 
-/* The number of parts, or 0 if this is no compact serialization. */
+/* The number of parts, or 0 if the token is not in compact serialization. */
 static size_t jwt_count_parts(struct span token)
 {
     if (token.size == 0 || token.size > JWT_TOKEN_SIZE_MAX)

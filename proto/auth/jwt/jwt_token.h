@@ -23,7 +23,7 @@ enum jwt_token_type {
     JWT_TOKEN_REFRESH,
     JWT_TOKEN_CODE,         /* OAuth authorization code */
     JWT_TOKEN_SESSION,      /* EPASSoap session key of an end user */
-    JWT_TOKEN_APP_SESSION,  /* the same of an application user */
+    JWT_TOKEN_APP_SESSION,  /* the same for an application user */
     JWT_TOKEN_ONE_TIME,     /* one-time password for CISCO-VTG-TOKEN */
     JWT_TOKEN_SSO_REQUEST,  /* a login in progress at an identity provider */
     JWT_TOKEN_CONSOLE_CODE, /* proves such a login to the console */
@@ -50,7 +50,7 @@ struct jwt_claims {
 };
 
 /* Appends a token. A key that the type does not need may be NULL. Returns 0, ERR_TOO_BIG, or
- * ERR_INVALID if a key is unfit or a claim is not UTF-8. */
+ * ERR_INVALID if a key is unsuitable or a claim is not UTF-8. */
 int jwt_token_write(enum jwt_token_type type, const struct jwt_claims *claims,
                     const struct jwt_key *signing, const struct jwt_key *encryption,
                     struct strbuf *out);

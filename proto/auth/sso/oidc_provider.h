@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An OpenID Connect provider's discovery document (OpenID Connect Discovery 1.0), and the
- * authorization request that a browser is sent to it with. Pure. */
+ * authorization request with which a browser is redirected to it. Pure. */
 #pragma once
 
 #include "base/util/arena.h"
@@ -21,7 +21,7 @@ const char *oidc_provider_discovery_url(const char *issuer, struct arena *arena)
 bool oidc_provider_parse(struct span document, const char *issuer, struct arena *arena,
                          struct oidc_provider *ret_provider, struct sso_claims *claims);
 
-/* Appends "name=value" for each pair of the list, which a NULL name ends, joined by '&'. */
+/* Appends "name=value" for each pair, joined by '&'. A NULL name ends the list. */
 void oidc_provider_write_form(const char *const (*pairs)[2], struct strbuf *out);
 
 /* The S256 code challenge of a verifier (RFC 7636, 4.2). */

@@ -45,7 +45,8 @@ static json_t *oidc_decode_part(struct span part)
     return json;
 }
 
-/* cjose gets only the public numbers, and only in the spelling that it can decode safely. */
+/* Passes cjose only the public parameters, and only in an encoding that it can decode
+ * safely. */
 static cjose_jwk_t *oidc_import_key(const json_t *key, const struct oidc_algorithm *algorithm)
 {
     const char *curve = algorithm->curve, *type = curve ? "EC" : "RSA";

@@ -14,7 +14,7 @@ enum { OIDC_TOKEN_SIZE_MAX = 65536 };
 
 struct oidc_token_terms {
     const char *issuer, *client_id, *nonce;
-    const char *claim; /* that identifies the user */
+    const char *claim; /* the claim that identifies the user */
     int64_t now_s, skew_s;
 };
 

@@ -29,11 +29,11 @@ struct saml_metadata {
 const char *saml_metadata_parse(struct span document, struct arena *arena,
                                 struct saml_metadata *ret_metadata);
 
-/* The identity provider's metadata again, with only what verifying a response needs. */
+/* Rewrites the identity provider's metadata with only what is needed to verify a response. */
 const char *saml_metadata_write_provider(const struct saml_metadata *metadata,
                                          struct arena *arena);
 
-/* A service provider's, with one assertion consumer service for each URL. */
+/* Writes a service provider's metadata, with one assertion consumer service for each URL. */
 const char *saml_metadata_write_service(const char *entity_id, const char *certificate,
                                         char *const *urls, size_t url_count,
                                         struct arena *arena);

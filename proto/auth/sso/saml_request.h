@@ -14,7 +14,7 @@ struct saml_request {
     const char *id;           /* an XML name; also sent as RelayState */
     const char *entity_id;    /* of the service provider */
     const char *login_url;    /* of the identity provider */
-    const char *consumer_url; /* where the response is to go */
+    const char *consumer_url; /* where the provider sends the response */
     const char *key;          /* PEM */
     int64_t now_s;
 };

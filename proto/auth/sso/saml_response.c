@@ -61,7 +61,7 @@ static bool saml_expect(const struct saml_reading *r, const char *what, const ch
                              found, expected);
 }
 
-/* lasso accepts SHA-1, and HMAC with a shared key. */
+/* Restricts the algorithms, because lasso also accepts SHA-1, and HMAC with a shared key. */
 static bool saml_check_algorithm(const struct saml_reading *r, const struct xml_node *signed_)
 {
     const struct xml_node *signature = saml_child(signed_, "Signature", NS_S);

@@ -16,7 +16,7 @@ enum { SAML_RESPONSE_SIZE_MAX = 256 * 1024 }; /* in base64 */
 struct saml_response_terms {
     const char *issuer;       /* the identity provider's entity ID */
     const char *audience;     /* the service provider's */
-    const char *consumer_url; /* these two: of the request */
+    const char *consumer_url; /* this and request_id: as in the request */
     const char *request_id;
     const char *attribute; /* Name or FriendlyName that identifies the user, or "NameID" */
     int64_t now_s, skew_s;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What an identity provider says about a login, whichever protocol it speaks, or why that was
- * refused. Pure. */
+/* An identity provider's claims about a login, independent of the protocol, or the reason why
+ * the login was refused. Pure. */
 #pragma once
 
 #include <stdbool.h>
@@ -9,7 +9,7 @@
 
 enum { SSO_CLAIMS_USER_MAX = 1023 };
 
-/* Ready when zeroed. All texts are UTF-8. */
+/* Initialize to zero. All texts are UTF-8. */
 struct sso_claims {
     char user[SSO_CLAIMS_USER_MAX + 1]; /* the value of the configured attribute */
     char attributes[2048];              /* "name=value" lines for a test login; cut if long */

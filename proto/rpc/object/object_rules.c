@@ -81,7 +81,7 @@ void object_rules_clear(const struct object_kind *kind, void *object, unsigned f
 
 /* ---- Formats ---------------------------------------------------------------------------- */
 
-/* Text that XML, a terminal and a log line can carry. */
+/* Whether the text is safe in XML, on a terminal and in a log line. */
 static bool rules_is_printable(struct span text, bool has_lines)
 {
     while (text.size > 0) {
@@ -119,7 +119,7 @@ static bool rules_is_dns_name(const char *text, bool is_international)
     return label > 0 && !is_numeric && text[strlen(text) - 1] != '-';
 }
 
-/* NULL, or what the text should have been. */
+/* Returns NULL if the text has the format, otherwise a description of the format. */
 static const char *rules_format_fault(enum object_format format, const char *text)
 {
     struct in6_addr address;
@@ -146,7 +146,7 @@ static const char *rules_format_fault(enum object_format format, const char *tex
     }
 }
 
-/* The choice that the text spells, or SPAN_NONE. */
+/* The choice that matches the text, or SPAN_NONE. */
 static struct span rules_choice(const char *choices, const char *text)
 {
     for (struct span rest = span_text(choices); rest.size > 0;) {

@@ -16,9 +16,9 @@ bool object_rules_merge(const struct object_kind *kind, void *to, const void *fr
                         char *const *fields, size_t count, bool is_new,
                         struct object_error *ret_error);
 
-/* Checks presence, size, range, choice and format of every field, and puts choices and domains
- * into their usual spelling. References are not looked up, and a required password is not
- * missed: the stored object does not have it. */
+/* Checks presence, size, range, choice and format of every field, and normalizes choices and
+ * domains. References are not looked up. A required password is not checked for, because the
+ * stored object never has it. */
 bool object_rules_check(const struct object_kind *kind, void *object, struct arena *arena,
                         struct object_error *ret_error);
 

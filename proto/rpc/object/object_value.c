@@ -131,7 +131,7 @@ static void value_add_text(const struct value_slot *slot, struct span text, stru
 bool object_value_parse(void *object, const char *field, struct span text, struct arena *arena,
                         struct object_error *ret_error)
 {
-    enum { ITEMS_MAX = 1000 }; /* appending is quadratic; no field allows as many */
+    enum { ITEMS_MAX = 1000 }; /* appending is quadratic; no field allows this many */
     const struct value_slot slot = value_slot_of(object, field);
     const char *expected = "a whole number";
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the XML bodies of SIP share: limits, and helpers for their parsers. Pure. */
+/* Limits and parser helpers shared by the XML bodies of SIP. Pure. */
 #pragma once
 
 #include "proto/xml/xml_document.h"

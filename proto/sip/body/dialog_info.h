@@ -25,7 +25,7 @@ struct dialog_info {
 int dialog_info_parse(struct xml_document_parser *parser, struct span body, struct arena *arena,
                       struct dialog_info *ret_info);
 
-/* Appends the full state: one dialog if the activities say so, otherwise none. version counts
- * the NOTIFY requests of the subscription. */
+/* Appends the full state: one dialog if the activities include a call, otherwise none. version
+ * counts the NOTIFY requests of the subscription. */
 void dialog_info_render(struct strbuf *out, struct span entity, uint32_t version,
                         uint32_t activities);

@@ -79,7 +79,7 @@ static const struct pidf_word pidf_capabilities[] = {
     {0},
 };
 
-/* What a tuple or a person says. */
+/* The parsed content of a tuple or a person. */
 struct pidf_part {
     struct presence_state_tuple tuple;
     enum pidf_basic basic;
@@ -138,7 +138,7 @@ static uint64_t pidf_read_time(struct span text)
     return seconds > 0 ? (uint64_t)seconds * 1000000 : 0;
 }
 
-/* The first note that has text counts. */
+/* The first note that has text wins. */
 static void pidf_read_note(const struct xml_node *note, struct presence_state_tuple *tuple)
 {
     if (tuple->note.size > 0)
@@ -245,7 +245,8 @@ static struct presence_state_tuple pidf_finish_tuple(const struct pidf_part *par
     return tuple;
 }
 
-/* RPID has no word for XMPP's "xa" and "dnd", so the show of the only tuple refines it. */
+/* RPID has no equivalent of XMPP's "xa" and "dnd", so a single tuple's <show/> refines the
+ * person's activities. */
 static uint32_t pidf_person_activities(const struct pidf_part *person, bool has_person,
                                        const struct pidf_part *parts, size_t count)
 {

@@ -13,7 +13,7 @@
 
 #define PIDF_TYPE "application/pidf+xml"
 #define PIDF_CPIM_TYPE                                                                         \
-    "application/cpim-pidf+xml" /* the same format; Cisco phones ask for it */
+    "application/cpim-pidf+xml" /* the same format; Cisco phones request it */
 
 #define PIDF_NS            "urn:ietf:params:xml:ns:pidf"
 #define PIDF_NS_DATA_MODEL "urn:ietf:params:xml:ns:pidf:data-model"

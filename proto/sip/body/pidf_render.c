@@ -23,7 +23,7 @@ static const struct {
     {PRESENCE_STATE_AVAILABLE, {NULL, "ce:available"}},
 };
 
-/* Whether the id can be an XML ID as it is, without meeting an escaped one or the person's. */
+/* Whether the id is a valid XML ID that cannot collide with an escaped id or the person's. */
 static bool render_is_plain_id(struct span id)
 {
     bool is_plain = id.size > 0 && isalpha((unsigned char)id.ptr[0]) &&
