@@ -10,13 +10,12 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/link/httpio.h"
 #include "cluster/link/nodeclient.h"
-#include "proto/http/http_conn.h"
+#include "cluster/link/rpc_conn.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
 
-/* Who has a node's certificate may greet. */
+/* A caller with a node certificate that has not sent Hello yet. It may call only Greet. */
 enum { ROLE_UNGREETED = RPC_ROLE_VIEWER };
 
 struct linkserver {
@@ -24,69 +23,45 @@ struct linkserver {
     struct tlsctx *tls;
     struct listener *listener;
     uint16_t port;
-    struct rpc_method *methods; /* ours, then the table's */
+    struct rpc_method *methods; /* own_methods, then those of config.table */
     struct rpc_table table;
     struct rpc_host host;
-    struct linkserver_conn *first;
+    struct rpc_conn_list conns;
     size_t call_count;
     bool is_closing;
     struct message end;
 };
 
 struct linkserver_conn {
-    struct linkserver *server;
-    struct linkserver_conn *next, **where;
-    struct httpio endpoint;
-    struct http_conn *http;
-    struct rpc_caller caller; /* node_id 0: a guest, or not known yet */
+    struct rpc_conn rpc; /* must stay first; caller.node_id is 0 without a node certificate */
     struct node_subject name;
     uint64_t epoch;
-    struct wheel_timer watch;
-    uint32_t ping_count, missed_count; /* pings there were time for; of these not heard */
+    uint32_t ping_count;   /* ping intervals since the connection was accepted */
+    uint32_t missed_count; /* ping intervals since the last input */
     bool is_joiner, is_carrying;
 };
 
-/* ---- The links' own methods ----------------------------------------------------------- */
+/* ---- Greet and Carry ------------------------------------------------------------------ */
 
-static bool caller_is_node(const struct linkserver_conn *c)
+static struct linkserver *caller_server(const struct linkserver_conn *c)
+{
+    return c->rpc.list->server;
+}
+
+static bool caller_is_node(const struct rpc_conn *c)
 {
     return c->caller.role == (enum rpc_role)LINKSERVER_ROLE_NODE;
 }
 
-static bool caller_is_unauthenticated(const struct linkserver_conn *c)
-{
-    return !caller_is_node(c);
-}
-
-static bool caller_is_joiner(const struct linkserver_conn *c)
-{
-    return c->is_joiner;
-}
-
-/* Strangers take each other's places, never those of nodes: when there are more than max, the
- * oldest goes, which has had most time to say what it wants. */
-static void linkserver_make_room(const struct linkserver *s,
-                                 bool (*is_one)(const struct linkserver_conn *c), size_t max)
-{
-    const struct linkserver_conn *oldest = NULL;
-    size_t count = 0;
-    for (const struct linkserver_conn *c = s->first; c; c = c->next) /* the newest is first */
-        if (is_one(c) && !bytestream_is_closing(c->endpoint.stream)) {
-            oldest = c;
-            count++;
-        }
-    if (count > max)
-        bytestream_abort(oldest->endpoint.stream);
-}
-
+/* The node's open connection, other than `but`. */
 static struct linkserver_conn *caller_of_node(const struct linkserver *s, uint64_t node_id,
-                                              const struct linkserver_conn *but)
+                                              const struct rpc_conn *but)
 {
-    struct linkserver_conn *c = s->first;
+    struct rpc_conn *c = s->conns.first;
     while (c && (c == but || c->caller.node_id != node_id || !caller_is_node(c) ||
-                 bytestream_is_closing(c->endpoint.stream)))
+                 rpc_conn_is_closing(c)))
         c = c->next;
-    return c;
+    return (struct linkserver_conn *)c;
 }
 
 static const struct {
@@ -97,16 +72,17 @@ static const struct {
     [LINKSERVER_LOST] = {RPC_STATUS_ABORTED, "was removed by a lost-majority recovery"},
 };
 
-/* Whether the node may come in; if not, its call has ended. */
+/* Whether to accept the node's Hello. If not, the call has failed. */
 static bool caller_admits(struct linkserver_conn *c, struct rpc_call *call,
                           const Link__Hello *hello, int *ret_version)
 {
-    const struct linkserver_config *config = &c->server->config;
+    const struct linkserver_config *config = &caller_server(c)->config;
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const int version = linkhello_check(config->self, &c->name, hello, &why);
     const enum linkserver_verdict verdict =
         version > 0 ? config->events->judge(hello->node_id, config->arg) : LINKSERVER_WELCOME;
-    const struct linkserver_conn *other = caller_of_node(c->server, hello->node_id, c);
+    const struct linkserver_conn *other =
+        caller_of_node(caller_server(c), hello->node_id, &c->rpc);
     if (version < 0)
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "%s", why.data);
     else if (verdict != LINKSERVER_WELCOME)
@@ -124,16 +100,16 @@ static bool caller_admits(struct linkserver_conn *c, struct rpc_call *call,
 static void method_greet(struct rpc_call *call, const ProtobufCMessage *request)
 {
     struct linkserver_conn *c = call->caller.line;
-    const struct linkserver_config *config = &c->server->config;
+    const struct linkserver_config *config = &caller_server(c)->config;
     const Link__Hello *hello = (const void *)request;
     int version = 0;
     if (!caller_admits(c, call, hello, &version))
         return;
-    struct linkserver_conn *other = caller_of_node(c->server, hello->node_id, c);
+    struct linkserver_conn *other = caller_of_node(caller_server(c), hello->node_id, &c->rpc);
     if (other)
-        bytestream_abort(other->endpoint.stream);
+        rpc_conn_abort(&other->rpc);
     c->epoch = hello->epoch;
-    c->caller.role = (enum rpc_role)LINKSERVER_ROLE_NODE;
+    c->rpc.caller.role = (enum rpc_role)LINKSERVER_ROLE_NODE;
     Link__Welcome welcome = LINK__WELCOME__INIT;
     welcome.version = (uint32_t)version;
     welcome.epoch = config->self->epoch;
@@ -151,20 +127,20 @@ static void method_carry(struct rpc_call *call, const ProtobufCMessage *request)
 {
     struct linkserver_conn *c = call->caller.line;
     (void)request;
-    if (c->is_carrying) { /* each may hold a large message that is not whole yet */
+    if (c->is_carrying) { /* each stream can buffer a large incomplete message */
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL,
                       "only one Carry call is allowed per connection");
         return;
     }
     c->is_carrying = true;
-    call->user = c; /* it ends before the connection does */
+    call->user = c; /* the call ends before its connection does */
     call->gone = carry_gone;
 }
 
 static void method_carry_received(struct rpc_call *call, struct span parcel)
 {
     const struct linkserver_conn *c = call->caller.line;
-    const struct linkserver_config *config = &c->server->config;
+    const struct linkserver_config *config = &caller_server(c)->config;
     if (span_is_none(parcel)) {
         const Link__CarryResponse response = LINK__CARRY_RESPONSE__INIT;
         rpc_call_finish(call, &response.base);
@@ -174,7 +150,7 @@ static void method_carry_received(struct rpc_call *call, struct span parcel)
     enum link_batch_channel channel;
     struct span message;
     int rc = 0;
-    while (!bytestream_is_closing(c->endpoint.stream) &&
+    while (!rpc_conn_is_closing(&c->rpc) &&
            (rc = link_batch_next(&in, &channel, &message)) == 1)
         config->events->received(call->caller.node_id, channel, message, config->arg);
     if (rc < 0)
@@ -231,141 +207,82 @@ static void linkserver_call_ended(struct rpc_call *call, enum rpc_status status,
     linkserver_end(s);
 }
 
-static void caller_requested(struct http_exchange *x, void *arg)
-{
-    struct linkserver_conn *c = arg;
-    rpc_call_begin(&c->server->host, &c->caller, x);
-}
-
-static bool caller_opened_call(struct http_exchange *x, void *arg)
-{
-    struct linkserver_conn *c = arg;
-    return rpc_call_open(&c->server->host, &c->caller, x);
-}
-
-static void caller_received_body(struct http_exchange *x, struct span bytes, void *arg)
-{
-    (void)arg;
-    rpc_call_received(x, bytes);
-}
-
-static void caller_cancelled(struct http_exchange *x, void *arg)
-{
-    (void)arg;
-    rpc_call_cancelled(x);
-}
-
-static void caller_wrote(void *arg)
-{
-    struct linkserver_conn *c = arg;
-    httpio_flush(&c->endpoint);
-}
-
 /* ---- Connections ---------------------------------------------------------------------- */
 
-static void caller_identify(struct linkserver_conn *c)
+static bool caller_is_unauthenticated(const struct rpc_conn *other, const struct rpc_conn *c)
 {
-    X509 *certificate = bytestream_peer_certificate(c->endpoint.stream);
+    (void)c;
+    return !caller_is_node(other);
+}
+
+static bool caller_is_joiner(const struct rpc_conn *other, const struct rpc_conn *c)
+{
+    (void)c;
+    return ((const struct linkserver_conn *)other)->is_joiner;
+}
+
+static size_t caller_identify(struct rpc_conn *rpc)
+{
+    struct linkserver_conn *c = (struct linkserver_conn *)rpc;
+    X509 *certificate = bytestream_peer_certificate(rpc->io.stream);
     c->is_joiner = !certificate || node_subject_read(certificate, &c->name) < 0;
     X509_free(certificate);
-    c->caller = (struct rpc_caller){.role = (enum rpc_role)LINKSERVER_ROLE_JOINER, .line = c};
+    rpc->caller.role = (enum rpc_role)LINKSERVER_ROLE_JOINER;
     if (!c->is_joiner) {
-        c->caller.role = (enum rpc_role)ROLE_UNGREETED;
-        c->caller.node_id = c->name.node_id;
+        rpc->caller.role = (enum rpc_role)ROLE_UNGREETED;
+        rpc->caller.node_id = c->name.node_id;
     }
-    (void)snprintf(c->caller.name, sizeof(c->caller.name), "%s",
+    (void)snprintf(rpc->caller.name, sizeof(rpc->caller.name), "%s",
                    c->is_joiner ? "guest" : c->name.name);
+    rpc_conn_limit(rpc, LINKSERVER_JOINERS_MAX, caller_is_joiner);
+    return c->is_joiner ? LINKSERVER_JOINER_BODY_MAX
+                        : RPC_MESSAGE_SIZE_MAX + RPC_FRAME_PREFIX_SIZE;
 }
 
-static void caller_opened(void *arg)
+static void caller_received(struct rpc_conn *rpc)
 {
-    struct linkserver_conn *c = arg;
-    caller_identify(c);
-    linkserver_make_room(c->server, caller_is_joiner, LINKSERVER_JOINERS_MAX);
-    const struct httpmsg_events events = {.requested = caller_requested,
-                                          .opened = caller_opened_call,
-                                          .received = caller_received_body,
-                                          .cancelled = caller_cancelled,
-                                          .wrote = caller_wrote,
-                                          .arg = c};
-    c->http = http_conn_new(c->is_joiner ? LINKSERVER_JOINER_BODY_MAX
-                                         : RPC_MESSAGE_SIZE_MAX + RPC_FRAME_PREFIX_SIZE,
-                            SPAN("h2"), &events);
-    c->endpoint.type = &httpio_server;
-    c->endpoint.machine = c->http;
-    httpio_flush(&c->endpoint);
+    ((struct linkserver_conn *)rpc)->missed_count = 0;
 }
 
-static void caller_received(struct span bytes, void *arg)
+static void caller_ping_interval_passed(struct rpc_conn *rpc)
 {
-    struct linkserver_conn *c = arg;
-    c->missed_count = 0;
-    httpio_received(&c->endpoint, bytes);
+    struct linkserver_conn *c = (struct linkserver_conn *)rpc;
+    if (++c->missed_count > LINKSERVER_SILENT_PINGS ||
+        (++c->ping_count > LINKSERVER_JOINER_PINGS && c->is_joiner))
+        rpc_conn_abort(rpc);
+    else
+        rpc_conn_set_deadline(rpc, caller_server(c)->config.ping_ms);
 }
 
-static void caller_drained(void *arg)
+static void caller_closed(struct rpc_conn *c, int rc)
 {
-    struct linkserver_conn *c = arg;
-    httpio_drained(&c->endpoint);
-}
-
-static void caller_closed(int rc, void *arg)
-{
-    struct linkserver_conn *c = arg;
-    struct linkserver *s = c->server;
+    struct linkserver *s = c->list->server;
     log_debug("link: inbound connection closed", LOG_STR("caller", c->caller.name), LOG_RC(rc));
-    wheel_cancel(loop_wheel(s->config.loop), &c->watch);
-    http_conn_free(c->http);
-    *c->where = c->next;
-    if (c->next)
-        c->next->where = c->where;
-    free(c);
     listener_release(s->listener);
     linkserver_end(s);
 }
 
-static const struct bytestream_events caller_events = {.opened = caller_opened,
-                                                       .received = caller_received,
-                                                       .drained = caller_drained,
-                                                       .closed = caller_closed};
-
-static void caller_watched(struct wheel_timer *timer, void *arg)
-{
-    struct linkserver_conn *c = arg;
-    const struct linkserver_config *config = &c->server->config;
-    if (++c->missed_count > LINKSERVER_SILENT_PINGS ||
-        (++c->ping_count > LINKSERVER_JOINER_PINGS && c->is_joiner))
-        bytestream_abort(c->endpoint.stream);
-    else
-        wheel_set(loop_wheel(config->loop), timer, loop_now_ms(config->loop) + config->ping_ms);
-}
+static const struct rpc_conn_type caller_type = {.size = sizeof(struct linkserver_conn),
+                                                 .identify = caller_identify,
+                                                 .received = caller_received,
+                                                 .expired = caller_ping_interval_passed,
+                                                 .closed = caller_closed};
 
 static void linkserver_accepted(int fd, const struct sockaddr_storage *peer, void *arg)
 {
     struct linkserver *s = arg;
+    struct rpc_conn *c = NULL;
     (void)peer;
-    struct linkserver_conn *c = mem_zeroed(1, sizeof(*c));
-    int rc = bytestream_open(s->config.loop, fd, &caller_events, c, &c->endpoint.stream);
+    const int rc = rpc_conn_accept(&s->conns, fd, s->config.ping_ms, &c);
     if (rc < 0) {
         log_debug("link: cannot open a connection", LOG_RC(rc));
-        free(c);
         listener_release(s->listener);
         return;
     }
-    c->server = s;
-    c->next = s->first;
-    c->where = &s->first;
-    if (c->next)
-        c->next->where = &c->next;
-    s->first = c;
-    linkserver_make_room(s, caller_is_unauthenticated, LINKSERVER_UNAUTHENTICATED_MAX);
-    c->watch = (struct wheel_timer){.expired = caller_watched, .arg = c};
-    wheel_set(loop_wheel(s->config.loop), &c->watch,
-              loop_now_ms(s->config.loop) + s->config.ping_ms);
-    if (s->tls)
-        (void)bytestream_start_tls(c->endpoint.stream, s->tls);
-    else
-        bytestream_abort(c->endpoint.stream);
+    /* A flood never evicts a node. The oldest goes: it has had the most time to authenticate.
+     */
+    rpc_conn_limit(c, LINKSERVER_UNAUTHENTICATED_MAX, caller_is_unauthenticated);
+    (void)rpc_conn_start_tls(c, s->tls);
 }
 
 /* ---- The server ----------------------------------------------------------------------- */
@@ -390,10 +307,10 @@ static void linkserver_end_discarded(struct message *self)
     free(s);
 }
 
-/* Comes by whenever something has ended. */
+/* Called when a connection or call has ended; the last one completes the close. */
 static void linkserver_end(struct linkserver *s)
 {
-    if (!s->is_closing || s->first || s->call_count > 0)
+    if (!s->is_closing || s->conns.first || s->call_count > 0)
         return;
     s->is_closing = false; /* once */
     s->end = (struct message){.deliver = linkserver_ended, .discard = linkserver_end_discarded};
@@ -424,6 +341,8 @@ int linkserver_open(const struct linkserver_config *config, struct linkserver **
                                 .began = linkserver_call_began,
                                 .ended = linkserver_call_ended,
                                 .arg = s};
+    s->conns = (struct rpc_conn_list){
+        .type = &caller_type, .loop = config->loop, .host = &s->host, .server = s};
     *ret_server = STEAL(s);
     return 0;
 }
@@ -445,16 +364,15 @@ bool linkserver_is_called_by(const struct linkserver *s, uint64_t node_id)
 
 void linkserver_review(struct linkserver *s)
 {
-    for (struct linkserver_conn *c = s->first; c; c = c->next)
+    for (struct rpc_conn *c = s->conns.first; c; c = c->next)
         if (caller_is_node(c) &&
             s->config.events->judge(c->caller.node_id, s->config.arg) != LINKSERVER_WELCOME)
-            bytestream_abort(c->endpoint.stream);
+            rpc_conn_abort(c);
 }
 
 void linkserver_cut(struct linkserver *s)
 {
-    for (struct linkserver_conn *c = s->first; c; c = c->next)
-        bytestream_abort(c->endpoint.stream);
+    rpc_conn_abort_all(&s->conns);
 }
 
 void linkserver_close(struct linkserver *s)

@@ -5,7 +5,7 @@
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
-#include "cluster/link/httpio.h"
+#include "cluster/link/rpc_conn.h"
 #include "cluster/pki/jointoken.h"
 #include "cluster/pki/pem.h"
 #include "cluster/services/config/node_config.h"
@@ -13,7 +13,6 @@
 #include "cluster/services/peering/peer_setup.h"
 #include "node/im/core/im.h"
 #include "node/peering/peering_inbound.h"
-#include "proto/http/http_conn.h"
 #include "replication/read/read_peer.h"
 
 enum { PEERING_BODY_MAX = 128 << 10, PEERING_ACCEPTS_PER_SECOND = 200 };
@@ -24,15 +23,11 @@ struct peering_server {
     struct tlsctx *tls;
     struct strbuf trusted; /* the CAs that `tls` trusts */
     struct rpc_host host;
-    struct peering_conn *first; /* the newest */
+    struct rpc_conn_list conns;
 };
 
 struct peering_conn {
-    struct peering_server *server;
-    struct peering_conn *next, **where;
-    struct httpio io;
-    struct rpc_caller caller; /* node_id: the peer, or 0 */
-    struct wheel_timer deadline;
+    struct rpc_conn rpc; /* must stay first; caller.node_id is the peer, or 0 */
     bool is_delivering;
 };
 
@@ -184,51 +179,23 @@ static void peering_call_ended(struct rpc_call *call, enum rpc_status status, vo
 
 /* ---- Connections ------------------------------------------------------------------------ */
 
-static void peering_on_request(struct http_exchange *x, void *arg)
+static struct peering_context *peering_conn_context(const struct rpc_conn *c)
 {
-    struct peering_conn *c = arg;
-    rpc_call_begin(&c->server->host, &c->caller, x);
+    return ((const struct peering_server *)c->list->server)->context;
 }
 
-static bool peering_on_head(struct http_exchange *x, void *arg)
+/* Unauthenticated connections count as those of one peer. */
+static bool peering_conn_is_same_peer(const struct rpc_conn *other, const struct rpc_conn *c)
 {
-    struct peering_conn *c = arg;
-    return rpc_call_open(&c->server->host, &c->caller, x);
-}
-
-static void peering_on_body(struct http_exchange *x, struct span bytes, void *arg)
-{
-    (void)arg;
-    rpc_call_received(x, bytes);
-}
-
-static void peering_on_cancel(struct http_exchange *x, void *arg)
-{
-    (void)arg;
-    rpc_call_cancelled(x);
-}
-
-static void peering_on_output(void *arg)
-{
-    httpio_flush(&((struct peering_conn *)arg)->io);
-}
-
-/* Closes a peer's oldest connections beyond max. Peer 0: the unauthenticated connections. */
-static void peering_limit_conns(const struct peering_server *s, uint64_t peer, size_t max)
-{
-    size_t count = 0;
-
-    for (const struct peering_conn *c = s->first; c; c = c->next)
-        if (c->caller.node_id == peer && !bytestream_is_closing(c->io.stream) && ++count > max)
-            bytestream_abort(c->io.stream);
+    return other->caller.node_id == c->caller.node_id;
 }
 
 /* TLS has checked the certificate against the CAs of all peers. */
-static uint64_t peering_identify(const struct peering_conn *c)
+static uint64_t peering_conn_find_peer(const struct rpc_conn *c)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(pem_release_certificate) X509 *leaf = bytestream_peer_certificate(c->io.stream);
-    const struct read_peer_list all = read_peer_all(c->server->context->view, &arena);
+    const struct read_peer_list all = read_peer_all(peering_conn_context(c)->view, &arena);
 
     for (size_t i = 0; leaf && i < all.count; i++) {
         CLEANUP(pem_release_certificate)
@@ -241,94 +208,47 @@ static uint64_t peering_identify(const struct peering_conn *c)
     return 0;
 }
 
-static void peering_conn_opened(void *arg)
+static size_t peering_conn_identify(struct rpc_conn *c)
 {
-    struct peering_conn *c = arg;
-    const struct httpmsg_events events = {.requested = peering_on_request,
-                                          .opened = peering_on_head,
-                                          .received = peering_on_body,
-                                          .cancelled = peering_on_cancel,
-                                          .wrote = peering_on_output,
-                                          .arg = c};
-
-    c->caller =
-        (struct rpc_caller){.role = RPC_ROLE_VIEWER, .node_id = peering_identify(c), .line = c};
+    c->caller.role = RPC_ROLE_VIEWER;
+    c->caller.node_id = peering_conn_find_peer(c);
     if (c->caller.node_id) {
-        im_set_peered(c->server->context->im);
-        peering_limit_conns(c->server, c->caller.node_id, PEERING_SERVER_PER_PEER_MAX);
+        im_set_peered(peering_conn_context(c)->im);
+        rpc_conn_limit(c, PEERING_SERVER_PER_PEER_MAX, peering_conn_is_same_peer);
     }
-    c->io.type = &httpio_server;
-    c->io.machine = http_conn_new(PEERING_BODY_MAX, SPAN("h2"), &events);
-    httpio_flush(&c->io);
+    return PEERING_BODY_MAX;
 }
 
-static void peering_conn_extend(struct peering_conn *c)
+static void peering_conn_received(struct rpc_conn *c)
 {
-    struct loop *loop = c->server->context->loop;
-    wheel_set(loop_wheel(loop), &c->deadline, loop_now_ms(loop) + PEERING_SERVER_SILENT_MS);
-}
-
-static void peering_conn_received(struct span bytes, void *arg)
-{
-    struct peering_conn *c = arg;
     if (c->caller.node_id)
-        peering_conn_extend(c);
-    httpio_received(&c->io, bytes);
+        rpc_conn_set_deadline(c, PEERING_SERVER_SILENT_MS);
 }
 
-static void peering_conn_drained(void *arg)
+static void peering_conn_closed(struct rpc_conn *c, int rc)
 {
-    httpio_drained(&((struct peering_conn *)arg)->io);
-}
-
-static void peering_conn_closed(int rc, void *arg)
-{
-    struct peering_conn *c = arg;
-    struct peering_context *context = c->server->context;
     (void)rc;
-
-    wheel_cancel(loop_wheel(context->loop), &c->deadline);
-    http_conn_free(c->io.machine);
-    *c->where = c->next;
-    if (c->next)
-        c->next->where = c->where;
-    free(c);
-    peering_context_release(context);
+    peering_context_release(peering_conn_context(c));
 }
 
-static void peering_conn_overdue(struct wheel_timer *timer, void *arg)
-{
-    (void)timer;
-    bytestream_abort(((struct peering_conn *)arg)->io.stream);
-}
+static const struct rpc_conn_type peering_conn_type = {.size = sizeof(struct peering_conn),
+                                                       .identify = peering_conn_identify,
+                                                       .received = peering_conn_received,
+                                                       .expired = rpc_conn_abort,
+                                                       .closed = peering_conn_closed};
 
 static void peering_accepted(int fd, const struct sockaddr_storage *address, void *arg)
 {
-    static const struct bytestream_events events = {.opened = peering_conn_opened,
-                                                    .received = peering_conn_received,
-                                                    .drained = peering_conn_drained,
-                                                    .closed = peering_conn_closed};
     struct peering_server *s = arg;
-    struct peering_conn *c = mem_zeroed(1, sizeof(*c));
+    struct rpc_conn *c = NULL;
     (void)address;
 
-    if (bytestream_open(s->context->loop, fd, &events, c, &c->io.stream) < 0) {
-        free(c);
+    if (rpc_conn_accept(&s->conns, fd, PEERING_SERVER_SILENT_MS, &c) < 0)
         return;
-    }
     peering_server_refresh(s, false); /* a peer connects right after its Join */
-    c->server = s;
-    c->next = s->first;
-    c->where = &s->first;
-    if (c->next)
-        c->next->where = &c->next;
-    s->first = c;
-    c->deadline = (struct wheel_timer){.expired = peering_conn_overdue, .arg = c};
-    peering_conn_extend(c);
     peering_context_hold(s->context);
-    peering_limit_conns(s, 0, PEERING_SERVER_UNAUTHENTICATED_MAX);
-    if (!s->tls || bytestream_start_tls(c->io.stream, s->tls) < 0)
-        bytestream_abort(c->io.stream);
+    rpc_conn_limit(c, PEERING_SERVER_UNAUTHENTICATED_MAX, peering_conn_is_same_peer);
+    (void)rpc_conn_start_tls(c, s->tls);
 }
 
 /* ---- The server ------------------------------------------------------------------------- */
@@ -349,11 +269,11 @@ void peering_server_refresh(struct peering_server *s, bool is_renewed)
                                  false);
     strbuf_clear(&s->trusted);
     strbuf_add(&s->trusted, strbuf_span(&trusted));
-    for (const struct peering_conn *c = s->first; c; c = c->next) {
+    for (struct rpc_conn *c = s->conns.first; c; c = c->next) {
         const Store__PeerRow *row =
             c->caller.node_id ? read_peer(s->context->view, c->caller.node_id, &arena) : NULL;
         if (c->caller.node_id && (!row || row->is_removing))
-            bytestream_abort(c->io.stream);
+            rpc_conn_abort(c);
     }
 }
 
@@ -375,6 +295,8 @@ int peering_server_open(struct peering_context *context, struct peering_server *
                                 .began = peering_call_began,
                                 .ended = peering_call_ended,
                                 .arg = context};
+    s->conns = (struct rpc_conn_list){
+        .type = &peering_conn_type, .loop = context->loop, .host = &s->host, .server = s};
     *ret_server = STEAL(s);
     return 0;
 }
@@ -384,8 +306,7 @@ void peering_server_close(struct peering_server *s)
     if (!s)
         return;
     listener_close(s->listener);
-    for (const struct peering_conn *c = s->first; c; c = c->next)
-        bytestream_abort(c->io.stream);
+    rpc_conn_abort_all(&s->conns);
 }
 
 void peering_server_free(struct peering_server *s)

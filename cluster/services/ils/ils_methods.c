@@ -45,9 +45,9 @@ static bool ils_methods_authenticate(const struct ils_network *network, struct i
         strbuf_add_text(why, fault);
         return false;
     }
-    if (!ils_auth_check_hello(network->config, hello, c->io.stream, ILS_AUTH_CALLER, why))
+    if (!ils_auth_check_hello(network->config, hello, c->rpc.io.stream, ILS_AUTH_CALLER, why))
         return false;
-    if (!ils_auth_check_certificate(network->config, c->io.stream, NULL, &trouble))
+    if (!ils_auth_check_certificate(network->config, c->rpc.io.stream, NULL, &trouble))
         strbuf_printf(why, "the caller's certificate is not trusted there: %s", trouble.data);
     return why->size == 0;
 }
@@ -133,7 +133,7 @@ static void ils_methods_hello(struct rpc_call *call, const ProtobufCMessage *req
     }
     (void)snprintf(c->cluster, sizeof(c->cluster), "%s", hello->member->cluster_id);
     c->is_hub = ils_store_is_hub(hello->member);
-    call->user = ils_auth_hello(network.config, network.own->member, c->io.stream,
+    call->user = ils_auth_hello(network.config, network.own->member, c->rpc.io.stream,
                                 ILS_AUTH_CALLEE, &call->arena);
     ils_methods_stage_caller(&network, hello, &batch);
     if (batch.count == 0)

@@ -9,7 +9,6 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/ils/ils_auth.h"
 #include "cluster/services/ils/ils_methods.h"
-#include "proto/http/http_conn.h"
 
 enum {
     ILS_BODY_MAX = 64 << 10,
@@ -24,122 +23,55 @@ struct ils_server {
     struct listener *listener;
     struct tlsctx *tls;
     struct rpc_host host;
-    struct ils_conn *first; /* the newest */
+    struct rpc_conn_list conns;
 };
 
-static void ils_conn_requested(struct http_exchange *x, void *arg)
+/* Unauthenticated connections count as those of one cluster. */
+static bool ils_conn_is_same_cluster(const struct rpc_conn *other, const struct rpc_conn *c)
 {
-    struct ils_conn *c = arg;
-    rpc_call_begin(&c->server->host, &c->caller, x);
+    return strcmp(((const struct ils_conn *)other)->cluster,
+                  ((const struct ils_conn *)c)->cluster) == 0;
 }
 
-static void ils_conn_cancelled(struct http_exchange *x, void *arg)
+/* The caller authenticates later, with Hello. */
+static size_t ils_conn_identify(struct rpc_conn *c)
 {
-    (void)arg;
-    rpc_call_cancelled(x);
+    c->caller.role = RPC_ROLE_VIEWER;
+    return ILS_BODY_MAX;
 }
 
-static void ils_conn_wrote(void *arg)
+static void ils_conn_received(struct rpc_conn *c)
 {
-    httpio_flush(&((struct ils_conn *)arg)->io);
-}
-
-static void ils_conn_opened(void *arg)
-{
-    struct ils_conn *c = arg;
-    const struct httpmsg_events events = {.requested = ils_conn_requested,
-                                          .cancelled = ils_conn_cancelled,
-                                          .wrote = ils_conn_wrote,
-                                          .arg = c};
-
-    c->io.type = &httpio_server;
-    c->io.machine = http_conn_new(ILS_BODY_MAX, SPAN("h2"), &events);
-    httpio_flush(&c->io);
-}
-
-static void ils_conn_extend(struct ils_conn *c)
-{
-    struct loop *loop = c->server->services->loop;
-    wheel_set(loop_wheel(loop), &c->deadline, loop_now_ms(loop) + ILS_IDLE_MS);
-}
-
-/* Ends the oldest connections of the same caller. */
-static void ils_conn_limit(const struct ils_conn *newest)
-{
-    const size_t max = newest->cluster[0] ? ILS_PER_CLUSTER_MAX : ILS_UNAUTHENTICATED_MAX;
-    size_t count = 0;
-
-    for (const struct ils_conn *c = newest->server->first; c; c = c->next)
-        if (strcmp(c->cluster, newest->cluster) == 0 && !bytestream_is_closing(c->io.stream) &&
-            ++count > max)
-            bytestream_abort(c->io.stream);
-}
-
-static void ils_conn_received(struct span bytes, void *arg)
-{
-    struct ils_conn *c = arg;
-
-    if (c->cluster[0]) {
-        ils_conn_extend(c);
-        ils_conn_limit(c);
+    if (((struct ils_conn *)c)->cluster[0]) {
+        rpc_conn_set_deadline(c, ILS_IDLE_MS);
+        rpc_conn_limit(c, ILS_PER_CLUSTER_MAX, ils_conn_is_same_cluster);
     }
-    httpio_received(&c->io, bytes);
 }
 
-static void ils_conn_drained(void *arg)
+static void ils_conn_closed(struct rpc_conn *c, int rc)
 {
-    httpio_drained(&((struct ils_conn *)arg)->io);
-}
-
-static void ils_conn_closed(int rc, void *arg)
-{
-    struct ils_conn *c = arg;
-    struct services_context *services = c->server->services;
+    const struct ils_server *s = c->list->server;
     (void)rc;
-
-    wheel_cancel(loop_wheel(services->loop), &c->deadline);
-    http_conn_free(c->io.machine);
-    *c->where = c->next;
-    if (c->next)
-        c->next->where = c->where;
-    free(c);
-    services_context_release(services);
+    services_context_release(s->services);
 }
 
-static void ils_conn_expired(struct wheel_timer *timer, void *arg)
-{
-    (void)timer;
-    bytestream_abort(((struct ils_conn *)arg)->io.stream);
-}
+static const struct rpc_conn_type ils_conn_type = {.size = sizeof(struct ils_conn),
+                                                   .identify = ils_conn_identify,
+                                                   .received = ils_conn_received,
+                                                   .expired = rpc_conn_abort,
+                                                   .closed = ils_conn_closed};
 
 static void ils_server_accepted(int fd, const struct sockaddr_storage *address, void *arg)
 {
-    static const struct bytestream_events events = {.opened = ils_conn_opened,
-                                                    .received = ils_conn_received,
-                                                    .drained = ils_conn_drained,
-                                                    .closed = ils_conn_closed};
     struct ils_server *s = arg;
-    struct ils_conn *c = mem_zeroed(1, sizeof(*c));
+    struct rpc_conn *c = NULL;
     (void)address;
 
-    if (bytestream_open(s->services->loop, fd, &events, c, &c->io.stream) < 0) {
-        free(c);
+    if (rpc_conn_accept(&s->conns, fd, ILS_IDLE_MS, &c) < 0)
         return;
-    }
-    c->server = s;
-    c->caller = (struct rpc_caller){.role = RPC_ROLE_VIEWER, .line = c};
-    c->next = s->first;
-    c->where = &s->first;
-    if (c->next)
-        c->next->where = &c->next;
-    s->first = c;
-    c->deadline = (struct wheel_timer){.expired = ils_conn_expired, .arg = c};
-    ils_conn_extend(c);
     services_context_hold(s->services);
-    ils_conn_limit(c);
-    if (bytestream_start_tls(c->io.stream, s->tls) < 0)
-        bytestream_abort(c->io.stream);
-    else
+    rpc_conn_limit(c, ILS_UNAUTHENTICATED_MAX, ils_conn_is_same_cluster);
+    if (rpc_conn_start_tls(c, s->tls))
         tlspem_ask_any_certificate(bytestream_tls(c->io.stream));
 }
 
@@ -166,6 +98,8 @@ struct ils_server *ils_server_new(struct services_context *services)
                                 .began = ils_server_call_began,
                                 .ended = ils_server_call_ended,
                                 .arg = services};
+    s->conns = (struct rpc_conn_list){
+        .type = &ils_conn_type, .loop = services->loop, .host = &s->host, .server = s};
     return s;
 }
 
@@ -197,15 +131,14 @@ bool ils_server_listen(struct ils_server *s, struct strbuf *why)
 
 void ils_server_tick(struct ils_server *s)
 {
-    for (struct ils_conn *c = s->first; c; c = c->next)
-        if (c->watch)
-            ils_methods_answer_watch(c);
+    for (struct rpc_conn *c = s->conns.first; c; c = c->next)
+        if (((struct ils_conn *)c)->watch)
+            ils_methods_answer_watch((struct ils_conn *)c);
 }
 
 void ils_server_disconnect(struct ils_server *s)
 {
-    for (const struct ils_conn *c = s->first; c; c = c->next)
-        bytestream_abort(c->io.stream);
+    rpc_conn_abort_all(&s->conns);
 }
 
 void ils_server_stop(struct ils_server *s)

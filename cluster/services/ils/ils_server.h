@@ -6,20 +6,15 @@
  * Threads: the admin loop, which connections and calls hold open. */
 #pragma once
 
-#include "cluster/link/httpio.h"
+#include "cluster/link/rpc_conn.h"
 #include "cluster/services/peering/peer_info.h"
-#include "proto/rpc/rpc_call.h"
 
 struct services_context;
 struct ils_server;
 
 /* Reached through rpc_call.caller.line; valid as long as the call has its exchange. */
 struct ils_conn {
-    struct ils_server *server;
-    struct ils_conn *next, **where;
-    struct httpio io;
-    struct rpc_caller caller;
-    struct wheel_timer deadline;
+    struct rpc_conn rpc;                  /* must stay first */
     char cluster[PEER_INFO_NAME_MAX + 1]; /* the caller, once it has authenticated */
     bool has_greeted, is_hub;
     struct rpc_call *watch;  /* the pending Watch call */
