@@ -9,46 +9,46 @@
 
 /* ---- HTTP exchange without a connection -------------------------------------------------- */
 
-static struct admin_local_call *inquiry_of(struct http_exchange *x)
+static struct admin_local_call *local_call_of(struct http_exchange *x)
 {
     return (struct admin_local_call *)((char *)x - offsetof(struct admin_local_call, exchange));
 }
 
-static void inquiry_head(struct http_exchange *x, int status,
-                         const struct httpmsg_field *fields, size_t count)
+static void local_call_head(struct http_exchange *x, int status,
+                            const struct httpmsg_field *fields, size_t count)
 {
     (void)x, (void)status, (void)fields, (void)count;
 }
 
-static void inquiry_body(struct http_exchange *x, struct span bytes)
+static void local_call_body(struct http_exchange *x, struct span bytes)
 {
-    strbuf_add(&inquiry_of(x)->frame, bytes);
+    strbuf_add(&local_call_of(x)->frame, bytes);
 }
 
-static void inquiry_deliver(struct message *message, void *owner)
+static void local_call_deliver(struct message *message, void *owner)
 {
     struct admin_local_call *q = (struct admin_local_call *)(void *)message;
     q->answered(q, owner);
 }
 
-static void inquiry_discard(struct message *message)
+static void local_call_discard(struct message *message)
 {
     struct admin_local_call *q = (struct admin_local_call *)(void *)message;
     q->dropped(q);
 }
 
-static void inquiry_return(struct admin_local_call *q)
+static void local_call_return(struct admin_local_call *q)
 {
     httpmsg_done(&q->exchange.request);
-    q->message.deliver = inquiry_deliver;
-    q->message.discard = inquiry_discard;
+    q->message.deliver = local_call_deliver;
+    q->message.discard = local_call_discard;
     loop_reply(q->home, &q->message);
 }
 
-static void inquiry_end(struct http_exchange *x, const struct httpmsg_field *trailers,
-                        size_t count)
+static void local_call_end(struct http_exchange *x, const struct httpmsg_field *trailers,
+                           size_t count)
 {
-    struct admin_local_call *q = inquiry_of(x);
+    struct admin_local_call *q = local_call_of(x);
     q->status = RPC_STATUS_UNKNOWN;
     for (size_t i = 0; i < count; i++) {
         if (span_is(trailers[i].name, "grpc-status")) /* our own string, so NUL-terminated */
@@ -56,16 +56,18 @@ static void inquiry_end(struct http_exchange *x, const struct httpmsg_field *tra
         else if (span_is(trailers[i].name, "grpc-message"))
             rpc_status_unescape(&q->text, trailers[i].value);
     }
-    inquiry_return(q);
+    local_call_return(q);
 }
 
-static void inquiry_reset(struct http_exchange *x)
+static void local_call_reset(struct http_exchange *x)
 {
-    inquiry_end(x, NULL, 0);
+    local_call_end(x, NULL, 0);
 }
 
-static const struct http_exchange_ops inquiry_ops = {
-    .head = inquiry_head, .body = inquiry_body, .end = inquiry_end, .reset = inquiry_reset};
+static const struct http_exchange_ops local_call_ops = {.head = local_call_head,
+                                                        .body = local_call_body,
+                                                        .end = local_call_end,
+                                                        .reset = local_call_reset};
 
 /* ---- Submitting and completing a call ---------------------------------------------------- */
 
@@ -73,7 +75,7 @@ void admin_local_call_fill(struct admin_local_call *q, const char *path,
                            const ProtobufCMessage *request)
 {
     q->path = path;
-    q->exchange = (struct http_exchange){.ops = &inquiry_ops, .version = 20};
+    q->exchange = (struct http_exchange){.ops = &local_call_ops, .version = 20};
     struct httpmsg *m = &q->exchange.request;
     m->method = SPAN("POST");
     (void)httpmsg_set_target(m, span_text(path));
@@ -85,25 +87,25 @@ void admin_local_call_fill(struct admin_local_call *q, const char *path,
     strbuf_clear(&q->frame);
 }
 
-static void inquiry_arrived(struct message *message, void *owner)
+static void local_call_arrived(struct message *message, void *owner)
 {
     struct admin_local_call *q = (struct admin_local_call *)(void *)message;
     admin_server_take(owner, &q->caller, &q->exchange);
 }
 
 /* The admin server stopped before it could run the call. */
-static void inquiry_turned_away(struct message *message)
+static void inquiry_rejected(struct message *message)
 {
     struct admin_local_call *q = (struct admin_local_call *)(void *)message;
     q->status = RPC_STATUS_UNAVAILABLE;
     strbuf_add_text(&q->text, "the node is stopping");
-    inquiry_return(q);
+    local_call_return(q);
 }
 
 int admin_local_call_ask(struct admin_local_call *q, struct admin_server *server)
 {
-    q->message.deliver = inquiry_arrived;
-    q->message.discard = inquiry_turned_away;
+    q->message.deliver = local_call_arrived;
+    q->message.discard = inquiry_rejected;
     return loop_post(admin_server_loop(server), &q->message);
 }
 

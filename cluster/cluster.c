@@ -82,7 +82,7 @@ static void cluster_mail_discarded(struct message *self)
     free(self);
 }
 
-static void cluster_mail_came(struct message *self, void *owner)
+static void cluster_mail_arrived(struct message *self, void *owner)
 {
     const struct cluster_mail *mail = (struct cluster_mail *)self;
     const struct cluster *c = owner;
@@ -95,7 +95,7 @@ static void cluster_mail_came(struct message *self, void *owner)
 void cluster_send(struct cluster *c, uint64_t to, struct span message)
 {
     struct cluster_mail *mail = mem_resized(NULL, 1, sizeof(*mail) + message.size);
-    mail->message.deliver = cluster_mail_came;
+    mail->message.deliver = cluster_mail_arrived;
     mail->message.discard = cluster_mail_discarded;
     mail->to = to;
     mail->size = message.size;
@@ -109,7 +109,7 @@ struct cluster_want {
     uint64_t index, from;
 };
 
-static void cluster_want_came(struct message *self, void *owner)
+static void cluster_want_arrived(struct message *self, void *owner)
 {
     const struct cluster_want *want = (struct cluster_want *)self;
     struct cluster *c = owner;
@@ -121,7 +121,7 @@ static void cluster_want_came(struct message *self, void *owner)
 void cluster_want_state(struct cluster *c, uint64_t index, uint64_t from)
 {
     struct cluster_want *want = mem_zeroed(1, sizeof(*want));
-    want->message.deliver = cluster_want_came;
+    want->message.deliver = cluster_want_arrived;
     want->message.discard = cluster_mail_discarded;
     want->index = index;
     want->from = from;
@@ -147,7 +147,7 @@ static void cluster_look_at_self(const struct cluster *c, struct cluster_report 
     checkpointpull_report(&c->pull, ret);
 }
 
-static void cluster_tell_others(struct cluster *c)
+static void cluster_notify_others(struct cluster *c)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     c->own.reached_count = nodeview_reached(&c->view, c->own.reached);
@@ -165,7 +165,7 @@ static void cluster_hurry(struct cluster *c)
         wheel_set(loop_wheel(c->loop), &c->look, loop_now_ms(c->loop));
 }
 
-static void cluster_heard(struct cluster *c, uint64_t from, struct span message)
+static void cluster_message_received(struct cluster *c, uint64_t from, struct span message)
 {
     struct cluster_report report;
     uint64_t now_us = 0;
@@ -178,7 +178,7 @@ static void cluster_heard(struct cluster *c, uint64_t from, struct span message)
                     loop_now_ms(c->loop));
     livemesh_heard_reached(livelink_mesh(&c->live), from, report.reached, report.reached_count,
                            loop_now_ms(c->loop));
-    if (leases_heard(&c->leases, from, &report, c->commit_index, loop_now_ms(c->loop)))
+    if (leases_received(&c->leases, from, &report, c->commit_index, loop_now_ms(c->loop)))
         cluster_hurry(c);
 }
 
@@ -190,7 +190,7 @@ static void cluster_set_live_nodes(struct cluster *c)
     const size_t count = nodeview_live(&c->view, nodes);
     const Store__NodeRow *self = nodeview_find(&c->view, c->config.node_id);
     const uint64_t life =
-        livelink_life(&c->live, c->own.epoch, c->own.leader_id, self ? self->epoch : 0);
+        livelink_incarnation(&c->live, c->own.epoch, c->own.leader_id, self ? self->epoch : 0);
     livemesh_set_nodes(livelink_mesh(&c->live), life, nodes, count, loop_now_ms(c->loop));
 }
 
@@ -209,7 +209,7 @@ static void cluster_publish(struct cluster *c)
     shared_ref_set(&c->nodes, &nodes->value);
 }
 
-static void cluster_group_told(struct replica_group *group, void *owner)
+static void cluster_group_returned(struct replica_group *group, void *owner)
 {
     struct cluster *c = owner;
     struct cluster_report *report = &c->own;
@@ -226,14 +226,14 @@ static void cluster_group_told(struct replica_group *group, void *owner)
     links_set_epoch(c->links, report->epoch);
     cert_renewal_look(&c->identity, nodeview_find(&c->view, c->config.node_id),
                       nodeview_known_index(&c->view), c->group.is_leader, c->links);
-    member_cache_tell(&c->book, &c->view, report->applied_index, c->links);
+    member_cache_apply_view(&c->book, &c->view, report->applied_index, c->links);
     cluster_set_live_nodes(c);
     voters_look(&c->voters, &c->view, &c->group, c->replica, loop_now_ms(c->loop));
     divergence_look(&c->judged_index, &c->view, &c->group, c->replica);
     leases_look(&c->leases, &c->view, c->links, &c->group, c->replica, loop_now_ms(c->loop));
     failover_driver_look(&c->view, &c->leases.liveness, &c->group, c->replica,
                          loop_now_ms(c->loop), monoclock_wall_us());
-    cluster_tell_others(c);
+    cluster_notify_others(c);
     cluster_publish(c);
     const bool is_new = !cert_renewal_is_known(&c->identity) && c->identity.failed_s == 0 &&
                         c->view.row_count > 0;
@@ -259,7 +259,7 @@ static void cluster_received(uint64_t from, enum link_batch_channel channel,
     else if (channel == LINK_BATCH_STREAM)
         livemesh_received(livelink_mesh(&c->live), from, message, loop_now_ms(c->loop));
     else
-        cluster_heard(c, from, message);
+        cluster_message_received(c, from, message);
 }
 
 static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *why, void *arg)
@@ -277,7 +277,7 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
     livemesh_link_changed(livelink_mesh(&c->live), peer, is_up, rc == UV_ECONNREFUSED,
                           loop_now_ms(c->loop));
     if (is_news && !c->is_closing) /* other nodes choose relays from our list of links */
-        cluster_tell_others(c);
+        cluster_notify_others(c);
     if (leases_link(&c->leases, peer, rc))
         cluster_hurry(c);
 }
@@ -316,7 +316,7 @@ void cluster_set_live(struct cluster *c, const struct cluster_live *live)
         livelink_set_live(&c->live, c->loop, live);
 }
 
-static void cluster_post_came(struct message *self, void *owner)
+static void cluster_post_arrived(struct message *self, void *owner)
 {
     struct cluster *c = owner;
     livemesh_post(livelink_mesh(&c->live), (struct cluster_post *)self, loop_now_ms(c->loop));
@@ -324,14 +324,14 @@ static void cluster_post_came(struct message *self, void *owner)
 
 void cluster_post(struct cluster *c, struct cluster_post *p)
 {
-    p->message.deliver = cluster_post_came;
+    p->message.deliver = cluster_post_arrived;
     p->message.discard = livelink_refuse;
     loop_reply(c->loop, &p->message);
 }
 
 /* ---- Joining ---------------------------------------------------------------------------- */
 
-static void join_came_home(struct message *self, void *owner)
+static void join_returned(struct message *self, void *owner)
 {
     struct cluster_join *join = (struct cluster_join *)self;
     join->joined(join, owner);
@@ -344,7 +344,7 @@ static void join_discarded(struct message *self)
 
 static void join_answer(struct cluster_join *join)
 {
-    join->message.deliver = join_came_home;
+    join->message.deliver = join_returned;
     loop_reply(join->home, &join->message);
 }
 
@@ -361,7 +361,7 @@ static void cluster_joined(struct cluster_join *join, struct nodecert *cert, voi
     join_answer(join);
 }
 
-static void join_came(struct message *self, void *owner)
+static void join_arrived(struct message *self, void *owner)
 {
     struct cluster_join *join = (struct cluster_join *)self;
     struct cluster *c = owner;
@@ -386,7 +386,7 @@ static void join_came(struct message *self, void *owner)
 
 void cluster_join(struct cluster *c, struct cluster_join *join)
 {
-    join->message.deliver = join_came;
+    join->message.deliver = join_arrived;
     join->message.discard = join_discarded;
     loop_reply(c->loop, &join->message);
 }
@@ -477,7 +477,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     rc = cert_renewal_open(&c->identity, &c->self, replica, c->links, why);
     c->look = (struct wheel_timer){.expired = cluster_look_due, .arg = c};
     c->asked.home = c->loop;
-    c->asked.told = cluster_group_told;
+    c->asked.told = cluster_group_returned;
     if (rc == 0)
         wheel_set(loop_wheel(c->loop), &c->look, loop_now_ms(c->loop));
     /* Start the thread even after an error: only it can close the open links. */
@@ -506,7 +506,7 @@ static void cluster_leave(struct cluster *c)
     if (is_first) {
         c->leaving_ms = now_ms;
         c->own.is_leaving = true;
-        cluster_tell_others(c);
+        cluster_notify_others(c);
         if (c->group.is_leader)
             replica_change(c->replica, CONSENSUS_TRANSFER, 0, MEMBERSHIP_VOTER);
     }
@@ -530,7 +530,7 @@ static void cluster_leave_overdue(struct wheel_timer *timer, void *arg)
         replica_close(c->replica);
 }
 
-static void cluster_close_came(struct message *self, void *owner)
+static void cluster_close_arrived(struct message *self, void *owner)
 {
     struct cluster *c = owner;
     free(self);
@@ -540,14 +540,14 @@ static void cluster_close_came(struct message *self, void *owner)
     c->leave_end = (struct wheel_timer){.expired = cluster_leave_overdue, .arg = c};
     wheel_set(loop_wheel(c->loop), &c->leave_end,
               loop_now_ms(c->loop) + CLUSTER_HANDOVER_MS + CLUSTER_LOOK_MS);
-    if (wheel_is_set(&c->look)) /* otherwise cluster_group_told() continues the shutdown */
+    if (wheel_is_set(&c->look)) /* otherwise cluster_group_returned() continues the shutdown */
         cluster_look_due(&c->look, c);
 }
 
 void cluster_close(struct cluster *c)
 {
     struct message *m = mem_zeroed(1, sizeof(*m));
-    m->deliver = cluster_close_came;
+    m->deliver = cluster_close_arrived;
     m->discard = cluster_mail_discarded;
     loop_reply(c->loop, m);
 }

@@ -32,7 +32,7 @@ enum { WATCH_SIGNALS = sizeof(watch_signals) / sizeof(watch_signals[0]) };
 struct watched_loop {
     struct loop *loop;
     uint64_t beat;
-    unsigned still_turns;
+    unsigned stalled_turns;
 };
 
 struct node_monitor {
@@ -62,19 +62,19 @@ static void watch_signalled(uv_signal_t *handle, int number)
 /* Whether every loop has made progress recently. */
 static bool watch_loops_turn(struct node_monitor *watch)
 {
-    unsigned stillest = 0;
+    unsigned longest_stall = 0;
     for (size_t i = 0; i < watch->loop_count; i++) {
         struct watched_loop *l = &watch->loops[i];
         const uint64_t beat = loop_beat(l->loop);
-        l->still_turns = beat == l->beat ? l->still_turns + 1 : 0;
+        l->stalled_turns = beat == l->beat ? l->stalled_turns + 1 : 0;
         l->beat = beat;
-        if (l->still_turns == WATCH_STUCK_TURNS)
+        if (l->stalled_turns == WATCH_STUCK_TURNS)
             log_error("node: a thread is stalled", LOG_STR("thread", loop_name(l->loop)));
-        if (l->still_turns > stillest)
-            stillest = l->still_turns;
+        if (l->stalled_turns > longest_stall)
+            longest_stall = l->stalled_turns;
     }
-    atomic_cell_set(watch->events.still_ms, (uint64_t)stillest * WATCH_TURN_MS);
-    return stillest < WATCH_STUCK_TURNS;
+    atomic_cell_set(watch->events.stall_ms, (uint64_t)longest_stall * WATCH_TURN_MS);
+    return longest_stall < WATCH_STUCK_TURNS;
 }
 
 static void watch_hand_out_tickets(struct node_monitor *watch)

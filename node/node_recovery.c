@@ -112,7 +112,7 @@ int node_recovery_run(const struct node_config *config, const char *domain)
         rc = recovery_open(&replica, &recovery, &why);
     if (rc < 0)
         return recovery_failed(config, rc, &why);
-    recovery_tell(recovery, &report);
+    recovery_describe(recovery, &report);
     recovery_print(config, &report);
     if (!recovery_is_confirmed(report.domain, domain))
         return PRESENCE_NODE_EXIT_CONFIG;

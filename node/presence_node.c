@@ -375,7 +375,7 @@ static void node_look(struct cluster_report *report, void *arg)
 {
     const struct presence_node *node = arg;
     report->up_seconds = (monoclock_ms() - node->started_ms) / 1000;
-    report->still_ms = atomic_cell_get(&node->still_ms);
+    report->stall_ms = atomic_cell_get(&node->stall_ms);
     admin_status_look(&node->hooks, node->replica, report);
 }
 
@@ -470,7 +470,7 @@ static int node_open_watch(struct presence_node *node)
 {
     const struct node_monitor_events events = {.signalled = node_signalled,
                                                .certificates_changed = node_reload_certificates,
-                                               .still_ms = &node->still_ms,
+                                               .stall_ms = &node->stall_ms,
                                                .arg = node};
     const int rc = node_monitor_open(node->main, &events, &node->watch);
     if (rc < 0)

@@ -115,7 +115,7 @@ static bool ticketkeys_is_due(const struct ticketkeys *t, const Store__TicketKey
     const uint64_t now_us = t->config.now_us();
     const uint64_t age_s = now_us > row->created_us ? (now_us - row->created_us) / 1000000 : 0;
     return status.is_ready &&
-           age_s >= TICKETKEYS_LIFE_S + (status.is_leader ? 0U : TICKETKEYS_PATIENCE_S);
+           age_s >= TICKETKEYS_LIFE_S + (status.is_leader ? 0U : TICKETKEYS_TIMEOUT_S);
 }
 
 static void ticketkeys_look(struct wheel_timer *timer, void *arg)

@@ -17,8 +17,8 @@ struct ticketkeys;
 struct tlsctx_ticket_key;
 
 enum {
-    TICKETKEYS_LIFE_S = 12 * 3600,  /* how long a secret is current */
-    TICKETKEYS_PATIENCE_S = 15 * 60 /* extra delay before a follower replaces it */
+    TICKETKEYS_LIFE_S = 12 * 3600, /* how long a secret is current */
+    TICKETKEYS_TIMEOUT_S = 15 * 60 /* extra delay before a follower replaces it */
 };
 
 struct ticketkeys_config {

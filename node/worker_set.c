@@ -215,9 +215,9 @@ static void worker_set_peer_lost(uint64_t node, bool is_refused, void *arg)
     im_peer_lost(arg, node);
 }
 
-static void worker_set_peer_said(uint64_t from, struct span message, void *arg)
+static void worker_set_peer_received(uint64_t from, struct span message, void *arg)
 {
-    im_peer_said(arg, from, message);
+    im_peer_received(arg, from, message);
 }
 
 static void worker_set_post(struct cluster_post *post, void *arg)
@@ -231,13 +231,13 @@ static void worker_set_listen(const struct worker_set *workers)
     const struct cluster_live live = {.opened = worker_set_peer_opened,
                                       .began = worker_set_peer_began,
                                       .lost = worker_set_peer_lost,
-                                      .received = worker_set_peer_said,
+                                      .received = worker_set_peer_received,
                                       .arg = workers->im};
     if (workers->config.cluster)
         cluster_set_live(workers->config.cluster, &live);
 }
 
-/* The epoch that the node will propose once there is a quorum, as in livelink_life(). */
+/* The epoch that the node will propose once there is a quorum, as in livelink_incarnation(). */
 static uint64_t worker_set_next_epoch(const struct worker_set *workers, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;

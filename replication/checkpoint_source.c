@@ -49,28 +49,28 @@ struct checkpoint_source {
 
 /* ---- Answers ---------------------------------------------------------------------------- */
 
-static void question_came_home(struct message *self, void *owner)
+static void question_returned(struct message *self, void *owner)
 {
-    struct checkpoint_source_question *q = (struct checkpoint_source_question *)self;
+    struct checkpoint_source_request *q = (struct checkpoint_source_request *)self;
     q->answered(q, owner);
 }
 
-static void question_found_no_home(struct message *self)
+static void question_undeliverable(struct message *self)
 {
-    struct checkpoint_source_question *q = (struct checkpoint_source_question *)self;
+    struct checkpoint_source_request *q = (struct checkpoint_source_request *)self;
     q->dropped(q);
 }
 
-void checkpoint_source_answer(struct checkpoint_source_question *q, int rc)
+void checkpoint_source_answer(struct checkpoint_source_request *q, int rc)
 {
     q->rc = rc;
-    q->job.done.deliver = question_came_home;
-    q->job.done.discard = question_found_no_home;
+    q->job.done.deliver = question_returned;
+    q->job.done.discard = question_undeliverable;
     loop_reply(q->job.home, &q->job.done);
 }
 
 static void answer_manifest(const struct checkpoint_source *d,
-                            struct checkpoint_source_question *q)
+                            struct checkpoint_source_request *q)
 {
     const bool is_enough = d->files->checkpoint->index >= q->index;
     if (is_enough)
@@ -82,7 +82,7 @@ static void answer_manifest(const struct checkpoint_source *d,
 static void answer_waiting(struct checkpoint_source *d, int rc)
 {
     while (d->waiting) {
-        struct checkpoint_source_question *q = (struct checkpoint_source_question *)d->waiting;
+        struct checkpoint_source_request *q = (struct checkpoint_source_request *)d->waiting;
         d->waiting = d->waiting->next;
         if (rc == 0)
             answer_manifest(d, q);
@@ -239,7 +239,7 @@ static void checkpoint_source_looked(struct wheel_timer *timer, void *arg)
 
 /* ---- Requests ---------------------------------------------------------------------------- */
 
-static void wait_for_manifest(struct checkpoint_source *d, struct checkpoint_source_question *q)
+static void wait_for_manifest(struct checkpoint_source *d, struct checkpoint_source_request *q)
 {
     if (d->waiting_count == CHECKPOINT_SOURCE_WAITING_MAX) {
         checkpoint_source_answer(q, ERR_FULL);
@@ -250,7 +250,7 @@ static void wait_for_manifest(struct checkpoint_source *d, struct checkpoint_sou
     d->waiting_count++;
 }
 
-static void ask_manifest(struct checkpoint_source *d, struct checkpoint_source_question *q)
+static void ask_manifest(struct checkpoint_source *d, struct checkpoint_source_request *q)
 {
     Store__Checkpoint about;
     const uint64_t now_ms = loop_now_ms(d->config.loop);
@@ -282,12 +282,12 @@ static void ask_manifest(struct checkpoint_source *d, struct checkpoint_source_q
 
 static void read_chunk(struct pool_job *job)
 {
-    struct checkpoint_source_question *q = (struct checkpoint_source_question *)job;
+    struct checkpoint_source_request *q = (struct checkpoint_source_request *)job;
     q->rc = checkpoint_read(q->files->path.data, q->files->checkpoint, q->file, q->offset,
                             &q->bytes, &q->crc);
 }
 
-static void ask_chunk(struct checkpoint_source *d, struct checkpoint_source_question *q)
+static void ask_chunk(struct checkpoint_source *d, struct checkpoint_source_request *q)
 {
     if (d->stage != CHECKPOINT_SOURCE_READY || q->id != d->files->id) {
         checkpoint_source_answer(q, ERR_NOT_FOUND);
@@ -297,13 +297,13 @@ static void ask_chunk(struct checkpoint_source *d, struct checkpoint_source_ques
     q->files = d->files;
     q->job.work = read_chunk;
     q->job.done =
-        (struct message){.deliver = question_came_home, .discard = question_found_no_home};
+        (struct message){.deliver = question_returned, .discard = question_undeliverable};
     const int rc = pool_submit(d->config.pool, &q->job);
     if (rc < 0)
         checkpoint_source_answer(q, rc);
 }
 
-void checkpoint_source_ask(struct checkpoint_source *d, struct checkpoint_source_question *q)
+void checkpoint_source_ask(struct checkpoint_source *d, struct checkpoint_source_request *q)
 {
     if (d->is_closed)
         checkpoint_source_answer(q, ERR_CLOSED);

@@ -30,10 +30,10 @@ enum {
 };
 
 /* A request, embedded by the caller. Like a proposal, it returns with its answer. */
-struct checkpoint_source_question {
+struct checkpoint_source_request {
     struct pool_job job; /* must be first; the caller sets only job.home */
-    void (*answered)(struct checkpoint_source_question *q, void *owner); /* on job.home */
-    void (*dropped)(struct checkpoint_source_question *q); /* job.home closed; free q */
+    void (*answered)(struct checkpoint_source_request *q, void *owner); /* on job.home */
+    void (*dropped)(struct checkpoint_source_request *q); /* job.home closed; free q */
 
     uint64_t id;    /* 0: requests the manifest of a checkpoint */
     uint64_t index; /* manifest: lowest acceptable log index */
@@ -58,11 +58,11 @@ struct checkpoint_source_config {
 };
 
 struct checkpoint_source *checkpoint_source_new(const struct checkpoint_source_config *config);
-void checkpoint_source_ask(struct checkpoint_source *d, struct checkpoint_source_question *q);
+void checkpoint_source_ask(struct checkpoint_source *d, struct checkpoint_source_request *q);
 /* Answers pending requests. Call before the state writer is closed. */
 void checkpoint_source_close(struct checkpoint_source *d);
 /* Call after the pool is freed. NULL is fine. */
 void checkpoint_source_free(struct checkpoint_source *d);
 
 /* Returns a request to its originating loop. Any thread. */
-void checkpoint_source_answer(struct checkpoint_source_question *q, int rc);
+void checkpoint_source_answer(struct checkpoint_source_request *q, int rc);

@@ -74,15 +74,15 @@ static bool commit_watch_concerns(const struct commit_watch *l, struct commit_wa
     return false;
 }
 
-bool commit_watch_tell(const struct commit_watch *l, uint64_t applied,
-                       const struct commit_news *news)
+bool commit_watch_notify(const struct commit_watch *l, uint64_t applied,
+                         const struct commit_news *news)
 {
-    bool has_told_all = true;
+    bool has_notified_all = true;
     for (size_t i = 0; i < l->count; i++) {
         if (commit_watch_concerns(l, l->listeners[i].filter, news))
             wakeup_send(l->listeners[i].wakeup, applied);
         else
-            has_told_all = false;
+            has_notified_all = false;
     }
-    return has_told_all;
+    return has_notified_all;
 }

@@ -55,5 +55,5 @@ void commit_watch_remove(struct commit_watch *l, struct wakeup *w);
 void commit_watch_note(struct commit_news *news, const Store__Command *command);
 
 /* news NULL: wakes all. Returns false if a listener was skipped. */
-bool commit_watch_tell(const struct commit_watch *l, uint64_t applied,
-                       const struct commit_news *news);
+bool commit_watch_notify(const struct commit_watch *l, uint64_t applied,
+                         const struct commit_news *news);

@@ -184,7 +184,7 @@ void recovery_close(struct recovery *r)
     free(r);
 }
 
-void recovery_tell(const struct recovery *r, struct recovery_report *ret_report)
+void recovery_describe(const struct recovery *r, struct recovery_report *ret_report)
 {
     *ret_report = r->report;
 }

@@ -35,7 +35,7 @@ int recovery_open(const struct replica_config *config, struct recovery **ret_rec
                   struct strbuf *why);
 void recovery_close(struct recovery *r); /* NULL is fine */
 
-void recovery_tell(const struct recovery *r, struct recovery_report *ret_report);
+void recovery_describe(const struct recovery *r, struct recovery_report *ret_report);
 
 /* Writes the two entries, synced: all or nothing. now_us: wall clock. */
 int recovery_commit(struct recovery *r, uint64_t now_us, struct strbuf *why);

@@ -228,7 +228,7 @@ static void ask_discarded(struct message *self)
     free(request);
 }
 
-static void request_came(struct message *self, void *owner)
+static void request_arrived(struct message *self, void *owner)
 {
     struct replica_request *request = (struct replica_request *)self;
     struct replica *r = owner;
@@ -259,7 +259,7 @@ static void request_filtered(struct replica *r, enum replica_ask ask, struct wak
                              struct commit_watch_filter filter)
 {
     struct replica_request *m = mem_zeroed(1, sizeof(*m));
-    m->message.deliver = request_came;
+    m->message.deliver = request_arrived;
     m->message.discard = ask_discarded;
     m->ask = ask;
     m->wakeup = w ? wakeup_ref(w) : NULL;
@@ -337,7 +337,7 @@ void replica_free(struct replica *r)
 
 /* ---- Raft group membership --------------------------------------------------------------- */
 
-static void group_came_home(struct message *self, void *owner)
+static void group_returned(struct message *self, void *owner)
 {
     struct replica_group *group = (struct replica_group *)self;
     group->told(group, owner);
@@ -347,7 +347,7 @@ static void group_asked(struct message *self, void *owner)
 {
     struct replica_group *group = (struct replica_group *)self;
     replicator_look(((struct replica *)owner)->replicator, group);
-    group->message.deliver = group_came_home;
+    group->message.deliver = group_returned;
     loop_reply(group->home, &group->message);
 }
 
@@ -395,31 +395,31 @@ void replica_change(struct replica *r, enum consensus_event_type type, uint64_t 
     loop_reply(r->loop, &request->message);
 }
 
-struct replica_saying {
+struct replica_append_request {
     struct message message;
     struct proposal proposal; /* only holds the bytes; it is never answered */
 };
 
-static void saying_discarded(struct message *self)
+static void append_request_discarded(struct message *self)
 {
-    struct replica_saying *saying = (struct replica_saying *)self;
+    struct replica_append_request *saying = (struct replica_append_request *)self;
     proposal_release(&saying->proposal);
     free(saying);
 }
 
-static void saying_came(struct message *self, void *owner)
+static void append_request_received(struct message *self, void *owner)
 {
-    const struct replica_saying *saying = (struct replica_saying *)self;
-    replicator_say(((struct replica *)owner)->replicator,
-                   strbuf_span(&saying->proposal.command));
-    saying_discarded(self);
+    const struct replica_append_request *saying = (struct replica_append_request *)self;
+    replicator_append_unowned(((struct replica *)owner)->replicator,
+                              strbuf_span(&saying->proposal.command));
+    append_request_discarded(self);
 }
 
-void replica_say(struct replica *r, const Store__Command *command)
+void replica_append(struct replica *r, const Store__Command *command)
 {
-    struct replica_saying *saying = mem_zeroed(1, sizeof(*saying));
-    saying->message.deliver = saying_came;
-    saying->message.discard = saying_discarded;
+    struct replica_append_request *saying = mem_zeroed(1, sizeof(*saying));
+    saying->message.deliver = append_request_received;
+    saying->message.discard = append_request_discarded;
     proposal_fill(&saying->proposal, command);
     loop_reply(r->loop, &saying->message);
 }
@@ -441,7 +441,7 @@ static void mail_discarded(struct message *self)
     free(self);
 }
 
-static void mail_came(struct message *self, void *owner)
+static void mail_arrived(struct message *self, void *owner)
 {
     const struct replica_mail *mail = (const struct replica_mail *)self;
     replicator_received(((struct replica *)owner)->replicator, mail->from,
@@ -458,7 +458,7 @@ int replica_receive(struct replica *r, uint64_t from, struct span message)
         return ERR_FULL;
     }
     struct replica_mail *mail = mem_zeroed(1, sizeof(*mail) + message.size);
-    mail->message.deliver = mail_came;
+    mail->message.deliver = mail_arrived;
     mail->message.discard = mail_discarded;
     mail->replica = r;
     mail->from = from;
@@ -470,24 +470,24 @@ int replica_receive(struct replica *r, uint64_t from, struct span message)
     return rc;
 }
 
-static void question_came(struct message *self, void *owner)
+static void question_arrived(struct message *self, void *owner)
 {
     checkpoint_source_ask(((struct replica *)owner)->checkpoint_source,
-                          (struct checkpoint_source_question *)self);
+                          (struct checkpoint_source_request *)self);
 }
 
-static void question_turned_away(struct message *self)
+static void question_rejected(struct message *self)
 {
-    checkpoint_source_answer((struct checkpoint_source_question *)self, ERR_CLOSED);
+    checkpoint_source_answer((struct checkpoint_source_request *)self, ERR_CLOSED);
 }
 
-int replica_give(struct replica *r, struct checkpoint_source_question *q)
+int replica_give(struct replica *r, struct checkpoint_source_request *q)
 {
     if (atomic_cell_get(&r->shared.is_closing) || atomic_cell_get(&r->shared.is_failed))
         return ERR_CLOSED;
     if (r->config.is_witness)
         return ERR_NOT_FOUND;
-    q->job.done = (struct message){.deliver = question_came, .discard = question_turned_away};
+    q->job.done = (struct message){.deliver = question_arrived, .discard = question_rejected};
     return loop_post(r->loop, &q->job.done);
 }
 
@@ -498,7 +498,7 @@ int replica_take(struct replica *r, struct checkpoint_install_piece *p)
     return checkpoint_install_take(r->taker, p);
 }
 
-static void proposal_came(struct message *self, void *owner)
+static void proposal_arrived(struct message *self, void *owner)
 {
     struct proposal *p = (struct proposal *)self;
     p->since_us = monoclock_us();
@@ -511,19 +511,19 @@ int replica_propose(struct replica *r, struct proposal *p)
         return ERR_TOO_BIG;
     if (atomic_cell_get(&r->shared.is_closing) || atomic_cell_get(&r->shared.is_failed))
         return ERR_CLOSED;
-    p->message.deliver = proposal_came;
-    p->message.discard = proposalqueue_turned_away;
+    p->message.deliver = proposal_arrived;
+    p->message.discard = proposalqueue_rejected;
     return loop_post(r->loop, &p->message);
 }
 
-static void read_turned_away(struct message *self)
+static void read_rejected(struct message *self)
 {
     struct readindex_read *read = (struct readindex_read *)self;
     read->rc = ERR_CLOSED;
     replica_io_answer_read(read, NULL);
 }
 
-static void read_came(struct message *self, void *owner)
+static void read_arrived(struct message *self, void *owner)
 {
     replicator_read(((struct replica *)owner)->replicator, (struct readindex_read *)self);
 }
@@ -532,8 +532,8 @@ int replica_read(struct replica *r, struct readindex_read *read)
 {
     if (atomic_cell_get(&r->shared.is_closing) || atomic_cell_get(&r->shared.is_failed))
         return ERR_CLOSED;
-    read->message.deliver = read_came;
-    read->message.discard = read_turned_away;
+    read->message.deliver = read_arrived;
+    read->message.discard = read_rejected;
     return loop_post(r->loop, &read->message);
 }
 

@@ -21,7 +21,7 @@
 #include "replication/raft/consensus.h"
 #include "replication/raft/proposal.h"
 
-struct checkpoint_source_question;
+struct checkpoint_source_request;
 struct readindex_read;
 struct replica;
 struct statedb_view;
@@ -110,7 +110,7 @@ int replica_receive(struct replica *r, uint64_t from, struct span message);
 
 /* Requests part of this node's snapshot (checkpoint_source.h). Returns 0, and an answer
  * follows; or ERR_FULL, ERR_CLOSED, ERR_NOT_FOUND (a witness has no full state). */
-int replica_give(struct replica *r, struct checkpoint_source_question *q);
+int replica_give(struct replica *r, struct checkpoint_source_request *q);
 
 /* Stores a chunk of another node's snapshot (checkpoint_install.h). Returns as above. */
 int replica_take(struct replica *r, struct checkpoint_install_piece *p);
@@ -124,7 +124,7 @@ int replica_propose(struct replica *r, struct proposal *p);
 
 /* Appends a command without a proposer, such as node up or down. Leader only. It may be lost
  * and no later leader retries it: the caller checks the state and repeats it. */
-void replica_say(struct replica *r, const Store__Command *command);
+void replica_append(struct replica *r, const Store__Command *command);
 
 /* ---- Reading -------------------------------------------------------------------------- */
 

@@ -30,7 +30,7 @@ struct replica {
     struct statewriter *flusher;
     struct checkpoint_source *checkpoint_source;
     struct commit_watch listeners;
-    struct wheel_timer tell_all; /* notifies the listeners that were skipped */
+    struct wheel_timer notify_all; /* notifies the listeners that were skipped */
     struct storemetrics metrics;
     struct message turn, tick_due;
     struct wheel_timer tick;

@@ -127,7 +127,7 @@ static void replica_io_answer(struct proposal *p, void *arg)
     proposalqueue_answer(p, p->rc);
 }
 
-static void read_came_home(struct message *self, void *owner)
+static void read_returned(struct message *self, void *owner)
 {
     struct readindex_read *read = (struct readindex_read *)self;
     read->ready(read, owner);
@@ -136,26 +136,26 @@ static void read_came_home(struct message *self, void *owner)
 void replica_io_answer_read(struct readindex_read *read, void *arg)
 {
     (void)arg;
-    read->message.deliver = read_came_home;
+    read->message.deliver = read_returned;
     read->message.discard = message_kept;
     loop_reply(read->home, &read->message);
 }
 
-static void tell_all_due(struct wheel_timer *timer, void *arg)
+static void notify_all_due(struct wheel_timer *timer, void *arg)
 {
     (void)timer;
     const struct replica *r = arg;
-    (void)commit_watch_tell(&r->listeners, statedb_index(r->statedb), NULL);
+    (void)commit_watch_notify(&r->listeners, statedb_index(r->statedb), NULL);
 }
 
 static void replica_io_applied(uint64_t index, void *arg)
 {
     struct replica *r = arg;
     const struct commit_news *news = r->replicator ? replicator_news(r->replicator) : NULL;
-    if (commit_watch_tell(&r->listeners, index, news))
-        wheel_cancel(loop_wheel(r->loop), &r->tell_all);
-    else if (!wheel_is_set(&r->tell_all))
-        wheel_set(loop_wheel(r->loop), &r->tell_all,
+    if (commit_watch_notify(&r->listeners, index, news))
+        wheel_cancel(loop_wheel(r->loop), &r->notify_all);
+    else if (!wheel_is_set(&r->notify_all))
+        wheel_set(loop_wheel(r->loop), &r->notify_all,
                   loop_now_ms(r->loop) + COMMIT_WATCH_DELAY_MS);
 }
 
@@ -176,7 +176,7 @@ static void replica_io_closed(void *arg)
 {
     struct replica *r = arg;
     wheel_cancel(loop_wheel(r->loop), &r->tick);
-    wheel_cancel(loop_wheel(r->loop), &r->tell_all);
+    wheel_cancel(loop_wheel(r->loop), &r->notify_all);
     checkpoint_source_close(r->checkpoint_source);
     statewriter_close(STEAL(r->flusher)); /* also completes a running flush */
     if (!atomic_cell_get(&r->shared.is_failed))
@@ -191,7 +191,7 @@ struct replicator_io replica_io_callbacks(struct replica *r)
     r->turn = (struct message){.deliver = turn_due, .discard = message_kept};
     r->tick_due = (struct message){.deliver = tick_due, .discard = message_kept};
     r->tick = (struct wheel_timer){.expired = tick_expired, .arg = r};
-    r->tell_all = (struct wheel_timer){.expired = tell_all_due, .arg = r};
+    r->notify_all = (struct wheel_timer){.expired = notify_all_due, .arg = r};
     return (struct replicator_io){.now_ms = replica_io_now_ms,
                                   .now_us = replica_io_now_us,
                                   .turn = replica_io_turn,

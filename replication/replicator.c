@@ -358,7 +358,7 @@ void replicator_read(struct replicator *r, struct readindex_read *read)
     replicator_peer_read(r, read);
 }
 
-void replicator_say(struct replicator *r, struct span entry)
+void replicator_append_unowned(struct replicator *r, struct span entry)
 {
     if (r->is_failed || r->is_closing || consensus_role(r->consensus) != CONSENSUS_LEADER)
         return;

@@ -136,8 +136,8 @@ void replicator_pin(struct replicator *r, uint64_t index);
 
 void replicator_propose(struct replicator *r, struct proposal *p);
 void replicator_read(struct replicator *r, struct readindex_read *read);
-/* Appends an entry without a proposer if this node is the leader: see replica_say(). */
-void replicator_say(struct replicator *r, struct span entry);
+/* Appends an entry without a proposer if this node is the leader: see replica_append(). */
+void replicator_append_unowned(struct replicator *r, struct span entry);
 /* Leader only, one change at a time; the caller retries a refused change. */
 void replicator_change(struct replicator *r, enum consensus_event_type type, uint64_t member,
                        enum membership_role role);

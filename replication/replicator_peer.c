@@ -3,7 +3,7 @@
 #include "replication/raft/peermessage.h"
 #include "replication/replicator_core.h"
 
-enum { PEER_PATIENCE_MS = 500 }; /* retry timeout of ReadIndex and term requests */
+enum { PEER_TIMEOUT_MS = 500 }; /* retry timeout of ReadIndex and term requests */
 
 static void peer_send(struct replicator *r, uint64_t to, const struct peermessage *m)
 {
@@ -66,7 +66,7 @@ void replicator_peer_read(struct replicator *r, struct readindex_read *read)
 
 /* A majority has confirmed the term: sends the read index to the requesters (Raft dissertation,
  * 6.4). */
-static void peer_tell_index(struct replicator *r)
+static void peer_send_index(struct replicator *r)
 {
     for (size_t i = 0; i < r->reads.asking_count; i++) {
         const struct readindex_asker *asker = &r->reads.asking[i];
@@ -87,7 +87,7 @@ static void peer_agreed(struct replicator *r, uint64_t node, uint64_t round, uin
     if (consensus_role(r->consensus) == CONSENSUS_LEADER &&
         readindex_agreed(&r->reads, node, round, term, consensus_membership(r->consensus),
                          r->config->node_id))
-        peer_tell_index(r);
+        peer_send_index(r);
 }
 
 static void peer_ask_terms(struct replicator *r)
@@ -120,7 +120,7 @@ static void peer_ask_index(struct replicator *r, uint64_t leader)
  * the new leader has none of the requests. */
 static void peer_ask_again(struct replicator *r, uint64_t leader, bool is_settled)
 {
-    if (leader == r->asked_leader && r->io.now_ms(r->io.arg) - r->asked_ms < PEER_PATIENCE_MS)
+    if (leader == r->asked_leader && r->io.now_ms(r->io.arg) - r->asked_ms < PEER_TIMEOUT_MS)
         return;
     r->asked_leader = leader;
     readindex_again(&r->reads);
@@ -147,7 +147,7 @@ uint64_t replicator_peer_wake_ms(const struct replicator *r)
 {
     const bool is_waiting = (r->reads.is_asked && r->reads.first) ||
                             (r->reads.asking_count > 0 && consensus_is_settled(r->consensus));
-    return is_waiting ? r->asked_ms + PEER_PATIENCE_MS : UINT64_MAX;
+    return is_waiting ? r->asked_ms + PEER_TIMEOUT_MS : UINT64_MAX;
 }
 
 /* ---- Incoming messages ------------------------------------------------------------------- */

@@ -11,8 +11,8 @@ enum {
     SUBMIT_RUN_MAX = 1024,       /* entries per batch */
     SUBMIT_LEADERLESS_MS = 2000, /* long enough to hide a typical election */
     SUBMIT_UP_MS = 500,          /* interval between NodeUp proposals */
-    SUBMIT_PATIENCE_MS = 500,    /* initial resend timeout; it doubles each time */
-    SUBMIT_PATIENCE_MAX_MS = 8000,
+    SUBMIT_TIMEOUT_MS = 500,     /* initial resend timeout; it doubles each time */
+    SUBMIT_TIMEOUT_MAX_MS = 8000,
 };
 
 /* ---- Accepting proposals on the leader --------------------------------------------------- */
@@ -86,7 +86,7 @@ static bool submit_can_go_up(const struct replicator *r)
 
 /* Whether this program supports the cluster's command level. If not, the store fails: an older
  * version must not rejoin. */
-static bool submit_is_of_today(struct replicator *r)
+static bool submit_supports_level(struct replicator *r)
 {
     uint32_t level = 0;
     const int rc = read_node_level(statedb_view(r->statedb), &level);
@@ -104,7 +104,7 @@ static void submit_up(struct replicator *r, uint64_t leader, uint64_t now_ms)
     Store__NodeRow *row = NULL;
     struct proposal up = {.rc = 0};
     if (!submit_can_go_up(r) || (r->up_asked_ms && now_ms - r->up_asked_ms < SUBMIT_UP_MS) ||
-        !submit_is_of_today(r))
+        !submit_supports_level(r))
         return;
     const int rc = read_node(statedb_view(r->statedb), r->config->node_id, &row);
     if (rc < 0) {
@@ -137,7 +137,7 @@ void replicator_submit_look_up(struct replicator *r)
 void replicator_submit_moved(struct replicator *r)
 {
     r->moved_ms = r->io.now_ms(r->io.arg);
-    r->patience_ms = SUBMIT_PATIENCE_MS;
+    r->patience_ms = SUBMIT_TIMEOUT_MS;
 }
 
 /* Resends all proposals in flight in three cases: the leader has changed and may lack them; the
@@ -150,10 +150,10 @@ static void submit_again(struct replicator *r, uint64_t leader, uint64_t now_ms)
     const bool is_new =
         leader != r->sent_leader || term != r->sent_term || is_taken != r->is_sent_taken;
     if (is_new)
-        r->patience_ms = SUBMIT_PATIENCE_MS;
+        r->patience_ms = SUBMIT_TIMEOUT_MS;
     else if (r->own.in_flight.head && now_ms - r->moved_ms >= r->patience_ms)
-        r->patience_ms = r->patience_ms < SUBMIT_PATIENCE_MAX_MS / 2 ? r->patience_ms * 2
-                                                                     : SUBMIT_PATIENCE_MAX_MS;
+        r->patience_ms = r->patience_ms < SUBMIT_TIMEOUT_MAX_MS / 2 ? r->patience_ms * 2
+                                                                    : SUBMIT_TIMEOUT_MAX_MS;
     else
         return;
     r->sent_leader = leader;

@@ -39,8 +39,8 @@ static void backup_advance(struct backup_progress *p, uint64_t done)
 }
 
 /* Prints the final line, a summary of the backup. */
-static void backup_tell(const struct cli_command *command, const char *what,
-                        const Presenced__Admin__V1__Backup *backup)
+static void backup_print_summary(const struct cli_command *command, const char *what,
+                                 const Presenced__Admin__V1__Backup *backup)
 {
     char time[CLI_OUTPUT_CELL], size[CLI_OUTPUT_CELL];
     Presenced__Admin__V1__Backup brief = *backup;
@@ -142,7 +142,7 @@ int cli_backup_make(struct cli_command *command)
     backup->users = users;
     exit_code = backup_write(command, file, backup);
     if (exit_code == CLI_EXIT_OK)
-        backup_tell(command, "written", backup);
+        backup_print_summary(command, "written", backup);
     return exit_code;
 }
 
@@ -179,7 +179,7 @@ int cli_backup_verify(struct cli_command *command)
     if (exit_code == CLI_EXIT_OK)
         exit_code = backup_check(file);
     if (exit_code == CLI_EXIT_OK)
-        backup_tell(command, "verified", cli_backupfile_about(file));
+        backup_print_summary(command, "verified", cli_backupfile_about(file));
     return exit_code;
 }
 
@@ -255,6 +255,6 @@ int cli_backup_restore(struct cli_command *command)
     if (exit_code == CLI_EXIT_OK)
         exit_code = restore_files(command, file);
     if (exit_code == CLI_EXIT_OK)
-        backup_tell(command, "restored", cli_backupfile_about(file));
+        backup_print_summary(command, "restored", cli_backupfile_about(file));
     return exit_code;
 }

@@ -19,7 +19,7 @@
 
 /* One request to the checkpoint source, on behalf of a call. */
 struct backup_ask {
-    struct checkpoint_source_question question; /* must stay first */
+    struct checkpoint_source_request question; /* must stay first */
     /* Runs first, so that the checkpoint contains every write acknowledged so far. */
     struct readindex_read read;
     struct rpc_call *call;
@@ -42,13 +42,13 @@ static void backup_retry(struct wheel_timer *timer, void *arg)
     backup_ask_source(arg);
 }
 
-static void backup_ask_done(struct checkpoint_source_question *q)
+static void backup_ask_done(struct checkpoint_source_request *q)
 {
     strbuf_done(&q->bytes);
     free(q);
 }
 
-static void backup_answered(struct checkpoint_source_question *q, void *owner)
+static void backup_answered(struct checkpoint_source_request *q, void *owner)
 {
     struct backup_ask *ask = (struct backup_ask *)q;
     (void)owner;

@@ -43,7 +43,7 @@ static void readiness_add(struct readiness *r, const char *name, bool is_ok, con
 
 /* The node is not ready while the other nodes consider it down, or while it lags and would
  * serve stale state. */
-static void readiness_add_standing(struct readiness *r, const struct cluster_nodes *known)
+static void readiness_add_membership(struct readiness *r, const struct cluster_nodes *known)
 {
     bool is_down = false, is_late = false;
     for (size_t i = 0; known && i < known->count; i++) {
@@ -93,7 +93,7 @@ bool admin_health_ready(struct services_context *services, struct span only, str
 
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *known = cluster_nodes(services->cluster);
-    readiness_add_standing(&r, known);
+    readiness_add_membership(&r, known);
     readiness_add_clients(&r, services, status.node_id, known);
 
     struct admin_hooks_check rows[ADMIN_HOOKS_CHECKS_MAX] = {0};

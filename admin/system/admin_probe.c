@@ -97,8 +97,8 @@ static const struct statedb_view *probe_view(const struct rpc_call *call)
 }
 
 /* Completes a read call. rc is the result of the read. */
-static void probe_tell(struct rpc_call *call, int rc,
-                       const Presenced__Admin__V1__ProbeState *state)
+static void probe_reply(struct rpc_call *call, int rc,
+                        const Presenced__Admin__V1__ProbeState *state)
 {
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
@@ -116,7 +116,7 @@ void admin_probe_get(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     const int rc = read_probe_register(probe_view(call), ask->key, &value);
     state.value = (ProtobufCBinaryData){.len = value.size, .data = (uint8_t *)value.data};
-    probe_tell(call, rc, &state);
+    probe_reply(call, rc, &state);
 }
 
 void admin_probe_count(struct rpc_call *call, const ProtobufCMessage *request)
@@ -126,7 +126,7 @@ void admin_probe_count(struct rpc_call *call, const ProtobufCMessage *request)
     if (!probe_is_on(call))
         return;
     const int rc = read_probe_counter(probe_view(call), ask->key, &state.number);
-    probe_tell(call, rc, &state);
+    probe_reply(call, rc, &state);
 }
 
 struct probe_listing {
@@ -155,5 +155,5 @@ void admin_probe_list(struct rpc_call *call, const ProtobufCMessage *request)
         arena_zeroed(&call->arena, APPLY_PROBE_LIST_MAX * sizeof(*list.state.values));
     const int rc = read_probe_list(probe_view(call), ask->key, probe_list_add, &list);
     list.state.number = list.state.n_values;
-    probe_tell(call, rc, &list.state);
+    probe_reply(call, rc, &list.state);
 }

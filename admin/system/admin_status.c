@@ -88,7 +88,7 @@ void admin_status_look(const struct admin_hooks *hooks, struct replica *replica,
     else if (status.disk_free < status.free_space_min)
         report_trouble(report, "the disk is nearly full: changes are refused",
                        "free up disk space for data_dir");
-    else if (report->still_ms >= LIVENESS_STILL_MS)
+    else if (report->stall_ms >= LIVENESS_STALL_MS)
         report_trouble(report, "a thread is stalled",
                        "check the node's log; restart the node if this persists");
     else

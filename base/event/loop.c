@@ -97,7 +97,7 @@ static void loop_idle_passed(uv_idle_t *idle)
     (void)uv_idle_stop(idle); /* it only kept the loop from sleeping */
 }
 
-static void loop_wheel_came_due(uv_timer_t *timer)
+static void loop_wheel_expired(uv_timer_t *timer)
 {
     struct loop *loop = timer->data;
     wheel_advance(loop->wheel, loop_now_ms(loop));
@@ -136,7 +136,7 @@ static void loop_arm_wheel(struct loop *loop)
         return;
     }
     const uint64_t now_ms = loop_now_ms(loop);
-    (void)uv_timer_start(&loop->wheel_due, loop_wheel_came_due,
+    (void)uv_timer_start(&loop->wheel_due, loop_wheel_expired,
                          due_ms > now_ms ? due_ms - now_ms : 0, 0);
 }
 

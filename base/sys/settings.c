@@ -89,7 +89,7 @@ const char *settings_nearest(struct span word, const char *const *candidates)
     return nearest;
 }
 
-static void setting_say_meant(struct strbuf *why, const char *meant)
+static void setting_add_suggestion(struct strbuf *why, const char *meant)
 {
     if (meant)
         strbuf_printf(why, "; did you mean %s?", meant);
@@ -150,7 +150,7 @@ static int setting_parse_bool(struct span text, uint64_t *ret_number, struct str
             return 0;
         }
     strbuf_printf(why, "\"%.*s\" is not true or false", SPAN_ARG(setting_shown(text)));
-    setting_say_meant(why, settings_nearest(text, words));
+    setting_add_suggestion(why, settings_nearest(text, words));
     return ERR_INVALID;
 }
 
@@ -165,7 +165,7 @@ static int setting_parse_choice(const struct settings_key *key, struct span text
     strbuf_printf(why, "\"%.*s\" is not one of", SPAN_ARG(setting_shown(text)));
     for (size_t i = 0; key->choices[i]; i++)
         strbuf_printf(why, "%s %s", i ? "," : "", key->choices[i]);
-    setting_say_meant(why, settings_nearest(text, key->choices));
+    setting_add_suggestion(why, settings_nearest(text, key->choices));
     return ERR_INVALID;
 }
 
@@ -363,7 +363,7 @@ int settings_set(const struct settings_table *t, void *values, struct span name,
     const struct settings_key *key = settings_find(t, name);
     if (!key) {
         strbuf_printf(ret_why, "unknown setting \"%.*s\"", SPAN_ARG(setting_shown(name)));
-        setting_say_meant(ret_why, setting_nearest_key(t, name));
+        setting_add_suggestion(ret_why, setting_nearest_key(t, name));
         return ERR_NOT_FOUND;
     }
     CLEANUP(strbuf_done) struct strbuf why = {0};

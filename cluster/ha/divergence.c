@@ -46,5 +46,5 @@ void divergence_look(uint64_t *judged_index, const struct nodeview *view,
     verdict.hash = hash;
     command.body_case = STORE__COMMAND__BODY_STATE_VERDICT;
     command.state_verdict = &verdict;
-    replica_say(replica, &command);
+    replica_append(replica, &command);
 }

@@ -149,8 +149,8 @@ static void failover_stay_away(struct failover_node *away, uint64_t now_us)
 }
 
 /* Makes `backup`, which is healthy, serve the users of both nodes. */
-static void failover_stand_in(struct failover_node *away, struct failover_node *backup,
-                              uint64_t now_us)
+static void failover_act_as_backup(struct failover_node *away, struct failover_node *backup,
+                                   uint64_t now_us)
 {
     backup->is_order_done = true; /* drop its own order: one node must serve */
     failover_become(backup, FAILOVER_BACKUP, failover_peer_reason(away), now_us);
@@ -173,9 +173,9 @@ static bool failover_settle(struct failover_node *one, struct failover_node *oth
     if (failover_is_healthy(one) && failover_is_healthy(other))
         return false;
     if (failover_is_healthy(other)) {
-        failover_stand_in(one, other, now_us);
+        failover_act_as_backup(one, other, now_us);
     } else if (failover_is_healthy(one)) {
-        failover_stand_in(other, one, now_us);
+        failover_act_as_backup(other, one, now_us);
     } else {
         failover_fail(one, reason, now_us);
         failover_fail(other, reason, now_us);
@@ -321,7 +321,7 @@ static void failover_step_failed(struct failover_node *one, struct failover_node
     } else if (is_asked ||
                (healthy->state == FAILOVER_INITIALIZING &&
                 failover_has_passed(healthy->since_us, FAILOVER_START_US, now_us))) {
-        failover_stand_in(ill, healthy, now_us);
+        failover_act_as_backup(ill, healthy, now_us);
         ill->is_order_done = true;
         if (failover_is_gone(ill))
             healthy->reason = FAILOVER_PEER_DOWN_DURING_INITIALIZATION;

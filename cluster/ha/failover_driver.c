@@ -34,7 +34,7 @@ static bool failover_driver_health(const struct nodeview *view, const struct liv
         *ret_health = FAILOVER_HEALTH_GONE;
     else if (seen->report.epoch != row->epoch)
         *ret_health = FAILOVER_HEALTH_STARTING;
-    else if (seen->report.still_ms >= LIVENESS_STILL_MS)
+    else if (seen->report.stall_ms >= LIVENESS_STALL_MS)
         *ret_health = FAILOVER_HEALTH_SERVICE;
     else if (liveness_late_ms(liveness, row->node_id, now_ms) > LIVENESS_LATE_MS)
         *ret_health = FAILOVER_HEALTH_STORE;
@@ -142,7 +142,7 @@ void failover_driver_look(const struct nodeview *view, const struct liveness *li
     states.n_states = news.count;
     command.body_case = STORE__COMMAND__BODY_NODE_STATES;
     command.node_states = &states;
-    replica_say(replica, &command);
+    replica_append(replica, &command);
 }
 
 /* ---- Metrics ---------------------------------------------------------------------------- */

@@ -30,11 +30,11 @@ static size_t leases_rows(const struct nodeview *view, const struct links *links
 static bool leases_take(struct leases *l, uint64_t id, const struct cluster_report *report,
                         uint64_t commit_index, uint64_t now_ms)
 {
-    const struct liveness_told told = {.epoch = report->epoch,
-                                       .applied_index = report->applied_index,
-                                       .still_ms = report->still_ms,
-                                       .gone = report->gone,
-                                       .gone_count = report->gone_count};
+    const struct liveness_node_report told = {.epoch = report->epoch,
+                                              .applied_index = report->applied_index,
+                                              .stall_ms = report->stall_ms,
+                                              .gone = report->gone,
+                                              .gone_count = report->gone_count};
     return liveness_report(&l->liveness, id, &told, commit_index, now_ms);
 }
 
@@ -55,8 +55,8 @@ void leases_report(struct leases *l, const struct nodeview *view, const struct l
         report->is_ready = false;
 }
 
-bool leases_heard(struct leases *l, uint64_t from, const struct cluster_report *report,
-                  uint64_t commit_index, uint64_t now_ms)
+bool leases_received(struct leases *l, uint64_t from, const struct cluster_report *report,
+                     uint64_t commit_index, uint64_t now_ms)
 {
     return leases_take(l, from, report, commit_index, now_ms);
 }
@@ -68,8 +68,8 @@ bool leases_link(struct leases *l, uint64_t peer, int rc)
 
 /* ---- Proposing verdicts ------------------------------------------------------------------ */
 
-static void leases_say(struct replica *replica, const struct liveness_verdict *verdict,
-                       const Store__NodeRow *row)
+static void leases_send(struct replica *replica, const struct liveness_verdict *verdict,
+                        const Store__NodeRow *row)
 {
     Store__Command command = STORE__COMMAND__INIT;
     Store__NodeDown down = STORE__NODE_DOWN__INIT;
@@ -91,7 +91,7 @@ static void leases_say(struct replica *replica, const struct liveness_verdict *v
         command.body_case = STORE__COMMAND__BODY_NODE_UP;
         command.node_up = &up;
     }
-    replica_say(replica, &command);
+    replica_append(replica, &command);
 }
 
 /* Only the leader marks nodes down, so an unhealthy leader must transfer leadership. */
@@ -118,7 +118,7 @@ void leases_look(struct leases *l, const struct nodeview *view, const struct lin
     const size_t said = liveness_judge(&l->liveness, nodes, count, view->self,
                                        group->is_leader ? group->term : 0, now_ms, verdicts);
     for (size_t i = 0; i < said; i++)
-        leases_say(replica, &verdicts[i], nodeview_find(view, verdicts[i].id));
+        leases_send(replica, &verdicts[i], nodeview_find(view, verdicts[i].id));
     leases_yield(l, view, group, replica, now_ms);
 }
 

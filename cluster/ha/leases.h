@@ -29,8 +29,8 @@ void leases_report(struct leases *l, const struct nodeview *view, const struct l
                    uint64_t now_ms);
 
 /* Records another node's report. Returns whether to run leases_look() at once. */
-bool leases_heard(struct leases *l, uint64_t from, const struct cluster_report *report,
-                  uint64_t commit_index, uint64_t now_ms);
+bool leases_received(struct leases *l, uint64_t from, const struct cluster_report *report,
+                     uint64_t commit_index, uint64_t now_ms);
 
 /* Records that our link to a node came up (rc 0), went down or failed. Returns the same. */
 bool leases_link(struct leases *l, uint64_t peer, int rc);

@@ -56,7 +56,7 @@ static uint64_t liveness_mark(struct liveness_sighting *seen, uint64_t applied_i
     return 0;
 }
 
-bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_told *told,
+bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_node_report *told,
                      uint64_t commit_index, uint64_t now_ms)
 {
     struct liveness_sighting *seen = liveness_see(l, id);
@@ -67,7 +67,7 @@ bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_told
     if (seen->gone_count > 0)
         memcpy(seen->gone, told->gone, seen->gone_count * sizeof(seen->gone[0]));
 
-    if (told->epoch == 0 || told->still_ms >= LIVENESS_STILL_MS || late_ms > LIVENESS_LATE_MS) {
+    if (told->epoch == 0 || told->stall_ms >= LIVENESS_STALL_MS || late_ms > LIVENESS_LATE_MS) {
         seen->healthy_since_ms = 0;
         return is_news;
     }
@@ -121,7 +121,7 @@ size_t liveness_gone(const struct liveness *l, const struct liveness_node *nodes
     return gone;
 }
 
-static bool liveness_says_gone(const struct liveness_sighting *seen, uint64_t id)
+static bool liveness_reports_gone(const struct liveness_sighting *seen, uint64_t id)
 {
     for (size_t i = 0; i < seen->gone_count; i++)
         if (seen->gone[i] == id)
@@ -142,7 +142,7 @@ static bool liveness_all_miss(const struct liveness *l, const struct liveness_no
         if (other->id == self || other->id == node->id || other->is_removed || other->is_down ||
             liveness_is_gone(l, other) || !liveness_is_healthy(l, other->id, now_ms))
             continue;
-        if (!liveness_says_gone(seen, node->id))
+        if (!liveness_reports_gone(seen, node->id))
             return false;
     }
     return true;
@@ -171,8 +171,8 @@ static bool liveness_is_over(const struct liveness *l, const struct liveness_sig
                              const struct liveness_node *node, uint64_t now_ms)
 {
     const uint64_t grace_ms = node->is_linked ? LIVENESS_LEASE_MS : LIVENESS_LEADER_GRACE_MS;
-    const bool is_of_this_life = seen->epoch >= node->epoch;
-    const uint64_t heard_ms = is_of_this_life && seen->healthy_ms > seen->since_ms
+    const bool is_of_this_incarnation = seen->epoch >= node->epoch;
+    const uint64_t heard_ms = is_of_this_incarnation && seen->healthy_ms > seen->since_ms
                                   ? seen->healthy_ms
                                   : seen->since_ms;
     return now_ms - heard_ms >= LIVENESS_LEASE_MS && now_ms - l->elected_ms >= grace_ms;

@@ -27,17 +27,17 @@ enum {
 
     LIVENESS_LEASE_MS = 4000,        /* eight reports */
     LIVENESS_LEADER_GRACE_MS = 1500, /* a new leader waits for reports in transit */
-    LIVENESS_STILL_MS = 5000,        /* a thread without progress this long is stalled */
+    LIVENESS_STALL_MS = 5000,        /* a thread without progress this long is stalled */
     LIVENESS_LATE_MS = 5000,         /* maximum apply lag of a healthy node */
     LIVENESS_BACK_MS = 1000,         /* of healthy reports before a node is up again */
     LIVENESS_AGAIN_MS = 1000,        /* retry interval for logging a verdict */
 };
 
 /* A node's report. */
-struct liveness_told {
+struct liveness_node_report {
     uint64_t epoch;         /* 0: it is not up yet */
     uint64_t applied_index; /* of the log */
-    uint64_t still_ms;      /* longest stall of any of its threads */
+    uint64_t stall_ms;      /* longest stall of any of its threads */
     const uint64_t *gone;   /* nodes it considers dead; borrowed for the call */
     size_t gone_count;
 };
@@ -74,7 +74,7 @@ struct liveness_node {
 
 /* Records a report, including this node's own. commit_index: our commit index. Returns whether
  * the report lists more dead nodes than before. */
-bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_told *told,
+bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_node_report *told,
                      uint64_t commit_index, uint64_t now_ms);
 
 /* Our link to a node came up or failed to connect; is_refused: connection refused. Returns

@@ -101,8 +101,8 @@ size_t member_cache_look(struct member_cache *b, uint64_t applied_index,
     return count;
 }
 
-void member_cache_tell(struct member_cache *b, const struct nodeview *table,
-                       uint64_t applied_index, struct links *links)
+void member_cache_apply_view(struct member_cache *b, const struct nodeview *table,
+                             uint64_t applied_index, struct links *links)
 {
     struct links_peer peers[LINKS_PEERS_MAX];
     const size_t named = nodeview_peers(table, peers);

@@ -34,8 +34,8 @@ size_t member_cache_look(struct member_cache *b, uint64_t applied_index,
                          struct links_peer peers[LINKS_PEERS_MAX], size_t count);
 
 /* The same for a node view; passes the result to the links. */
-void member_cache_tell(struct member_cache *b, const struct nodeview *table,
-                       uint64_t applied_index, struct links *links);
+void member_cache_apply_view(struct member_cache *b, const struct nodeview *table,
+                             uint64_t applied_index, struct links *links);
 
 /* Format and parse the file; parsed addresses live in the arena. */
 void member_cache_format(const struct links_peer *peers, size_t count, struct strbuf *text);

@@ -51,7 +51,7 @@ void nodereport_pack(const struct cluster_report *report, uint64_t now_us, struc
     wire.check_hash = report->check_hash;
     wire.reached = (uint64_t *)(uintptr_t)report->reached;
     wire.n_reached = report->reached_count;
-    wire.still_ms = report->still_ms;
+    wire.still_ms = report->stall_ms;
     wire.gone = (uint64_t *)(uintptr_t)report->gone;
     wire.n_gone = report->gone_count;
     wire.is_leaving = report->is_leaving;
@@ -86,7 +86,7 @@ int nodereport_unpack(struct span message, struct cluster_report *ret_report,
                                           .up_seconds = wire->up_seconds,
                                           .check_index = wire->check_index,
                                           .check_hash = wire->check_hash,
-                                          .still_ms = wire->still_ms,
+                                          .stall_ms = wire->still_ms,
                                           .is_leaving = wire->is_leaving};
     ret_report->reached_count =
         wire->n_reached < CLUSTER_NODES_MAX ? wire->n_reached : CLUSTER_NODES_MAX;

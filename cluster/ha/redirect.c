@@ -33,7 +33,7 @@ int redirect_read(const struct statedb_view *view, uint64_t self, struct redirec
 
 /* ---- Choosing a target ------------------------------------------------------------------- */
 
-static const struct placement_node *redirect_standing(const struct redirect *s, uint64_t id)
+static const struct placement_node *redirect_find_node(const struct redirect *s, uint64_t id)
 {
     for (size_t i = 0; i < s->placement.count; i++)
         if (s->placement.nodes[i].id == id)
@@ -53,7 +53,7 @@ static const struct redirect_node *redirect_find(const struct redirect *s, uint6
 static const struct redirect_node *redirect_other(const struct redirect *s, uint64_t id,
                                                   bool is_direct_tls)
 {
-    const struct placement_node *standing = redirect_standing(s, id);
+    const struct placement_node *standing = redirect_find_node(s, id);
     const struct redirect_node *node = redirect_find(s, id);
     const bool is_good = node && standing && id != s->self &&
                          failover_is_serving(standing->state) &&
@@ -79,7 +79,7 @@ static const struct redirect_node *redirect_any(const struct redirect *s, struct
 
 bool redirect_is_away(const struct redirect *s)
 {
-    const struct placement_node *self = redirect_standing(s, s->self);
+    const struct placement_node *self = redirect_find_node(s, s->self);
     if (!self || (self->state != FAILOVER_FAILING_OVER && self->state != FAILOVER_IDLE))
         return false;
     for (size_t i = 0; i < s->placement.count; i++)
@@ -125,7 +125,7 @@ size_t redirect_open(const struct redirect *s,
 {
     size_t count = 0;
     for (size_t i = 0; i < s->count; i++) {
-        const struct placement_node *standing = redirect_standing(s, s->nodes[i].id);
+        const struct placement_node *standing = redirect_find_node(s, s->nodes[i].id);
         if (!standing || !failover_is_serving(standing->state))
             continue;
         ret_nodes[count++] = &s->nodes[i];

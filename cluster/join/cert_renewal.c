@@ -215,7 +215,8 @@ static void cert_renewal_make_authority(struct cert_renewal *i)
     cert_renewal_propose(i, &command);
 }
 
-static bool cert_renewal_is_told(const struct join_client_self *self, const Store__NodeRow *row)
+static bool cert_renewal_is_reported(const struct join_client_self *self,
+                                     const Store__NodeRow *row)
 {
     const struct cluster_clients *clients = &self->clients;
     if (strcmp(row->client_address, clients->address) != 0 ||
@@ -230,7 +231,7 @@ static bool cert_renewal_is_told(const struct join_client_self *self, const Stor
     return true;
 }
 
-static void cert_renewal_tell(struct cert_renewal *i, const Store__NodeRow *row)
+static void cert_renewal_report(struct cert_renewal *i, const Store__NodeRow *row)
 {
     Store__NodeData data = STORE__NODE_DATA__INIT;
     Store__NodePut put = STORE__NODE_PUT__INIT;
@@ -300,6 +301,6 @@ void cert_renewal_look(struct cert_renewal *i, const Store__NodeRow *row, uint64
         return;
     if (!authority && is_leader)
         cert_renewal_make_authority(i);
-    else if (authority && !cert_renewal_is_told(i->self, row))
-        cert_renewal_tell(i, row);
+    else if (authority && !cert_renewal_is_reported(i->self, row))
+        cert_renewal_report(i, row);
 }

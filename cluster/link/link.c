@@ -137,7 +137,7 @@ static void link_free_closed(struct link *l)
     free(l);
 }
 
-static void link_tell(struct link *l, bool is_up, int rc, const char *why)
+static void link_notify(struct link *l, bool is_up, int rc, const char *why)
 {
     if (!l->is_closing)
         l->home->changed(l, is_up, rc, why, l->home->arg);
@@ -169,7 +169,7 @@ static void link_closed(int rc, const char *why, void *arg)
     l->carry = NULL;
     link_drop_queue(l);
     link_set_pause(l, rc);
-    link_tell(l, false, rc, why);
+    link_notify(l, false, rc, why);
 }
 
 /* ---- Handshake and message stream -------------------------------------------------------- */
@@ -206,7 +206,7 @@ static void link_go_up(struct link *l)
         return;
     }
     l->up_since_ms = loop_now_ms(l->home->loop);
-    link_tell(l, true, 0, "");
+    link_notify(l, true, 0, "");
 }
 
 static void link_greeted(const struct nodecall_answer *answer, void *arg)

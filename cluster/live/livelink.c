@@ -7,19 +7,19 @@
 
 /* ---- Returning posts to their loops ------------------------------------------------------ */
 
-static void post_came_home_taken(struct message *self, void *owner)
+static void post_returned_taken(struct message *self, void *owner)
 {
     struct cluster_post *post = (struct cluster_post *)self;
     post->returned(post, true, owner);
 }
 
-static void post_came_home(struct message *self, void *owner)
+static void post_returned_to_owner(struct message *self, void *owner)
 {
     struct cluster_post *post = (struct cluster_post *)self;
     post->returned(post, false, owner);
 }
 
-static void post_has_no_home(struct message *self)
+static void post_undeliverable(struct message *self)
 {
     (void)self; /* embedded in its sender, whose loop has stopped */
 }
@@ -27,8 +27,8 @@ static void post_has_no_home(struct message *self)
 static void livelink_returned(struct cluster_post *post, bool is_taken, void *arg)
 {
     (void)arg;
-    post->message.deliver = is_taken ? post_came_home_taken : post_came_home;
-    post->message.discard = post_has_no_home;
+    post->message.deliver = is_taken ? post_returned_taken : post_returned_to_owner;
+    post->message.discard = post_undeliverable;
     loop_reply(post->home, &post->message);
 }
 
@@ -72,8 +72,8 @@ struct livemesh *livelink_mesh(struct livelink *l)
     return &l->mesh;
 }
 
-uint64_t livelink_life(struct livelink *l, uint64_t epoch, uint64_t leader_id,
-                       uint64_t last_epoch)
+uint64_t livelink_incarnation(struct livelink *l, uint64_t epoch, uint64_t leader_id,
+                              uint64_t last_epoch)
 {
     l->lone_looks = leader_id ? 0 : l->lone_looks + 1;
     if (epoch)
@@ -111,7 +111,7 @@ struct livelink_upper {
     struct cluster_live live;
 };
 
-static void livelink_upper_came(struct message *self, void *owner)
+static void livelink_upper_arrived(struct message *self, void *owner)
 {
     const struct livelink_upper *upper = (const struct livelink_upper *)self;
     struct livelink *l = upper->link;
@@ -128,8 +128,8 @@ static void livelink_upper_discarded(struct message *self)
 void livelink_set_live(struct livelink *l, struct loop *loop, const struct cluster_live *live)
 {
     struct livelink_upper *upper = mem_zeroed(1, sizeof(*upper));
-    upper->message =
-        (struct message){.deliver = livelink_upper_came, .discard = livelink_upper_discarded};
+    upper->message = (struct message){.deliver = livelink_upper_arrived,
+                                      .discard = livelink_upper_discarded};
     upper->link = l;
     upper->live = *live;
     loop_reply(loop, &upper->message);

@@ -35,8 +35,8 @@ void livelink_close(struct livelink *l);
 /* Called at each check: returns the epoch to announce (replica_status.epoch). Logging a new
  * epoch needs a quorum, and live messages do not wait for that: without a leader it is the one
  * after last_epoch, the last in the log. leader_id 0: no leader. */
-uint64_t livelink_life(struct livelink *l, uint64_t epoch, uint64_t leader_id,
-                       uint64_t last_epoch);
+uint64_t livelink_incarnation(struct livelink *l, uint64_t epoch, uint64_t leader_id,
+                              uint64_t last_epoch);
 
 /* Returns the mesh for an update; its output is flushed at the end of the loop iteration. */
 struct livemesh *livelink_mesh(struct livelink *l);

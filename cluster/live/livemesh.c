@@ -39,7 +39,7 @@ static int peer_frame(struct livemesh *m, struct livemesh_peer *p, uint64_t via,
 
 /* Sends messages of the current run, with a piggybacked acknowledgement. No separate one is
  * needed if the frame takes the route on which the node's frames arrive. */
-static int peer_say(struct livemesh *m, struct livemesh_peer *p, struct span messages)
+static int peer_send_frame(struct livemesh *m, struct livemesh_peer *p, struct span messages)
 {
     const int rc = peer_frame(m, p, p->via, p->out.run, messages);
     if (rc == 0 && p->via == p->heard_via)
@@ -63,7 +63,7 @@ static void peer_flush(struct livemesh *m, struct livemesh_peer *p)
         strbuf_clear(&m->messages);
         if (!livestream_next(&p->out, &m->messages))
             break;
-        rc = peer_say(m, p, strbuf_span(&m->messages));
+        rc = peer_send_frame(m, p, strbuf_span(&m->messages));
         if (rc == 0)
             livestream_went(&p->out, m->messages.size);
     }
@@ -138,7 +138,7 @@ static void peer_review(struct livemesh *m, struct livemesh_peer *p, uint64_t no
     p->unanswered = 0;
     livestream_begin(&p->out, ++m->run,
                      via == p->id ? LIVESTREAM_WINDOW : LIVESTREAM_RELAYED_WINDOW);
-    (void)peer_say(m, p, SPAN("")); /* the greeting; each beat repeats it */
+    (void)peer_send_frame(m, p, SPAN("")); /* the greeting; each beat repeats it */
 }
 
 static void mesh_review(struct livemesh *m, uint64_t now_ms)
@@ -184,10 +184,10 @@ static void peer_take(struct livemesh *m, struct livemesh_peer *p, struct span m
         p->heard.is_lost = true;
 }
 
-static void peer_heard(struct livemesh *m, struct livemesh_peer *p,
-                       const struct liveframe *frame, uint64_t now_ms)
+static void peer_received(struct livemesh *m, struct livemesh_peer *p,
+                          const struct liveframe *frame, uint64_t now_ms)
 {
-    switch (livestream_hear(&p->heard, frame)) {
+    switch (livestream_receive(&p->heard, frame)) {
     case LIVESTREAM_BEGAN:
         p->is_known = true;
         peer_seek(p, now_ms);
@@ -230,12 +230,12 @@ void livemesh_received(struct livemesh *m, uint64_t from, struct span bytes, uin
         if (p->is_open)
             peer_end_run(p, now_ms);
         if (p->via)
-            (void)peer_say(m, p, SPAN(""));
+            (void)peer_send_frame(m, p, SPAN(""));
         peer_review(m, p, now_ms);
     }
     if (frame.run) {
         p->heard_via = from;
-        peer_heard(m, p, &frame, now_ms);
+        peer_received(m, p, &frame, now_ms);
     }
     peer_was_answered(m, p, &frame, now_ms);
 }
@@ -336,7 +336,7 @@ static void peer_beat(struct livemesh *m, struct livemesh_peer *p, uint64_t now_
         peer_end_run(p, now_ms);
     } else if (p->via) {
         p->unanswered++;
-        (void)peer_say(m, p, SPAN(""));
+        (void)peer_send_frame(m, p, SPAN(""));
     }
     peer_review(m, p, now_ms);
     if (p->lost_ms && now_ms >= p->lost_ms && !p->is_open)

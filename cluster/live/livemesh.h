@@ -58,7 +58,7 @@ struct livemesh_peer {
     uint64_t opened_ms, begin_ms, pause_ms, lost_ms; /* lost_ms: deadline; 0: none */
 
     /* Incoming stream. */
-    struct livestream_heard heard;
+    struct livestream_receiver heard;
     uint64_t heard_via;
     bool owes_answer;
 };

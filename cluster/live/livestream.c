@@ -145,15 +145,16 @@ void livestream_was_taken(struct livestream *s, uint64_t position)
 
 /* ---- Receiver ---------------------------------------------------------------------------- */
 
-enum livestream_news livestream_hear(struct livestream_heard *h, const struct liveframe *frame)
+enum livestream_news livestream_receive(struct livestream_receiver *h,
+                                        const struct liveframe *frame)
 {
     const bool is_later =
         frame->epoch > h->epoch || (frame->epoch == h->epoch && frame->run > h->run);
     if (is_later) {
-        *h = (struct livestream_heard){.epoch = frame->epoch,
-                                       .run = frame->run,
-                                       .position = frame->messages.size,
-                                       .is_lost = frame->position > 0};
+        *h = (struct livestream_receiver){.epoch = frame->epoch,
+                                          .run = frame->run,
+                                          .position = frame->messages.size,
+                                          .is_lost = frame->position > 0};
         return h->is_lost ? LIVESTREAM_LOST : LIVESTREAM_BEGAN;
     }
     if (frame->epoch < h->epoch || frame->run < h->run)

@@ -56,7 +56,7 @@ void livestream_was_taken(struct livestream *s, uint64_t position);
 
 /* ---- Receiver -------------------------------------------------------------------------- */
 
-struct livestream_heard {
+struct livestream_receiver {
     uint64_t epoch, run; /* of the sender */
     uint64_t position;
     bool is_lost; /* there was a gap: the rest of this run is ignored */
@@ -70,4 +70,5 @@ enum livestream_news {
 };
 
 /* Classifies a frame that has a run. On return its messages count as received. */
-enum livestream_news livestream_hear(struct livestream_heard *h, const struct liveframe *frame);
+enum livestream_news livestream_receive(struct livestream_receiver *h,
+                                        const struct liveframe *frame);

@@ -10,11 +10,11 @@
 #include "replication/replica.h"
 
 struct checkpoint_ask {
-    struct checkpoint_source_question question; /* must stay first */
+    struct checkpoint_source_request question; /* must stay first */
     struct rpc_call *call;
 };
 
-static void ask_free(struct checkpoint_source_question *q)
+static void ask_free(struct checkpoint_source_request *q)
 {
     strbuf_done(&q->bytes);
     free(q);
@@ -32,7 +32,7 @@ static enum rpc_status status_of(int rc)
     }
 }
 
-static void ask_answered(struct checkpoint_source_question *q, void *owner)
+static void ask_answered(struct checkpoint_source_request *q, void *owner)
 {
     struct rpc_call *call = ((struct checkpoint_ask *)q)->call;
     const ProtobufCBinaryData bytes = {.len = q->bytes.size, .data = (uint8_t *)q->bytes.data};
@@ -54,7 +54,7 @@ static void ask_answered(struct checkpoint_source_question *q, void *owner)
 }
 
 static void ask_checkpoint_source(struct rpc_call *call,
-                                  const struct checkpoint_source_question *what)
+                                  const struct checkpoint_source_request *what)
 {
     const struct link_context *service = link_context_of(call);
     struct checkpoint_ask *ask = mem_zeroed(1, sizeof(*ask));
@@ -73,7 +73,7 @@ static void ask_checkpoint_source(struct rpc_call *call,
 void checkpointservice_open(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Link__CheckpointRequest *asked = (const Link__CheckpointRequest *)request;
-    ask_checkpoint_source(call, &(struct checkpoint_source_question){.index = asked->index});
+    ask_checkpoint_source(call, &(struct checkpoint_source_request){.index = asked->index});
 }
 
 void checkpointservice_read(struct rpc_call *call, const ProtobufCMessage *request)
@@ -83,7 +83,7 @@ void checkpointservice_read(struct rpc_call *call, const ProtobufCMessage *reque
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
         return;
     }
-    ask_checkpoint_source(call, &(struct checkpoint_source_question){.id = asked->id,
-                                                                     .file = asked->file,
-                                                                     .offset = asked->offset});
+    ask_checkpoint_source(call, &(struct checkpoint_source_request){.id = asked->id,
+                                                                    .file = asked->file,
+                                                                    .offset = asked->offset});
 }

@@ -79,7 +79,7 @@ int fileservice_label(const Link__FileLabel *m, struct filestore_label *ret_labe
 
 /* ---- Local requests ---------------------------------------------------------------------- */
 
-static void ask_came_home(struct message *self, void *owner)
+static void ask_returned(struct message *self, void *owner)
 {
     struct fileservice_ask *ask = (struct fileservice_ask *)self;
     ask->answered(ask, owner);
@@ -93,7 +93,7 @@ static void ask_lost(struct message *self)
 static void ask_answer(struct fileservice_ask *ask, int rc)
 {
     ask->rc = rc;
-    ask->message = (struct message){.deliver = ask_came_home, .discard = ask_lost};
+    ask->message = (struct message){.deliver = ask_returned, .discard = ask_lost};
     loop_reply(ask->home, &ask->message);
 }
 
@@ -136,7 +136,7 @@ static void ask_share(struct fileservice_ask *ask)
                FILESERVICE_COPY_MS, ask_shared, ask);
 }
 
-static void ask_came(struct message *self, void *owner)
+static void ask_arrived(struct message *self, void *owner)
 {
     struct fileservice_ask *ask = (struct fileservice_ask *)self;
     const struct span id = span_of(ask->id, sizeof(ask->id));
@@ -156,7 +156,7 @@ static void ask_came(struct message *self, void *owner)
 void fileservice_ask(struct fileservice *service, struct fileservice_ask *ask)
 {
     ask->service = service;
-    ask->message = (struct message){.deliver = ask_came, .discard = ask_refused};
+    ask->message = (struct message){.deliver = ask_arrived, .discard = ask_refused};
     loop_reply(service->pulls.loop, &ask->message);
 }
 

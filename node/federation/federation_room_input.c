@@ -126,7 +126,7 @@ static void remote_occupant_send(const struct federation_input *in, Peering__Sta
     remote_occupant_submit(in, &request, PEERING__ROOM_REQUEST__KIND__MESSAGE);
 }
 
-static void remote_occupant_say(const struct federation_input *in, bool is_subject)
+static void remote_occupant_post(const struct federation_input *in, bool is_subject)
 {
     Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
     struct stanza like_chat = in->stanza;
@@ -190,7 +190,7 @@ static void remote_occupant_to_room(const struct federation_input *in)
     if (muc_message_parse(&in->stanza, in->arena, &m, &condition) < 0) {
         federation_input_refuse(in, condition);
     } else if (m.kind == MUC_MESSAGE_TALK || m.kind == MUC_MESSAGE_SUBJECT) {
-        remote_occupant_say(in, m.kind == MUC_MESSAGE_SUBJECT);
+        remote_occupant_post(in, m.kind == MUC_MESSAGE_SUBJECT);
     } else if (m.kind == MUC_MESSAGE_INVITE || m.kind == MUC_MESSAGE_DECLINE) {
         remote_occupant_invite(in, &m);
     } else if (m.kind == MUC_MESSAGE_ASK_VOICE) {
@@ -271,5 +271,5 @@ void federation_room_input_take(const struct federation_input *in)
     else if (type == STANZA_GROUPCHAT) /* XEP-0045, 7.5 */
         federation_input_refuse(in, STANZA_ERROR_BAD_REQUEST);
     else
-        remote_occupant_say(in, false);
+        remote_occupant_post(in, false);
 }

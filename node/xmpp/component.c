@@ -302,7 +302,7 @@ static void component_later(struct wheel_timer *timer, void *arg)
     component_look(c);
 }
 
-static void component_lost_patience(struct wheel_timer *timer, void *arg)
+static void component_timed_out(struct wheel_timer *timer, void *arg)
 {
     (void)timer;
     component_end(arg, STREAM_ERROR_CONNECTION_TIMEOUT, NULL);
@@ -322,7 +322,7 @@ void component_open(struct component_service *s, int fd, void (*ended)(void *arg
         .service = s,
         .next = s->first,
         .reader = xml_reader_new(&xml_reader_limits_unauthenticated, salt),
-        .patience = {.expired = component_lost_patience, .arg = c},
+        .patience = {.expired = component_timed_out, .arg = c},
         .later = {.expired = component_later, .arg = c},
         .bucket = {.left = (int64_t)COMPONENT_BURST_S * s->limits.component_rate,
                    .at_ms = loop_now_ms(s->config.loop)},

@@ -122,7 +122,7 @@ static bool applier_is_first(struct apply *a, const struct command_header *h)
 /* Starts the node's new epoch, so that proposals of its previous incarnation that are still in
  * flight become STALE. Skipped for entries of builds without boot ids, whose logs must replay
  * to the same state as before. */
-static void applier_begin_life(struct apply *a, const Store__NodeUp *up)
+static void applier_begin_incarnation(struct apply *a, const Store__NodeUp *up)
 {
     const struct command_header first = {.proposer_node = up->node_id,
                                          .proposer_epoch = up->epoch,
@@ -311,7 +311,7 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_CLUSTER_RECOVER:
         apply_node_command(a, c);
         if (c->body_case == STORE__COMMAND__BODY_NODE_UP)
-            applier_begin_life(a, c->node_up);
+            applier_begin_incarnation(a, c->node_up);
         return;
     case STORE__COMMAND__BODY_GROUP_PUT:
     case STORE__COMMAND__BODY_GROUP_REMOVE:

@@ -35,7 +35,7 @@ static void node_put(struct apply *a, const Store__NodeRow *row)
     apply_put(a, KEYSPACE_CLUSTER, &row->base);
 }
 
-static void node_tell(struct apply *a, const Store__NodeRow *row)
+static void node_add_feed_row(struct apply *a, const Store__NodeRow *row)
 {
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
 
@@ -48,7 +48,7 @@ static void node_tell(struct apply *a, const Store__NodeRow *row)
 void apply_node_change(struct apply *a, const Store__NodeRow *row)
 {
     node_put(a, row);
-    node_tell(a, row);
+    node_add_feed_row(a, row);
 }
 
 static struct node_table node_list(struct apply *a)
@@ -129,7 +129,7 @@ static void node_put_first(struct apply *a, const Store__ClusterInit *c)
     if (c->node) {
         node_fill(row, c->node);
         row->joined_us = a->stamp_us;
-        node_tell(a, row);
+        node_add_feed_row(a, row);
     }
     node_put(a, row);
 }
@@ -162,7 +162,7 @@ static void node_init(struct apply *a, const Store__ClusterInit *c)
 
 /* ---- Node up and down -------------------------------------------------------------------- */
 
-static void node_begin_life(struct apply *a, Store__NodeRow *row)
+static void node_begin_incarnation(struct apply *a, Store__NodeRow *row)
 {
     row->is_down = false;
     row->up_us = a->stamp_us;
@@ -189,7 +189,7 @@ static void node_up(struct apply *a, const Store__NodeUp *c)
     }
     if (c->boot_id != 0 && c->boot_id == row->boot_id && c->epoch == row->epoch) {
         if (row->is_down) /* it was partitioned, not restarted */
-            node_begin_life(a, row);
+            node_begin_incarnation(a, row);
         return; /* otherwise this is a repeated NodeUp */
     }
     if (c->epoch != row->epoch + 1) {
@@ -209,7 +209,7 @@ static void node_up(struct apply *a, const Store__NodeUp *c)
     row->boot_id = c->boot_id;
     row->level = c->level;
     if (c->boot_id != 0)
-        node_begin_life(a, row);
+        node_begin_incarnation(a, row);
     else
         node_put(a, row);
 }
@@ -350,7 +350,7 @@ static void node_add(struct apply *a, const Store__NodeJoin *c)
     row.joined_us = a->stamp_us;
     node_fill(&row, c->node);
     node_put(a, &row);
-    node_tell(a, &row);
+    node_add_feed_row(a, &row);
 }
 
 static void node_join(struct apply *a, const Store__NodeJoin *c)

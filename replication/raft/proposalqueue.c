@@ -24,13 +24,13 @@ struct proposal *proposalqueue_pop(struct proposalqueue *q)
     return p;
 }
 
-static void proposal_came_home(struct message *self, void *owner)
+static void proposal_returned(struct message *self, void *owner)
 {
     struct proposal *p = (struct proposal *)self;
     p->answered(p, owner);
 }
 
-static void proposal_found_no_home(struct message *self)
+static void proposal_undeliverable(struct message *self)
 {
     proposal_release((struct proposal *)self);
 }
@@ -38,12 +38,12 @@ static void proposal_found_no_home(struct message *self)
 void proposalqueue_answer(struct proposal *p, int rc)
 {
     p->rc = rc;
-    p->message.deliver = proposal_came_home;
-    p->message.discard = proposal_found_no_home;
+    p->message.deliver = proposal_returned;
+    p->message.discard = proposal_undeliverable;
     loop_reply(p->home, &p->message);
 }
 
-void proposalqueue_turned_away(struct message *self)
+void proposalqueue_rejected(struct message *self)
 {
     proposalqueue_answer((struct proposal *)self, ERR_CLOSED);
 }

@@ -24,4 +24,4 @@ struct proposal *proposalqueue_pop(struct proposalqueue *q);
 void proposalqueue_answer(struct proposal *p, int rc);
 
 /* For message.discard when the target loop has stopped: answers ERR_CLOSED. */
-void proposalqueue_turned_away(struct message *self);
+void proposalqueue_rejected(struct message *self);

@@ -34,7 +34,7 @@ struct checkpoint_install_result {
     struct statedb_disk *base;
 };
 
-static void result_came(struct message *self, void *owner)
+static void result_arrived(struct message *self, void *owner)
 {
     const struct checkpoint_install_result *result =
         (const struct checkpoint_install_result *)self;
@@ -73,7 +73,7 @@ static int finish_arrival(struct checkpoint_install *t)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     struct checkpoint_install_result *result = mem_zeroed(1, sizeof(*result));
-    result->message = (struct message){.deliver = result_came, .discard = result_discarded};
+    result->message = (struct message){.deliver = result_arrived, .discard = result_discarded};
     result->take = t->founding.size > 0 ? t->config.restored : t->config.fetched;
     int rc = checkpoint_receive_finish(t->arrival, &result->base, &why);
     result->about = checkpoint_receive_take_checkpoint(t->arrival);
@@ -118,13 +118,13 @@ static void take_piece(struct pool_job *job)
         end_arrival(t);
 }
 
-static void piece_came_home(struct message *self, void *owner)
+static void piece_returned(struct message *self, void *owner)
 {
     struct checkpoint_install_piece *p = (struct checkpoint_install_piece *)self;
     p->taken(p, owner);
 }
 
-static void piece_found_no_home(struct message *self)
+static void piece_undeliverable(struct message *self)
 {
     struct checkpoint_install_piece *p = (struct checkpoint_install_piece *)self;
     p->dropped(p);
@@ -135,7 +135,7 @@ int checkpoint_install_take(struct checkpoint_install *t, struct checkpoint_inst
     p->taker = t;
     p->is_over = false;
     p->job.work = take_piece;
-    p->job.done = (struct message){.deliver = piece_came_home, .discard = piece_found_no_home};
+    p->job.done = (struct message){.deliver = piece_returned, .discard = piece_undeliverable};
     return pool_submit(t->config.pool, &p->job);
 }
 

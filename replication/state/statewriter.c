@@ -61,7 +61,7 @@ static void flush_done_undelivered(struct message *self)
     flush_job_free((struct statewriter_job *)self);
 }
 
-static void flush_came_home(struct message *self, void *owner)
+static void flush_returned(struct message *self, void *owner)
 {
     struct statewriter_job *job = (struct statewriter_job *)self;
     struct statewriter *w = job->writer;
@@ -106,7 +106,7 @@ static void flush_due(struct message *self, void *owner)
         raftdb_cool(job->raftdb);
         allocator_trim();
     }
-    job->message.deliver = flush_came_home;
+    job->message.deliver = flush_returned;
     loop_reply(job->home, &job->message);
 }
 

@@ -104,7 +104,7 @@ static void check_caps(struct arena *arena, const struct xml_node *n)
     assert(options.size == 0 || options.data[options.size - 1] == '\0');
     strbuf_done(&options);
     if (caps_find(n, &caps))
-        assert(caps.ver.size > 0 && caps_question(arena, &caps, SPAN("d"), SPAN("a@d/r")));
+        assert(caps.ver.size > 0 && caps_request(arena, &caps, SPAN("d"), SPAN("a@d/r")));
 }
 
 static void check_conversions(struct arena *arena, struct xml_node *n)

@@ -257,7 +257,8 @@ static void step_iterate(struct teller *t)
     t->api->readoptions_destroy(options);
 }
 
-static void tell_all(struct teller *t, rocksdb_t *db, rocksdb_column_family_handle_t **families)
+static void notify_all(struct teller *t, rocksdb_t *db,
+                       rocksdb_column_family_handle_t **families)
 {
     for (int i = 0; i < FAMILIES; i++) {
         strbuf_printf(t->story, "\n  %s:", family_names[i]);
@@ -296,7 +297,7 @@ static void step_reopen(struct teller *t)
     close_path(t, t->db, FAMILIES, t->families);
     assert_null(open_path(t, t->path, FAMILIES - 1, others)); /* a family is missing */
     t->db = open_path(t, t->path, FAMILIES, t->families);
-    tell_all(t, t->db, t->families);
+    notify_all(t, t->db, t->families);
 }
 
 static void step_checkpoint(struct teller *t)
@@ -315,7 +316,7 @@ static void step_checkpoint(struct teller *t)
     step_write(t); /* which it does not have */
     rocksdb_column_family_handle_t *families[FAMILIES];
     rocksdb_t *copy = open_path(t, path, FAMILIES, families);
-    tell_all(t, copy, families);
+    notify_all(t, copy, families);
     close_path(t, copy, FAMILIES, families);
 }
 
@@ -349,7 +350,7 @@ static void step_drop(struct teller *t)
     close_path(t, t->db, FAMILIES, t->families);
     t->db = open_path(t, t->path, FAMILIES, t->families);
     tell_families(t, t->path);
-    tell_all(t, t->db, t->families);
+    notify_all(t, t->db, t->families);
 }
 
 static void step_flush(struct teller *t)

@@ -57,7 +57,7 @@ static inline void imcluster_carry(struct cluster_post *post, void *arg)
             continue;
         struct cursor in = cursor_of(post->parcel.data, post->parcel.size);
         while (link_batch_next(&in, &channel, &note) == 1)
-            im_peer_said(to->im, w->node_id, note);
+            im_peer_received(to->im, w->node_id, note);
         is_taken = true;
     }
     if (!is_taken)
@@ -220,7 +220,7 @@ static inline void imcluster_hear_of(struct imworld *w, const char *user, const 
                                               .from = span_text(l.address),
                                               .body = SPAN("")});
     live_session_pack(&l, NULL, (struct live_session_after){0}, &note);
-    im_peer_said(w->im, l.node_id, strbuf_span(&note));
+    im_peer_received(w->im, l.node_id, strbuf_span(&note));
     live_session_done(&l);
     strbuf_done(&note);
 }

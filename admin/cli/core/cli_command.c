@@ -471,14 +471,14 @@ int cli_command_confirm(const struct cli_command *command, const char *what, con
 static const int interrupts[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP};
 enum { INTERRUPT_COUNT = sizeof(interrupts) / sizeof(interrupts[0]) };
 
-static void interrupt_came(int number)
+static void interrupt_arrived(int number)
 {
     (void)number; /* the pending read fails with EINTR */
 }
 
 static void interrupts_hold(struct sigaction *ret_before)
 {
-    const struct sigaction noted = {.sa_handler = interrupt_came};
+    const struct sigaction noted = {.sa_handler = interrupt_arrived};
     for (size_t i = 0; i < INTERRUPT_COUNT; i++)
         (void)sigaction(interrupts[i], &noted, &ret_before[i]);
 }

@@ -129,7 +129,7 @@ static bool is_section(const struct yaml_reader *r, const char *path)
     return false;
 }
 
-static void tell_unknown(struct yaml_reader *r, const char *prefix, const yaml_event_t *key)
+static void report_unknown(struct yaml_reader *r, const char *prefix, const yaml_event_t *key)
 {
     /* Candidates for a suggestion: the name components that can follow the prefix. */
     char words[NODE_YAML_KEYS_MAX + 1][NODE_YAML_NAME_MAX];
@@ -291,7 +291,7 @@ static void read_value(struct yaml_reader *r, const char *prefix, const yaml_eve
             read_scalar(r, known, e);
         }
     } else if (!is_section(r, path)) {
-        tell_unknown(r, prefix, key);
+        report_unknown(r, prefix, key);
         reader_skip(r, e);
     } else if (!note_section(r, path, key) || e->type != YAML_MAPPING_START_EVENT) {
         if (e->type != YAML_MAPPING_START_EVENT)
@@ -358,7 +358,7 @@ static void read_document(struct yaml_reader *r)
     }
 }
 
-static void tell_missing(struct yaml_reader *r)
+static void report_missing(struct yaml_reader *r)
 {
     for (size_t i = 0; r->schema->required[i]; i++) {
         const char *name = r->schema->required[i];
@@ -382,7 +382,7 @@ int node_yaml_read(const struct node_yaml *schema, const char *file, struct span
     read_document(&r);
     yaml_parser_delete(&r.parser);
     if (!r.is_broken)
-        tell_missing(&r);
+        report_missing(&r);
     if (r.fault_count > schema->faults_max)
         strbuf_printf(ret_faults, "%s: and %zu more errors\n", file,
                       r.fault_count - schema->faults_max);

@@ -149,15 +149,15 @@ static void hub_link_record_done(struct hub_link_call *call, bool is_closed)
     Live__Record *m = live__record__unpack(NULL, n->first.size, (const uint8_t *)n->first.ptr);
     if (!m)
         return;
-    im_hub_hear(call->hub, n->node.id, m);
+    im_hub_receive_record(call->hub, n->node.id, m);
     live__record__free_unpacked(m, NULL);
 }
 
-void hub_link_hear(struct im_worker *w, uint64_t from, const Live__Record *m)
+void hub_link_receive_record(struct im_worker *w, uint64_t from, const Live__Record *m)
 {
     if (m->kind == RECORD_TABLE_PUBLICATIONS) {
         if (w->publications.table)
-            record_table_hear(w->publications.table, from, m);
+            record_table_receive(w->publications.table, from, m);
         return;
     }
     uint8_t *bytes = mem_resized(NULL, live__record__get_packed_size(m), 1);

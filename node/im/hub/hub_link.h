@@ -76,4 +76,4 @@ void hub_link_reauthorize(struct im_worker *w, struct span user, struct span con
 
 /* Passes input from other nodes to the worker's publications and to the hubs' tables. */
 void hub_link_set_peer(struct im_worker *w, struct record_peers_node node);
-void hub_link_hear(struct im_worker *w, uint64_t from, const Live__Record *m);
+void hub_link_receive_record(struct im_worker *w, uint64_t from, const Live__Record *m);

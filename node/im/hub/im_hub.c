@@ -84,10 +84,10 @@ void im_hub_set_peer(struct im_hub *hub, struct record_peers_node node)
         hub->observer.nodes_changed(hub->observer.arg);
 }
 
-void im_hub_hear(struct im_hub *hub, uint64_t from, const Live__Record *m)
+void im_hub_receive_record(struct im_hub *hub, uint64_t from, const Live__Record *m)
 {
     if (m->kind < RECORD_TABLE_KINDS && hub->tables[m->kind])
-        record_table_hear(hub->tables[m->kind], from, m);
+        record_table_receive(hub->tables[m->kind], from, m);
 }
 
 bool im_hub_is_responsible(const struct im_hub *hub, struct span key)

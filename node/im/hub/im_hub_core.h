@@ -47,7 +47,7 @@ void im_hub_call(struct im_hub *hub, struct hub_link *link, struct hub_link_call
 /* Input from the links. */
 void im_hub_receive(struct hub_link_call *call);
 void im_hub_set_peer(struct im_hub *hub, struct record_peers_node node);
-void im_hub_hear(struct im_hub *hub, uint64_t from, const Live__Record *m);
+void im_hub_receive_record(struct im_hub *hub, uint64_t from, const Live__Record *m);
 
 /* In watcher.c. contact: empty if the user's account or block list changed. */
 void watcher_set_state(struct im_hub *hub, struct span user, struct presence_state *state);

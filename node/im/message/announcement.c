@@ -23,7 +23,7 @@ static struct packet *announcement_packet(const struct im_worker *w,
                                        .body = strbuf_span(&body)});
 }
 
-void announcement_tell(struct im_worker *w, const Store__Announce *said)
+void announcement_deliver(struct im_worker *w, const Store__Announce *said)
 {
     struct packet *p = announcement_packet(w, said);
     void *value = NULL;

@@ -20,7 +20,7 @@ struct im_worker;
 
 enum {
     DEGRADED_MODE_LOOK_MS = 250,
-    DEGRADED_MODE_PATIENCE_MS = 2000, /* so that an election does not count as an outage */
+    DEGRADED_MODE_TIMEOUT_MS = 2000,  /* so that an election does not count as an outage */
     DEGRADED_MODE_LASTING_MS = 15000, /* by then a client would have found a quorum elsewhere */
     DEGRADED_MODE_REBIND_MS = 60000,  /* from a failed resumption to the client's new login */
 };

@@ -17,7 +17,7 @@ enum { PLACES_MAX = 256 }; /* above any sessions_max */
 /* ---- Choosing the recipients ------------------------------------------------------------ */
 
 /* RFC 6121, 8.5.2 and 8.5.3.2: the outcome when no session receives the stanza. */
-static enum delivery_end delivery_nobody(const struct packet *p)
+static enum delivery_end delivery_no_recipient(const struct packet *p)
 {
     switch (p->kind) {
     case PACKET_NORMAL:
@@ -71,7 +71,7 @@ enum delivery_end delivery_choose(const struct packet *p, const struct delivery_
         is_taken = is_taken || takes;
     }
     if (!is_taken)
-        return delivery_nobody(p);
+        return delivery_no_recipient(p);
     /* XEP-0280, 6.1: the remaining sessions get a carbon if they have enabled carbons. */
     for (size_t i = 0; i < count; i++)
         if (ret_shares[i] == DELIVERY_SKIP && places[i].has_carbons && p->is_carbon_received &&
@@ -227,7 +227,7 @@ void delivery_live(struct im_worker *w, struct span user, struct packet *p,
     if (u)
         end = delivery_hand_out(u, p, &(struct delivery_job){.after_index = after_index});
     else
-        end = delivery_nobody(p);
+        end = delivery_no_recipient(p);
     const bool is_chat = p->kind == PACKET_CHAT || p->kind == PACKET_NORMAL;
     if (end == DELIVERY_BOUNCE || (!u && is_chat && !delivery_is_known(w, user)))
         delivery_bounce(w, p, "service-unavailable");

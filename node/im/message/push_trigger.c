@@ -25,8 +25,8 @@ static bool push_trigger_is_ours(const struct push_trigger *u, struct span user,
            im_worker_of(u->worker->im, user) == u->worker;
 }
 
-static void push_trigger_tell(const struct push_trigger *u, uint64_t index, struct span user,
-                              bool is_unacknowledged)
+static void push_trigger_notify(const struct push_trigger *u, uint64_t index, struct span user,
+                                bool is_unacknowledged)
 {
     if (u->notify)
         u->notify(u->arg, user, index, is_unacknowledged);
@@ -52,7 +52,7 @@ void push_trigger_stored(struct push_trigger *u, uint64_t index, struct span use
     if (!u->is_leading || !push_trigger_is_ours(u, user, message))
         return;
     push_trigger_put(u, index, user, 0);
-    push_trigger_tell(u, index, user, false);
+    push_trigger_notify(u, index, user, false);
 }
 
 static void push_trigger_look(const struct push_trigger *u, uint64_t index, struct span user)
@@ -62,7 +62,7 @@ static void push_trigger_look(const struct push_trigger *u, uint64_t index, stru
     metric_add(u->count, 1);
     log_debug("im: no client has acknowledged a message", LOG_SPAN("user", user),
               LOG_U64("message", index));
-    push_trigger_tell(u, index, user, true);
+    push_trigger_notify(u, index, user, true);
 }
 
 static void push_trigger_look_at_all(const struct push_trigger *u, const struct strbuf *slot)
@@ -102,7 +102,7 @@ static bool push_trigger_take_row(uint64_t index, const Store__FeedRow *row,
     if (age_ms < delay_ms + PUSH_TRIGGER_REPEAT_MS &&
         (age_ms < PUSH_TRIGGER_GAP_MS ||
          read_inbox_has(im_view(u->worker->im), user, index) == 1))
-        push_trigger_tell(u, index, user, age_ms >= delay_ms);
+        push_trigger_notify(u, index, user, age_ms >= delay_ms);
     return true;
 }
 

@@ -89,11 +89,11 @@ static void trace_gather(const struct im_worker *w, struct span user, struct are
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
-struct trace_question {
+struct trace_pending {
     struct message message; /* must be first; posted to the worker */
     struct im *im;
     struct admin_hooks_trace *ask;
-    struct trace_question *next;
+    struct trace_pending *next;
     struct im_worker *worker;
     struct wheel_timer timer;
     uint64_t ticket;
@@ -133,7 +133,7 @@ static void trace_take(struct admin_hooks_trace *ask, const Live__Trace *answer)
 }
 
 /* Answers and frees a request that is already unlinked. */
-static void trace_close(struct trace_question *q)
+static void trace_close(struct trace_pending *q)
 {
     wheel_cancel(loop_wheel(q->worker->loop), &q->timer);
     q->ask->silent_count = q->missing_count;
@@ -141,9 +141,9 @@ static void trace_close(struct trace_question *q)
     free(q);
 }
 
-static void trace_finish(struct trace_question *q)
+static void trace_finish(struct trace_pending *q)
 {
-    struct trace_question **link = &q->worker->trace.questions;
+    struct trace_pending **link = &q->worker->trace.questions;
     while (*link != q)
         link = &(*link)->next;
     *link = q->next;
@@ -157,12 +157,12 @@ static void trace_overdue(struct wheel_timer *timer, void *arg)
 }
 
 /* Sends to one node, or to all if `to` is 0. */
-static void trace_say(struct im_worker *w, uint64_t to, struct span user, Live__Trace *trace)
+static void trace_send(struct im_worker *w, uint64_t to, struct span user, Live__Trace *trace)
 {
     Live__Note note = LIVE__NOTE__INIT;
     note.body_case = LIVE__NOTE__BODY_TRACE;
     note.trace = trace;
-    live_send_say(w, to, user, &note);
+    live_send_note(w, to, user, &note);
 }
 
 static void trace_answer_node(struct im_worker *w, uint64_t to, const Live__Note *note)
@@ -172,12 +172,12 @@ static void trace_answer_node(struct im_worker *w, uint64_t to, const Live__Note
     answer.ticket = note->trace->ticket;
     answer.is_answer = true;
     trace_gather(w, span_text(note->user), &arena, &answer);
-    trace_say(w, to, span_text(note->user), &answer);
+    trace_send(w, to, span_text(note->user), &answer);
 }
 
-void trace_hear(struct im_worker *w, uint64_t from, const Live__Note *note)
+void trace_receive(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
-    struct trace_question *q = w->trace.questions;
+    struct trace_pending *q = w->trace.questions;
     if (!note->trace->is_answer) {
         trace_answer_node(w, from, note);
         return;
@@ -194,7 +194,7 @@ void trace_hear(struct im_worker *w, uint64_t from, const Live__Note *note)
 /* Runs on the user's worker. */
 static void trace_begin(struct message *message, void *owner)
 {
-    struct trace_question *q = (struct trace_question *)(void *)message;
+    struct trace_pending *q = (struct trace_pending *)(void *)message;
     struct im_worker *w = im_worker_of(q->im, span_text(q->ask->user));
     CLEANUP(arena_done) struct arena arena = {0};
     Live__Trace own = LIVE__TRACE__INIT, question = LIVE__TRACE__INIT;
@@ -212,21 +212,21 @@ static void trace_begin(struct message *message, void *owner)
     }
     q->timer = (struct wheel_timer){.expired = trace_overdue, .arg = q};
     wheel_set(loop_wheel(w->loop), &q->timer, im_worker_now_ms(w) + TRACE_ANSWER_MS);
-    trace_say(w, 0, span_text(q->ask->user), &question);
+    trace_send(w, 0, span_text(q->ask->user), &question);
 }
 
 /* Called if the worker's loop has ended. */
 static void trace_dropped(struct message *message)
 {
-    struct trace_question *q = (struct trace_question *)(void *)message;
+    struct trace_pending *q = (struct trace_pending *)(void *)message;
     admin_hooks_trace_answer(q->ask);
     free(q);
 }
 
 int trace_ask(struct im *im, struct admin_hooks_trace *ask)
 {
-    struct trace_question *q = mem_zeroed(1, sizeof(*q));
-    *q = (struct trace_question){
+    struct trace_pending *q = mem_zeroed(1, sizeof(*q));
+    *q = (struct trace_pending){
         .message = {.deliver = trace_begin, .discard = trace_dropped}, .im = im, .ask = ask};
     const int rc = loop_post(im_loop_of(im, span_text(ask->user)), &q->message);
     if (rc < 0)
@@ -236,7 +236,7 @@ int trace_ask(struct im *im, struct admin_hooks_trace *ask)
 
 void trace_done(struct im_worker *w)
 {
-    struct trace_question *q;
+    struct trace_pending *q;
     while ((q = w->trace.questions)) {
         w->trace.questions = q->next;
         trace_close(q);

@@ -18,7 +18,7 @@ struct admin_hooks_trace;
 struct im;
 struct im_worker;
 struct packet;
-struct trace_question;
+struct trace_pending;
 
 enum {
     TRACE_MAX = 2048, /* entries per worker, about half a megabyte */
@@ -52,7 +52,7 @@ struct trace_entry {
 struct trace {
     struct trace_entry *entries; /* a ring of TRACE_MAX */
     uint64_t count;              /* total ever added */
-    struct trace_question *questions;
+    struct trace_pending *questions;
     uint64_t last_ticket;
 };
 
@@ -68,7 +68,7 @@ void trace_acknowledged(struct im_worker *w, uint64_t index, struct span user,
                         struct span resource);
 
 /* Handles a trace request or reply from another node. */
-void trace_hear(struct im_worker *w, uint64_t from, const Live__Note *note);
+void trace_receive(struct im_worker *w, uint64_t from, const Live__Note *note);
 
 /* Queries all nodes about a user; the result arrives through admin_hooks_trace_answer().
  * Returns 0, or a negative error if the request is not accepted. */

@@ -288,7 +288,7 @@ void availability_publish(struct user *u, struct span body)
 void availability_receive(struct session *s)
 {
     s->live.is_receiver = true;
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
     if (!s->is_resuming)
         inbox_flush(s);
     spool_backlog_flush(s->worker, s->live.bare);
@@ -319,7 +319,7 @@ void availability_set(struct session *s, uint64_t n, struct presence *p)
     }
     if (!live_session_takes_messages(l))
         s->flushed_to = 0; /* flush the inbox again at the next login */
-    live_send_tell(s, n, l->is_available ? NULL : p);
+    live_send_update(s, n, l->is_available ? NULL : p);
 }
 
 void availability_show_again(struct session *s, struct span body)
@@ -331,7 +331,7 @@ void availability_show_again(struct session *s, struct span body)
     fields.body = body;
     fields.stamp_us = 0; /* use the current time */
     availability_show(s->user, l, 0, availability_made(l, &fields, SPAN_NONE), NULL);
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
 }
 
 void availability_direct(struct session *s, uint64_t n, struct presence *p)
@@ -360,7 +360,7 @@ void availability_direct(struct session *s, uint64_t n, struct presence *p)
     actor_msg_add_user(msg, im_bare(to));
     msg->presence = availability_made(&s->live, p, to);
     msg->is_directed = true;
-    live_send_tell_directed(s, n, msg->presence);
+    live_send_directed(s, n, msg->presence);
     hold_queue_put(s, n, msg);
 }
 
@@ -411,7 +411,7 @@ void availability_received(struct im_worker *w, struct span user, struct presenc
     }
 }
 
-struct availability_question {
+struct availability_request {
     struct im_worker *worker;
     struct user *user;
     struct span from;
@@ -419,7 +419,7 @@ struct availability_question {
 
 static void availability_answer_left(struct span address, void *arg)
 {
-    const struct availability_question *q = arg;
+    const struct availability_request *q = arg;
     for (const struct live_session *l = availability_resources(q->user); l; l = l->next)
         if (l->shown && span_equal(l->resource, im_resource(address)))
             return; /* the resource is available again */
@@ -433,7 +433,7 @@ static void availability_answer_left(struct span address, void *arg)
 
 /* RFC 6121, 4.3.2: answers a probe from a remote entity that has no subscription with
  * `unsubscribed`, whether or not the user exists. */
-static void availability_turn_away(struct im_worker *w, struct span user, struct span from)
+static void availability_reject_probe(struct im_worker *w, struct span user, struct span from)
 {
     const struct presence no = {.kind = PRESENCE_DENY, .from = user, .to = im_bare(from)};
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
@@ -468,7 +468,7 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
     if (!is_remote && !availability_has_news(w, user, since_ms))
         return;
     struct user *u = user_made(w, user);
-    const struct availability_question q = {w, u, from};
+    const struct availability_request q = {w, u, from};
     const bool is_self = span_equal(im_bare(from), user);
     const bool may_see = is_self || user_has_subscriber(u, im_bare(from));
     if (may_see && !user_blocks(u, from)) {
@@ -480,7 +480,7 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
             recent_changes_each_left(&w->recent, user, since_ms, availability_answer_left,
                                      (void *)&q);
     } else if (is_remote && !may_see) {
-        availability_turn_away(w, user, from);
+        availability_reject_probe(w, user, from);
     }
     user_release(u);
 }

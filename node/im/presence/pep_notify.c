@@ -251,7 +251,7 @@ static void pep_notify_ask_remote(struct session *s, struct span owner, struct s
     packet_unref(p);
 }
 
-static void pep_notify_tell_last_of(struct session *s, struct span owner, struct span known,
+static void pep_notify_send_last_of(struct session *s, struct span owner, struct span known,
                                     bool is_subscribed)
 {
     struct pep_notify_last last = {
@@ -273,26 +273,26 @@ static void pep_notify_last_contact(struct span contact, struct user_contact c, 
 {
     const struct pep_notify_last *last = arg;
     if (c.is_to && !span_equal(contact, last->session->live.bare))
-        pep_notify_tell_last_of(last->session, contact, last->known, false);
+        pep_notify_send_last_of(last->session, contact, last->known, false);
 }
 
 /* Sends the last items of the user, and then of the contacts that the user is subscribed to. */
-static void pep_notify_tell_last(struct session *s, struct span known)
+static void pep_notify_send_last(struct session *s, struct span known)
 {
     struct pep_notify_last last = {.session = s, .known = known};
 
     s->eventing.is_telling = true;
-    pep_notify_tell_last_of(s, s->live.bare, known, false);
+    pep_notify_send_last_of(s, s->live.bare, known, false);
     user_each_contact(s->user, pep_notify_last_contact, &last);
     s->eventing.is_telling = false;
-    pep_notify_tell_written(s);
+    pep_notify_send_written(s);
 }
 
 void pep_notify_subscribed(struct user *u, struct span contact)
 {
     for (struct session *s = u->sessions; s; s = s->next)
         if (s->live.is_available && s->eventing.state == PEP_NOTIFY_ON)
-            pep_notify_tell_last_of(s, contact, SPAN(""), true);
+            pep_notify_send_last_of(s, contact, SPAN(""), true);
 }
 
 /* ---- Resumption on this node ------------------------------------------------------------ */
@@ -331,7 +331,7 @@ static void pep_notify_replay(struct session *s)
 {
     if (!recent_changes_each_item(&s->worker->recent, s->eventing.since_index,
                                   pep_notify_replay_row, s))
-        pep_notify_tell_last(s, SPAN("")); /* the history is incomplete */
+        pep_notify_send_last(s, SPAN("")); /* the history is incomplete */
 }
 
 void pep_notify_take_over(struct session *s, uint64_t bind_index, uint64_t since_ms)
@@ -372,7 +372,7 @@ void pep_notify_set_interests(struct session *s, struct span nodes)
     for (size_t i = 0; i < e->waiting_count; i++)
         pep_notify_offer(s, e->waiting[i], false);
     if (s->live.is_available && pep_notify_has_new(nodes, strbuf_span(&known)))
-        pep_notify_tell_last(s, strbuf_span(&known));
+        pep_notify_send_last(s, strbuf_span(&known));
     pep_notify_drop_waiting(e);
 }
 
@@ -388,12 +388,12 @@ void pep_notify_written(struct session *s, uint64_t event_number, uint64_t seq)
     s->eventing.is_untold = s->is_resumable;
 }
 
-void pep_notify_tell_written(struct session *s)
+void pep_notify_send_written(struct session *s)
 {
     if (!s->eventing.is_untold || s->eventing.is_telling || s->is_ending)
         return;
     s->eventing.is_untold = false;
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
 }
 
 /* ---- Publishing ------------------------------------------------------------------------- */
@@ -404,7 +404,7 @@ struct pep_notify_audience {
     struct actor_msg_fan fan;
 };
 
-static void pep_notify_tell_contact(struct span contact, void *arg)
+static void pep_notify_send_contact(struct span contact, void *arg)
 {
     struct pep_notify_audience *a = arg;
     const struct im *im = a->owner->worker->im;
@@ -417,7 +417,7 @@ static void pep_notify_tell_contact(struct span contact, void *arg)
 
 /* Notifies explicit subscribers of the pubsub node. Presence subscribers were already
  * notified. */
-static void pep_notify_tell_subscribers(struct pep_notify_audience *a)
+static void pep_notify_send_subscribers(struct pep_notify_audience *a)
 {
     const Store__ItemOptions *options = a->options;
 
@@ -429,7 +429,7 @@ static void pep_notify_tell_subscribers(struct pep_notify_audience *a)
     }
 }
 
-static void pep_notify_tell(struct im_worker *w, struct span owner,
+static void pep_notify_send(struct im_worker *w, struct span owner,
                             const Store__ItemOptions *options, struct packet *p, uint64_t index)
 {
     struct user *u = user_made(w, owner); /* the owner may be offline */
@@ -441,14 +441,14 @@ static void pep_notify_tell(struct im_worker *w, struct span owner,
     actor_msg_fan_open(&a.fan);
     actor_msg_fan_add(&a.fan, owner);
     if (options->access != STORE__ITEM_ACCESS__ACCESS_WHITELIST)
-        user_each_subscriber(u, pep_notify_tell_contact, &a);
-    pep_notify_tell_subscribers(&a);
+        user_each_subscriber(u, pep_notify_send_contact, &a);
+    pep_notify_send_subscribers(&a);
     actor_msg_fan_close(&a.fan);
     user_release(u);
 }
 
 /* Notifies the front ends of the owner's local sessions, which may react to the publication. */
-static void pep_notify_tell_fronts(struct im_worker *w, const Store__FeedRow *row)
+static void pep_notify_frontends(struct im_worker *w, const Store__FeedRow *row)
 {
     const struct user *u = user_find(w, span_text(row->user));
 
@@ -470,12 +470,12 @@ void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRo
     }
     if (im_worker_of(w->im, owner) != w)
         return;
-    pep_notify_tell_fronts(w, row);
+    pep_notify_frontends(w, row);
     if (!row->options && read_item_node(view, owner, span_text(row->contact), &node) != 1)
         return; /* the node was deleted; a later row reports that */
     struct packet *p = item_event_of_change(view, row);
     if (p)
-        pep_notify_tell(w, owner, row->options ? row->options : node->options, p, index);
+        pep_notify_send(w, owner, row->options ? row->options : node->options, p, index);
     packet_unref(p);
     if (node)
         store__item_node_row__free_unpacked(node, NULL);

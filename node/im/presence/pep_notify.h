@@ -66,7 +66,7 @@ void pep_notify_take_over(struct session *s, uint64_t bind_index, uint64_t since
 /* Records an event written under seq. All of them are reported to other nodes at the end of an
  * output pump. */
 void pep_notify_written(struct session *s, uint64_t event_number, uint64_t seq);
-void pep_notify_tell_written(struct session *s);
+void pep_notify_send_written(struct session *s);
 
 /* Handles an ITEM row from the change feed. Only the publisher's worker acts on it. */
 void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRow *row);

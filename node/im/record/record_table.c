@@ -305,7 +305,7 @@ static void record_table_merge(struct record_table *t, uint64_t from, const Live
         record_table_set_value(r, key, SPAN_NONE);
 }
 
-void record_table_hear(struct record_table *t, uint64_t from, const Live__Record *m)
+void record_table_receive(struct record_table *t, uint64_t from, const Live__Record *m)
 {
     if (t->channel.closed)
         return;

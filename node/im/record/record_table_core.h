@@ -30,4 +30,4 @@ void record_table_set_peer(struct record_table *t, struct record_peers_node node
 const struct record_peers *record_table_peers(const struct record_table *t);
 
 /* Handles another node's note for this table. */
-void record_table_hear(struct record_table *t, uint64_t from, const Live__Record *m);
+void record_table_receive(struct record_table *t, uint64_t from, const Live__Record *m);

@@ -84,32 +84,32 @@ static struct gate_place *remote_domain_place(struct im_worker *w, struct span d
     return place;
 }
 
-static void remote_domain_say(struct im_worker *w, uint64_t to, struct span user,
-                              Live__Gate *gate, uint64_t after_index)
+static void remote_domain_send_note(struct im_worker *w, uint64_t to, struct span user,
+                                    Live__Gate *gate, uint64_t after_index)
 {
     Live__Note note = LIVE__NOTE__INIT;
     note.after_index = after_index;
     note.body_case = LIVE__NOTE__BODY_GATE;
     note.gate = gate;
     if (w->is_open && !w->is_closing && w->peer_count > 0)
-        live_send_say(w, to, user, &note);
+        live_send_note(w, to, user, &note);
 }
 
-static void remote_domain_tell_place(struct im_worker *w, uint64_t to,
-                                     const struct gate_place *place)
+static void remote_domain_notify_place(struct im_worker *w, uint64_t to,
+                                       const struct gate_place *place)
 {
     Live__Gate news = LIVE__GATE__INIT;
     news.is_news = true;
     news.is_open = place->here != NULL;
     news.node_epoch = w->im->config.node_epoch;
-    remote_domain_say(w, to, span_text(place->domain), &news, 0);
+    remote_domain_send_note(w, to, span_text(place->domain), &news, 0);
 }
 
-void remote_domain_tell(struct im_worker *w, uint64_t to)
+void remote_domain_notify(struct im_worker *w, uint64_t to)
 {
     void *value = NULL;
     for (size_t position = 0; hashmap_next(&w->gates, &position, NULL, &value);)
-        remote_domain_tell_place(w, to, value);
+        remote_domain_notify_place(w, to, value);
 }
 
 /* The node with the active connection, or 0 if the domain is unreachable. */
@@ -148,7 +148,7 @@ static void remote_domain_changed(struct im_worker *w, struct gate_place *place,
     if (remote_domain_is_peer(place->domain))
         return;
     if (opened_at || place->is_reached != was_reached)
-        remote_presence_tell(w->im, span_text(place->domain), opened_at, place->is_reached);
+        remote_presence_notify(w->im, span_text(place->domain), opened_at, place->is_reached);
     if (place->is_serving && !was_serving)
         remote_outbox_begin(&place->queue);
 }
@@ -160,7 +160,8 @@ void remote_domain_peers_changed(struct im_worker *w)
         remote_domain_changed(w, value, 0);
 }
 
-static void remote_domain_hear_news(struct im_worker *w, uint64_t from, const Live__Note *note)
+static void remote_domain_receive_news(struct im_worker *w, uint64_t from,
+                                       const Live__Note *note)
 {
     struct gate_place *place = remote_domain_place(w, span_text(note->user));
     const Live__Gate *news = note->gate;
@@ -193,7 +194,7 @@ static void remote_domain_packet(struct im_worker *w, struct gate_place *place,
         packet_borrow_row(n->packet, &row);
         gate.stanza = &row.message;
         gate.reason = packet_borrowed(span_text(reason));
-        remote_domain_say(w, node, span_text(place->domain), &gate, n->after_index);
+        remote_domain_send_note(w, node, span_text(place->domain), &gate, n->after_index);
     } else if (!reason &&
                (!remote_domain_is_peer(place->domain) || packet_is_request(n->packet))) {
         delivery_bounce(w, n->packet,
@@ -216,7 +217,7 @@ static void remote_domain_presence(struct im_worker *w, struct gate_place *place
         Live__Presence presence;
         live_session_fill_presence(p, &presence);
         gate.presence = &presence;
-        remote_domain_say(w, node, span_text(place->domain), &gate, 0);
+        remote_domain_send_note(w, node, span_text(place->domain), &gate, 0);
     }
 }
 
@@ -310,15 +311,15 @@ void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span use
     struct presence *probe = presence_new(&fields);
     live_session_fill_presence(probe, &presence);
     gate.presence = &presence;
-    remote_domain_say(w, node, user, &gate, 0);
+    remote_domain_send_note(w, node, user, &gate, 0);
     presence_unref(probe);
 }
 
 /* ---- From other nodes ------------------------------------------------------------------- */
 
 /* Handles presence or a probe for a local user from another node's gate. */
-static void remote_domain_heard_for_user(struct im_worker *w, struct span user,
-                                         struct presence *p)
+static void remote_domain_received_for_user(struct im_worker *w, struct span user,
+                                            struct presence *p)
 {
     if (p && p->kind == PRESENCE_PROBE)
         availability_probed(w, user, p->from, 0);
@@ -326,7 +327,7 @@ static void remote_domain_heard_for_user(struct im_worker *w, struct span user,
         availability_received(w, user, p, true);
 }
 
-void remote_domain_heard(struct im_worker *w, uint64_t from, const Live__Note *note)
+void remote_domain_received(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
     const struct span user = span_text(note->user);
     const Live__Gate *gate = note->gate;
@@ -336,9 +337,9 @@ void remote_domain_heard(struct im_worker *w, uint64_t from, const Live__Note *n
         remote_peer_spread_here(w, gate->peer, span_of(gate->frame.data, gate->frame.len),
                                 note->after_index);
     } else if (im_is_local(w->im, user)) {
-        remote_domain_heard_for_user(w, user, presence);
+        remote_domain_received_for_user(w, user, presence);
     } else if (gate->is_news) {
-        remote_domain_hear_news(w, from, note);
+        remote_domain_receive_news(w, from, note);
     } else if (presence) {
         remote_domain_presence(w, remote_domain_place(w, user), presence, false);
     } else if (gate->stanza) {
@@ -374,7 +375,7 @@ static void remote_domain_pass(void *arg, struct actor_msg *n)
     if (n->kind == ACTOR_MSG_PRESENCE && im_is_local(w->im, n->presence->to)) {
         live_session_fill_presence(n->presence, &presence);
         gate.presence = &presence;
-        remote_domain_say(w, 0, im_bare(n->presence->to), &gate, n->after_index);
+        remote_domain_send_note(w, 0, im_bare(n->presence->to), &gate, n->after_index);
     }
     actor_msg_send(w, n);
 }
@@ -423,7 +424,7 @@ struct gate *remote_domain_open(struct im_worker *w, struct span domain,
     place->here = g;
     if (former && former->frontend->replaced)
         former->frontend->replaced(former->arg);
-    remote_domain_tell_place(w, 0, place);
+    remote_domain_notify_place(w, 0, place);
     remote_domain_changed(w, place, w->im->config.node_id);
     if (place->is_held)
         frontend->window(arg, false);
@@ -434,7 +435,7 @@ void remote_domain_close(struct gate *g)
 {
     if (g->place->here == g) {
         g->place->here = NULL;
-        remote_domain_tell_place(g->worker, 0, g->place);
+        remote_domain_notify_place(g->worker, 0, g->place);
         remote_domain_changed(g->worker, g->place, 0);
     }
     free(g);

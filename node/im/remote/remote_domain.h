@@ -75,9 +75,9 @@ void remote_domain_row(struct im_worker *w, uint64_t index, const Store__FeedRow
 void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span user,
                              struct span contact);
 /* Handles a note about gates from another node. */
-void remote_domain_heard(struct im_worker *w, uint64_t from, const Live__Note *note);
+void remote_domain_received(struct im_worker *w, uint64_t from, const Live__Note *note);
 /* Sends a node the list of gates that are open here. */
-void remote_domain_tell(struct im_worker *w, uint64_t to);
+void remote_domain_notify(struct im_worker *w, uint64_t to);
 /* Another node, and with it its gates, was lost or has returned. */
 void remote_domain_peers_changed(struct im_worker *w);
 void remote_domain_stop(struct im_worker *w); /* afterwards nothing of the gates is in flight */

@@ -146,7 +146,7 @@ static void remote_input_advance(struct remote_input_queue *q, struct span addre
             break;
         if (op->msg) {
             op->msg->after_index = q->last_index;
-            order_barrier_said(&q->said, q->worker, target, false);
+            order_barrier_record(&q->said, q->worker, target, false);
             q->pass(q->arg, STEAL(op->msg));
             remote_input_free(op);
         } else if (!op->is_done && (op->is_flying || remote_input_propose(op))) {

@@ -14,9 +14,9 @@ enum { REMOTE_OUTBOX_AGAIN_MS = 1000 };
 
 /* Proposes the position. Only one proposal is in flight, so under load each covers many
  * messages. */
-static void remote_outbox_tell(struct remote_outbox *q);
+static void remote_outbox_report(struct remote_outbox *q);
 
-static void remote_outbox_told(struct proposal *p, void *owner)
+static void remote_outbox_reported(struct proposal *p, void *owner)
 {
     struct remote_outbox *q = (struct remote_outbox *)p;
     struct im_worker *w = q->worker;
@@ -25,14 +25,14 @@ static void remote_outbox_told(struct proposal *p, void *owner)
     w->pending--;
     if (p->rc == 0) {
         q->told_to = q->telling_to;
-        remote_outbox_tell(q);
+        remote_outbox_report(q);
     } else if (!w->is_closing) {
         wheel_set(loop_wheel(w->loop), &q->again, im_worker_now_ms(w) + REMOTE_OUTBOX_AGAIN_MS);
     }
     im_worker_settled(w);
 }
 
-static void remote_outbox_tell(struct remote_outbox *q)
+static void remote_outbox_report(struct remote_outbox *q)
 {
     struct im_worker *w = q->worker;
     Store__GateProgress gate = STORE__GATE_PROGRESS__INIT;
@@ -49,20 +49,20 @@ static void remote_outbox_tell(struct remote_outbox *q)
     command.progress = &progress;
     proposal_fill(&q->proposal, &command);
     q->proposal.home = w->loop;
-    q->proposal.answered = remote_outbox_told;
+    q->proposal.answered = remote_outbox_reported;
     q->is_telling = true;
     w->pending++;
     const int rc = replica_propose(im_replica(w->im), &q->proposal);
     if (rc < 0) {
         q->proposal.rc = rc;
-        remote_outbox_told(&q->proposal, NULL);
+        remote_outbox_reported(&q->proposal, NULL);
     }
 }
 
 static void remote_outbox_due(struct wheel_timer *t, void *arg)
 {
     (void)t;
-    remote_outbox_tell(arg);
+    remote_outbox_report(arg);
 }
 
 /* ---- Delivery --------------------------------------------------------------------------- */
@@ -78,7 +78,7 @@ void remote_outbox_put(struct remote_outbox *q, const struct packet *p)
     if (p->index <= q->handed_to)
         return;
     remote_outbox_hand(q, p);
-    remote_outbox_tell(q);
+    remote_outbox_report(q);
 }
 
 /* Stops at the feed position: later messages arrive through the feed. */
@@ -104,7 +104,7 @@ void remote_outbox_begin(struct remote_outbox *q)
                    remote_outbox_row, q) < 0)
         log_error("im: stanzas queued for a component cannot be read",
                   LOG_STR("domain", q->domain));
-    remote_outbox_tell(q);
+    remote_outbox_report(q);
 }
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */

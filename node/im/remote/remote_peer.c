@@ -252,7 +252,7 @@ static void remote_peer_frame_free(struct message *m)
     free(m);
 }
 
-static void remote_peer_frame_came(struct message *m, void *owner)
+static void remote_peer_frame_arrived(struct message *m, void *owner)
 {
     const struct remote_peer_frame *came = (struct remote_peer_frame *)m;
     struct im_worker *w = came->worker;
@@ -273,7 +273,7 @@ void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span fra
 {
     for (unsigned i = 0; i < w->im->config.worker_count; i++) {
         struct remote_peer_frame *m = mem_zeroed(1, sizeof(*m) + frame.size);
-        m->message = (struct message){.deliver = remote_peer_frame_came,
+        m->message = (struct message){.deliver = remote_peer_frame_arrived,
                                       .discard = remote_peer_frame_free};
         m->worker = w->im->workers[i];
         m->peer = peer;
@@ -300,7 +300,7 @@ void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
     note.body_case = LIVE__NOTE__BODY_GATE;
     note.gate = &gate;
     if (w->peer_count > 0)
-        live_send_say(w, 0, im_peer_key(peer, key), &note);
+        live_send_note(w, 0, im_peer_key(peer, key), &note);
     remote_peer_spread_here(w, peer, frame, after_index);
 }
 

@@ -84,7 +84,7 @@ static void remote_presence_meet(struct span contact, struct user_contact c, voi
         remote_presence_ask_again(w, user_name(m->user), contact);
 }
 
-static void remote_presence_hear(struct remote_presence_news *news)
+static void remote_presence_receive(struct remote_presence_news *news)
 {
     struct im_worker *w = news->worker;
     const struct span domain = span_text(news->domain);
@@ -111,20 +111,20 @@ static void remote_presence_news_free(struct message *m)
     free(news);
 }
 
-static void remote_presence_news_came(struct message *m, void *owner)
+static void remote_presence_news_arrived(struct message *m, void *owner)
 {
     struct remote_presence_news *news = (struct remote_presence_news *)m;
     (void)owner;
     if (news->worker->is_open && !news->worker->is_closing)
-        remote_presence_hear(news);
+        remote_presence_receive(news);
     remote_presence_news_free(m);
 }
 
-void remote_presence_tell(struct im *im, struct span domain, uint64_t node, bool is_reached)
+void remote_presence_notify(struct im *im, struct span domain, uint64_t node, bool is_reached)
 {
     for (unsigned i = 0; i < im->config.worker_count; i++) {
         struct remote_presence_news *news = mem_zeroed(1, sizeof(*news));
-        news->message.deliver = remote_presence_news_came;
+        news->message.deliver = remote_presence_news_arrived;
         news->message.discard = remote_presence_news_free;
         news->worker = im->workers[i];
         news->domain = mem_text(domain.ptr, domain.size);

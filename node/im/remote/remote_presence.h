@@ -6,7 +6,7 @@
  * When it becomes unreachable, clients receive unavailable presence for its contacts. Each node
  * does this for the sessions that it serves.
  *
- * Threads: the given worker; remote_presence_tell() from any thread. */
+ * Threads: the given worker; remote_presence_notify() from any thread. */
 #pragma once
 
 #include <stdbool.h>
@@ -24,7 +24,7 @@ enum { REMOTE_PRESENCE_SEEN_MAX = 5000 };
 
 /* Notifies all local workers of a domain's state. node: the node that has a new connection for
  * it, or 0. is_reached: at least one node has a connection. */
-void remote_presence_tell(struct im *im, struct span domain, uint64_t node, bool is_reached);
+void remote_presence_notify(struct im *im, struct span domain, uint64_t node, bool is_reached);
 
 /* Records a remote contact's presence that is sent to the user's clients. */
 void remote_presence_seen(struct user *u, const struct presence *p);

@@ -57,7 +57,7 @@ static bool remote_snapshot_step(struct remote_snapshot *s)
     return false;
 }
 
-static void remote_snapshot_came(struct message *m, void *owner)
+static void remote_snapshot_arrived(struct message *m, void *owner)
 {
     struct remote_snapshot *s = (struct remote_snapshot *)m;
     const struct im *im = s->worker->im;
@@ -85,7 +85,7 @@ void remote_snapshot_start(struct im_worker *w, uint64_t peer, uint64_t number)
     struct remote_snapshot *s = mem_zeroed(1, sizeof(*s));
 
     *s = (struct remote_snapshot){
-        .message = {.deliver = remote_snapshot_came, .discard = remote_snapshot_free},
+        .message = {.deliver = remote_snapshot_arrived, .discard = remote_snapshot_free},
         .home = w,
         .worker = w->im->workers[0],
         .peer = peer,

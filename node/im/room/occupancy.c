@@ -169,14 +169,14 @@ static struct packet *occupancy_packet(const Store__FeedRow *row, struct occupan
                                        .body = span_of(body.data, size)});
 }
 
-void occupancy_tell(const struct occupancy *at, const Store__FeedRow *row)
+void occupancy_notify(const struct occupancy *at, const Store__FeedRow *row)
 {
     struct packet *p = occupancy_packet(row, occupancy_sight_of(at, row));
     session_output_packet(at->session, p, PACKET_WRAP_NONE, false, false);
     packet_unref(p);
 }
 
-void occupancy_tell_occupant(const struct occupancy *at, const Store__RoomOccupantRow *row)
+void occupancy_notify_occupant(const struct occupancy *at, const Store__RoomOccupantRow *row)
 {
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
@@ -185,14 +185,14 @@ void occupancy_tell_occupant(const struct occupancy *at, const Store__RoomOccupa
     feed.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
     feed.user = at->room->name;
     feed.room = &event;
-    occupancy_tell(at, &feed);
+    occupancy_notify(at, &feed);
 }
 
 /* Sends a row to all local occupants but `except`. Occupants with the same view share one
  * packet. An affiliation change of a non-occupant consists of a real JID, so it goes only to
  * occupants who may see those. */
-static void occupancy_tell_all(const struct occupancy_room *room, const Store__FeedRow *row,
-                               const struct session *except)
+static void occupancy_notify_all(const struct occupancy_room *room, const Store__FeedRow *row,
+                                 const struct session *except)
 {
     struct packet *packets[4] = {NULL};
     for (const struct occupancy *at = room->first; at; at = at->next) {
@@ -213,8 +213,8 @@ static void occupancy_tell_all(const struct occupancy_room *room, const Store__F
 
 /* One of several sessions that share a nick has left it: sends the occupants the presence of a
  * remaining one. */
-static void occupancy_tell_rest(const struct im_worker *w, const struct occupancy_room *room,
-                                const char *nick, const struct session *except)
+static void occupancy_notify_rest(const struct im_worker *w, const struct occupancy_room *room,
+                                  const char *nick, const struct session *except)
 {
     Store__FeedRow row = STORE__FEED_ROW__INIT;
     Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
@@ -225,7 +225,7 @@ static void occupancy_tell_rest(const struct im_worker *w, const struct occupanc
     row.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
     row.user = room->name;
     row.room = &event;
-    occupancy_tell_all(room, &row, except);
+    occupancy_notify_all(room, &row, except);
     store__room_occupant_row__free_unpacked(event.occupant, NULL);
 }
 
@@ -234,11 +234,11 @@ static void occupancy_left(const struct im_worker *w, const struct occupancy_roo
 {
     const struct session *s = own ? own->session : NULL;
     if (own)
-        occupancy_tell(own, row);
+        occupancy_notify(own, row);
     if (row->room->is_shared)
-        occupancy_tell_rest(w, room, row->room->occupant->nick, s);
+        occupancy_notify_rest(w, room, row->room->occupant->nick, s);
     else
-        occupancy_tell_all(room, row, s);
+        occupancy_notify_all(room, row, s);
     if (own)
         occupancy_remove(own);
 }
@@ -253,12 +253,12 @@ static void occupancy_renamed(const struct im_worker *w, const struct occupancy_
     event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
     now.room = &event;
     if (own)
-        occupancy_tell(own, row);
+        occupancy_notify(own, row);
     if (event.is_shared)
-        occupancy_tell_rest(w, room, event.former_nick, own ? own->session : NULL);
+        occupancy_notify_rest(w, room, event.former_nick, own ? own->session : NULL);
     else
-        occupancy_tell_all(room, row, own ? own->session : NULL);
-    occupancy_tell_all(room, &now, NULL);
+        occupancy_notify_all(room, row, own ? own->session : NULL);
+    occupancy_notify_all(room, &now, NULL);
 }
 
 static void occupancy_occupant(struct im_worker *w, const Store__FeedRow *row)
@@ -280,7 +280,7 @@ static void occupancy_occupant(struct im_worker *w, const Store__FeedRow *row)
     else if (room && event->cause == STORE__ROOM_EVENT__CAUSE__RENAMED)
         occupancy_renamed(w, room, own, row);
     else if (room)
-        occupancy_tell_all(room, row, enters ? s : NULL);
+        occupancy_notify_all(room, row, enters ? s : NULL);
     if (s && enters)
         room_join_show(occupancy_add(s, name, occupant), event);
 }
@@ -301,7 +301,7 @@ static void occupancy_destroyed(struct occupancy_room *room, const Store__FeedRo
         occupant.address = at->session->live.address;
         event.occupant = &occupant;
         own.room = &event;
-        occupancy_tell(at, &own);
+        occupancy_notify(at, &own);
         occupancy_remove(at); /* removing the last one frees the room */
     }
 }
@@ -323,7 +323,7 @@ void occupancy_row(struct im_worker *w, uint64_t index, const Store__FeedRow *ro
     }
     if (row->kind == STORE__FEED_ROW__KIND__ROOM_CONFIGURED)
         occupancy_read_row(w, room);
-    occupancy_tell_all(room, row, NULL);
+    occupancy_notify_all(room, row, NULL);
 }
 
 bool occupancy_is_meant(const struct occupancy *at, const Store__MessageRow *message)
@@ -338,8 +338,8 @@ bool occupancy_is_meant(const struct occupancy *at, const Store__MessageRow *mes
                                   (span_is_none(nick) || span_is(nick, at->nick)));
 }
 
-void occupancy_said(const struct occupancy_room *room, const Store__MessageRow *message,
-                    struct packet *p)
+void occupancy_deliver_message(const struct occupancy_room *room,
+                               const Store__MessageRow *message, struct packet *p)
 {
     for (const struct occupancy *at = room->first; at; at = at->next)
         if (occupancy_is_meant(at, message))

@@ -43,8 +43,8 @@ struct occupancy {
 void occupancy_row(struct im_worker *w, uint64_t index, const Store__FeedRow *row);
 /* For a ROOM_MESSAGE row: find the room, then deliver its message p to the local occupants. */
 struct occupancy_room *occupancy_find_room(const struct im_worker *w, struct span room);
-void occupancy_said(const struct occupancy_room *room, const Store__MessageRow *message,
-                    struct packet *p);
+void occupancy_deliver_message(const struct occupancy_room *room,
+                               const Store__MessageRow *message, struct packet *p);
 /* Whether this occupant is a recipient of the message. */
 bool occupancy_is_meant(const struct occupancy *at, const Store__MessageRow *message);
 
@@ -58,6 +58,6 @@ void occupancy_forget(struct session *s);
 
 /* Sends an occupant an event about itself or another occupant. row: ROOM_OCCUPANT or another
  * room row of the feed. */
-void occupancy_tell(const struct occupancy *at, const Store__FeedRow *row);
+void occupancy_notify(const struct occupancy *at, const Store__FeedRow *row);
 /* The same, for an occupant's current state. */
-void occupancy_tell_occupant(const struct occupancy *at, const Store__RoomOccupantRow *row);
+void occupancy_notify_occupant(const struct occupancy *at, const Store__RoomOccupantRow *row);

@@ -74,7 +74,7 @@ static bool room_catchup_has_nick(const struct session *s, struct span room, str
     return rc == 1;
 }
 
-static void room_catchup_tell_departure(struct session *s, const Store__FeedRow *row)
+static void room_catchup_notify_departure(struct session *s, const Store__FeedRow *row)
 {
     const Store__RoomOccupantRow *who = row->room->occupant;
     const struct span room = span_text(row->user);
@@ -85,11 +85,11 @@ static void room_catchup_tell_departure(struct session *s, const Store__FeedRow 
 
     if (at && !room_catchup_has_nick(
                   s, room, span_text(is_renamed ? row->room->former_nick : who->nick))) {
-        occupancy_tell(at, row);
+        occupancy_notify(at, row);
     } else if (!at && is_own && !is_renamed) { /* it was removed and has not rejoined */
         struct occupancy_room former = {.name = row->user};
-        occupancy_tell(&(struct occupancy){.room = &former, .session = s, .nick = who->nick},
-                       row);
+        occupancy_notify(&(struct occupancy){.room = &former, .session = s, .nick = who->nick},
+                         row);
     }
 }
 
@@ -110,7 +110,7 @@ static void room_catchup_departures(struct session *s, uint64_t after,
         const struct occupancy *at = occupancy_find(s, span_text(row->user));
         const bool is_former = at && d->index <= at->entered;
         if (joined ? is_former && at == joined : !is_former)
-            room_catchup_tell_departure(s, row);
+            room_catchup_notify_departure(s, row);
         store__feed_row__free_unpacked(row, NULL);
     }
 }
@@ -126,7 +126,7 @@ static bool room_catchup_occupant(const Store__RoomOccupantRow *row, void *arg)
 {
     const struct room_catchup_walk *walk = arg;
     if (row->changed > walk->after)
-        occupancy_tell_occupant(walk->at, row);
+        occupancy_notify_occupant(walk->at, row);
     return true;
 }
 

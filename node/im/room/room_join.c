@@ -35,7 +35,7 @@ static bool room_join_occupant(const Store__RoomOccupantRow *row, void *arg)
         hashmap_find(&roll->nicks, nick))
         return true;
     hashmap_set(&roll->nicks, nick, roll);
-    occupancy_tell_occupant(roll->at, row);
+    occupancy_notify_occupant(roll->at, row);
     return true;
 }
 
@@ -65,7 +65,7 @@ static void room_join_self(const struct occupancy *at, const Store__RoomEvent *e
     row.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
     row.user = at->room->name;
     row.room = &own;
-    occupancy_tell(at, &row);
+    occupancy_notify(at, &row);
     if (occupant)
         store__room_occupant_row__free_unpacked(occupant, NULL);
 }

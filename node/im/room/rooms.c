@@ -116,7 +116,7 @@ void rooms_change(struct session *s, uint64_t n, const Store__RoomChange *change
 
 /* ---- Requests between occupants --------------------------------------------------------- */
 
-struct rooms_question {
+struct rooms_request {
     struct session *session;
     uint64_t n;
     const struct packet *packet;
@@ -128,7 +128,7 @@ struct rooms_question {
  * recognizes its id. */
 static bool rooms_pass(const Store__RoomOccupantRow *row, void *arg)
 {
-    struct rooms_question *q = arg;
+    struct rooms_request *q = arg;
     struct packet fields = *q->packet;
     fields.from = session_info_address(q->session);
     fields.to = span_text(row->address);
@@ -148,7 +148,7 @@ int rooms_ask(struct session *s, uint64_t n, const struct packet *p)
     const struct occupancy *at = occupancy_find(s, im_bare(p->to));
     if (!at)
         return ERR_DENIED;
-    struct rooms_question q = {.session = s, .n = n, .packet = p, .nick = span_text(at->nick)};
+    struct rooms_request q = {.session = s, .n = n, .packet = p, .nick = span_text(at->nick)};
     const int rc = read_room_nick_each(im_view(s->worker->im), im_bare(p->to),
                                        im_resource(p->to), rooms_pass, &q);
     if (rc < 0 || q.count == 0)

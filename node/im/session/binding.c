@@ -32,7 +32,7 @@ static void binding_grace_over(struct wheel_timer *t, void *arg)
     if (s->live.is_available)
         return;
     availability_gone(s->user, &s->live);
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
     inbox_spread(s->user);
 }
 
@@ -132,7 +132,7 @@ static void binding_bound(struct session_request *r)
         return;
     }
     log_debug("im: session bound", LOG_SPAN("address", session_info_address(s)));
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
     claim_answer_bind(r, 0, s);
 }
 
@@ -158,7 +158,7 @@ static void binding_settle(struct session *s, const Store__SessionRow *row)
     outbound_queue_ask_again(&s->outbound);
     if (live_session_takes_messages(&s->live) && !s->flushed_to)
         inbox_flush(s);
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
     progress_flush_session(s);
     session_output_pump(s);
     session_input_pump(s);
@@ -203,7 +203,7 @@ static void binding_timed_out(struct wheel_timer *t, void *arg)
     r->session = s;
     r->claimed = binding_confirmed;
     binding_add(s);
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
     log_debug("im: provisional session bound without a quorum",
               LOG_SPAN("address", session_info_address(s)));
     r->bound(r->arg, 0, s);

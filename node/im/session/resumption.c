@@ -36,7 +36,7 @@ void resumption_complete(struct session *s)
     struct session_request *r = s->resume;
     s->resume = NULL;
     if (r->is_cancelled) {
-        live_send_tell(s, 0, NULL); /* this node owns the session anyway */
+        live_send_update(s, 0, NULL); /* this node owns the session anyway */
         session_teardown_wait(s);
         claim_free(r);
         return;
@@ -46,7 +46,7 @@ void resumption_complete(struct session *s)
     s->attached_ms = im_worker_now_ms(s->worker);
     s->arg = r->arg;
     s->live.has_client = true;
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
     im_worker_count(s->worker, IM_GAUGE_DETACHED, -1);
     s->is_window_closed = false;
     s->safe_told = session_info_safe(s);
@@ -137,7 +137,7 @@ static uint64_t resumption_full_h(uint64_t known, uint32_t h)
 static void resumption_look(struct session_request *r);
 static void resumption_taken_over(struct session_request *r);
 
-static void resumption_heard(void *arg)
+static void resumption_echoed(void *arg)
 {
     resumption_taken_over(arg);
 }
@@ -154,7 +154,7 @@ static void resumption_taken_over(struct session_request *r)
     }
     /* Wait for the other nodes' mirrors, or presence may be stale. */
     if (row && !r->echo.is_done) {
-        r->echo.done = resumption_heard;
+        r->echo.done = resumption_echoed;
         r->echo.arg = r;
         store__session_row__free_unpacked(row, NULL);
         return;
@@ -165,7 +165,7 @@ static void resumption_taken_over(struct session_request *r)
     }
     if (row->claim_index > w->feed.position)
         feed_follow(w, row->claim_index);
-    live_receive_hear_of(&w->live_receive, id);
+    live_receive_flush_session(&w->live_receive, id);
     struct live_session *copy = session_mirror_take(w, id);
     if (!copy) {
         r->epoch = row->epoch;

@@ -313,7 +313,7 @@ void session_receive(struct session *s)
 void session_set_carbons(struct session *s, bool is_on)
 {
     s->live.has_carbons = is_on;
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
 }
 
 void session_set_active(struct session *s, bool is_active)
@@ -326,7 +326,7 @@ void session_want_roster(struct session *s)
 {
     if (!s->live.wants_roster) {
         s->live.wants_roster = true;
-        live_send_tell(s, 0, NULL);
+        live_send_update(s, 0, NULL);
     }
 }
 
@@ -334,7 +334,7 @@ void session_want_blocks(struct session *s)
 {
     if (!s->live.wants_blocks) {
         s->live.wants_blocks = true;
-        live_send_tell(s, 0, NULL);
+        live_send_update(s, 0, NULL);
     }
 }
 

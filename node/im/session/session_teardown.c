@@ -179,7 +179,7 @@ static void session_teardown_leave(struct session *s, enum session_end why)
     if (s->resume)
         resumption_failed(s);
     s->is_resuming = false;
-    hold_queue_stop_telling(s);
+    hold_queue_stop_sending(s);
     session_input_abandon(s);
     occupancy_forget(s);
     im_worker_count(w, IM_GAUGE_SESSIONS, -1);
@@ -217,7 +217,7 @@ void session_teardown_end(struct session *s, enum session_end why)
     if (why != SESSION_END_ELSEWHERE)
         availability_gone(u, &s->live);
     if (why != SESSION_END_ELSEWHERE && !s->is_fenced)
-        live_send_tell(s, 0, NULL);
+        live_send_update(s, 0, NULL);
     if (is_any_free && is_taken_over && !s->worker->is_closing)
         inbox_route(u);
     else if (is_any_free && !s->worker->is_closing)
@@ -310,7 +310,7 @@ void session_teardown_detach(struct session *s)
     session_input_abandon(s);
     session_input_moved(s);
     progress_flush_session(s);
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
     session_teardown_wait(s);
 }
 

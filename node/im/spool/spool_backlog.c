@@ -92,7 +92,7 @@ static void spool_backlog_turn_free(struct message *message)
     free(message);
 }
 
-static void spool_backlog_turn_came(struct message *message, void *owner)
+static void spool_backlog_turn_arrived(struct message *message, void *owner)
 {
     struct spool_backlog_turn *turn = (struct spool_backlog_turn *)message;
     struct im_worker *w = turn->worker;
@@ -113,7 +113,7 @@ static void spool_backlog_schedule(struct im_worker *w, struct span name,
     if (user->is_scheduled)
         return;
     struct spool_backlog_turn *turn = mem_zeroed(1, sizeof(*turn) + name.size);
-    turn->message = (struct message){.deliver = spool_backlog_turn_came,
+    turn->message = (struct message){.deliver = spool_backlog_turn_arrived,
                                      .discard = spool_backlog_turn_free};
     turn->worker = w;
     turn->size = name.size;
@@ -192,7 +192,7 @@ static void spool_backlog_report(struct im_worker *w, struct span user, uint64_t
     taken.has_gap = sequence == 0;
     note.body_case = LIVE__NOTE__BODY_TAKEN;
     note.taken = &taken;
-    live_send_say(w, node, user, &note);
+    live_send_note(w, node, user, &note);
 }
 
 void spool_backlog_request(struct im_worker *w, struct span user, uint64_t node)

@@ -11,7 +11,7 @@
 
 /* ---- Changes sent to other nodes -------------------------------------------------------- */
 
-static struct pending_op *hold_queue_told(const struct session *s, uint64_t n)
+static struct pending_op *hold_queue_find_sent(const struct session *s, uint64_t n)
 {
     struct pending_op *op = s->ops;
     while (op && !(op->is_telling && (n == 0 || op->n == n)))
@@ -24,25 +24,26 @@ void hold_queue_expect(struct session *s, uint64_t n)
     pending_op_new(s, n)->is_telling = true;
 }
 
-bool hold_queue_told_later(struct session *s, uint64_t n)
+bool hold_queue_sent_later(struct session *s, uint64_t n)
 {
-    struct pending_op *op = hold_queue_told(s, n);
+    struct pending_op *op = hold_queue_find_sent(s, n);
     if (op)
         pending_op_free(s, op);
     return op != NULL;
 }
 
-void hold_queue_heard(struct session *s, uint64_t n)
+void hold_queue_acknowledged(struct session *s, uint64_t n)
 {
-    if (!hold_queue_told_later(s, n))
+    if (!hold_queue_sent_later(s, n))
         return;
     pending_op_finish(s, n);
     session_input_continue(s);
 }
 
-void hold_queue_stop_telling(struct session *s)
+void hold_queue_stop_sending(struct session *s)
 {
-    for (struct pending_op *op = hold_queue_told(s, 0); op; op = hold_queue_told(s, 0)) {
+    for (struct pending_op *op = hold_queue_find_sent(s, 0); op;
+         op = hold_queue_find_sent(s, 0)) {
         const uint64_t n = op->n;
         pending_op_free(s, op);
         pending_op_finish(s, n);
@@ -89,7 +90,7 @@ void hold_queue_post(struct session *s, struct actor_msg *msg)
             feed_follow(s->worker, s->live.last_put); /* carbons keep the order, too */
         delivery_carbons(s->user, session_info_id(s), p);
     }
-    order_barrier_said(&s->said, s->worker, actor_msg_user(msg), p->is_carbon_sent);
+    order_barrier_record(&s->said, s->worker, actor_msg_user(msg), p->is_carbon_sent);
     const int rc = actor_msg_post(s->worker->im, s->worker, msg);
     if (rc < 0) {
         actor_msg_free(msg);

@@ -32,11 +32,12 @@ void hold_queue_release(struct session *s, uint64_t n);
 /* Invalidates presence that is already held for the JID. */
 void hold_queue_outdate(struct session *s, struct span bare);
 
-/* Stanza n takes effect when another node has received it, reported by hold_queue_heard(). */
+/* Stanza n takes effect when another node has received it, reported by
+ * hold_queue_acknowledged(). */
 void hold_queue_expect(struct session *s, uint64_t n);
-void hold_queue_heard(struct session *s, uint64_t n);
+void hold_queue_acknowledged(struct session *s, uint64_t n);
 /* No node received it, and it will be resent. Returns false if nothing waits for it any
  * more. */
-bool hold_queue_told_later(struct session *s, uint64_t n);
+bool hold_queue_sent_later(struct session *s, uint64_t n);
 /* The session ends: stops waiting for other nodes. */
-void hold_queue_stop_telling(struct session *s);
+void hold_queue_stop_sending(struct session *s);

@@ -21,8 +21,8 @@ static size_t order_barrier_slot(struct span to)
     return (hashmap_hash(to) >> 32) % ORDER_BARRIER_SLOTS;
 }
 
-void order_barrier_said(struct order_barrier_log *log, const struct im_worker *w,
-                        struct span to, bool is_shown)
+void order_barrier_record(struct order_barrier_log *log, const struct im_worker *w,
+                          struct span to, bool is_shown)
 {
     const uint32_t now_ms = (uint32_t)im_worker_now_ms(w) | 1;
     log->said_ms[order_barrier_slot(to)] = now_ms;
@@ -81,7 +81,7 @@ static void order_barrier_overdue(struct wheel_timer *t, void *arg)
     order_barrier_end(arg);
 }
 
-static void order_barrier_came_home(struct message *m, void *owner)
+static void order_barrier_returned(struct message *m, void *owner)
 {
     (void)owner;
     struct order_barrier *p = (struct order_barrier *)m;
@@ -92,9 +92,9 @@ static void order_barrier_came_home(struct message *m, void *owner)
     im_worker_settled(home);
 }
 
-static void order_barrier_go_home(struct message *m)
+static void order_barrier_return(struct message *m)
 {
-    m->deliver = order_barrier_came_home;
+    m->deliver = order_barrier_returned;
     m->discard = order_barrier_free;
     loop_reply(((struct order_barrier *)m)->home->loop, m);
 }
@@ -118,7 +118,7 @@ static bool order_barrier_is_under_way(struct order_barrier *p)
     return false;
 }
 
-static void order_barrier_came(struct message *m, void *owner)
+static void order_barrier_arrived(struct message *m, void *owner)
 {
     (void)owner;
     struct order_barrier *p = (struct order_barrier *)m;
@@ -132,8 +132,8 @@ static void order_barrier_leave(struct order_barrier *p)
     struct im *im = p->home->im;
     free(STEAL(p->own));
     p->worker = im_worker_for(im, span_text(p->to));
-    p->message.deliver = order_barrier_came;
-    p->message.discard = order_barrier_go_home;
+    p->message.deliver = order_barrier_arrived;
+    p->message.discard = order_barrier_return;
     loop_reply(p->worker->loop, &p->message);
 }
 
@@ -146,7 +146,7 @@ static void order_barrier_look(struct live_send_wait *wait)
     if (p->own)
         order_barrier_leave(p);
     else
-        order_barrier_go_home(&p->message);
+        order_barrier_return(&p->message);
 }
 
 /* ---- Waiters ---------------------------------------------------------------------------- */

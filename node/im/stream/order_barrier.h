@@ -36,8 +36,8 @@ struct order_barrier_log {
 
 /* Records a transient stanza to the bare JID. is_shown: the sender's other clients get a
  * copy. */
-void order_barrier_said(struct order_barrier_log *log, const struct im_worker *w,
-                        struct span to, bool is_shown);
+void order_barrier_record(struct order_barrier_log *log, const struct im_worker *w,
+                          struct span to, bool is_shown);
 
 /* The wait of one persistent stanza. Embed it, zeroed, and set over(). */
 struct order_barrier_wait {

@@ -461,7 +461,7 @@ void session_input_drop(struct session *s)
     }
 }
 
-static void session_input_tell_window(struct session *s)
+static void session_input_notify_window(struct session *s)
 {
     const bool is_ahead = fanout_limit_is_ahead(s);
     const bool is_full = is_ahead || inbound_seq_is_full(&s->inbound);
@@ -502,7 +502,7 @@ void session_input_moved(struct session *s)
         s->safe_told = safe;
         s->frontend->safe_moved(s->arg, safe);
     }
-    session_input_tell_window(s);
+    session_input_notify_window(s);
     if (s->resume && inbound_seq_is_quiet(&s->inbound) && session_input_is_known(s))
         resumption_complete(s);
     if (s->is_ending)

@@ -248,7 +248,7 @@ void session_output_pump(struct session *s)
             session_output_write(s, item);
     } while (action != OUTBOUND_QUEUE_NOTHING);
     s->is_pumping = false;
-    pep_notify_tell_written(s);
+    pep_notify_send_written(s);
 }
 
 void session_output_confirmed(struct session *s, struct outbound_queue_item *items)

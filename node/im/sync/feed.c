@@ -249,7 +249,7 @@ static void feed_room(struct feed_walk *walk, uint64_t index, const Store__FeedR
     }
     const struct occupancy_room *room = occupancy_find_room(w, span_text(row->user));
     if (room && message)
-        occupancy_said(room, message, feed_walk_packet(walk, index, message));
+        occupancy_deliver_message(room, message, feed_walk_packet(walk, index, message));
 }
 
 static bool feed_row(uint64_t index, const Store__FeedRow *row,
@@ -278,7 +278,7 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
         return true;
     }
     if (row->kind == STORE__FEED_ROW__KIND__ANNOUNCEMENT) {
-        announcement_tell(w, row->announce);
+        announcement_deliver(w, row->announce);
         return true;
     }
     if (row->kind == STORE__FEED_ROW__KIND__ITEM) {

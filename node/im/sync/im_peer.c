@@ -13,7 +13,7 @@ void im_peer_lost(struct im *im, uint64_t node)
     live_receive_peer_lost(im, node);
 }
 
-void im_peer_said(struct im *im, uint64_t from, struct span note)
+void im_peer_received(struct im *im, uint64_t from, struct span note)
 {
-    live_receive_said(im, from, note);
+    live_receive_input(im, from, note);
 }

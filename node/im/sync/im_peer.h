@@ -13,4 +13,4 @@ void im_peer_lost(struct im *im, uint64_t node);
 
 /* Handles a presenced.live.v1.Note from a node; note is borrowed. Malformed ones are
  * dropped. */
-void im_peer_said(struct im *im, uint64_t from, struct span note);
+void im_peer_received(struct im *im, uint64_t from, struct span note);

@@ -101,47 +101,46 @@ static bool live_receive_may_go(struct live_receive_queue *queue,
         queue->waiting_count > LIVE_RECEIVE_WAITING_MAX || queue->stuck_index == applied)
         return true;
     const uint64_t now_ms = im_worker_now_ms(w);
-    if (queue->patience_end_ms == 0)
-        queue->patience_end_ms = now_ms + LIVE_RECEIVE_PATIENCE_MS;
-    if (now_ms < queue->patience_end_ms)
+    if (queue->deadline_ms == 0)
+        queue->deadline_ms = now_ms + LIVE_RECEIVE_TIMEOUT_MS;
+    if (now_ms < queue->deadline_ms)
         return false;
     queue->stuck_index = applied;
     return true;
 }
 
-static void live_receive_hear(struct im_worker *w, struct live_receive_note *n)
+static void live_receive_process(struct im_worker *w, struct live_receive_note *n)
 {
     if (n->note->after_index > w->feed.position)
         feed_follow(w, n->note->after_index);
-    session_mirror_hear(w, n->from, n->note);
+    session_mirror_receive(w, n->from, n->note);
     live_receive_note_free(n);
 }
 
-static void live_receive_hear_first(struct live_receive_queue *queue)
+static void live_receive_process_first(struct live_receive_queue *queue)
 {
     struct live_receive_note *n = queue->first;
     queue->first = n->next;
     if (!queue->first)
         queue->last = NULL;
     queue->waiting_count--;
-    queue->patience_end_ms = 0;
-    queue->is_hearing = true;
-    live_receive_hear(n->worker, n);
-    queue->is_hearing = false;
+    queue->deadline_ms = 0;
+    queue->is_processing = true;
+    live_receive_process(n->worker, n);
+    queue->is_processing = false;
 }
 
 static void live_receive_advance_queue(struct live_receive_queue *queue)
 {
     struct live_receive *in = queue->owner;
-    if (queue->is_hearing)
+    if (queue->is_processing)
         return;
     while (queue->first && live_receive_may_go(queue, queue->first))
-        live_receive_hear_first(queue);
+        live_receive_process_first(queue);
     feed_want_all(&in->worker->feed,
                   !in->worker->is_closing && (in->sessions.first || in->others.first));
     if (queue->first && !wheel_is_set(&queue->timer))
-        wheel_set(loop_wheel(queue->first->worker->loop), &queue->timer,
-                  queue->patience_end_ms);
+        wheel_set(loop_wheel(queue->first->worker->loop), &queue->timer, queue->deadline_ms);
 }
 
 void live_receive_advance(struct live_receive *in)
@@ -153,23 +152,23 @@ void live_receive_advance(struct live_receive *in)
 void live_receive_make_way(struct live_receive *in, uint64_t index)
 {
     struct live_receive_queue *queue = &in->others;
-    while (queue->first && !queue->is_hearing && queue->first->note->after_index <= index)
-        live_receive_hear_first(queue);
+    while (queue->first && !queue->is_processing && queue->first->note->after_index <= index)
+        live_receive_process_first(queue);
 }
 
-void live_receive_hear_of(struct live_receive *in, struct span session_id)
+void live_receive_flush_session(struct live_receive *in, struct span session_id)
 {
     struct live_receive_queue *queue = &in->sessions;
     struct live_receive_note *others = NULL, **last = &others, *next = NULL;
     struct live_receive_note *n = queue->first;
     queue->first = queue->last = NULL;
-    queue->patience_end_ms = 0;
+    queue->deadline_ms = 0;
     for (; n; n = next) {
         next = n->next;
         n->next = NULL;
         if (span_equal(session_id, live_receive_session_id(n->note))) {
             queue->waiting_count--;
-            live_receive_hear(in->worker, n);
+            live_receive_process(in->worker, n);
         } else {
             *last = queue->last = n;
             last = &n->next;
@@ -184,7 +183,7 @@ static void live_receive_due(struct wheel_timer *t, void *arg)
     live_receive_advance_queue(arg);
 }
 
-static void live_receive_note_came(struct message *m, void *owner)
+static void live_receive_note_arrived(struct message *m, void *owner)
 {
     (void)owner;
     struct live_receive_note *n = (struct live_receive_note *)m;
@@ -196,7 +195,7 @@ static void live_receive_note_came(struct message *m, void *owner)
     /* An echo confirms what has arrived, and records do not depend on the log. */
     if (n->note->body_case == LIVE__NOTE__BODY_ECHO ||
         n->note->body_case == LIVE__NOTE__BODY_RECORD) {
-        live_receive_hear(n->worker, n);
+        live_receive_process(n->worker, n);
         return;
     }
     struct live_receive_queue *queue =
@@ -216,7 +215,7 @@ static void live_receive_note_discard(struct message *m)
     live_receive_note_free((struct live_receive_note *)m);
 }
 
-void live_receive_said(struct im *im, uint64_t from, struct span bytes)
+void live_receive_input(struct im *im, uint64_t from, struct span bytes)
 {
     Live__Note *note = live__note__unpack(NULL, bytes.size, (const uint8_t *)bytes.ptr);
     if (!note || note->body_case == LIVE__NOTE__BODY__NOT_SET || !*note->user) {
@@ -225,7 +224,7 @@ void live_receive_said(struct im *im, uint64_t from, struct span bytes)
         return;
     }
     struct live_receive_note *n = mem_zeroed(1, sizeof(*n));
-    n->message.deliver = live_receive_note_came;
+    n->message.deliver = live_receive_note_arrived;
     n->message.discard = live_receive_note_discard;
     n->from = from;
     n->note = note;
@@ -305,7 +304,7 @@ static struct live_receive_peer *live_receive_peer(struct live_receive *in, uint
     return peer;
 }
 
-static void live_receive_change_came(struct message *m, void *owner)
+static void live_receive_change_arrived(struct message *m, void *owner)
 {
     (void)owner;
     const struct live_receive_change *change = (struct live_receive_change *)m;
@@ -321,9 +320,9 @@ static void live_receive_change_came(struct message *m, void *owner)
             peer->former_lost_ms = was_there ? im_worker_now_ms(w) : peer->lost_ms;
         peer->epoch = change->epoch;
         peer->lost_ms = 0;
-        live_send_tell_all(w, change->node, 0);
+        live_send_all_sessions(w, change->node, 0);
         spool_backlog_resend(w, change->node, change->epoch);
-        remote_domain_tell(w, change->node);
+        remote_domain_notify(w, change->node);
         remote_domain_peers_changed(w);
     } else if (was_there) {
         w->peer_count--;
@@ -334,10 +333,10 @@ static void live_receive_change_came(struct message *m, void *owner)
         remote_domain_peers_changed(w);
         /* The remaining nodes exchange their newest mirrors before a session resumes from
          * one. */
-        live_send_tell_all(w, 0,
-                           peer->lost_ms > LIVE_RECEIVE_RECENT_MS
-                               ? peer->lost_ms - LIVE_RECEIVE_RECENT_MS
-                               : 0);
+        live_send_all_sessions(w, 0,
+                               peer->lost_ms > LIVE_RECEIVE_RECENT_MS
+                                   ? peer->lost_ms - LIVE_RECEIVE_RECENT_MS
+                                   : 0);
     }
     if (peer && (change->is_there || was_there))
         hub_link_set_peer(
@@ -350,12 +349,12 @@ static void live_receive_change_discard(struct message *m)
     free(m);
 }
 
-static void live_receive_tell_workers(struct im *im, uint64_t node, uint64_t epoch,
-                                      bool is_there)
+static void live_receive_notify_workers(struct im *im, uint64_t node, uint64_t epoch,
+                                        bool is_there)
 {
     for (unsigned i = 0; i < im->config.worker_count; i++) {
         struct live_receive_change *change = mem_zeroed(1, sizeof(*change));
-        change->message.deliver = live_receive_change_came;
+        change->message.deliver = live_receive_change_arrived;
         change->message.discard = live_receive_change_discard;
         change->worker = im->workers[i];
         change->node = node;
@@ -367,12 +366,12 @@ static void live_receive_tell_workers(struct im *im, uint64_t node, uint64_t epo
 
 void live_receive_peer_opened(struct im *im, uint64_t node, uint64_t epoch)
 {
-    live_receive_tell_workers(im, node, epoch, true);
+    live_receive_notify_workers(im, node, epoch, true);
 }
 
 void live_receive_peer_lost(struct im *im, uint64_t node)
 {
-    live_receive_tell_workers(im, node, 0, false);
+    live_receive_notify_workers(im, node, 0, false);
 }
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */

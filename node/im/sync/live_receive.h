@@ -4,7 +4,7 @@
  *
  * A note is processed only after this node has applied the log entries that it must not
  * overtake, such as an earlier message or a block that hides a presence. Its queue waits for at
- * most LIVE_RECEIVE_PATIENCE_MS, so presence does not depend on consensus. The entries that a
+ * most LIVE_RECEIVE_TIMEOUT_MS, so presence does not depend on consensus. The entries that a
  * transient stanza waits for were committed before it was sent, and the feed yields to stanzas
  * that are due (live_receive_make_way()), so no later message overtakes it.
  *
@@ -23,7 +23,7 @@ struct im_worker;
 struct live_receive_note;
 
 enum {
-    LIVE_RECEIVE_PATIENCE_MS = 2000,
+    LIVE_RECEIVE_TIMEOUT_MS = 2000,
     LIVE_RECEIVE_WAITING_MAX = 100000, /* notes; beyond it ordering is not enforced */
     LIVE_RECEIVE_PEERS_MAX = 64,
 };
@@ -39,9 +39,9 @@ struct live_receive_queue {
     struct live_receive_note *first, *last; /* not yet processed */
     size_t waiting_count;
     struct wheel_timer timer;
-    uint64_t patience_end_ms; /* deadline of the first note; 0: not waiting */
+    uint64_t deadline_ms; /* deadline of the first note; 0: not waiting */
     uint64_t stuck_index; /* applied index at the last timeout; no waiting until it advances */
-    bool is_hearing;      /* the note before `first` is being processed */
+    bool is_processing;   /* the note before `first` is being processed */
 };
 
 struct live_receive {
@@ -74,12 +74,12 @@ void live_receive_forget(struct live_receive *in, struct live_receive_echo *echo
 
 /* Processes a session's queued notes at once. Call only after a new claim of it is applied
  * here: all earlier entries are then applied too, and the rest never will be. */
-void live_receive_hear_of(struct live_receive *in, struct span session_id);
+void live_receive_flush_session(struct live_receive *in, struct span session_id);
 
-/* Implement im_peer_opened(), im_peer_lost() and im_peer_said(). Any thread. */
+/* Implement im_peer_opened(), im_peer_lost() and im_peer_received(). Any thread. */
 void live_receive_peer_opened(struct im *im, uint64_t node, uint64_t epoch);
 void live_receive_peer_lost(struct im *im, uint64_t node);
-void live_receive_said(struct im *im, uint64_t from, struct span bytes);
+void live_receive_input(struct im *im, uint64_t from, struct span bytes);
 
 void live_receive_open(struct live_receive *in, struct im_worker *w);
 void live_receive_done(struct live_receive *in);

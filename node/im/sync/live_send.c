@@ -61,7 +61,7 @@ static void live_send_finish(struct im_worker *w, const struct live_send_effect 
     struct session *s =
         hashmap_find(&w->sessions, span_of(effect->session_id, SESSION_ID_SIZE));
     if (s)
-        hold_queue_heard(s, effect->n);
+        hold_queue_acknowledged(s, effect->n);
 }
 
 /* Whether there is no other node to wait for. */
@@ -87,7 +87,7 @@ static void live_send_again(struct wheel_timer *t, void *arg)
                 &o->worker->sessions, span_of(p->effects[i].session_id, SESSION_ID_SIZE));
             if (live_send_is_alone(o->worker))
                 live_send_finish(o->worker, &p->effects[i]);
-            else if (s && hold_queue_told_later(s, p->effects[i].n))
+            else if (s && hold_queue_sent_later(s, p->effects[i].n))
                 live_send_session(s, p->effects[i].n, NULL);
         }
         live_send_post_free(p);
@@ -266,7 +266,7 @@ static struct live_session_after live_send_after(const struct session *s)
                                        .n = pending_op_newest_message(s)};
 }
 
-static void live_send_tell_note(struct session *s, uint64_t n, struct strbuf *note)
+static void live_send_session_note(struct session *s, uint64_t n, struct strbuf *note)
 {
     struct live_send_post *p = live_send_to(&s->worker->live_send, 0);
     live_send_add(p, note);
@@ -281,10 +281,10 @@ static void live_send_session(struct session *s, uint64_t n, const struct presen
     struct strbuf note = {0};
     s->live.version++;
     live_session_pack(&s->live, left, live_send_after(s), &note);
-    live_send_tell_note(s, n, &note);
+    live_send_session_note(s, n, &note);
 }
 
-void live_send_tell(struct session *s, uint64_t n, const struct presence *left)
+void live_send_update(struct session *s, uint64_t n, const struct presence *left)
 {
     if (live_send_is_alone(s->worker))
         s->live.version++;
@@ -292,17 +292,17 @@ void live_send_tell(struct session *s, uint64_t n, const struct presence *left)
         live_send_session(s, n, left);
 }
 
-void live_send_tell_directed(struct session *s, uint64_t n, const struct presence *p)
+void live_send_directed(struct session *s, uint64_t n, const struct presence *p)
 {
     struct strbuf note = {0};
     s->live.version++;
     if (live_send_is_alone(s->worker))
         return;
     live_session_pack_directed(&s->live, p, live_send_after(s), &note);
-    live_send_tell_note(s, n, &note);
+    live_send_session_note(s, n, &note);
 }
 
-static void live_send_tell_copy(struct im_worker *w, uint64_t to, const struct live_session *l)
+static void live_send_mirror(struct im_worker *w, uint64_t to, const struct live_session *l)
 {
     struct strbuf note = {0};
     live_session_pack(l, NULL, (struct live_session_after){.index = l->last_put}, &note);
@@ -311,7 +311,7 @@ static void live_send_tell_copy(struct im_worker *w, uint64_t to, const struct l
 
 void live_send_correct(struct im_worker *w, const struct live_session *l)
 {
-    live_send_tell_copy(w, l->node_id, l);
+    live_send_mirror(w, l->node_id, l);
 }
 
 int live_send_packet(struct im_worker *w, const struct live_session *to, const struct packet *p,
@@ -349,21 +349,21 @@ void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t
     live_send_add(live_send_to(&w->live_send, to), &note);
 }
 
-void live_send_say(struct im_worker *w, uint64_t to, struct span user, Live__Note *note)
+void live_send_note(struct im_worker *w, uint64_t to, struct span user, Live__Note *note)
 {
     struct strbuf text = {0};
     live_session_pack_for(user, note, &text);
     live_send_add(live_send_to(&w->live_send, to), &text);
 }
 
-void live_send_tell_user(struct im_worker *w, uint64_t to, const struct user *u)
+void live_send_user_mirrors(struct im_worker *w, uint64_t to, const struct user *u)
 {
     for (const struct live_session *l = u->live_sessions; l; l = l->next)
         if (!l->session && !l->is_replaced && l->epoch && l->node_id != to)
-            live_send_tell_copy(w, to, l);
+            live_send_mirror(w, to, l);
 }
 
-void live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms)
+void live_send_all_sessions(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms)
 {
     void *value = NULL;
     for (size_t position = 0; hashmap_next(&w->sessions, &position, NULL, &value);) {
@@ -378,7 +378,7 @@ void live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since
         const struct live_session *l = value;
         if (l->changed_ms >= orphans_since_ms &&
             !im_worker_has_peer(w, l->node_id, l->node_epoch))
-            live_send_tell_copy(w, to, l);
+            live_send_mirror(w, to, l);
     }
 }
 

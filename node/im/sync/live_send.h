@@ -72,9 +72,9 @@ bool live_send_wait(struct live_send *o, uint64_t to, uint64_t last_post,
 /* Sends a change of the session's live record. n: the stanza that caused it, or 0; it is
  * effective once another node has the change (hold_queue_expect()). left: the unavailable
  * presence just sent, or NULL. */
-void live_send_tell(struct session *s, uint64_t n, const struct presence *left);
+void live_send_update(struct session *s, uint64_t n, const struct presence *left);
 /* The same for the session's directed presence. */
-void live_send_tell_directed(struct session *s, uint64_t n, const struct presence *p);
+void live_send_directed(struct session *s, uint64_t n, const struct presence *p);
 
 /* Notifies a session's owner that its presence is older than one seen here. */
 void live_send_correct(struct im_worker *w, const struct live_session *l);
@@ -93,12 +93,12 @@ void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t
                     bool is_answer);
 
 /* Sends a note that concerns no session; to = 0 means all nodes. user selects the worker. */
-void live_send_say(struct im_worker *w, uint64_t to, struct span user, Live__Note *note);
+void live_send_note(struct im_worker *w, uint64_t to, struct span user, Live__Note *note);
 
 /* Forwards to a node the mirrors of a user's sessions on third nodes, which it may not
  * reach. */
-void live_send_tell_user(struct im_worker *w, uint64_t to, const struct user *u);
+void live_send_user_mirrors(struct im_worker *w, uint64_t to, const struct user *u);
 
 /* Sends a node the records of local and of orphaned sessions; with to = 0, sends all nodes only
  * the orphaned ones. Orphans are included only if changed since loop time orphans_since_ms. */
-void live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms);
+void live_send_all_sessions(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms);

@@ -223,7 +223,7 @@ static void session_mirror_learn(struct session *s, const Live__Session *m)
         return;
     const bool was_available = s->live.is_available;
     session_mirror_show(s->user, &s->live, m);
-    live_send_tell(s, 0, NULL);
+    live_send_update(s, 0, NULL);
     /* The client has already sent initial presence, and will not repeat it. */
     if (s->live.is_available && !was_available)
         availability_ask_since(s, 0);
@@ -339,8 +339,8 @@ void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t 
         live_send_taken(w, l, n, by);
 }
 
-static void session_mirror_hear_taken(struct im_worker *w, struct span user,
-                                      const Live__Taken *m)
+static void session_mirror_receive_taken(struct im_worker *w, struct span user,
+                                         const Live__Taken *m)
 {
     if (m->has_gap)
         spool_backlog_flush(w, user);
@@ -367,11 +367,11 @@ static void session_mirror_echo(struct im_worker *w, uint64_t from, const Live__
         return;
     }
     if (u)
-        live_send_tell_user(w, from, u);
+        live_send_user_mirrors(w, from, u);
     live_send_echo(w, from, user, note->echo->ticket, true);
 }
 
-void session_mirror_hear(struct im_worker *w, uint64_t from, const Live__Note *note)
+void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
     switch (note->body_case) {
     case LIVE__NOTE__BODY_SESSION:
@@ -390,16 +390,16 @@ void session_mirror_hear(struct im_worker *w, uint64_t from, const Live__Note *n
         session_mirror_echo(w, from, note);
         break;
     case LIVE__NOTE__BODY_TAKEN:
-        session_mirror_hear_taken(w, span_text(note->user), note->taken);
+        session_mirror_receive_taken(w, span_text(note->user), note->taken);
         break;
     case LIVE__NOTE__BODY_TRACE:
-        trace_hear(w, from, note);
+        trace_receive(w, from, note);
         break;
     case LIVE__NOTE__BODY_GATE:
-        remote_domain_heard(w, from, note);
+        remote_domain_received(w, from, note);
         break;
     case LIVE__NOTE__BODY_RECORD:
-        hub_link_hear(w, from, note->record);
+        hub_link_receive_record(w, from, note->record);
         break;
     case LIVE__NOTE__BODY__NOT_SET:
     case _LIVE__NOTE__BODY__CASE_IS_INT_SIZE:

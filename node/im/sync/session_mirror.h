@@ -19,7 +19,7 @@ struct session;
 struct user;
 
 /* Handles a note from another node. */
-void session_mirror_hear(struct im_worker *w, uint64_t from, const Live__Note *note);
+void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note *note);
 
 /* The log ended the session or gave its JID to a newer one. Unknown ids are ignored. */
 void session_mirror_over(struct im_worker *w, struct span session_id, bool is_replaced);

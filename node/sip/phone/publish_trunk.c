@@ -158,7 +158,7 @@ static void trunk_store_status(struct publish_trunk *trunk, struct phone_publish
     status.is_up = now.is_up;
     status.text = arena_text(&arena, span_text(now.text));
     (void)object_batch_put(&batch, &kinds_phone_trunk_status, &status, OBJECT_BATCH_PUT);
-    replica_say(trunk->context->replica, object_batch_command(&batch));
+    replica_append(trunk->context->replica, object_batch_command(&batch));
 }
 
 static void trunk_stop(struct publish_trunk *trunk)

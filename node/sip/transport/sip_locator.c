@@ -25,7 +25,7 @@ enum {
 };
 
 /* The key of an entry; without padding. */
-struct locator_question {
+struct locator_request {
     char host[DNS_LOOKUP_NAME_SIZE], servers[CLUSTER_SETTINGS_URL_SIZE];
     struct sip_hop hop; /* transport and port, for address records */
     bool has_port, has_transport, unused[2];
@@ -34,7 +34,7 @@ struct locator_question {
 struct locator_entry {
     struct pool_job job;         /* must be first */
     struct sip_locator *locator; /* NULL once that is freed */
-    struct locator_question question;
+    struct locator_request question;
     struct sip_hop hops[SIP_LOCATOR_HOPS_MAX];
     size_t count;
     bool is_running; /* the pool owns hops and count */
@@ -102,7 +102,7 @@ static void locator_work(struct pool_job *job)
 {
     static const char *const names[] = {"_sip._udp", "_sip._tcp", "_sips._tcp"};
     struct locator_entry *e = (struct locator_entry *)job;
-    const struct locator_question *q = &e->question;
+    const struct locator_request *q = &e->question;
     const uint64_t deadline_ms = monoclock_ms() + LOCATOR_WORK_MS;
     struct dns_lookup_services services;
     for (uint16_t over = 0; over < SIP_HOP_TRANSPORTS && !q->has_port; over++) {
@@ -177,7 +177,7 @@ static void locator_worked(struct message *self, void *owner)
 }
 
 static struct locator_entry *locator_start(struct sip_locator *locator,
-                                           const struct locator_question *question)
+                                           const struct locator_request *question)
 {
     if (hashmap_count(&locator->entries) >= LOCATOR_ENTRIES_MAX ||
         (!locator->pool && pool_new(LOCATOR_THREADS, LOCATOR_ENTRIES_MAX, &locator->pool) < 0))
@@ -202,7 +202,7 @@ struct sip_locator_query *sip_locator_find(struct sip_locator *locator,
                                            const struct sipmsg_uri *uri, bool is_secure,
                                            sip_locator_done_fn done, void *arg)
 {
-    struct locator_question question = {.has_port = uri->port != 0};
+    struct locator_request question = {.has_port = uri->port != 0};
     sip_locator_read(uri, is_secure, &question.hop);
     question.has_transport =
         question.hop.transport != SIP_HOP_UDP || sip_text_param(uri->params, "transport").ptr;

@@ -240,7 +240,7 @@ static void c2s_later(struct wheel_timer *timer, void *arg)
     c2s_unhold(c, C2S_HOLD_RATE);
 }
 
-static void c2s_lost_patience(struct wheel_timer *timer, void *arg)
+static void c2s_timed_out(struct wheel_timer *timer, void *arg)
 {
     struct c2s *c = arg;
     (void)timer;
@@ -516,7 +516,7 @@ static struct c2s *c2s_new(struct c2s_service *s, const struct sockaddr_storage 
                       .is_direct_tls = is_direct_tls,
                       .bucket = {.left = (int64_t)s->config.limits.burst,
                                  .at_ms = loop_now_ms(s->config.loop)},
-                      .patience = {.expired = c2s_lost_patience, .arg = c},
+                      .patience = {.expired = c2s_timed_out, .arg = c},
                       .later = {.expired = c2s_later, .arg = c},
                       .drain = {.expired = c2s_channel_drain_due, .arg = c}};
     const struct xmpp_stream_config xmpp = {.hooks = &c2s_stream_hooks,

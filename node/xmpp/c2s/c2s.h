@@ -64,7 +64,7 @@ struct c2s_config { /* everything borrowed for the lifetime of the service */
     /* Connection limit for BOSH sessions, which have no connection of their own. Returns a
      * handle to pass to left() when the client is gone, or NULL to refuse it. */
     void *(*admit)(const struct sockaddr_storage *peer, void *arg);
-    void (*left)(void *guest);
+    void (*left)(void *admission);
     void *admit_arg; /* for admit() */
     struct c2s_sasl_service sign_in;
     struct pool *pool;          /* derives new passwords */

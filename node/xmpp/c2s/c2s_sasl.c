@@ -128,7 +128,7 @@ struct c2s_sasl *c2s_sasl_new(const struct c2s_sasl_service *service, struct byt
 }
 
 /* Cancels pending credential and token requests. */
-static void c2s_sasl_forget_questions(struct c2s_sasl *s)
+static void c2s_sasl_cancel_requests(struct c2s_sasl *s)
 {
     credentials_cancel(s->check);
     fast_token_cancel(s->call);
@@ -140,7 +140,7 @@ void c2s_sasl_free(struct c2s_sasl *s)
 {
     if (!s)
         return;
-    c2s_sasl_forget_questions(s);
+    c2s_sasl_cancel_requests(s);
     s->is_freed = true;
     if (!s->is_later_queued)
         c2s_sasl_release(s);
@@ -188,7 +188,7 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
     uint64_t delay_ms = 0;
 
     c2s_sasl_account(s, &account);
-    c2s_sasl_forget_questions(s); /* left over from an abandoned attempt */
+    c2s_sasl_cancel_requests(s); /* left over from an abandoned attempt */
     if (s->wanted || need == SASL_EXCHANGE_NEED_TOKEN)
         s->credentials = fast_token_credentials(s->service->tokens, strbuf_span(&account));
     /* A FAST token would outlive the OAuth token's revocation. */
@@ -387,6 +387,6 @@ void c2s_sasl_next(struct c2s_sasl *s, struct span payload)
 
 void c2s_sasl_abort(struct c2s_sasl *s)
 {
-    c2s_sasl_forget_questions(s);
+    c2s_sasl_cancel_requests(s);
     (void)sasl_exchange_abort(&s->exchange); /* the stream has already sent the failure */
 }

@@ -189,17 +189,17 @@ struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
     const struct span from = muc_render_address(arena, p->room, p->nick);
     struct xml_node *n = xmpp_render_plain(arena, p, from);
 
-    const bool is_whispered = packet_is_message(p) && !span_is_none(im_resource(p->to));
+    const bool is_private = packet_is_message(p) && !span_is_none(im_resource(p->to));
 
     if (p->is_subject && p->body.size == 0)
         muc_message_add_subject(arena, n, SPAN(""));
     /* Private messages are not archived. */
-    if (p->index && p->class == PACKET_KEEP && !is_whispered)
+    if (p->index && p->class == PACKET_KEEP && !is_private)
         stanza_id_add(arena, n, p->room,
                       decimal_text(arena, p->host_index ? p->host_index : p->index));
     if (packet_is_message(p) && p->nick.size)
         muc_add_occupant_id(arena, n, secret, p->from);
-    if (is_whispered) /* XEP-0045, 7.5 */
+    if (is_private) /* XEP-0045, 7.5 */
         muc_message_add_status(arena, n, 0);
     return n;
 }

@@ -156,9 +156,9 @@ int stream_channel_stanza(struct stream_channel *channel, struct arena *arena,
 }
 
 /* Sends an item up, bypassing the mailbox limit: at most one of each kind is in flight. */
-static void stream_channel_tell_upper(struct stream_channel *channel,
-                                      enum stream_channel_word word, bool flag, uint64_t seq,
-                                      struct span bytes)
+static void stream_channel_notify_upper(struct stream_channel *channel,
+                                        enum stream_channel_word word, bool flag, uint64_t seq,
+                                        struct span bytes)
 {
     struct stream_channel_item *item = stream_channel_item_new(channel, word, bytes);
     item->flag = flag;
@@ -168,22 +168,22 @@ static void stream_channel_tell_upper(struct stream_channel *channel,
 
 void stream_channel_bind(struct stream_channel *channel, struct span resource, unsigned options)
 {
-    stream_channel_tell_upper(channel, STREAM_CHANNEL_BIND, false, options, resource);
+    stream_channel_notify_upper(channel, STREAM_CHANNEL_BIND, false, options, resource);
 }
 
 void stream_channel_resume(struct stream_channel *channel, struct span previd, uint32_t h)
 {
-    stream_channel_tell_upper(channel, STREAM_CHANNEL_RESUME, false, h, previd);
+    stream_channel_notify_upper(channel, STREAM_CHANNEL_RESUME, false, h, previd);
 }
 
 void stream_channel_drained(struct stream_channel *channel, uint64_t seq)
 {
-    stream_channel_tell_upper(channel, STREAM_CHANNEL_DRAINED, false, seq, SPAN_NONE);
+    stream_channel_notify_upper(channel, STREAM_CHANNEL_DRAINED, false, seq, SPAN_NONE);
 }
 
 void stream_channel_gone(struct stream_channel *channel, bool is_orderly)
 {
-    stream_channel_tell_upper(channel, STREAM_CHANNEL_GONE, is_orderly, 0, SPAN_NONE);
+    stream_channel_notify_upper(channel, STREAM_CHANNEL_GONE, is_orderly, 0, SPAN_NONE);
 }
 
 static void stream_channel_send_batch(struct stream_channel *channel)
@@ -208,9 +208,9 @@ void stream_channel_answer(struct stream_channel *channel,
     loop_reply(channel->lower_loop, &item->message);
 }
 
-static void stream_channel_tell_lower(struct stream_channel *channel,
-                                      enum stream_channel_word word, bool flag, uint64_t seq,
-                                      struct span bytes)
+static void stream_channel_notify_lower(struct stream_channel *channel,
+                                        enum stream_channel_word word, bool flag, uint64_t seq,
+                                        struct span bytes)
 {
     struct stream_channel_item *item = stream_channel_item_new(channel, word, bytes);
     item->flag = flag;
@@ -264,20 +264,20 @@ bool stream_channel_is_coalescing(const struct stream_channel *channel)
 
 void stream_channel_write(struct stream_channel *channel, uint64_t seq, struct span bytes)
 {
-    stream_channel_tell_lower(channel, STREAM_CHANNEL_WRITE, false, seq, bytes);
+    stream_channel_notify_lower(channel, STREAM_CHANNEL_WRITE, false, seq, bytes);
 }
 
 void stream_channel_pause(struct stream_channel *channel, bool is_paused)
 {
-    stream_channel_tell_lower(channel, STREAM_CHANNEL_PAUSE, is_paused, 0, SPAN_NONE);
+    stream_channel_notify_lower(channel, STREAM_CHANNEL_PAUSE, is_paused, 0, SPAN_NONE);
 }
 
 void stream_channel_shut(struct stream_channel *channel, struct span last)
 {
-    stream_channel_tell_lower(channel, STREAM_CHANNEL_SHUT, false, 0, last);
+    stream_channel_notify_lower(channel, STREAM_CHANNEL_SHUT, false, 0, last);
 }
 
 void stream_channel_release(struct stream_channel *channel)
 {
-    stream_channel_tell_lower(channel, STREAM_CHANNEL_RELEASE, false, 0, SPAN_NONE);
+    stream_channel_notify_lower(channel, STREAM_CHANNEL_RELEASE, false, 0, SPAN_NONE);
 }

@@ -138,7 +138,7 @@ static void muc_send(struct xmpp_iq *in, struct packet fields)
 }
 
 /* Sends the client's message to the room, or privately to one occupant. */
-static void muc_say(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
+static void muc_post(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};
 
@@ -215,7 +215,7 @@ static void muc_to_room(struct xmpp_iq *in)
     switch (m.kind) {
     case MUC_MESSAGE_TALK:
     case MUC_MESSAGE_SUBJECT:
-        muc_say(in, PACKET_GROUPCHAT, m.kind == MUC_MESSAGE_SUBJECT);
+        muc_post(in, PACKET_GROUPCHAT, m.kind == MUC_MESSAGE_SUBJECT);
         return;
     case MUC_MESSAGE_INVITE:
     case MUC_MESSAGE_DECLINE:
@@ -248,7 +248,7 @@ static void muc_message(struct xmpp_iq *in)
     else if (in->stanza->type == STANZA_GROUPCHAT)
         xmpp_iq_fail(in, STANZA_ERROR_BAD_REQUEST); /* XEP-0045, 7.5 */
     else
-        muc_say(in, kinds[in->stanza->type], false);
+        muc_post(in, kinds[in->stanza->type], false);
 }
 
 /* ---- Dispatch ---------------------------------------------------------------------------- */

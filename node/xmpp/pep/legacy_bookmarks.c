@@ -88,7 +88,7 @@ void legacy_bookmarks_stop(struct xmpp_session *f)
     wheel_cancel(loop_wheel(im_worker_loop(f->worker)), &f->bookmarks);
 }
 
-static void legacy_bookmarks_tell_soon(struct xmpp_session *f)
+static void legacy_bookmarks_notify_soon(struct xmpp_session *f)
 {
     struct loop *loop = im_worker_loop(f->worker);
 
@@ -101,7 +101,7 @@ static void legacy_bookmarks_tell_soon(struct xmpp_session *f)
 void legacy_bookmarks_published(struct xmpp_session *f, struct span node)
 {
     if (span_is(node, BOOKMARKS_NODE))
-        legacy_bookmarks_tell_soon(f);
+        legacy_bookmarks_notify_soon(f);
 }
 
 void legacy_bookmarks_set_interest(struct xmpp_session *f)
@@ -111,5 +111,5 @@ void legacy_bookmarks_set_interest(struct xmpp_session *f)
     if (read_item_node(im_view(f->im), span_text(f->user), SPAN(BOOKMARKS_NODE), &node) != 1)
         return; /* the user has never had bookmarks */
     store__item_node_row__free_unpacked(node, NULL);
-    legacy_bookmarks_tell_soon(f);
+    legacy_bookmarks_notify_soon(f);
 }

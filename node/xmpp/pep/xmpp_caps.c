@@ -30,8 +30,8 @@ static void caps_ask(struct xmpp_session *f, struct arena *arena, const struct c
 
     session_await_interests(f->session);
     xml_writer_node(&out,
-                    caps_question(arena, caps, routing_domain(span_text(f->user)),
-                                  session_info_address(f->session)),
+                    caps_request(arena, caps, routing_domain(span_text(f->user)),
+                                 session_info_address(f->session)),
                     SPAN(XMPP_NS_CLIENT));
     session_write(f->session, strbuf_span(&out));
 }

@@ -298,7 +298,7 @@ static void component_arrived(struct message *message, void *owner)
                                  span_text(f->domain), &component_gate, f);
 }
 
-static void component_turned_away(struct message *message)
+static void component_rejected(struct message *message)
 {
     component_session_free((struct component_session *)message);
 }
@@ -306,8 +306,7 @@ static void component_turned_away(struct message *message)
 int component_session_start(struct im *im, struct stream_channel *channel, struct span domain)
 {
     struct component_session *f = mem_zeroed(1, sizeof(*f));
-    f->message =
-        (struct message){.deliver = component_arrived, .discard = component_turned_away};
+    f->message = (struct message){.deliver = component_arrived, .discard = component_rejected};
     f->im = im;
     f->channel = channel;
     f->domain = mem_text(domain.ptr, domain.size);

@@ -28,7 +28,7 @@ static bool share_is_ahead(const struct xmpp_share *share)
     return wheel_is_set(&share->timer);
 }
 
-static void share_tell(struct xmpp_session *f)
+static void share_notify(struct xmpp_session *f)
 {
     struct xmpp_share *share = &f->share;
     const bool is_paused = share->is_window_closed || share_is_ahead(share) || share->first;
@@ -79,7 +79,7 @@ void xmpp_cpu_limit_resume(struct xmpp_session *f)
         share_take(f, &item->arena, item->node);
         share_item_free(item);
     }
-    share_tell(f);
+    share_notify(f);
 }
 
 static void share_over(struct wheel_timer *timer, void *arg)
@@ -96,7 +96,7 @@ void xmpp_cpu_limit_element(struct xmpp_session *f, struct arena *arena, struct 
     if (!share->first && !share_is_ahead(share) && !xmpp_order_holds(f, node)) {
         share_take(f, arena, node);
         if (share_is_ahead(share))
-            share_tell(f);
+            share_notify(f);
         return;
     }
     struct xmpp_cpu_limit_item *item = mem_zeroed(1, sizeof(*item));
@@ -108,13 +108,13 @@ void xmpp_cpu_limit_element(struct xmpp_session *f, struct arena *arena, struct 
     share->rest = &item->next;
     if (xml_node_is(node, "r", XMPP_NS_SM) && !share_is_ahead(share))
         xmpp_sm_request_queued(f);
-    share_tell(f);
+    share_notify(f);
 }
 
 void xmpp_cpu_limit_window(struct xmpp_session *f, bool is_open)
 {
     f->share.is_window_closed = !is_open;
-    share_tell(f);
+    share_notify(f);
 }
 
 /* Whether the element is an IQ get, which is pointless once the client has disconnected. */

@@ -435,7 +435,7 @@ static void xmpp_session_element(void *arg, struct arena *arena, struct xml_node
 {
     struct xmpp_session *f = arg;
     if (f->session)
-        xmpp_sm_heard(f);
+        xmpp_sm_input_received(f);
     xmpp_cpu_limit_element(f, arena, node);
 }
 
@@ -475,7 +475,7 @@ static void xmpp_session_arrived(struct message *message, void *owner)
     free(arrival);
 }
 
-static void xmpp_session_turned_away(struct message *message)
+static void xmpp_session_rejected(struct message *message)
 {
     struct xmpp_session_arrival *arrival = (struct xmpp_session_arrival *)message;
     /* The user's worker is stopping. The connection is closed when its own worker stops. */
@@ -506,11 +506,11 @@ int xmpp_session_start(struct im *im, struct stream_channel *channel,
         .failover_target = mem_text(client->failover_target.ptr, client->failover_target.size)};
     struct xmpp_session_arrival *arrival = mem_zeroed(1, sizeof(*arrival));
     *arrival = (struct xmpp_session_arrival){
-        .message = {.deliver = xmpp_session_arrived, .discard = xmpp_session_turned_away},
+        .message = {.deliver = xmpp_session_arrived, .discard = xmpp_session_rejected},
         .xmpp = f};
 
     const int rc = loop_post(im_loop_of(im, client->user), &arrival->message);
     if (rc < 0)
-        xmpp_session_turned_away(&arrival->message);
+        xmpp_session_rejected(&arrival->message);
     return rc;
 }

@@ -130,7 +130,7 @@ void xmpp_sm_acked(struct xmpp_session *f, uint32_t h)
 
 /* ---- Idle clients ------------------------------------------------------------------------ */
 
-void xmpp_sm_heard(struct xmpp_session *f)
+void xmpp_sm_input_received(struct xmpp_session *f)
 {
     flow_set(f, &f->silence, im_worker_settings(f->worker)->silence_ms);
 }
@@ -143,7 +143,7 @@ static void flow_silence_due(struct wheel_timer *timer, void *arg)
     CLEANUP(strbuf_done) struct strbuf out = {0};
     (void)timer;
 
-    xmpp_sm_heard(f);
+    xmpp_sm_input_received(f);
     if (!f->session)
         return;
     if (f->flow.is_on) {
@@ -166,7 +166,7 @@ void xmpp_sm_open(struct xmpp_session *f)
     f->flow.answer = (struct wheel_timer){.expired = flow_answer_due, .arg = f};
     f->flow.ask = (struct wheel_timer){.expired = flow_ask_due, .arg = f};
     f->silence = (struct wheel_timer){.expired = flow_silence_due, .arg = f};
-    xmpp_sm_heard(f);
+    xmpp_sm_input_received(f);
 }
 
 void xmpp_sm_stop(struct xmpp_session *f)

@@ -31,11 +31,11 @@ void xmpp_sm_stop(struct xmpp_session *f);
 /* Enables acknowledgements, with h client stanzas already counted. */
 void xmpp_sm_start(struct xmpp_session *f, bool is_resumable, uint64_t h);
 
-void xmpp_sm_heard(struct xmpp_session *f);      /* any element was received */
-void xmpp_sm_counted(struct xmpp_session *f);    /* a stanza was received */
-void xmpp_sm_wrote(struct xmpp_session *f);      /* a stanza was sent */
-void xmpp_sm_safe_moved(struct xmpp_session *f); /* the safe count advanced */
-void xmpp_sm_requested(struct xmpp_session *f);  /* <r/> */
+void xmpp_sm_input_received(struct xmpp_session *f); /* any element was received */
+void xmpp_sm_counted(struct xmpp_session *f);        /* a stanza was received */
+void xmpp_sm_wrote(struct xmpp_session *f);          /* a stanza was sent */
+void xmpp_sm_safe_moved(struct xmpp_session *f);     /* the safe count advanced */
+void xmpp_sm_requested(struct xmpp_session *f);      /* <r/> */
 /* An `<r/>` is queued behind other stanzas. It is answered in time even if they take longer. */
 void xmpp_sm_request_queued(struct xmpp_session *f);
 void xmpp_sm_acked(struct xmpp_session *f, uint32_t h); /* <a h='…'/> */

@@ -76,7 +76,7 @@ static void bosh_call_free(struct bosh_call *call)
     free(call);
 }
 
-static void bosh_call_came_back(struct message *message, void *owner)
+static void bosh_call_returned(struct message *message, void *owner)
 {
     struct bosh_call *call = (struct bosh_call *)message;
     (void)owner;
@@ -93,7 +93,7 @@ static void bosh_call_lost(struct message *message)
 
 static void bosh_call_return(struct bosh_call *call)
 {
-    call->message = (struct message){.deliver = bosh_call_came_back, .discard = bosh_call_lost};
+    call->message = (struct message){.deliver = bosh_call_returned, .discard = bosh_call_lost};
     loop_reply(call->home, &call->message);
 }
 
@@ -327,7 +327,7 @@ static void bosh_break(struct bosh *b, struct bosh_call *call)
         bytestream_abort(b->pipe);
 }
 
-static void bosh_say(struct bosh *b, const struct bosh_body *body)
+static void bosh_send(struct bosh *b, const struct bosh_body *body)
 {
     CLEANUP(strbuf_wipe) struct strbuf text = {0};
     bosh_body_stream(body, strbuf_span(&b->domain), &text);
@@ -391,7 +391,7 @@ static void bosh_take(struct bosh *b, struct bosh_call *call)
     bosh_place(b, slot, call);
     for (slot = &b->slots[b->next % BOSH_SLOTS]; slot->call && slot->rid == b->next;
          slot = &b->slots[b->next % BOSH_SLOTS]) {
-        bosh_say(b, &slot->call->body);
+        bosh_send(b, &slot->call->body);
         bosh_body_done(&slot->call->body);
         b->next++;
     }

@@ -110,7 +110,7 @@ void upload_get_drained(struct upload_get *g)
     (void)uv_queue_work(loop_uv(g->loop), &g->work, get_read, get_sent);
 }
 
-static void get_lost_patience(struct wheel_timer *timer, void *arg)
+static void get_timed_out(struct wheel_timer *timer, void *arg)
 {
     const struct upload_get *g = arg;
     (void)timer;
@@ -231,7 +231,7 @@ struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
     g->loop = c->service->config.loop;
     g->place = c->service->config.uploads;
     g->fd = -1;
-    g->patience = (struct wheel_timer){.expired = get_lost_patience, .arg = g};
+    g->patience = (struct wheel_timer){.expired = get_timed_out, .arg = g};
     memcpy(g->id, id.ptr, sizeof(g->id));
     g->is_working = true;
     (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);

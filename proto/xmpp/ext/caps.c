@@ -32,8 +32,8 @@ bool caps_find(const struct xml_node *presence, struct caps *ret_caps)
 
 /* ---- Request ----------------------------------------------------------------------------- */
 
-struct xml_node *caps_question(struct arena *arena, const struct caps *caps, struct span from,
-                               struct span to)
+struct xml_node *caps_request(struct arena *arena, const struct caps *caps, struct span from,
+                              struct span to)
 {
     CLEANUP(strbuf_done) struct strbuf id = {0}, node = {0};
 

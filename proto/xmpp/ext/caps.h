@@ -20,8 +20,8 @@ struct caps {
 bool caps_find(const struct xml_node *presence, struct caps *ret_caps);
 
 /* Builds the disco#info request for these capabilities. */
-struct xml_node *caps_question(struct arena *arena, const struct caps *caps, struct span from,
-                               struct span to);
+struct xml_node *caps_request(struct arena *arena, const struct caps *caps, struct span from,
+                              struct span to);
 /* Whether an IQ result or error answers such a request. Returns the requested caps without
  * node, and the `<query/>`, or NULL if the client gave none. */
 bool caps_answer(const struct stanza *iq, struct caps *ret_caps,

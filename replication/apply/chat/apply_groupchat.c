@@ -33,7 +33,7 @@ static void groupchat_set_subject(struct apply *a, const struct groupchat *g)
     apply_roomrow_put(a, &g->room);
 }
 
-static const char *groupchat_say(struct apply *a, const struct groupchat *g)
+static const char *groupchat_post(struct apply *a, const struct groupchat *g)
 {
     const Store__MessagePut *c = g->command;
     const Store__RoomConfig *config = g->room.row->config;
@@ -76,7 +76,7 @@ static const char *groupchat_block(struct apply *a, const struct groupchat *g,
                : NULL;
 }
 
-static const char *groupchat_whisper(struct apply *a, const struct groupchat *g)
+static const char *groupchat_send_private(struct apply *a, const struct groupchat *g)
 {
     const struct span to = span_text(g->command->to);
     const char *nick = to.ptr + g->room.name.size + 1;
@@ -88,8 +88,8 @@ static const char *groupchat_whisper(struct apply *a, const struct groupchat *g)
     const char *block = groupchat_block(a, g, others.rows[0]);
     if (block)
         return block;
-    if (!room_privilege_may_whisper(g->right, room_privilege_of(others.rows[0]),
-                                    g->room.row->config))
+    if (!room_privilege_may_send_private(g->right, room_privilege_of(others.rows[0]),
+                                         g->room.row->config))
         return "not-allowed";
     said.nick = g->sender->nick;
     said.only_user = apply_text(a, apply_bare(span_text(others.rows[0]->address)));
@@ -167,7 +167,7 @@ static const char *groupchat_put(struct apply *a, const Store__MessagePut *c)
         return g.sender ? groupchat_pass_on(a, &g) : groupchat_answer(a, &g);
     if (!g.sender)
         return "not-occupant";
-    return to.size == g.room.name.size ? groupchat_say(a, &g) : groupchat_whisper(a, &g);
+    return to.size == g.room.name.size ? groupchat_post(a, &g) : groupchat_send_private(a, &g);
 }
 
 void apply_groupchat_put(struct apply *a, const Store__MessagePut *c)
@@ -176,7 +176,7 @@ void apply_groupchat_put(struct apply *a, const Store__MessagePut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    if (!apply_message_is_new(a, c) || apply_roommirror_say(a, c))
+    if (!apply_message_is_new(a, c) || apply_roommirror_send(a, c))
         return;
     const char *refusal = groupchat_put(a, c);
     if (refusal)

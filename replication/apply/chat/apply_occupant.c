@@ -20,8 +20,8 @@ bool apply_occupant_is_nick(const char *nick)
     return nick[0] && strlen(nick) <= APPLY_ROOM_NICK_MAX;
 }
 
-void apply_occupant_tell(struct apply *a, const struct apply_roomrow *room,
-                         Store__FeedRow__Kind kind, const Store__RoomEvent *event)
+void apply_occupant_notify(struct apply *a, const struct apply_roomrow *room,
+                           Store__FeedRow__Kind kind, const Store__RoomEvent *event)
 {
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     Store__RoomEvent copy = *event;
@@ -63,7 +63,7 @@ void apply_occupant_change(struct apply *a, struct apply_roomrow *room,
     } else {
         apply_roomrow_put_occupant(a, room->name, row);
     }
-    apply_occupant_tell(a, room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
+    apply_occupant_notify(a, room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
 }
 
 /* ---- Leaving ---------------------------------------------------------------------------- */
@@ -245,7 +245,7 @@ static void occupant_come_in(struct apply *a, struct occupant_entry *e)
     event.occupant = &row;
     event.is_created = e->is_created;
     event.history = e->command->history;
-    apply_occupant_tell(a, &e->room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
+    apply_occupant_notify(a, &e->room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
 }
 
 /* An existing occupant changes its presence or nick, or joins again. */

@@ -22,8 +22,8 @@ bool apply_occupant_is_room(struct apply *a, struct span room);
 bool apply_occupant_is_nick(const char *nick);
 
 /* Adds a row to the feed. The event's occupant may be NULL. */
-void apply_occupant_tell(struct apply *a, const struct apply_roomrow *room,
-                         Store__FeedRow__Kind kind, const Store__RoomEvent *event);
+void apply_occupant_notify(struct apply *a, const struct apply_roomrow *room,
+                           Store__FeedRow__Kind kind, const Store__RoomEvent *event);
 
 /* Changes an occupant's affiliation and role; ROLE_NONE removes the occupant. The event gives
  * the reason and the actor. */

@@ -208,23 +208,24 @@ static void room_affiliate(struct apply *a, struct room_change *ch, struct span 
     if (affiliation == (former ? former->affiliation : ROOM_PRIVILEGE_NONE))
         return;
 
-    const struct apply_roomrow_list inside = apply_roomrow_by_user(a, ch->room.name, address);
-    for (size_t i = 0; i < inside.count; i++) {
+    const struct apply_roomrow_list occupants =
+        apply_roomrow_by_user(a, ch->room.name, address);
+    for (size_t i = 0; i < occupants.count; i++) {
         const Store__RoomRole role = room_privilege_role_after(
-            room_privilege_of(inside.rows[i]), affiliation, ch->room.row->config);
+            room_privilege_of(occupants.rows[i]), affiliation, ch->room.row->config);
         if (role == ROOM_PRIVILEGE_OUTSIDE)
             event.cause = affiliation == ROOM_PRIVILEGE_OUTCAST
                               ? STORE__ROOM_EVENT__CAUSE__BANNED
                               : STORE__ROOM_EVENT__CAUSE__UNAFFILIATED;
-        apply_occupant_change(a, &ch->room, inside.rows[i], affiliation, role, &event);
+        apply_occupant_change(a, &ch->room, occupants.rows[i], affiliation, role, &event);
     }
-    if (inside.count > 0)
+    if (occupants.count > 0)
         return;
     Store__RoomOccupantRow outside = STORE__ROOM_OCCUPANT_ROW__INIT;
     outside.address = apply_text(a, address);
     outside.affiliation = affiliation;
     event.occupant = &outside;
-    apply_occupant_tell(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_AFFILIATED, &event);
+    apply_occupant_notify(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_AFFILIATED, &event);
 }
 
 static void room_set_role(struct apply *a, struct room_change *ch, const Store__RoomStep *s)
@@ -296,7 +297,7 @@ static void room_step(struct apply *a, struct room_change *ch, const Store__Room
  * room; otherwise all but moderators get the default role. */
 static void room_configure_occupants(struct apply *a, struct room_change *ch)
 {
-    const struct apply_roomrow_list inside = apply_roomrow_occupants(a, ch->room.name);
+    const struct apply_roomrow_list occupants = apply_roomrow_occupants(a, ch->room.name);
     const Store__RoomRole role = room_privilege_role(ROOM_PRIVILEGE_NONE, ch->room.row->config);
     const Store__RoomEvent event =
         room_event(ch,
@@ -304,8 +305,8 @@ static void room_configure_occupants(struct apply *a, struct room_change *ch)
                                                   : STORE__ROOM_EVENT__CAUSE__RIGHTS,
                    (char *)(uintptr_t) "");
 
-    for (size_t i = 0; i < inside.count; i++) {
-        Store__RoomOccupantRow *row = inside.rows[i];
+    for (size_t i = 0; i < occupants.count; i++) {
+        Store__RoomOccupantRow *row = occupants.rows[i];
         const bool is_kept =
             role != ROOM_PRIVILEGE_OUTSIDE && row->role > ROOM_PRIVILEGE_PARTICIPANT;
         if (row->affiliation == ROOM_PRIVILEGE_NONE && row->role != role && !is_kept)
@@ -324,7 +325,7 @@ static void room_configure(struct apply *a, struct room_change *ch)
     row->config_index = a->index;
     row->is_locked = false;
     event.config = former;
-    apply_occupant_tell(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
+    apply_occupant_notify(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
     if (former->is_members_only != row->config->is_members_only ||
         former->is_moderated != row->config->is_moderated)
         room_configure_occupants(a, ch);
@@ -339,22 +340,22 @@ static void room_set_vcard(struct apply *a, struct room_change *ch)
     apply_roomrow_set_vcard(a, &ch->room, ch->command->vcard);
     ch->room.row->config_index = a->index;
     event.config = ch->room.row->config;
-    apply_occupant_tell(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
+    apply_occupant_notify(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
 }
 
 /* Connected occupants are notified by the single ROOM_DESTROYED row. The per-occupant rows are
  * for sessions that resume later and no longer have the room (node/im/room/room_catchup.h). */
 static void room_destroy(struct apply *a, struct room_change *ch)
 {
-    const struct apply_roomrow_list inside = apply_roomrow_occupants(a, ch->room.name);
+    const struct apply_roomrow_list occupants = apply_roomrow_occupants(a, ch->room.name);
     Store__RoomEvent event =
         room_event(ch, STORE__ROOM_EVENT__CAUSE__CAUSE_UNSPECIFIED, ch->command->reason);
 
     event.alternate = ch->command->alternate;
-    apply_occupant_tell(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_DESTROYED, &event);
+    apply_occupant_notify(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_DESTROYED, &event);
     event = room_event(ch, STORE__ROOM_EVENT__CAUSE__ENDED, ch->command->reason);
-    for (size_t i = 0; i < inside.count; i++)
-        apply_occupant_change(a, &ch->room, inside.rows[i], inside.rows[i]->affiliation,
+    for (size_t i = 0; i < occupants.count; i++)
+        apply_occupant_change(a, &ch->room, occupants.rows[i], occupants.rows[i]->affiliation,
                               ROOM_PRIVILEGE_OUTSIDE, &event);
     apply_roomrow_delete(a, &ch->room);
 }

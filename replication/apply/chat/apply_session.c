@@ -152,7 +152,7 @@ void apply_session_erase(struct apply *a, const Store__SessionRow *row)
     apply_delete(a, KEYSPACE_SESSIONS_OF);
 }
 
-static void sessionrow_see_off(struct apply *a, const Store__SessionRow *row)
+static void sessionrow_set_last_seen(struct apply *a, const Store__SessionRow *row)
 {
     const struct span user = span_text(row->user);
     Store__CountersRow *counters = apply_counters(a, user);
@@ -166,7 +166,7 @@ static void sessionrow_see_off(struct apply *a, const Store__SessionRow *row)
 /* Ends a session. With is_kept, its row and marks stay so that a late h can be interpreted. */
 static void sessionrow_close(struct apply *a, Store__SessionRow *row, bool is_kept)
 {
-    sessionrow_see_off(a, row);
+    sessionrow_set_last_seen(a, row);
     apply_occupant_end(a, row);
     if (row->bounce_count > 0)
         apply_message_drop_bounces(a, span_text(row->user), sessionrow_id(row));

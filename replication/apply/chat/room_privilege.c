@@ -72,8 +72,8 @@ bool room_privilege_may_set_subject(struct room_privilege by, const Store__RoomC
            (config->is_subject_free ? ROOM_PRIVILEGE_PARTICIPANT : ROOM_PRIVILEGE_MODERATOR);
 }
 
-bool room_privilege_may_whisper(struct room_privilege by, struct room_privilege to,
-                                const Store__RoomConfig *config)
+bool room_privilege_may_send_private(struct room_privilege by, struct room_privilege to,
+                                     const Store__RoomConfig *config)
 {
     return !config->is_private_off &&
            (by.role >= config->private_role || to.role == ROOM_PRIVILEGE_MODERATOR);

@@ -52,5 +52,5 @@ bool room_privilege_may_set_role(struct room_privilege by, struct room_privilege
 bool room_privilege_may_invite(struct room_privilege by, const Store__RoomConfig *config);
 bool room_privilege_may_set_subject(struct room_privilege by, const Store__RoomConfig *config);
 /* Whether a private message may be sent. */
-bool room_privilege_may_whisper(struct room_privilege by, struct room_privilege to,
-                                const Store__RoomConfig *config);
+bool room_privilege_may_send_private(struct room_privilege by, struct room_privilege to,
+                                     const Store__RoomConfig *config);

@@ -96,7 +96,7 @@ static size_t federated_find_history(struct apply *a, const struct apply_roomrow
 /* XEP-0045, 7.1: sends the occupants' presence, the self-presence, the history and the subject,
  * in that order. */
 static void federated_welcome(struct apply *a, const struct apply_roomrow *room,
-                              struct apply_roomrow_list inside, Peering__RoomUpdate *entered)
+                              struct apply_roomrow_list occupants, Peering__RoomUpdate *entered)
 {
     const Store__RoomOccupantRow *own = entered->event->occupant;
     struct apply_roomrow_list alone = federated_list(a, 1);
@@ -109,9 +109,9 @@ static void federated_welcome(struct apply *a, const struct apply_roomrow *room,
     update.kind = PEERING__ROOM_UPDATE__KIND__PRESENT;
     update.event = &present;
     present.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
-    for (size_t i = 0; i < inside.count; i++) {
-        present.occupant = inside.rows[i];
-        if (strcmp(inside.rows[i]->nick, own->nick) != 0)
+    for (size_t i = 0; i < occupants.count; i++) {
+        present.occupant = occupants.rows[i];
+        if (strcmp(occupants.rows[i]->nick, own->nick) != 0)
             federated_queue(a, &update, alone);
     }
     federated_queue(a, entered, alone);
@@ -133,8 +133,8 @@ static void federated_welcome(struct apply *a, const struct apply_roomrow *room,
 void apply_federated_room_event(struct apply *a, const struct apply_roomrow *room,
                                 Peering__RoomUpdate *update)
 {
-    const struct apply_roomrow_list inside = apply_roomrow_occupants(a, room->name);
-    struct apply_roomrow_list recipients = federated_list(a, inside.count + 1);
+    const struct apply_roomrow_list occupants = apply_roomrow_occupants(a, room->name);
+    struct apply_roomrow_list recipients = federated_list(a, occupants.count + 1);
     const Store__RoomEvent *event = update->event;
     const Store__RoomOccupantRow *subject =
         update->kind == PEERING__ROOM_UPDATE__KIND__OCCUPANT ? event->occupant : NULL;
@@ -142,14 +142,14 @@ void apply_federated_room_event(struct apply *a, const struct apply_roomrow *roo
     const bool is_leaving = subject && event->cause >= STORE__ROOM_EVENT__CAUSE__LEFT;
 
     /* The others see no change while another session holds the nick. */
-    for (size_t i = 0; i < inside.count && !(is_leaving && event->is_shared); i++)
-        if (!is_entering || strcmp(inside.rows[i]->address, subject->address) != 0)
-            federated_add(a, &recipients, inside.rows[i]);
+    for (size_t i = 0; i < occupants.count && !(is_leaving && event->is_shared); i++)
+        if (!is_entering || strcmp(occupants.rows[i]->address, subject->address) != 0)
+            federated_add(a, &recipients, occupants.rows[i]);
     if (is_leaving)
         federated_add(a, &recipients, subject);
     federated_queue(a, update, recipients);
     if (is_entering && subject->peer == ROUTING_FEDERATION)
-        federated_welcome(a, room, inside, update);
+        federated_welcome(a, room, occupants, update);
 }
 
 static bool federated_is_meant(const Store__RoomOccupantRow *occupant,
@@ -167,12 +167,12 @@ static bool federated_is_meant(const Store__RoomOccupantRow *occupant,
 
 void apply_federated_room_message(struct apply *a, Peering__RoomUpdate *update)
 {
-    const struct apply_roomrow_list inside =
+    const struct apply_roomrow_list occupants =
         apply_roomrow_occupants(a, span_text(update->room));
-    struct apply_roomrow_list recipients = federated_list(a, inside.count + 1);
+    struct apply_roomrow_list recipients = federated_list(a, occupants.count + 1);
 
-    for (size_t i = 0; i < inside.count; i++)
-        if (federated_is_meant(inside.rows[i], update->stanza))
-            federated_add(a, &recipients, inside.rows[i]);
+    for (size_t i = 0; i < occupants.count; i++)
+        if (federated_is_meant(occupants.rows[i], update->stanza))
+            federated_add(a, &recipients, occupants.rows[i]);
     federated_queue(a, update, recipients);
 }

@@ -16,7 +16,8 @@ enum { ROOMHOST_HISTORY = 50 }; /* messages that a new mirror begins with */
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
-static void roomhost_stand_in(struct apply *a, const char *address, ProtobufCBinaryData id)
+static void roomhost_use_remote_session(struct apply *a, const char *address,
+                                        ProtobufCBinaryData id)
 {
     const struct span full = span_text(address), bare = apply_bare(full);
 
@@ -29,14 +30,14 @@ static void roomhost_stand_in(struct apply *a, const char *address, ProtobufCBin
 
 void apply_roomhost_act_for(struct apply *a, struct span room, const char *address)
 {
-    const struct apply_roomrow_list inside = apply_roomrow_occupants(a, room);
+    const struct apply_roomrow_list occupants = apply_roomrow_occupants(a, room);
     ProtobufCBinaryData id = {KEYSPACE_SESSION_SIZE,
                               arena_zeroed(a->arena, KEYSPACE_SESSION_SIZE)};
 
-    for (size_t i = 0; i < inside.count; i++)
-        if (strcmp(inside.rows[i]->address, address) == 0)
-            id = inside.rows[i]->session_id;
-    roomhost_stand_in(a, address, id);
+    for (size_t i = 0; i < occupants.count; i++)
+        if (strcmp(occupants.rows[i]->address, address) == 0)
+            id = occupants.rows[i]->session_id;
+    roomhost_use_remote_session(a, address, id);
 }
 
 static void roomhost_enter(struct apply *a, const Peering__RoomRequest *request,
@@ -59,8 +60,8 @@ static void roomhost_enter(struct apply *a, const Peering__RoomRequest *request,
     apply_occupant_enter(a, &enter);
 }
 
-static void roomhost_say(struct apply *a, const Peering__RoomRequest *request,
-                         const Store__PeerLimits *limits, const char *refusal)
+static void roomhost_send(struct apply *a, const Peering__RoomRequest *request,
+                          const Store__PeerLimits *limits, const char *refusal)
 {
     Store__MessagePut put = apply_outbox_put(request->stanza);
     Store__Origin origin = STORE__ORIGIN__INIT;
@@ -106,11 +107,11 @@ void apply_roomhost_request(struct apply *a, const Peering__RoomRequest *request
         apply_refuse(a, APPLY_INBOUND_NOT_HOME);
         return;
     }
-    roomhost_stand_in(a, request->from, request->session_id);
+    roomhost_use_remote_session(a, request->from, request->session_id);
     leave.room = request->room;
     leave.body = request->body;
     if (request->stanza)
-        roomhost_say(a, request, limits, refusal);
+        roomhost_send(a, request, limits, refusal);
     else if (refusal)
         apply_refuse(a, refusal);
     else if (request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
@@ -183,7 +184,7 @@ static void roomhost_send_history(struct apply *a, const struct apply_roomrow *r
 static void roomhost_open_mirror(struct apply *a, const struct apply_roomrow *room,
                                  uint64_t peer)
 {
-    const struct apply_roomrow_list inside = apply_roomrow_occupants(a, room->name);
+    const struct apply_roomrow_list occupants = apply_roomrow_occupants(a, room->name);
     Peering__RoomUpdate update =
         roomhost_update(a, room->name, PEERING__ROOM_UPDATE__KIND__OPEN);
     Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
@@ -196,8 +197,8 @@ static void roomhost_open_mirror(struct apply *a, const struct apply_roomrow *ro
     (void)apply_outbox_add(a, peer, &update);
     update = roomhost_update(a, room->name, PEERING__ROOM_UPDATE__KIND__PRESENT);
     update.event = &event;
-    for (size_t i = 0; i < inside.count; i++) {
-        event.occupant = inside.rows[i];
+    for (size_t i = 0; i < occupants.count; i++) {
+        event.occupant = occupants.rows[i];
         if (event.occupant->peer != peer)
             (void)apply_outbox_add(a, peer, &update);
     }

@@ -44,14 +44,14 @@ bool apply_roommirror_enter(struct apply *a, const Store__RoomEnter *c)
     Peering__RoomRequest request =
         mirror_request(a, PEERING__ROOM_REQUEST__KIND__ENTER, span_text(c->room), a->session);
     const Store__PeerRow *peer = apply_outbox_peer(a, host);
-    const bool is_inside = apply_roomrow_occupant(a, span_text(c->room), request.session_id);
+    const bool is_occupant = apply_roomrow_occupant(a, span_text(c->room), request.session_id);
     request.nick = c->nick;
     request.body = c->body;
     request.password = c->password;
     request.is_joining = c->is_joining;
     request.history = c->history;
     apply_homes_introduce(a, host, span_text(a->session->user));
-    if (!peer || (!peer->is_up && !is_inside) || !apply_outbox_add(a, host, &request))
+    if (!peer || (!peer->is_up && !is_occupant) || !apply_outbox_add(a, host, &request))
         apply_refuse(a, "host-unreachable");
     return true;
 }
@@ -70,7 +70,7 @@ bool apply_roommirror_leave(struct apply *a, struct span room, const Store__Sess
     return true;
 }
 
-bool apply_roommirror_say(struct apply *a, const Store__MessagePut *c)
+bool apply_roommirror_send(struct apply *a, const Store__MessagePut *c)
 {
     const uint64_t host = mirror_host(a, span_text(c->room));
     Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
@@ -96,12 +96,12 @@ bool apply_roommirror_say(struct apply *a, const Store__MessagePut *c)
 /* Removes the occupants from a peer, or all. */
 static void mirror_evict(struct apply *a, struct apply_roomrow *room, uint64_t only_peer)
 {
-    const struct apply_roomrow_list inside = apply_roomrow_occupants(a, room->name);
+    const struct apply_roomrow_list occupants = apply_roomrow_occupants(a, room->name);
     Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
 
     event.cause = STORE__ROOM_EVENT__CAUSE__ENDED;
-    for (size_t i = 0; i < inside.count; i++) {
-        Store__RoomOccupantRow *row = inside.rows[i];
+    for (size_t i = 0; i < occupants.count; i++) {
+        Store__RoomOccupantRow *row = occupants.rows[i];
         if (only_peer && row->peer != only_peer)
             continue;
         if (only_peer || apply_is_local(a, span_text(row->address)))
@@ -211,7 +211,7 @@ static void mirror_occupant(struct apply *a, struct apply_roomrow *room,
     apply_roomrow_put(a, room);
     event.occupant = &row;
     if (!is_silent)
-        apply_occupant_tell(a, room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
+        apply_occupant_notify(a, room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
 }
 
 static void mirror_event(struct apply *a, struct apply_roomrow *room,
@@ -229,7 +229,7 @@ static void mirror_event(struct apply *a, struct apply_roomrow *room,
     }
     if (update->kind > PEERING__ROOM_UPDATE__KIND__OCCUPANT &&
         update->kind <= PEERING__ROOM_UPDATE__KIND__AFFILIATED)
-        apply_occupant_tell(
+        apply_occupant_notify(
             a, room,
             (Store__FeedRow__Kind)(STORE__FEED_ROW__KIND__ROOM_OCCUPANT +
                                    (update->kind - PEERING__ROOM_UPDATE__KIND__OCCUPANT)),

@@ -14,7 +14,7 @@
 bool apply_roommirror_enter(struct apply *a, const Store__RoomEnter *c);
 bool apply_roommirror_leave(struct apply *a, struct span room, const Store__SessionRow *session,
                             ProtobufCBinaryData body);
-bool apply_roommirror_say(struct apply *a, const Store__MessagePut *c);
+bool apply_roommirror_send(struct apply *a, const Store__MessagePut *c);
 
 /* An update from the peer a->peer. */
 void apply_roommirror_update(struct apply *a, const Peering__RoomUpdate *update);

@@ -253,7 +253,7 @@ static void item_count(struct apply *a, const struct item_change *change, int no
 }
 
 /* Adds the feed row for a notification, unless the step is silent. */
-static void item_tell(struct apply *a, const struct item_change *change)
+static void item_notify(struct apply *a, const struct item_change *change)
 {
     Store__FeedRow row = STORE__FEED_ROW__INIT;
 
@@ -346,7 +346,7 @@ static void item_publish(struct apply *a, const struct item_change *change)
     change->node->size += row.payload.len;
     item_count(a, change, 0, (int64_t)row.payload.len);
     item_make_room(a, change);
-    item_tell(a, change);
+    item_notify(a, change);
 }
 
 static void item_purge(struct apply *a, const struct item_change *change)
@@ -373,7 +373,7 @@ static void item_delete_node(struct apply *a, const struct item_change *change)
     apply_delete(a, KEYSPACE_ITEMS);
     item_count(a, change, -1, 0);
     if (!is_quiet)
-        item_tell(a, change);
+        item_notify(a, change);
 }
 
 static void item_step(struct apply *a, struct item_change *change)
@@ -390,19 +390,19 @@ static void item_step(struct apply *a, struct item_change *change)
     case STORE__ITEM_STEP__KIND__RETRACT:
         item_drop_id(a, change);
         if (s->is_told || !change->node->options->is_retract_quiet)
-            item_tell(a, change);
+            item_notify(a, change);
         break;
     case STORE__ITEM_STEP__KIND__PURGE:
         item_purge(a, change);
         if (!change->node->options->is_retract_quiet)
-            item_tell(a, change);
+            item_notify(a, change);
         break;
     case STORE__ITEM_STEP__KIND__CONFIGURE:
         if (s->options)
             item_set_options(change->node->options, s->options);
         item_make_room(a, change);
         if (change->node->options->is_configure_told)
-            item_tell(a, change);
+            item_notify(a, change);
         break;
     case STORE__ITEM_STEP__KIND__DELETE:
         item_delete_node(a, change);

@@ -37,7 +37,7 @@ static void policy_key(struct apply *a, struct span user)
     keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, user);
 }
 
-static void policy_say(struct apply *a, struct span user, Store__ArchivePolicy *policy)
+static void policy_store(struct apply *a, struct span user, Store__ArchivePolicy *policy)
 {
     Store__CountersRow *counters = apply_counters(a, user);
     counters->policy = policy;
@@ -61,7 +61,7 @@ void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c)
     /* A user who returns to the standard policy is indexed too: the archive may still have
      * messages that the general trim has passed. */
     for (size_t i = 0; i < c->n_users; i++)
-        policy_say(a, span_text(c->users[i]), c->policy);
+        policy_store(a, span_text(c->users[i]), c->policy);
     for (size_t i = 0; i < c->n_teams; i++) {
         Store__TeamRow *row = apply_team(a, c->teams[i]);
         if (!row)
@@ -75,7 +75,7 @@ void apply_policy_mark(struct apply *a, struct span user)
 {
     static const Store__ArchivePolicy standard = STORE__ARCHIVE_POLICY__INIT;
     if (!apply_counters(a, user)->policy)
-        policy_say(a, user, (Store__ArchivePolicy *)(uintptr_t)&standard);
+        policy_store(a, user, (Store__ArchivePolicy *)(uintptr_t)&standard);
 }
 
 Store__ArchivePolicy__Kind apply_policy_of(struct apply *a, struct span user)

@@ -49,7 +49,7 @@ static void service_cluster_look_due(struct wheel_timer *timer, void *arg)
     const size_t count = nodeview_live(&c->view, nodes);
     const Store__NodeRow *self = nodeview_find(&c->view, c->self);
     const uint64_t life =
-        livelink_life(&c->live, own.epoch, own.leader_id, self ? self->epoch : 0);
+        livelink_incarnation(&c->live, own.epoch, own.leader_id, self ? self->epoch : 0);
     livemesh_set_nodes(livelink_mesh(&c->live), life, nodes, count, now_ms);
     leases_look(&c->leases, &c->view, *c->links, &c->group, c->replica, now_ms);
     own.reached_count = nodeview_reached(&c->view, own.reached);
@@ -72,7 +72,7 @@ static void service_cluster_heard(struct service_cluster *c, uint64_t from, stru
     nodeview_report(&c->view, from, &report, 0, now_ms);
     livemesh_heard_reached(livelink_mesh(&c->live), from, report.reached, report.reached_count,
                            now_ms);
-    if (leases_heard(&c->leases, from, &report, c->commit_index, now_ms))
+    if (leases_received(&c->leases, from, &report, c->commit_index, now_ms))
         service_cluster_hurry(c);
 }
 

@@ -204,12 +204,12 @@ bool __wrap_live_session_is_older(const struct live_session *l, uint64_t epoch,
                                             : __real_live_session_is_older(l, epoch, version);
 }
 
-void __real_live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms);
-void __wrap_live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms);
-void __wrap_live_send_tell_all(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms)
+void __real_live_send_all_sessions(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms);
+void __wrap_live_send_all_sessions(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms);
+void __wrap_live_send_all_sessions(struct im_worker *w, uint64_t to, uint64_t orphans_since_ms)
 {
     if (alive != SERVICE_MUTANT_SHORT_COPY || to != 0)
-        __real_live_send_tell_all(w, to, orphans_since_ms);
+        __real_live_send_all_sessions(w, to, orphans_since_ms);
 }
 
 bool __real_order_barrier_holds(struct order_barrier_wait *wait,

@@ -133,7 +133,7 @@ static void peer_lost(uint64_t node, bool is_refused, void *arg)
 static void peer_said(uint64_t from, struct span message, void *arg)
 {
     if (!service_mutant_silences(from, message))
-        im_peer_said(((struct service_node *)arg)->im, from, message);
+        im_peer_received(((struct service_node *)arg)->im, from, message);
 }
 
 static void node_settings(struct im_settings *settings, void *arg)

@@ -51,7 +51,7 @@ struct replica {
     struct loop_call *first, **last;
     size_t count;
     struct inquiry *inquiries;
-    struct sim_clock_event hop, tell_all;
+    struct sim_clock_event hop, notify_all;
     struct sim_clock_event refusal; /* of a mutant */
     uint64_t hung_until_us;         /* at most */
     bool may_hang, is_closed;
@@ -161,11 +161,11 @@ int replica_propose(struct replica *r, struct proposal *p)
     return 0;
 }
 
-void replica_say(struct replica *r, const Store__Command *command)
+void replica_append(struct replica *r, const Store__Command *command)
 {
     struct proposal p = {0};
     proposal_fill(&p, command);
-    replicator_say(sim_node_replicator(r->node), strbuf_span(&p.command));
+    replicator_append_unowned(sim_node_replicator(r->node), strbuf_span(&p.command));
     proposal_release(&p);
 }
 
@@ -281,17 +281,17 @@ static void tell_all_happens(struct sim_clock_event *event, void *arg)
 {
     (void)event;
     const struct replica *r = arg;
-    (void)commit_watch_tell(&r->listeners, replica_applied(r), NULL);
+    (void)commit_watch_notify(&r->listeners, replica_applied(r), NULL);
 }
 
 void service_replica_applied(struct replica *r, uint64_t index)
 {
     const struct replicator *replicator = sim_node_replicator(r->node);
     if (!r->is_closed &&
-        !commit_watch_tell(&r->listeners, index,
-                           replicator ? replicator_news(replicator) : NULL) &&
-        !r->tell_all.place)
-        sim_clock_set(r->clock, &r->tell_all,
+        !commit_watch_notify(&r->listeners, index,
+                             replicator ? replicator_news(replicator) : NULL) &&
+        !r->notify_all.place)
+        sim_clock_set(r->clock, &r->notify_all,
                       r->clock->now_us + (uint64_t)COMMIT_WATCH_DELAY_MS * SIM_CLOCK_MS);
 }
 
@@ -307,7 +307,7 @@ struct replica *service_replica_new(struct sim_node *node, struct sim_clock *clo
     r->may_hang = may_hang;
     r->hop = (struct sim_clock_event){.happens = hop_happens, .arg = r};
     r->refusal = (struct sim_clock_event){.happens = refusal_happens, .arg = r};
-    r->tell_all = (struct sim_clock_event){.happens = tell_all_happens, .arg = r};
+    r->notify_all = (struct sim_clock_event){.happens = tell_all_happens, .arg = r};
     prng_seed(&r->prng, seed);
     return r;
 }
@@ -317,7 +317,7 @@ void service_replica_close(struct replica *r)
     r->is_closed = true;
     sim_clock_cancel(r->clock, &r->hop);
     sim_clock_cancel(r->clock, &r->refusal);
-    sim_clock_cancel(r->clock, &r->tell_all);
+    sim_clock_cancel(r->clock, &r->notify_all);
     for (struct loop_call *e = r->first; e; e = e->next)
         pending_call_answer(e, ERR_CLOSED);
     for (struct inquiry *q = r->inquiries, *next = NULL; q; q = next) {
@@ -335,7 +335,7 @@ void service_replica_free(struct replica *r)
         pending_call_free(e);
     }
     sim_clock_cancel(r->clock, &r->hop);
-    sim_clock_cancel(r->clock, &r->tell_all);
+    sim_clock_cancel(r->clock, &r->notify_all);
     commit_watch_done(&r->listeners);
     free(r);
 }

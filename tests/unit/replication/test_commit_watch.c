@@ -60,9 +60,9 @@ static void chat_wakes_only_the_shards_of_local_users(void **state)
         commit_interest_set(&watch->interest, hash, true);
         if (rows[i].wants_all)
             commit_interest_set_all(&watch->interest, true);
-        if (commit_watch_tell(watch, i + 1, &news) != rows[i].is_woken)
+        if (commit_watch_notify(watch, i + 1, &news) != rows[i].is_woken)
             fail_msg("%s", rows[i].name);
-        assert_true(commit_watch_tell(watch, i + 1, NULL));
+        assert_true(commit_watch_notify(watch, i + 1, NULL));
         commit_watch_done(watch);
         free(watch);
     }

@@ -100,7 +100,7 @@ static int recover(const struct world *w, struct recovery_report *ret_report,
     int rc = recovery_open(&w->config, &r, why);
     if (rc < 0)
         return rc;
-    recovery_tell(r, ret_report);
+    recovery_describe(r, ret_report);
     assert_string_equal(ret_report->domain, "demo.example");
     assert_int_equal(ret_report->lost_count, OTHERS);
     assert_string_equal(ret_report->lost[0], "n2");
@@ -172,7 +172,7 @@ static void looking_changes_nothing(void **state)
     world_open(&w, 1, false);
     for (int i = 0; i < 2; i++) {
         assert_int_equal(recovery_open(&w.config, &r, &why), 0);
-        recovery_tell(r, &report);
+        recovery_describe(r, &report);
         assert_int_equal(report.last_index, w.last_index);
         recovery_close(r);
     }

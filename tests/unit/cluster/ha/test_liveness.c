@@ -11,7 +11,7 @@ enum { SELF = 1, START_MS = 100000, STEP_MS = 500, COMMIT = 1000 };
 struct phase {
     uint64_t from_ms;
     bool is_silent;    /* no report */
-    uint64_t still_ms; /* of its stillest thread */
+    uint64_t stall_ms; /* of its stillest thread */
     bool is_slow;      /* it applies nothing any more */
     bool is_unlinked;  /* our link to it is down */
     bool is_refused;   /* and nobody listens there, as we see it */
@@ -65,8 +65,8 @@ static const struct story stories[] = {
       {10000, .is_unlinked = true, .is_refused = true, .is_calling = true, .is_missed = true}},
      0,
      0},
-    {"a thread hangs", false, {{.from_ms = 0}, {10000, .still_ms = 5000}}, 13500, 0},
-    {"a thread is only busy", false, {{.from_ms = 0}, {10000, .still_ms = 4000}}, 0, 0},
+    {"a thread hangs", false, {{.from_ms = 0}, {10000, .stall_ms = 5000}}, 13500, 0},
+    {"a thread is only busy", false, {{.from_ms = 0}, {10000, .stall_ms = 4000}}, 0, 0},
     {"it applies nothing", false, {{.from_ms = 0}, {10000, .is_slow = true}}, 19000, 0},
     {"it applies late, not too late",
      false,
@@ -109,7 +109,7 @@ static const struct story stories[] = {
      0},
     {"back after a cut", true, {{0, CUT}, {.from_ms = 10000}}, 0, 11000},
     {"back, and away again", true, {{0, CUT}, {.from_ms = 10000}, {10400, CUT}}, 0, 0},
-    {"back, and its thread still hangs", true, {{0, CUT}, {10000, .still_ms = 5000}}, 0, 0},
+    {"back, and its thread still hangs", true, {{0, CUT}, {10000, .stall_ms = 5000}}, 0, 0},
     {"back in another life, which tells the log itself",
      true,
      {{0, CUT}, {10000, .is_reborn = true}},
@@ -122,15 +122,15 @@ static void story_report(struct liveness *l, const struct phase *p, uint64_t now
 {
     const uint64_t commit = COMMIT + now_ms;
     const uint64_t gone[] = {3};
-    const struct liveness_told self = {.epoch = 1, .applied_index = commit};
-    const struct liveness_told second = {
+    const struct liveness_node_report self = {.epoch = 1, .applied_index = commit};
+    const struct liveness_node_report second = {
         .epoch = 1, .applied_index = commit, .gone = gone, .gone_count = p->is_missed};
     *applied = p->is_slow ? *applied : commit;
-    const struct liveness_told third = {.epoch = p->is_unborn   ? 0
-                                                 : p->is_reborn ? 2
-                                                                : 1,
-                                        .applied_index = *applied,
-                                        .still_ms = p->still_ms};
+    const struct liveness_node_report third = {.epoch = p->is_unborn   ? 0
+                                                        : p->is_reborn ? 2
+                                                                       : 1,
+                                               .applied_index = *applied,
+                                               .stall_ms = p->stall_ms};
     (void)liveness_report(l, SELF, &self, commit, now_ms);
     (void)liveness_report(l, 2, &second, commit, now_ms);
     if (!p->is_silent)
@@ -199,7 +199,7 @@ static void two_are_killed_at_once(void **state)
                                     {.id = 5, .epoch = 1, .is_linked = true},
                                     {.id = 6, .epoch = 0}, /* never up */
                                     {.id = 7, .epoch = 1, .is_removed = true}};
-    struct liveness_told told = {.epoch = 1};
+    struct liveness_node_report told = {.epoch = 1};
     assert_int_equal(liveness_judge(&l, nodes, 7, SELF, 1, START_MS, verdicts), 0);
     for (uint64_t id = 1; id <= 5; id++)
         (void)liveness_report(&l, id, &told, 0, START_MS);
@@ -230,7 +230,7 @@ static void who_has_slept_gives_time(void **state)
     struct liveness_verdict verdicts[LIVENESS_NODES_MAX];
     const struct liveness_node nodes[] = {{.id = SELF, .epoch = 1},
                                           {.id = 2, .epoch = 1, .is_linked = true}};
-    const struct liveness_told told = {.epoch = 1};
+    const struct liveness_node_report told = {.epoch = 1};
     (void)liveness_report(&l, 2, &told, 0, START_MS);
     assert_int_equal(liveness_judge(&l, nodes, 2, SELF, 1, START_MS, verdicts), 0);
     const uint64_t awake_ms = START_MS + 3600000;
@@ -263,7 +263,7 @@ static void who_left_is_forgotten(void **state)
     (void)state;
     struct liveness l = {.count = 0};
     struct liveness_verdict verdicts[LIVENESS_NODES_MAX];
-    const struct liveness_told told = {.epoch = 1};
+    const struct liveness_node_report told = {.epoch = 1};
     for (uint64_t id = 2; id < 3ULL * LIVENESS_NODES_MAX; id++) {
         const struct liveness_node nodes[] = {{.id = SELF, .epoch = 1}, {.id = id, .epoch = 1}};
         (void)liveness_report(&l, id, &told, 0, START_MS);
@@ -279,7 +279,7 @@ static void lateness_is_told(void **state)
 {
     (void)state;
     struct liveness l = {.count = 0};
-    struct liveness_told told = {.epoch = 1, .applied_index = 10};
+    struct liveness_node_report told = {.epoch = 1, .applied_index = 10};
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS), 0);
     (void)liveness_report(&l, SELF, &told, 20, START_MS);
     assert_int_equal(liveness_late_ms(&l, SELF, START_MS + STEP_MS), 0);

@@ -21,7 +21,7 @@ static void what_was_told_is_heard(void **state)
                                         .check_hash = UINT64_MAX,
                                         .reached = {UINT64_MAX, 5},
                                         .reached_count = 2,
-                                        .still_ms = 2000,
+                                        .stall_ms = 2000,
                                         .gone = {5, 6},
                                         .gone_count = 2,
                                         .version = "1.2",
@@ -31,7 +31,7 @@ static void what_was_told_is_heard(void **state)
     assert_int_equal(nodereport_unpack(strbuf_span(&bytes), &heard, &now_us), 0);
     assert_true(heard.applied_index == 7 && heard.epoch == 3 && heard.is_ready);
     assert_true(heard.disk_free == 1ULL << 40 && heard.check_hash == UINT64_MAX);
-    assert_true(heard.still_ms == 2000 && heard.gone_count == 2 && heard.gone[1] == 6);
+    assert_true(heard.stall_ms == 2000 && heard.gone_count == 2 && heard.gone[1] == 6);
     assert_string_equal(heard.version, "1.2");
     assert_string_equal(heard.trouble, "the disk is full");
     assert_true(heard.reached_count == 2 && heard.reached[0] == UINT64_MAX);

@@ -428,14 +428,14 @@ static void a_life_has_a_number(void **state)
     (void)state;
     struct livelink l = {.life = 0};
     for (size_t i = 1; i < LIVELINK_LONE_LOOKS; i++)
-        assert_int_equal(livelink_life(&l, 0, 0, 4), 0);
-    assert_int_equal(livelink_life(&l, 0, 9, 4), 0); /* a leader: it is about to tell */
+        assert_int_equal(livelink_incarnation(&l, 0, 0, 4), 0);
+    assert_int_equal(livelink_incarnation(&l, 0, 9, 4), 0); /* a leader: it is about to tell */
     for (size_t i = 1; i < LIVELINK_LONE_LOOKS; i++)
-        assert_int_equal(livelink_life(&l, 0, 0, 4), 0);
-    assert_int_equal(livelink_life(&l, 0, 0, 4), 5);
-    assert_int_equal(livelink_life(&l, 0, 9, 4), 5);
-    assert_int_equal(livelink_life(&l, 5, 9, 5), 5);
-    assert_int_equal(livelink_life(&l, 6, 9, 6), 6);
+        assert_int_equal(livelink_incarnation(&l, 0, 0, 4), 0);
+    assert_int_equal(livelink_incarnation(&l, 0, 0, 4), 5);
+    assert_int_equal(livelink_incarnation(&l, 0, 9, 4), 5);
+    assert_int_equal(livelink_incarnation(&l, 5, 9, 5), 5);
+    assert_int_equal(livelink_incarnation(&l, 6, 9, 6), 6);
 }
 
 int main(void)

@@ -134,7 +134,7 @@ static void so_much_may_wait(void **state)
 
 struct heard_case {
     const char *name;
-    struct livestream_heard before;
+    struct livestream_receiver before;
     uint64_t epoch, run, position;
     enum livestream_news want;
     uint64_t position_after;
@@ -159,12 +159,12 @@ static const struct heard_case cases[] = {
 static void hearing(void **state)
 {
     const struct heard_case *c = *state;
-    struct livestream_heard h = c->before;
+    struct livestream_receiver h = c->before;
     const struct liveframe frame = {.epoch = c->epoch,
                                     .run = c->run,
                                     .position = c->position,
                                     .messages = SPAN("0123456789")};
-    assert_int_equal(livestream_hear(&h, &frame), c->want);
+    assert_int_equal(livestream_receive(&h, &frame), c->want);
     assert_int_equal(h.is_lost, c->want == LIVESTREAM_LOST);
     if (!h.is_lost)
         assert_int_equal(h.position, c->position_after);

@@ -112,7 +112,7 @@ static void who_missed_the_copy_gets_the_message(void **state)
 enum { IS_ANSWERED = 1, IS_DETACHED = 2 };
 
 /* What Bob's node knows the log knows, and Alice. */
-static void tell_all(struct test *t)
+static void notify_all(struct test *t)
 {
     struct im_worker *w = session_worker(t->b.session);
     const size_t pending = w->pending;
@@ -136,7 +136,7 @@ static void miss_an_older_message(struct test *t, unsigned how)
     const uint64_t h = t->b.seqs[t->b.count - 1];
     if (how & IS_ANSWERED)
         assert_int_equal(session_acked(t->b.session, (uint32_t)h), 0);
-    tell_all(t);
+    notify_all(t);
     if (how & IS_DETACHED)
         session_detach(t->b.session);
     imclient_say(&t->carol, BOB, "older");
@@ -148,7 +148,7 @@ static void miss_an_older_message(struct test *t, unsigned how)
     const uint64_t other_h = t->b3.seqs[t->b3.count - 1];
     assert_int_equal(session_acked(t->b3.session, (uint32_t)other_h), 0);
     IMWORLD_UNTIL(&t->c.nodes[N1], inbox_count(t, BOB) == 0);
-    tell_all(t);
+    notify_all(t);
     imcluster_kill(&t->c, N2);
     imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)h);
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);
@@ -326,7 +326,7 @@ static void a_copy_that_comes_late_is_dropped(void **state)
     make_copy(t, &note);
     imclient_say(&t->a, BOB, "m");
     imclient_await(&t->b, "M " ALICE "/x m");
-    im_peer_said(t->c.nodes[N2].im, t->c.nodes[N1].node_id, strbuf_span(&note));
+    im_peer_received(t->c.nodes[N2].im, t->c.nodes[N1].node_id, strbuf_span(&note));
     imclient_say(&t->a, BOB, "next");
     imclient_await(&t->b, "M " ALICE "/x next");
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
@@ -352,7 +352,7 @@ static void a_copy_of_an_ended_session_is_dropped(void **state)
     imclient_await(&t->b, "M " ALICE "/x m");
     session_close(t->a.session);
     IMWORLD_UNTIL(&t->c.nodes[N1], !is_in_log(t, t->a.id));
-    im_peer_said(t->c.nodes[N2].im, t->c.nodes[N1].node_id, strbuf_span(&note));
+    im_peer_received(t->c.nodes[N2].im, t->c.nodes[N1].node_id, strbuf_span(&note));
     imcluster_sign_in(&t->c, &t->a2, N1, "alice", "z");
     imclient_say(&t->a2, BOB, "next");
     imclient_await(&t->b, "M " ALICE "/z next");

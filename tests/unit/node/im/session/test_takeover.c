@@ -298,7 +298,7 @@ static void what_waits_to_be_heard_counts(void **state)
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
     imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
     make_note(t, 7, (struct live_session_after){.n = t->b.session->inbound.last_n + 1}, &note);
-    im_peer_said(t->c.nodes[N3].im, t->c.nodes[N2].node_id, strbuf_span(&note));
+    im_peer_received(t->c.nodes[N3].im, t->c.nodes[N2].node_id, strbuf_span(&note));
     imcluster_kill(&t->c, N2);
     resume_at_n3(t);
     assert_int_equal(t->b2.session->live.shown->priority, 7);
@@ -316,11 +316,11 @@ static void hear_late_words(struct test *t, int node)
     make_note(t, -1, (struct live_session_after){0}, &end);
     imcluster_kill(&t->c, N2);
     resume_at_n3(t);
-    im_peer_said(t->c.nodes[node].im, t->c.nodes[N2].node_id, strbuf_span(&note));
+    im_peer_received(t->c.nodes[node].im, t->c.nodes[N2].node_id, strbuf_span(&note));
     imclient_await(&t->a, "P " BOB "/y available 7");
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b2.session->live.shown->priority == 7);
     /* That it has let go of the session is nothing that the client has said. */
-    im_peer_said(t->c.nodes[node].im, t->c.nodes[N2].node_id, strbuf_span(&end));
+    im_peer_received(t->c.nodes[node].im, t->c.nodes[N2].node_id, strbuf_span(&end));
     imclient_show(&t->b2, PRESENCE_AVAILABLE, 7, NULL); /* again: nobody has acknowledged it */
     imclient_show(&t->b2, PRESENCE_AVAILABLE, 8, NULL);
     imclient_await(&t->a, "P " BOB "/y available 8");
@@ -380,7 +380,7 @@ static void what_it_gets_again_it_gets_once(void **state)
     make_note(t, 7, (struct live_session_after){0}, &note);
     imcluster_kill(&t->c, N2);
     const struct session *s = resume_in_vain(&t->b3, &t->c.nodes[N3], &t->b);
-    im_peer_said(t->c.nodes[N3].im, t->c.nodes[N2].node_id, strbuf_span(&note));
+    im_peer_received(t->c.nodes[N3].im, t->c.nodes[N2].node_id, strbuf_span(&note));
     IMWORLD_UNTIL(&t->c.nodes[N3], s->live.is_available);
     imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, 0);
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);

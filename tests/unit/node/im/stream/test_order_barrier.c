@@ -222,7 +222,7 @@ static void news_do_not_lead_past_a_live_stanza(void **state)
                                                    .body = SPAN("live")});
     live_session_pack_packet(&t->b.session->live, p, PACKET_WRAP_NONE, next, &said);
     packet_unref(p);
-    im_peer_said(w->im, 1, strbuf_span(&said));
+    im_peer_received(w->im, 1, strbuf_span(&said));
     turn_alone(w);
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x live"), 0);
     while (replica_applied(w->replica) < next) {
@@ -233,7 +233,7 @@ static void news_do_not_lead_past_a_live_stanza(void **state)
     imclient_await_stored(&t->a);
     live_session_pack(&t->a2.session->live, NULL,
                       (struct live_session_after){.index = replica_applied(w->replica)}, &news);
-    im_peer_said(w->im, 3, strbuf_span(&news));
+    im_peer_received(w->im, 3, strbuf_span(&news));
     imclient_await(&t->b, "M " ALICE "/x live");
     imclient_await(&t->b, "M " ALICE "/x kept");
 }

@@ -91,7 +91,7 @@ static void question_comes_back(void **state)
     if (t->ver) {
         struct stanza s;
         enum stanza_error_condition condition;
-        struct xml_node *iq = caps_question(&a, &caps, SPAN("d"), SPAN("a@d/r"));
+        struct xml_node *iq = caps_request(&a, &caps, SPAN("d"), SPAN("a@d/r"));
         assert_int_equal(stanza_parse(iq, &s, &condition), 0);
         assert_false(caps_answer(&s, &again, &query)); /* it is none itself */
         xml_node_set(&a, iq, "type", SPAN("result"));

@@ -182,13 +182,13 @@ static void who_whispers(void **state)
 {
     (void)state;
     Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
-    assert_true(room_privilege_may_whisper(right_of("nv"), right_of("np"), &config));
+    assert_true(room_privilege_may_send_private(right_of("nv"), right_of("np"), &config));
     config.private_role = ROOM_PRIVILEGE_PARTICIPANT;
-    assert_false(room_privilege_may_whisper(right_of("nv"), right_of("np"), &config));
-    assert_true(room_privilege_may_whisper(right_of("nv"), right_of("nM"), &config));
-    assert_true(room_privilege_may_whisper(right_of("np"), right_of("nv"), &config));
+    assert_false(room_privilege_may_send_private(right_of("nv"), right_of("np"), &config));
+    assert_true(room_privilege_may_send_private(right_of("nv"), right_of("nM"), &config));
+    assert_true(room_privilege_may_send_private(right_of("np"), right_of("nv"), &config));
     config.is_private_off = true;
-    assert_false(room_privilege_may_whisper(right_of("oM"), right_of("oM"), &config));
+    assert_false(room_privilege_may_send_private(right_of("oM"), right_of("oM"), &config));
 }
 
 int main(void)
