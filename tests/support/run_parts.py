@@ -16,12 +16,12 @@ import xml.etree.ElementTree as ElementTree
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-import cases as tap_cases
+from cases import NEEDS_ALL
+from run_report import Result, by_name, explain, needs_all, summary, write_junit
 
 ROOT = Path(__file__).resolve().parents[2]
 LOGS = ROOT / "build" / "tests"
 CORES = os.cpu_count() or 2
-TAIL_LINES = 40
 FUZZ_WALL_S = 180  # all fuzzers together, with --all
 FUZZ_QUICK_RUNS = 3000  # of each fuzzer by default, from a fixed seed
 BY_NAME = ("desktop", "clean_install", "api_schema", "smack_client")  # scripts that run when they are asked for
@@ -63,23 +63,8 @@ def long_only():
         if line.strip() and not line.startswith("#"):
             name, _, why = line.strip().partition(" ")
             stem, _, case = name.partition(".")
-            found.setdefault(stem, {})[case] = f"{tap_cases.NEEDS_ALL}: {why}"
+            found.setdefault(stem, {})[case] = f"{NEEDS_ALL}: {why}"
     return found
-
-
-class Result:
-    """One test: its name, passed|failed|skipped, and what a reader of a failure needs."""
-
-    def __init__(self, name, state, why="", log=None, again=""):
-        self.name, self.state, self.why, self.log, self.again = name, state, why, log, again
-
-
-def needs_all(name, why):
-    return Result(name, "skipped", f"{tap_cases.NEEDS_ALL}: {why}")
-
-
-def by_name(name, arguments):
-    return Result(name, "skipped", f"{tap_cases.BY_NAME}: ./tests/run {arguments}")
 
 
 def no_such_case(name):
@@ -509,19 +494,6 @@ PARTS = {"unit": part_unit, "sim": part_sim,
          "bench": lambda names, is_fast: part_bench(names)}
 
 
-def explain(result):
-    print(f"\nFAILED {result.name}" + (f": {result.why}" if result.why else ""))
-    if result.log and result.log.exists():
-        lines = result.log.read_text(errors="replace").splitlines()
-        first = next((i for i, line in enumerate(lines) if line.startswith("FAILED: ")), None)
-        shown = lines[first:first + TAIL_LINES] if first is not None else lines[-TAIL_LINES:]
-        shown = [line for line in lines if "-warnings-as-errors]" in line or "[clang-diagnostic-" in line][:TAIL_LINES] or shown
-        print("\n".join("    " + line[:200] for line in shown))
-        print(f"    log:   {result.log.relative_to(ROOT)}")
-    if result.again:
-        print(f"    again: {result.again}")
-
-
 def run_part(part, names, is_fast):
     """Runs one part and prints its line; returns its results."""
     begun, results, told = time.monotonic(), [], set()
@@ -530,27 +502,8 @@ def run_part(part, names, is_fast):
         if result.state == "failed" and result.name not in told:
             told.add(result.name)
             explain(result)
-    count = {s: sum(r.state == s for r in results) for s in ("passed", "failed", "skipped")}
-    text = ", ".join(f"{count[s]} {s}" for s in count if count[s] or s == "passed")
-    kinds = (tap_cases.NEEDS_ALL, tap_cases.BY_NAME)  # junit.xml has each one's full reason
-    reasons = [next((kind for kind in kinds if r.why.startswith(kind)), r.why)
-               for r in results if r.state == "skipped" and r.why]
-    if reasons:
-        text += " (" + "; ".join(f"{reasons.count(why)} {why}" if why in kinds else why
-                                 for why in sorted(set(reasons))) + ")"
-    print(f"{part:10} {text:50} {time.monotonic() - begun:5.0f} s", flush=True)
+    print(f"{part:10} {summary(results):50} {time.monotonic() - begun:5.0f} s", flush=True)
     return results
-
-
-def write_junit(results):
-    suite = ElementTree.Element("testsuite", name="presenced", tests=str(len(results)))
-    for r in results:
-        case = ElementTree.SubElement(suite, "testcase", name=r.name)
-        if r.state != "passed":
-            ElementTree.SubElement(case, "failure" if r.state == "failed" else "skipped",
-                                   message=r.why)
-    ElementTree.ElementTree(suite).write(LOGS / "junit.xml", encoding="utf-8",
-                                         xml_declaration=True)
 
 
 def parse(arguments):
@@ -598,7 +551,7 @@ def main():
     results = []
     for part, names in chosen:
         results += run_part(part, names, is_fast)
-    write_junit(results)
+    write_junit(results, LOGS / "junit.xml")
     count = {s: sum(r.state == s for r in results) for s in ("passed", "failed", "skipped")}
     print("report: build/tests/junit.xml")
     print(f"{count['passed']} passed, {count['failed']} failed, {count['skipped']} skipped")
