@@ -145,6 +145,7 @@ def a_slot_is_for_one_file():
     for node in nodes[1:]:
         answer = request(node, "PUT", put, b"vwxyz", content_type="text/plain")
         expect(answer.status == 409, "taken twice, at", node.name, answer.status)
+        expect(answer.bytes == b"This slot has already been used.\n", answer.bytes)
     expect(request(nodes[0], "GET", get).bytes == b"abcde", "another file")
     wire.leave()
 

@@ -63,11 +63,11 @@ static void put_answer(struct upload_put *p)
 {
     static const struct {
         int rc, status;
-        struct span text;
-    } answers[] = {{0, 201, {"", 0}},
-                   {ERR_EXISTS, 409, {"This slot has already been used.\n", 24}},
-                   {ERR_NO_SPACE, 507, {"Not enough storage space for the file.\n", 37}},
-                   {ERR_STORAGE, 500, {"The file could not be stored.\n", 30}}};
+        const char *text;
+    } answers[] = {{0, 201, ""},
+                   {ERR_EXISTS, 409, "This slot has already been used.\n"},
+                   {ERR_NO_SPACE, 507, "Not enough storage space for the file.\n"},
+                   {ERR_STORAGE, 500, "The file could not be stored.\n"}};
     size_t i = 0;
     while (i < 3 && answers[i].rc != p->rc)
         i++;
@@ -82,7 +82,7 @@ static void put_answer(struct upload_put *p)
         return;
     c2s_unhold(c, C2S_HOLD_FILE);
     c2s_web_file_done(c);
-    upload_reply(x, answers[i].status, answers[i].text);
+    upload_reply(x, answers[i].status, span_text(answers[i].text));
 }
 
 static void put_remove(uv_work_t *work)
