@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Admin API context and helpers for handlers. One method table, {path, types, role, handler},
- * serves every interface.
+/* The context of the cluster's services and of all admin API handlers, and helpers for
+ * handlers. The admin server owns it.
  *
- * Handlers run on the admin loop. They change state only by proposing commands to the replica,
- * read through read.h, hash passwords on the thread pool, and query the node through
- * admin_hooks.h. */
+ * Modules and handlers run on the admin loop. They change state only by proposing commands to
+ * the replica, read through read.h, and hash passwords on the thread pool. */
 #pragma once
 
 #include <stdint.h>
@@ -19,15 +18,15 @@ struct node_config;
 struct pool;
 struct replica;
 
-/* The handlers' context; all borrowed. */
+/* All pointers are borrowed. */
 struct services_context {
     const struct node_config *node;
-    const struct admin_hooks *hooks;
+    const struct admin_hooks *hooks; /* for handlers in admin; opaque in this layer */
     struct replica *replica;
     struct cluster *cluster; /* NULL on a node without links */
     struct pool *pool;
-    struct pool
-        *check_pool;   /* checks wait for other servers; logins must not wait behind them */
+    /* Checks wait for other servers; logins must not wait behind them. */
+    struct pool *check_pool;
     struct loop *loop; /* the admin loop */
     const char *version;
     uint64_t started_ms; /* monoclock */
