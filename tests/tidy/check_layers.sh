@@ -20,12 +20,12 @@ BEGIN {
                 continue
             }
             level++
-            for (i = 1; i <= n; i++) floor[names[i]] = level
+            for (i = 1; i <= n; i++) rank[names[i]] = level
         }
 }
 {
-    file = $0; home = folder_of(file); name = file; sub(/.*\//, "", name)
-    if (home == "") fail(file ": its folder stands on no floor")
+    file = $0; own = folder_of(file); name = file; sub(/.*\//, "", name)
+    if (own == "") fail(file ": its folder is in no layer of floors.txt")
     if (name in seen) fail(file ": " seen[name] " has the same name")
     seen[name] = file
     while ((getline line < file) > 0) {
@@ -33,16 +33,16 @@ BEGIN {
         path = line; sub(/^[^"]*"/, "", path); sub(/".*/, "", path); to = folder_of(path)
         if (index(path, "presenced/") == 1) continue # generated from proto/rpc
         if (to == "") fail(file ": \"" path "\" is not a path from the root")
-        else if (floor[to] > floor[home]) fail(file ": " path " is on a higher floor")
-        else if (floor[to] == floor[home] && to != home) fail(file ": " path " is next door")
+        else if (rank[to] > rank[own]) fail(file ": " path " is in a higher layer")
+        else if (rank[to] == rank[own] && to != own) fail(file ": " path " is in a sibling folder")
         else for (i = 1; i <= rules; i++)
             if (index(file, from[i] "/") == 1 && index(path, hidden[i] "/") == 1)
-                fail(file ": " from[i] " must not know " hidden[i])
+                fail(file ": " from[i] " must not include " hidden[i])
     }
     close(file)
 }
 function folder_of(path,   best, f) {
-    for (f in floor)
+    for (f in rank)
         if (index(path, f "/") == 1 && length(f) > length(best)) best = f
     return best
 }
