@@ -241,7 +241,7 @@ static int peer_run_move(struct cli_command *command)
             cli_output_error(NULL, "%s was not moved: %s", move->user,
                              move->reason[0]
                                  ? move->reason
-                                 : "the peer has not answered yet; the move goes on");
+                                 : "the peer has not answered yet; the move continues");
             return CLI_EXIT_REFUSED;
         }
         (void)poll(NULL, 0, PEER_POLL_MS);
