@@ -366,8 +366,8 @@ FATAL = (("<message<", "not-well-formed"),
 @case
 def s16_odd_stanzas():
     """Missing and doubled parts get their answer, or none, and the stream survives."""
-    server().add_users("odd")  # nobody else sends it anything
-    wire = signed_in(server(), "odd")
+    server().add_users("malformed")  # nobody else sends it anything
+    wire = signed_in(server(), "malformed")
     for text, wanted in ODD:
         wire.send(text)
         came = ([wire.next()] if wanted else []) + sync(wire)
@@ -375,7 +375,7 @@ def s16_odd_stanzas():
                [show(e) for e in came])
     wire.leave()
     for text, wanted in FATAL:
-        wire = signed_in(server(), "odd")
+        wire = signed_in(server(), "malformed")
         wire.send(text)
         refused(wire, wanted)
 
