@@ -17,7 +17,7 @@
 enum {
     CHECKPOINT_CHUNK_MAX = 1 << 20,    /* bytes */
     CHECKPOINT_MANIFEST_MAX = 4 << 20, /* bytes; about 60 per file */
-    CHECKPOINT_FILES_MAX = 1 << 15,    /* 2 TB at the database's file size */
+    CHECKPOINT_FILES_MAX = 1 << 15,    /* a larger database is refused */
     CHECKPOINT_NAME_MAX = 63,
     CHECKPOINT_HASH_SIZE = 32,
 };
