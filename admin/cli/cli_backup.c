@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* presencectl cluster backup, verify and restore. The node sends or receives a checkpoint. The
- * file is encrypted and decrypted here, so the passphrase never leaves this process. */
+#include "admin/cli/cli_backup.h"
+
 #include <stdio.h>
 #include <unistd.h>
 
@@ -11,22 +11,14 @@
 
 #define SERVICE "/presenced.admin.v1.BackupService/"
 
-enum { RESTORE_PIECE = 512 << 10 }; /* bytes; a request is limited to 1 MiB */
-
-static void backup_close(struct cli_backupfile **f)
+void cli_backup_close(struct cli_backupfile **f)
 {
     cli_backupfile_close(*f);
 }
 
 /* ---- Progress and summary ---------------------------------------------------------------- */
 
-struct backup_progress {
-    const char *what;
-    uint64_t done, size; /* bytes */
-    uint64_t shown;      /* last percentage printed, plus 1 */
-};
-
-static void backup_advance(struct backup_progress *p, uint64_t done)
+void cli_backup_advance(struct cli_backup_progress *p, uint64_t done)
 {
     char room[CLI_OUTPUT_CELL];
     p->done = done;
@@ -38,9 +30,8 @@ static void backup_advance(struct backup_progress *p, uint64_t done)
                   cli_output_bytes(room, p->size), percent == 100 ? "\r\033[K" : "");
 }
 
-/* Prints the final line, a summary of the backup. */
-static void backup_print_summary(const struct cli_command *command, const char *what,
-                                 const Presenced__Admin__V1__Backup *backup)
+void cli_backup_print_summary(const struct cli_command *command, const char *what,
+                              const Presenced__Admin__V1__Backup *backup)
 {
     char time[CLI_OUTPUT_CELL], size[CLI_OUTPUT_CELL];
     Presenced__Admin__V1__Backup brief = *backup;
@@ -85,7 +76,7 @@ static int backup_add_about(struct cli_backupfile *file,
 /* Copies one file of the node's checkpoint into the backup. */
 static int backup_add_file(struct cli_command *command, struct cli_backupfile *file,
                            const Presenced__Admin__V1__Backup *backup, uint32_t place,
-                           struct backup_progress *progress)
+                           struct cli_backup_progress *progress)
 {
     int exit_code = CLI_EXIT_OK;
     for (uint64_t offset = 0; offset < backup->file_sizes[place] && exit_code == CLI_EXIT_OK;) {
@@ -102,7 +93,7 @@ static int backup_add_file(struct cli_command *command, struct cli_backupfile *f
             break;
         exit_code = cli_backupfile_add(file, span_of(piece->data.data, piece->data.len), false);
         offset += piece->data.len;
-        backup_advance(progress, progress->done + piece->data.len);
+        cli_backup_advance(progress, progress->done + piece->data.len);
     }
     return exit_code;
 }
@@ -110,7 +101,7 @@ static int backup_add_file(struct cli_command *command, struct cli_backupfile *f
 static int backup_write(struct cli_command *command, struct cli_backupfile *file,
                         const Presenced__Admin__V1__Backup *backup)
 {
-    struct backup_progress progress = {.what = "backup", .size = backup->size};
+    struct cli_backup_progress progress = {.what = "backup", .size = backup->size};
     int exit_code = backup_add_about(file, backup);
     for (uint32_t i = 0; i < backup->n_file_sizes && exit_code == CLI_EXIT_OK; i++)
         exit_code = backup_add_file(command, file, backup, i, &progress);
@@ -122,7 +113,7 @@ static int backup_write(struct cli_command *command, struct cli_backupfile *file
 int cli_backup_make(struct cli_command *command)
 {
     CLEANUP(strbuf_wipe) struct strbuf passphrase = {0};
-    CLEANUP(backup_close) struct cli_backupfile *file = NULL;
+    CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
     uint64_t users = 0;
     int exit_code = cli_backupfile_passphrase(command, &passphrase);
     if (exit_code == CLI_EXIT_OK)
@@ -142,13 +133,13 @@ int cli_backup_make(struct cli_command *command)
     backup->users = users;
     exit_code = backup_write(command, file, backup);
     if (exit_code == CLI_EXIT_OK)
-        backup_print_summary(command, "written", backup);
+        cli_backup_print_summary(command, "written", backup);
     return exit_code;
 }
 
-/* ---- Verify, restore -------------------------------------------------------------------- */
+/* ---- Verify ----------------------------------------------------------------------------- */
 
-static int backup_open(const struct cli_command *command, struct cli_backupfile **ret_file)
+int cli_backup_open(const struct cli_command *command, struct cli_backupfile **ret_file)
 {
     CLEANUP(strbuf_wipe) struct strbuf passphrase = {0};
     const int exit_code = cli_backupfile_passphrase(command, &passphrase);
@@ -157,104 +148,27 @@ static int backup_open(const struct cli_command *command, struct cli_backupfile 
                : exit_code;
 }
 
-/* Reads the whole backup, which verifies it. */
-static int backup_check(struct cli_backupfile *file)
+int cli_backup_check(struct cli_backupfile *file)
 {
-    struct backup_progress progress = {.what = "verify",
-                                       .size = cli_backupfile_about(file)->size};
+    struct cli_backup_progress progress = {.what = "verify",
+                                           .size = cli_backupfile_about(file)->size};
     struct span bytes;
     int exit_code = CLI_EXIT_OK;
     do {
         exit_code = cli_backupfile_next(file, &bytes);
         if (exit_code == CLI_EXIT_OK)
-            backup_advance(&progress, progress.done + bytes.size);
+            cli_backup_advance(&progress, progress.done + bytes.size);
     } while (exit_code == CLI_EXIT_OK && bytes.size > 0);
     return exit_code;
 }
 
 int cli_backup_verify(struct cli_command *command)
 {
-    CLEANUP(backup_close) struct cli_backupfile *file = NULL;
-    int exit_code = backup_open(command, &file);
+    CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
+    int exit_code = cli_backup_open(command, &file);
     if (exit_code == CLI_EXIT_OK)
-        exit_code = backup_check(file);
+        exit_code = cli_backup_check(file);
     if (exit_code == CLI_EXIT_OK)
-        backup_print_summary(command, "verified", cli_backupfile_about(file));
-    return exit_code;
-}
-
-/* Makes one restore call. On failure prints the error and returns NULL. */
-static Presenced__Admin__V1__RestoreState *restore_call(struct cli_command *command,
-                                                        const char *path,
-                                                        const ProtobufCMessage *request,
-                                                        int *ret_exit)
-{
-    return cli_command_call(command, path, request,
-                            &presenced__admin__v1__restore_state__descriptor, ret_exit);
-}
-
-/* Uploads the part of `bytes` that the node lacks. `from` is their offset in the whole
- * backup. */
-static int restore_send(struct cli_command *command, struct span bytes, uint64_t from,
-                        Presenced__Admin__V1__RestoreState **state)
-{
-    int exit_code = CLI_EXIT_OK;
-    while (*state && !(*state)->is_over && (*state)->received < from + bytes.size) {
-        if ((*state)->received < from) {
-            cli_output_error("start the restore again",
-                             "the node has lost part of the uploaded backup");
-            return CLI_EXIT_REFUSED;
-        }
-        const struct span rest = span_from(bytes, (size_t)((*state)->received - from));
-        const struct span next = span_first(rest, RESTORE_PIECE);
-        Presenced__Admin__V1__RestorePiece piece = PRESENCED__ADMIN__V1__RESTORE_PIECE__INIT;
-        piece.cluster_id = (*state)->cluster_id;
-        piece.data =
-            (ProtobufCBinaryData){.len = next.size, .data = (uint8_t *)(uintptr_t)next.ptr};
-        Presenced__Admin__V1__RestoreState *former = *state;
-        *state = restore_call(command, SERVICE "ContinueRestore", &piece.base, &exit_code);
-        cli_command_release(&former);
-    }
-    return exit_code;
-}
-
-static int restore_files(struct cli_command *command, struct cli_backupfile *file)
-{
-    const Presenced__Admin__V1__Backup *backup = cli_backupfile_about(file);
-    struct backup_progress progress = {.what = "restore", .size = backup->size};
-    struct span bytes = SPAN("");
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RestoreState *state =
-        restore_call(command, SERVICE "BeginRestore", &backup->base, &exit_code);
-    while (exit_code == CLI_EXIT_OK && !state->is_over) {
-        const uint64_t from = progress.done;
-        exit_code = cli_backupfile_next(file, &bytes);
-        if (exit_code == CLI_EXIT_OK && bytes.size == 0) {
-            cli_output_error("start the restore again",
-                             "the node expects more data than the backup contains");
-            return CLI_EXIT_REFUSED;
-        }
-        if (exit_code == CLI_EXIT_OK)
-            exit_code = restore_send(command, bytes, from, &state);
-        backup_advance(&progress, from + bytes.size);
-    }
-    return exit_code;
-}
-
-/* Reads the file twice, verifying it first, so that no part of a damaged backup is uploaded. */
-int cli_backup_restore(struct cli_command *command)
-{
-    CLEANUP(backup_close) struct cli_backupfile *checked = NULL;
-    CLEANUP(backup_close) struct cli_backupfile *file = NULL;
-    int exit_code = backup_open(command, &checked);
-    if (exit_code == CLI_EXIT_OK)
-        exit_code = backup_check(checked);
-    if (exit_code == CLI_EXIT_OK)
-        exit_code = backup_open(command, &file);
-    if (exit_code == CLI_EXIT_OK)
-        exit_code = restore_files(command, file);
-    if (exit_code == CLI_EXIT_OK)
-        backup_print_summary(command, "restored", cli_backupfile_about(file));
+        cli_backup_print_summary(command, "verified", cli_backupfile_about(file));
     return exit_code;
 }

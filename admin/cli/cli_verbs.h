@@ -18,7 +18,7 @@ int cli_cluster_init(struct cli_command *command);
 int cli_cluster_status(struct cli_command *command);
 int cli_backup_make(struct cli_command *command);
 int cli_backup_verify(struct cli_command *command);
-int cli_backup_restore(struct cli_command *command);
+int cli_restore_run(struct cli_command *command);
 int cli_node_token(struct cli_command *command);
 int cli_node_join(struct cli_command *command);
 int cli_node_list(struct cli_command *command);

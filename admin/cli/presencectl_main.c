@@ -30,7 +30,7 @@ static const struct cli_verb verbs[] = {
      CLI_OPTION_PASSPHRASE | CLI_OPTION_OFFLINE, 1, 1, .run = cli_backup_verify},
     {"cluster", "restore", "FILE --passphrase-file FILE",
      "Create a cluster on this new node from a backup.", CLI_OPTION_PASSPHRASE, 1, 1,
-     .run = cli_backup_restore},
+     .run = cli_restore_run},
     {"node", "token", "[--valid 1h]", "Create a join token for one new node.", CLI_OPTION_VALID,
      0, 0, .run = cli_node_token},
     {"node", "join", "ADDRESS[:PORT] --token TOKEN|-", "Join this new node to a cluster.",
