@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* presencectl cluster restore: decrypts a backup and sends its checkpoint to a new node. */
 #include "admin/cli/cli_backup.h"
+#include "admin/cli/cli_restored.h"
 #include "admin/cli/cli_verbs.h"
 #include "base/util/cleanup.h"
 
@@ -51,7 +52,7 @@ static int restore_files(struct cli_command *command, struct cli_backupfile *fil
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Presenced__Admin__V1__RestoreState *state =
-        restore_call(command, SERVICE "BeginRestore", &backup->base, &exit_code);
+        restore_call(command, cli_restored_begin_method(command), &backup->base, &exit_code);
     while (exit_code == CLI_EXIT_OK && !state->is_over) {
         const uint64_t from = progress.done;
         exit_code = cli_backupfile_next(file, &bytes);
@@ -80,6 +81,6 @@ int cli_restore_run(struct cli_command *command)
     if (exit_code == CLI_EXIT_OK)
         exit_code = restore_files(command, file);
     if (exit_code == CLI_EXIT_OK)
-        cli_backup_print_summary(command, "restored", cli_backupfile_about(file));
+        exit_code = cli_restored_report(command, cli_backupfile_about(file));
     return exit_code;
 }

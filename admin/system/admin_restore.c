@@ -16,6 +16,7 @@
 #include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
+#include "replication/snapshot/backup_restore.h"
 #include "replication/snapshot/checkpoint_install.h"
 
 enum { RESTORE_FORMAT = 1 + COMMAND_LEVEL }; /* highest supported format (backup.proto) */
@@ -154,18 +155,29 @@ static bool restore_may_begin(struct rpc_call *call, const Presenced__Admin__V1_
     return admin_cluster_may_begin(call, span_text(backup->domain));
 }
 
-void admin_restore_begin(struct rpc_call *call, const ProtobufCMessage *request)
+static void restore_begin(struct rpc_call *call, const ProtobufCMessage *request,
+                          bool is_isolated)
 {
     const Presenced__Admin__V1__Backup *backup = (const void *)request;
-    const struct command_header header = {.stamp_us = monoclock_wall_us()};
     if (!restore_may_begin(call, backup))
         return;
     struct restore_piece *piece = restore_piece_new(call, backup->manifest);
     entropy_fill(piece->cluster_id, sizeof(piece->cluster_id));
     piece->piece.is_manifest = true;
-    (void)command_format(&piece->piece.founding, &header,
-                         admin_cluster_founding(call, piece->cluster_id, backup->domain));
+    backup_restore_founding(&piece->piece.founding,
+                            admin_cluster_founding(call, piece->cluster_id, backup->domain),
+                            monoclock_wall_us(), is_isolated);
     restore_take(piece);
+}
+
+void admin_restore_begin(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    restore_begin(call, request, false);
+}
+
+void admin_restore_begin_isolated(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    restore_begin(call, request, true);
 }
 
 void admin_restore_continue(struct rpc_call *call, const ProtobufCMessage *request)

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/net/egress.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
@@ -35,7 +36,7 @@ struct dial {
     int fd;         /* -1: none */
     int rc;         /* the error to report; 0: none yet */
     int held_count; /* references held by turn, resolve and poll */
-    bool is_polling, is_poll_closing;
+    bool is_polling, is_poll_closing, is_exempt;
 };
 
 static void dial_next(struct dial *d);
@@ -229,7 +230,9 @@ static void dial_look_at(struct dial *d, const char *address)
 
 static void dial_next(struct dial *d)
 {
-    if (d->rc != 0 && loop_now_ms(d->loop) >= d->deadline_ms)
+    if (!d->is_exempt && egress_refusal(EGRESS_ACT))
+        dial_finish(d, ERR_DENIED);
+    else if (d->rc != 0 && loop_now_ms(d->loop) >= d->deadline_ms)
         dial_finish(d, d->rc);
     else if (d->candidate_index < d->candidate_count)
         dial_connect(d, &d->candidates[d->candidate_index++]);
@@ -278,6 +281,11 @@ void dial_set_source(struct dial *d, const char *address)
     if (uv_ip4_addr(address, 0, (struct sockaddr_in *)&d->source) != 0 &&
         uv_ip6_addr(address, 0, (struct sockaddr_in6 *)&d->source) != 0)
         d->source.ss_family = AF_UNSPEC;
+}
+
+void dial_set_exempt(struct dial *d)
+{
+    d->is_exempt = true;
 }
 
 void dial_cancel(struct dial *d)

@@ -22,8 +22,9 @@ enum {
 };
 
 /* result >= 0: a connected socket that the callee owns (non-blocking, close-on-exec,
- * TCP_NODELAY). result < 0: UV_ECONNREFUSED if every address refused, ERR_TIMEOUT, or another
- * error (UV_EHOSTUNREACH, UV_EAI_NONAME ...). The dial is no longer valid. */
+ * TCP_NODELAY). result < 0: UV_ECONNREFUSED if every address refused, ERR_TIMEOUT, ERR_DENIED
+ * (egress.h), or another error (UV_EHOSTUNREACH, UV_EAI_NONAME ...). The dial is no longer
+ * valid. */
 typedef void (*dial_done_fn)(int result, void *arg);
 
 /* addresses are borrowed for the call only. done is called once, never synchronously, unless
@@ -34,6 +35,9 @@ int dial_start(struct loop *loop, const char *const *addresses, size_t count, ui
 /* Connects from this local IP address where the family matches. Call it right after
  * dial_start(). */
 void dial_set_source(struct dial *d, const char *address);
+
+/* Connects whatever egress_refusal() says. Call it right after dial_start(). */
+void dial_set_exempt(struct dial *d);
 
 /* Cancels the attempt; done is not called. NULL is fine. */
 void dial_cancel(struct dial *d);

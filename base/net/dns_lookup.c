@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/net/egress.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -34,7 +35,8 @@ static int lookup_open(struct lookup *l, const char *servers)
     struct ares_options options = {
         .timeout = LOOKUP_TRY_MS, .tries = 2, .flags = ARES_FLAG_NOSEARCH};
 
-    if (ares_init_options(&l->channel, &options,
+    if (egress_refusal(EGRESS_LOOKUP) ||
+        ares_init_options(&l->channel, &options,
                           ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_FLAGS) != ARES_SUCCESS)
         return ERR_TIMEOUT;
     return !servers[0] || ares_set_servers_ports_csv(l->channel, servers) == ARES_SUCCESS

@@ -276,6 +276,7 @@ static void link_pause_ended(struct wheel_timer *timer, void *arg)
         .port = l->port,
         .ping_ms = l->home->ping_ms,
         .silent_ms = l->home->silent_ms,
+        .is_exempt = true,
         .events = &link_events,
         .arg = l,
     };

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #include "base/net/dial.h"
+#include "base/net/egress.h"
 #include "base/net/tlsctx.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -136,7 +137,7 @@ static void nodeclient_closed(int rc, void *arg)
     if (n->rc != 0)
         (void)snprintf(why, sizeof(why), "%s", n->why);
     else if (trouble)
-        (void)snprintf(why, sizeof(why), "its certificate is not trusted: %s", trouble);
+        (void)snprintf(why, sizeof(why), NODECLIENT_UNTRUSTED ": %s", trouble);
     else if (!n->http)
         (void)snprintf(why, sizeof(why), "the TLS handshake failed: %s", err_name(rc));
     else
@@ -165,9 +166,11 @@ static void nodeclient_dialed(int result, void *arg)
                              &n->endpoint.stream);
     }
     if (rc < 0) {
-        const char *why = rc == UV_ECONNREFUSED ? "connection refused"
-                          : rc == ERR_TIMEOUT   ? "no response"
-                                                : err_name(rc);
+        const char *refusal = rc == ERR_DENIED ? egress_refusal(EGRESS_ACT) : NULL;
+        const char *why = refusal                 ? refusal
+                          : rc == UV_ECONNREFUSED ? "connection refused"
+                          : rc == ERR_TIMEOUT     ? "no response"
+                                                  : err_name(rc);
         nodeclient_finish(n, rc, why);
         return;
     }
@@ -190,6 +193,8 @@ int nodeclient_open(const struct nodeclient_config *config, struct nodeclient **
         free(n);
         return rc;
     }
+    if (config->is_exempt)
+        dial_set_exempt(n->dial);
     *ret_client = n;
     return 0;
 }

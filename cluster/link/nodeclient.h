@@ -19,6 +19,9 @@ struct bytestream;
 struct nodeclient; /* opaque */
 struct tlsctx;
 
+/* closed(): the beginning of `why` if a server answered with an untrusted certificate. */
+#define NODECLIENT_UNTRUSTED "its certificate is not trusted"
+
 enum {
     NODECLIENT_DIAL_MS = 5000,
     NODECLIENT_PING_MS = 2000,
@@ -42,6 +45,7 @@ struct nodeclient_config {
     size_t address_count;
     uint16_t port;
     uint32_t ping_ms, silent_ms; /* 0: the defaults above */
+    bool is_exempt;              /* from egress.h */
     const struct nodeclient_events *events;
     void *arg;
 };

@@ -3,6 +3,7 @@
 
 #include "base/event/loop.h"
 #include "base/event/pool.h"
+#include "base/net/egress.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
@@ -38,7 +39,7 @@ static void federation_follow_settings(struct federation_service *s)
     metric_set(s->queued, queue ? (double)queue->count : 0);
     if (s->is_used)
         im_set_peered(c->im);
-    if (c->settings.is_enabled &&
+    if (c->settings.is_enabled && !egress_refusal(EGRESS_ACT) &&
         federation_tls_refresh(&c->tls, s->node, c->settings.ca_file) && queue && queue->max)
         federation_server_refresh(&s->server, s->node);
     else
@@ -59,7 +60,7 @@ static void federation_ticked(struct wheel_timer *timer, void *arg)
         return; /* no tick until the settings change */
     wheel_set(loop_wheel(c->loop), timer, loop_now_ms(c->loop) + FEDERATION_TICK_MS);
     replica_status(im_replica(c->im), &status);
-    if (status.is_leader && read_node_has_level(c->view, 1))
+    if (status.is_leader && read_node_has_level(c->view, 1) && !egress_refusal(EGRESS_ACT))
         federation_outbox_tick(&s->outbox, is_slow_tick);
     else
         federation_outbox_stop(&s->outbox);

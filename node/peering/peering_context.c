@@ -8,7 +8,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/pki/cluster_ca.h"
-#include "cluster/services/config/node_config.h"
 #include "cluster/services/peering/peer_info.h"
 #include "node/im/core/im.h"
 
@@ -56,26 +55,16 @@ void peering_context_limits(const struct im_worker *w, const Peering__Item *item
 
 bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *identity)
 {
-    CLEANUP(strbuf_done) struct strbuf request = {0}, why = {0};
+    CLEANUP(strbuf_done) struct strbuf why = {0};
     const int64_t now_s = (int64_t)(monoclock_wall_us() / 1000000);
-    const char *addresses[NODE_CONFIG_ADDRESSES_MAX];
-    const struct cluster_ca_node node = {c->node_id, c->node->name, addresses,
-                                         node_config_link_addresses(c->node, addresses)};
-    struct cluster_ca *authority = NULL;
     int64_t from_s = 0;
 
     if (now_s < c->renewal_s)
         return false;
     strbuf_wipe(&c->key);
     strbuf_clear(&c->certificate);
-    cluster_ca_request(&request, &c->key);
     int rc =
-        cluster_ca_open(span_text(identity->certificate), span_text(identity->key), &authority);
-    if (rc == 0) {
-        rc = cluster_ca_sign_node(authority, &node, strbuf_span(&request), now_s,
-                                  &c->certificate, &why);
-        cluster_ca_free(authority);
-    }
+        peer_info_certificate(identity, c->node, c->node_id, &c->certificate, &c->key, &why);
     if (rc == 0)
         rc = cluster_ca_renewal(strbuf_span(&c->certificate), &from_s, &c->renewal_s);
     if (rc < 0) {
@@ -83,8 +72,6 @@ bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *i
         log_error("peering: cannot sign a certificate", LOG_STR("why", strbuf_span(&why).ptr),
                   LOG_RC(rc));
     }
-    /* Send the CA too: a peering token identifies it. */
-    strbuf_add_text(&c->certificate, identity->certificate);
     return rc == 0;
 }
 

@@ -14,6 +14,7 @@
 #include "base/util/utf8.h"
 #include "cluster/link/nodeclient.h"
 #include "cluster/services/peering/peer_info.h"
+#include "cluster/services/restore/restore_record.h"
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/remote/remote_peer.h"
@@ -49,7 +50,7 @@ struct peering_link {
     struct link_totals totals[LINK_FRAMES_MAX]; /* cumulative, per frame */
     uint64_t acked;                             /* last acknowledged position */
     uint64_t snapshot, refused;
-    uint64_t progress_ms, beat_ms, retry_ms, worked_ms;
+    uint64_t progress_ms, beat_ms, info_ms, retry_ms, worked_ms;
     unsigned failures, endpoint, pages;
     bool is_flush_due, is_closed, is_ending, was_scanning, wants_snapshot;
     bool is_trimming, is_scanning, is_reporting; /* a proposal is in flight */
@@ -152,7 +153,10 @@ static void peering_link_beat(struct peering_link *l)
     Peering__Frame frame = PEERING__FRAME__INIT;
     ProtobufCMessage *cluster = NULL;
 
-    if (!span_equal(info, strbuf_span(&l->info))) {
+    /* Repeated, because a restored copy of this cluster may have replaced it at the peer. */
+    if (!span_equal(info, strbuf_span(&l->info)) ||
+        peering_link_now(l) - l->info_ms >= l->context->outage_ms) {
+        l->info_ms = peering_link_now(l);
         (void)rpc_message_unpack(&peering__cluster_info__descriptor, info, &arena, &cluster);
         strbuf_clear(&l->info);
         strbuf_add(&l->info, info);
@@ -170,8 +174,10 @@ static void peering_link_beat(struct peering_link *l)
 
 static void peering_link_begin_snapshot(struct peering_link *l)
 {
-    entropy_fill(&l->snapshot, sizeof(l->snapshot));
-    l->snapshot |= 1;
+    uint32_t number = 0;
+
+    entropy_fill(&number, sizeof(number));
+    l->snapshot = (uint64_t)peer_info_sender(l->context->view) << 32 | number | 1;
     if (l->gate)
         remote_snapshot_start(l->context->worker, l->outbound.peer, l->snapshot);
 }
@@ -451,11 +457,16 @@ void peering_link_tick(struct peering_link *l, const Store__PeerRow *row)
     /* Before the sync ends, the peer refuses the presence of users that it does not know yet.
      */
     const bool is_synced = l->was_scanning && !row->is_scanning;
+    const char *refusal = restore_record_peer_refusal(l->context->view, row->id);
 
     l->was_scanning = row->is_scanning;
     l->pages = 0;
     peering_link_trim(l);
-    if (!l->client && now_ms >= l->retry_ms)
+    if (refusal && l->client)
+        peering_link_fail(l, span_text(refusal));
+    else if (refusal)
+        (void)snprintf(l->error, sizeof(l->error), "%s", refusal);
+    else if (!l->client && now_ms >= l->retry_ms)
         peering_link_connect(l, row);
     else if (is_waiting && now_ms - l->progress_ms > outage_ms / 3)
         peering_link_fail(l, SPAN("no response"));

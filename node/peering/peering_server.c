@@ -11,9 +11,13 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/peering/peer_setup.h"
+#include "cluster/services/restore/restore_record.h"
 #include "node/im/core/im.h"
+#include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_inbound.h"
+#include "presenced/peering/v1/link_state.pb-c.h"
 #include "replication/read/read_peer.h"
+#include "replication/replica.h"
 
 enum { PEERING_BODY_MAX = 128 << 10, PEERING_ACCEPTS_PER_SECOND = 200 };
 
@@ -127,6 +131,12 @@ static void peering_handle_deliver(struct rpc_call *call, const ProtobufCMessage
 
     if (!peering_is_from_peer(call))
         return;
+    const char *refusal =
+        restore_record_peer_refusal(peering_context_of(call)->view, call->caller.node_id);
+    if (refusal) {
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "it answers: %s", refusal);
+        return;
+    }
     if (c->is_delivering) {
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL,
                       "a connection carries one Deliver stream at a time");
@@ -137,7 +147,35 @@ static void peering_handle_deliver(struct rpc_call *call, const ProtobufCMessage
     peering_inbound_open(peering_context_of(call), call, call->caller.node_id);
 }
 
+static void peering_handle_link_state(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const struct peering_context *context = peering_context_of(call);
+    const Peering__LinkStateRequest *ask = (const void *)request;
+    const uint64_t peer = call->caller.node_id;
+    Peering__LinkState answer = PEERING__LINK_STATE__INIT;
+    struct replica_status status;
+
+    if (!peering_is_from_peer(call))
+        return;
+    const Store__PeerRow *row = read_peer(context->view, peer, &call->arena);
+    const Store__PeerQueueRow *queue = read_peer_queue(context->view, peer, &call->arena);
+    replica_status(im_replica(context->im), &status);
+    if (!row || !queue || !status.is_ready || status.leader_id == 0) {
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "that cluster has no quorum");
+        return;
+    }
+    answer.is_up = row->is_up;
+    answer.silent_ms = remote_peer_silent_ms(context->worker, peer, ask->sender);
+    answer.position = queue->received;
+    rpc_call_finish(call, &answer.base);
+}
+
 static const struct rpc_method peering_methods[] = {
+    {.path = PEER_INFO_LINK_STATE,
+     .in = &peering__link_state_request__descriptor,
+     .out = &peering__link_state__descriptor,
+     .role = RPC_ROLE_ANYONE,
+     .handle = peering_handle_link_state},
     {.path = PEER_INFO_SERVICE "Join",
      .in = &peering__join_request__descriptor,
      .out = &peering__cluster_info__descriptor,
@@ -259,6 +297,10 @@ void peering_server_refresh(struct peering_server *s, bool is_renewed)
     CLEANUP(strbuf_done) struct strbuf trusted = {0};
     const struct read_peer_list all = read_peer_all(s->context->view, &arena);
 
+    for (struct rpc_conn *c = s->conns.first; c; c = c->next)
+        if (((struct peering_conn *)c)->is_delivering &&
+            restore_record_peer_refusal(s->context->view, c->caller.node_id))
+            rpc_conn_abort(c);
     for (size_t i = 0; i < all.count; i++)
         if (!all.rows[i]->is_removing)
             strbuf_printf(&trusted, "%s\n", all.rows[i]->cluster->authority);

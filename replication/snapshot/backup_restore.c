@@ -12,6 +12,7 @@
 #include "replication/raft/command.h"
 #include "replication/raft/membership.h"
 #include "replication/read/read.h"
+#include "replication/snapshot/backup_origin.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_dir.h"
 #include "replication/state/statedb_disk.h"
@@ -26,6 +27,7 @@ struct backup_restore {
     uint64_t index, term;
     struct command_header header;
     struct arena arena;
+    bool is_isolated;
 };
 
 /* Returns 0, 1 if the command was refused, or an error. */
@@ -150,11 +152,18 @@ static int backup_restore_check_domain(const struct backup_restore *r,
     return rc < 0 ? rc : is_same ? 0 : ERR_PROTOCOL;
 }
 
-static int backup_restore_found(struct backup_restore *r, const Store__Command *command)
+static int backup_restore_found(struct backup_restore *r, const Store__Command *command,
+                                uint64_t backup_us)
 {
     r->batch = statedb_batch_begin(r->db);
+    int rc =
+        backup_origin_keep(r->batch, &(struct backup_origin){.index = r->index + 1,
+                                                             .backup_us = backup_us,
+                                                             .restored_us = r->header.stamp_us,
+                                                             .is_isolated = r->is_isolated});
     backup_restore_forget(r);
-    const int rc = backup_restore_apply(r, command);
+    if (rc == 0)
+        rc = backup_restore_apply(r, command);
     statedb_batch_configuration(r->batch, r->index);
     return backup_restore_commit(r, rc == 1 ? ERR_PROTOCOL : rc);
 }
@@ -183,7 +192,9 @@ static int backup_restore_change(struct backup_restore *r, struct span founding,
 {
     CLEANUP(arena_done) struct arena arena = {0}; /* outlives the batches */
     Store__Command *command = NULL;
-    int rc = command_parse(founding, &arena, &r->header, &command);
+    r->is_isolated = founding.size > 0 && founding.ptr[0];
+    int rc =
+        command_parse(span_from(founding, founding.size > 0), &arena, &r->header, &command);
     if (rc < 0 || command->body_case != STORE__COMMAND__BODY_CLUSTER_INIT) {
         strbuf_add_text(why, "the parameters of the new cluster are invalid");
         return ERR_PROTOCOL;
@@ -195,7 +206,7 @@ static int backup_restore_change(struct backup_restore *r, struct span founding,
         return rc;
     rc = backup_restore_end_sessions(r);
     if (rc == 0)
-        rc = backup_restore_found(r, command);
+        rc = backup_restore_found(r, command, about->stamp_us);
     if (rc == 0)
         rc = statedb_flush_all(r->db);
     if (rc == 0)
@@ -216,6 +227,15 @@ static int backup_restore_settle(const char *data_dir, const char *from, uint64_
         return statedb_disk_open(place.data, false, ret_base, why);
     strbuf_printf(why, "%s cannot be moved into place", from);
     return ERR_STORAGE;
+}
+
+void backup_restore_founding(struct strbuf *ret_founding, const Store__Command *init,
+                             uint64_t now_us, bool is_isolated)
+{
+    CLEANUP(strbuf_done) struct strbuf entry = {0};
+    (void)command_format(&entry, &(struct command_header){.stamp_us = now_us}, init);
+    strbuf_add_byte(ret_founding, is_isolated);
+    strbuf_add(ret_founding, strbuf_span(&entry));
 }
 
 int backup_restore_run(const char *data_dir, struct span founding, struct statedb_disk *base,

@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/net/cidr.h"
+#include "base/net/egress.h"
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
@@ -23,6 +24,7 @@ struct webclient_transfer {
     struct strbuf request, response; /* both may hold secrets */
     struct strbuf networks;
     bool has_refused, has_connected; /* saw an address outside / inside the networks */
+    const char *refusal;             /* egress.h */
     size_t response_max;
     char error[CURL_ERROR_SIZE];
     webclient_done_fn done;
@@ -74,7 +76,9 @@ static void webclient_finish(struct webclient *client, struct webclient_transfer
                                           .error = t->error};
     if (retry_s > 0)
         response.retry_after_s = retry_s < UINT32_MAX ? (uint32_t)retry_s : UINT32_MAX;
-    if (response.outcome == WEBCLIENT_TOO_LARGE)
+    if (t->refusal)
+        response.error = t->refusal;
+    else if (response.outcome == WEBCLIENT_TOO_LARGE)
         response.error = "the response is too large";
     else if (t->has_refused && !t->has_connected)
         response.error = "the address is outside the allowed networks";
@@ -248,7 +252,9 @@ void webclient_send(struct webclient *client, const struct webclient_request *re
         t->headers = curl_slist_append(t->headers, *h);
 
     webclient_set_policy(easy, request);
-    (void)curl_easy_setopt(easy, CURLOPT_URL, request->url);
+    /* Without a URL the transfer fails asynchronously, before any name is resolved. */
+    t->refusal = egress_refusal(request->is_lookup ? EGRESS_LOOKUP : EGRESS_ACT);
+    (void)curl_easy_setopt(easy, CURLOPT_URL, t->refusal ? NULL : request->url);
     (void)curl_easy_setopt(easy, CURLOPT_HTTPHEADER, t->headers);
     (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, "presenced");
     (void)curl_easy_setopt(easy, CURLOPT_PRIVATE, t);

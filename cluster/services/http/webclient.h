@@ -36,6 +36,7 @@ struct webclient_request {
     /* The only networks to connect to (cidr.h), checked after name resolution. NULL: any. */
     const char *networks;
     const char *method; /* in place of POST; may be NULL */
+    bool is_lookup;     /* EGRESS_LOOKUP in place of EGRESS_ACT (egress.h) */
     bool allows_http;
     bool uses_ntlm; /* in place of Basic */
     /* Keeps the connection for later requests. Only for a client whose requests all trust the

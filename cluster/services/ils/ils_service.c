@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/ils/ils_service.h"
 
+#include "base/net/egress.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
@@ -157,12 +158,13 @@ static void ils_service_ticked(struct wheel_timer *timer, void *arg)
     if (s->config_version == 0)
         return;
     replica_status(s->services->replica, &status);
-    if (s->network.own)
+    const bool may_act = !egress_refusal(EGRESS_ACT);
+    if (s->network.own && may_act)
         ils_service_listen(s, status.is_ready);
     else
         ils_server_stop(s->server);
     ils_server_tick(s->server);
-    if (status.is_leader && status.is_ready &&
+    if (status.is_leader && status.is_ready && may_act &&
         loop_now_ms(s->services->loop) >= s->suspended_until_ms) {
         ils_publisher_tick(s->publisher, &s->network);
         ils_service_run_links(s);

@@ -11,6 +11,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/net/egress.h"
 #include "base/sys/monoclock.h"
 #include "base/util/err.h"
 
@@ -147,6 +148,9 @@ static int ldapconn_connect_address(struct ldapconn *c, const struct addrinfo *a
 /* Returns a non-blocking socket. On its own sockets libldap can block without a limit. */
 static int ldapconn_connect(struct ldapconn *c, const LDAPURLDesc *uri)
 {
+    const char *refusal = egress_refusal(EGRESS_LOOKUP);
+    if (refusal)
+        return ldapconn_fail(c, -EHOSTUNREACH, "connect", refusal);
     char port[16];
     (void)snprintf(port, sizeof(port), "%d", uri->lud_port);
     const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};

@@ -15,6 +15,7 @@
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/object/object_store.h"
+#include "cluster/services/restore/restore_record.h"
 #include "proto/auth/jwt/jwt_key.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/kinds_telephony.h"
@@ -59,19 +60,17 @@ static void rotation_job_free(struct message *message)
     free(job);
 }
 
-/* The cluster's ID in the form of a UUID. */
+/* The deployment's ID in the form of a UUID. */
 static bool rotation_read_issuer(const struct statedb_view *view, struct rotation_job *job)
 {
-    Store__ClusterRow *row = NULL;
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct span id = restore_record_deployment_id(view, &arena);
     char digits[2 * ROTATION_UUID_BYTES] = "";
-    if (read_cluster(view, &row) != 1)
+    if (id.size == 0)
         return false;
-    (void)hex_write(
-        span_first(span_of(row->cluster_id.data, row->cluster_id.len), ROTATION_UUID_BYTES),
-        digits);
+    (void)hex_write(span_first(id, ROTATION_UUID_BYTES), digits);
     (void)snprintf(job->issuer, sizeof(job->issuer), "%.8s-%.4s-%.4s-%.4s-%.12s", digits,
                    digits + 8, digits + 12, digits + 16, digits + 20);
-    store__cluster_row__free_unpacked(row, NULL);
     return true;
 }
 

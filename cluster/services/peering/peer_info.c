@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/peering/peer_info.h"
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "cluster/pki/cluster_ca.h"
@@ -110,6 +111,43 @@ Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct are
     endpoint->xmpps_port = info_port(&node->listeners.xmpps);
     endpoint->services_port = info_port(&node->listeners.services);
     return endpoint;
+}
+
+int peer_info_certificate(const Store__PeeringRow *identity, const struct node_config *node,
+                          uint64_t node_id, struct strbuf *ret_certificate,
+                          struct strbuf *ret_key, struct strbuf *why)
+{
+    CLEANUP(strbuf_done) struct strbuf request = {0};
+    const char *addresses[NODE_CONFIG_ADDRESSES_MAX];
+    const struct cluster_ca_node subject = {node_id, node->name, addresses,
+                                            node_config_link_addresses(node, addresses)};
+    struct cluster_ca *authority = NULL;
+
+    cluster_ca_request(&request, ret_key);
+    int rc =
+        cluster_ca_open(span_text(identity->certificate), span_text(identity->key), &authority);
+    if (rc == 0) {
+        rc = cluster_ca_sign_node(authority, &subject, strbuf_span(&request),
+                                  (int64_t)(monoclock_wall_us() / 1000000), ret_certificate,
+                                  why);
+        cluster_ca_free(authority);
+    }
+    /* A peering token identifies the CA, so it is part of the chain. */
+    strbuf_add_text(ret_certificate, identity->certificate);
+    return rc;
+}
+
+uint32_t peer_info_sender(const struct statedb_view *view)
+{
+    Store__ClusterRow *cluster = NULL;
+    uint32_t sender = 0;
+
+    if (read_cluster(view, &cluster) != 1)
+        return 0;
+    for (size_t i = 0; i < sizeof(sender) && i < cluster->cluster_id.len; i++)
+        sender = sender << 8 | cluster->cluster_id.data[i];
+    store__cluster_row__free_unpacked(cluster, NULL);
+    return sender;
 }
 
 uint64_t peer_info_id(const char *authority)

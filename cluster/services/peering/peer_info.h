@@ -10,12 +10,14 @@
 #include <stdbool.h>
 
 #include "base/util/arena.h"
+#include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 struct node_config;
 struct statedb_view;
 
-#define PEER_INFO_SERVICE "/presenced.peering.v1.PeeringService/"
+#define PEER_INFO_SERVICE    "/presenced.peering.v1.PeeringService/"
+#define PEER_INFO_LINK_STATE "/presenced.peering.v1.LinkStateService/Get"
 
 enum { PEER_INFO_VERSION = 1, PEER_INFO_NAME_MAX = 63 };
 
@@ -24,6 +26,15 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
 
 /* Where peers reach this node, and where its users log in. */
 Peering__Endpoint *peer_info_endpoint(const struct node_config *node, struct arena *arena);
+
+/* Appends a new key for this node, and its certificate followed by the peering CA's. Returns 0,
+ * or an error and why. */
+int peer_info_certificate(const Store__PeeringRow *identity, const struct node_config *node,
+                          uint64_t node_id, struct strbuf *ret_certificate,
+                          struct strbuf *ret_key, struct strbuf *why);
+
+/* Tells this cluster from others with its peering CA (link_state.proto). */
+uint32_t peer_info_sender(const struct statedb_view *view);
 
 /* Returns 0 if it is not a certificate. */
 uint64_t peer_info_id(const char *authority);

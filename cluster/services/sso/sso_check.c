@@ -184,6 +184,7 @@ void sso_check_discovery(struct check_report *c)
     const struct webclient_request request = {
         .url = oidc_provider_discovery_url(probe->provider->issuer, &probe->arena),
         .ca = span_text(probe->provider->ca_certificate),
+        .is_lookup = true,
         .timeout_ms = SSO_CHECK_WAIT_MS,
         .response_max = OIDC_PROVIDER_DOCUMENT_MAX};
     check_report_hold(c);

@@ -9,6 +9,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/topology.h"
 #include "cluster/services/ldap/ldapauth.h"
+#include "cluster/services/restore/restore_record.h"
 #include "proto/auth/sso/saml_metadata.h"
 #include "proto/http/edge_prefix.h"
 #include "proto/http/http_params.h"
@@ -91,8 +92,9 @@ int sso_site_read(const struct statedb_view *view, const struct node_config *nod
         topology_read(view, arena, &topology) < 0 || read_cluster(view, &cluster) != 1)
         return ERR_STORAGE;
     strbuf_add_text(&urn, "urn:presenced:");
-    for (size_t i = 0; i < cluster->cluster_id.len; i++)
-        strbuf_printf(&urn, "%02x", cluster->cluster_id.data[i]);
+    const struct span id = restore_record_deployment_id(view, arena);
+    for (size_t i = 0; i < id.size; i++)
+        strbuf_printf(&urn, "%02x", (uint8_t)id.ptr[i]);
     ret_site->entity_id =
         settings->entity_id[0] ? settings->entity_id : arena_text(arena, strbuf_span(&urn));
     ret_site->urls =

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/event/loop.h"
+#include "base/net/egress.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
@@ -16,12 +17,12 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/restore/restore_record.h"
 #include "cluster/services/telephony/service_profile.h"
 #include "cluster/services/telephony/telephony_learned.h"
 #include "cluster/services/telephony/telephony_module.h"
 #include "cluster/services/telephony/telephony_remote.h"
 #include "proto/xml/xml_builder.h"
-#include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum {
@@ -185,14 +186,12 @@ static bool keysync_send_profile(struct keysync *sync,
     CLEANUP(xml_builder_done) struct xml_builder arguments = {0};
     Presenced__Admin__V1__ServiceProfile *profile = NULL;
     struct service_profile_servers servers;
-    Store__ClusterRow *self = NULL;
+    const struct span id = restore_record_deployment_id(view, arena);
     if (service_profile_default(view, arena, &profile) < 0 ||
         service_profile_section(view, profile, kinds_telephony_sections, arena, &servers) < 0 ||
-        read_cluster(view, &self) != 1)
+        id.size == 0)
         return false;
-    const struct span id = span_of(self->cluster_id.data, self->cluster_id.len);
     xml_builder_leaf_span(&arguments, "name", hex_write(id, arena_zeroed(arena, 2 * id.size)));
-    store__cluster_row__free_unpacked(self, NULL);
     for (size_t i = 0; i < servers.count; i++)
         xml_builder_leaf(&arguments, "server", servers.at[i].host);
     telephony_remote_ask(sync->client, cluster, "setCentralProfile",
@@ -352,7 +351,7 @@ static void keysync_look(struct keysync *sync, const char *wanted)
             strcmp(all[i]->status, telephony_remote_status_name(TELEPHONY_REMOTE_REFUSED)) == 0;
         s->is_seen = true;
         s->is_wanted |= wanted && !is_refused && (!wanted[0] || strcmp(wanted, s->uuid) == 0);
-        if (s->is_running || !status.is_ready ||
+        if (s->is_running || !status.is_ready || egress_refusal(EGRESS_ACT) ||
             !((s->is_wanted && since_ms >= KEYSYNC_GAP_MS) ||
               (status.is_leader && since_ms >= KEYSYNC_PERIOD_MS)))
             continue;

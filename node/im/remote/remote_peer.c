@@ -22,7 +22,8 @@ struct remote_peer {
     uint64_t id;
     struct hashmap shown; /* key: user, NUL, remote full JID; value: struct remote_shown */
     uint64_t heard_ms;
-    uint64_t snapshot, swept; /* the peer's current one, and its last complete one */
+    uint64_t frame_ms, other_ms; /* the last frame, and the last of another sender; 0: none */
+    uint64_t snapshot, swept;    /* the peer's current one, and its last complete one */
     uint64_t own_snapshot;
     bool is_silent, wants_snapshot;
 };
@@ -258,7 +259,9 @@ static void remote_peer_take(struct im_worker *w, uint64_t id, const Peering__Fr
     if (peer->is_silent && peer->snapshot == frame->snapshot)
         remote_peer_probe_all(w, id);
     peer->is_silent = false;
-    peer->heard_ms = im_worker_now_ms(w);
+    if (peer->snapshot >> 32 != frame->snapshot >> 32)
+        peer->other_ms = peer->frame_ms;
+    peer->heard_ms = peer->frame_ms = im_worker_now_ms(w);
     peer->snapshot = frame->snapshot;
     peer->wants_snapshot |= frame->wants_snapshot;
     for (size_t i = 0; i < frame->n_items; i++)
@@ -324,6 +327,14 @@ void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
     if (w->peer_count > 0)
         live_send_note(w, 0, im_peer_key(peer, key), &note);
     remote_peer_spread_here(w, peer, frame, after_index);
+}
+
+uint64_t remote_peer_silent_ms(struct im_worker *w, uint64_t peer, uint32_t sender)
+{
+    const struct remote_peer *p = remote_peer_of(w, peer);
+    const uint64_t heard_ms = p->snapshot >> 32 == sender ? p->other_ms : p->frame_ms;
+
+    return heard_ms ? im_worker_now_ms(w) - heard_ms : UINT64_MAX;
 }
 
 bool remote_peer_wants_snapshot(struct im_worker *w, uint64_t id)

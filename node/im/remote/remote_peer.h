@@ -35,6 +35,10 @@ void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span fra
  * outage_ms. */
 void remote_peer_watch(struct im_worker *w, uint64_t outage_ms);
 
+/* Time since the peer's last frame from another sender than this one (link_state.proto);
+ * UINT64_MAX: there was none. */
+uint64_t remote_peer_silent_ms(struct im_worker *w, uint64_t peer, uint32_t sender);
+
 /* Whether the peer has asked for a snapshot since the last call. */
 bool remote_peer_wants_snapshot(struct im_worker *w, uint64_t peer);
 

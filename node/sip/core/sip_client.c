@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/core/sip_client.h"
 
+#include "base/net/egress.h"
 #include "base/sys/metric.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
@@ -169,7 +170,13 @@ static bool call_is_udp_only(struct sip_client *client, const struct sip_hop *ho
 static void call_attempt(struct sip_client_call *call, struct sip_hop hop)
 {
     struct sip_client *client = call->client;
+    /* A request over a user's own flow goes to a client, not to another system. */
+    const char *refusal = call->is_flow_only ? NULL : egress_refusal(EGRESS_ACT);
     call->hop = hop;
+    if (refusal) {
+        call_fail_attempt(call, 503, refusal);
+        return;
+    }
     hashmap_set(&client->branches, sip_random_tag(client->context->random, call->branch), call);
     call->is_sent = true;
     struct span bytes = call_render(call, (enum sip_hop_transport)hop.transport);

@@ -91,6 +91,7 @@ static void oidc_fetch(struct sso_login *login, const char *what,
     request.timeout_ms = OIDC_WAIT_MS;
     request.response_max = OIDC_PROVIDER_DOCUMENT_MAX;
     service->fetch_count++;
+    request.is_lookup = true;
     webclient_send(service->client, &request, oidc_fetched, login);
 }
 

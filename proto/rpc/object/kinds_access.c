@@ -2,6 +2,7 @@
 #include "proto/rpc/object/kinds_access.h"
 
 #include "presenced/admin/v1/access.pb-c.h"
+#include "presenced/store/v1/restore_store.pb-c.h"
 
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): a designated initializer */
 #define CREDENTIAL .type = &presenced__admin__v1__admin_credential__descriptor
@@ -14,8 +15,11 @@ const struct object_kind kinds_access_audit = {
     .id = 143,
     .title = "audit record",
     .type = &presenced__admin__v1__audit_record__descriptor};
+const struct object_kind kinds_access_restore = {
+    .id = 144, .title = "restore record", .type = &store__restore_record__descriptor};
 
 static const struct object_kind *const access_kinds[] = {
-    &kinds_access_token, &kinds_access_certificate, &kinds_access_logout, &kinds_access_audit};
+    &kinds_access_token, &kinds_access_certificate, &kinds_access_logout, &kinds_access_audit,
+    &kinds_access_restore};
 
 const struct object_kind_table kinds_access_table = OBJECT_KINDS(access_kinds);

@@ -7,6 +7,7 @@
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_roommirror.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 
 /* ---- This cluster ----------------------------------------------------------------------- */
@@ -215,10 +216,17 @@ static void peer_step_link(struct apply *a, Store__PeerRow *row, const Store__Pe
     apply_outbox_peer_put(a, row);
 }
 
-static void peer_step_sync(struct apply *a, Store__PeerRow *row)
+/* After a restore, the peer may have committed positions that this cluster has not used yet. It
+ * would drop new items with such positions as duplicates. */
+static void peer_step_sync(struct apply *a, Store__PeerRow *row, const Store__PeerChange *c)
 {
     Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
+    Store__PeerQueueRow *queue = apply_outbox_queue(a, row->id);
 
+    if (queue && c->position > queue->last && read_node_has_level(a->view, 2)) {
+        queue->last = c->position;
+        apply_outbox_queue_put(a, row->id, queue);
+    }
     page.wants_sync = true;
     (void)apply_outbox_add(a, row->id, &page);
     row->synced_us = 0;
@@ -248,7 +256,7 @@ static void peer_step_known(struct apply *a, const Store__PeerChange *c)
         apply_outbox_trim(a, c);
         break;
     case STORE__PEER_CHANGE__STEP__SYNC:
-        peer_step_sync(a, row);
+        peer_step_sync(a, row, c);
         break;
     case STORE__PEER_CHANGE__STEP__SCAN:
         apply_homes_scan(a, row);

@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What of a cluster's state is that of the next one, too. */
+#include "presenced/store/v1/restore_store.pb-c.h"
+#include "proto/rpc/object/kinds_access.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/read/read_object.h"
 #include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
@@ -8,7 +12,7 @@
 #include "replication/snapshot/backup_restore.h"
 #include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
-#include "tests/support/store.h"
+#include "tests/support/store_peer.h"
 
 enum { NEW_NODE = 9 };
 
@@ -17,9 +21,11 @@ struct world {
     struct statedb *db; /* the new one */
     Store__Checkpoint about;
     struct strbuf why;
+    bool is_isolated;
 };
 
-static struct strbuf founding(struct store *s, const char *domain, uint64_t stamp_us)
+static struct strbuf founding(struct store *s, const char *domain, uint64_t stamp_us,
+                              bool is_isolated)
 {
     struct strbuf entry = {0};
     Store__ClusterInit c = STORE__CLUSTER_INIT__INIT;
@@ -28,9 +34,8 @@ static struct strbuf founding(struct store *s, const char *domain, uint64_t stam
     c.node_id = NEW_NODE;
     c.node_name = store_text(s, "fresh");
     c.node = store_node_data(s, "");
-    assert_int_equal(command_format(&entry, &(struct command_header){.stamp_us = stamp_us},
-                                    STORE_COMMAND(CLUSTER_INIT, cluster_init, &c)),
-                     0);
+    backup_restore_founding(&entry, STORE_COMMAND(CLUSTER_INIT, cluster_init, &c), stamp_us,
+                            is_isolated);
     return entry;
 }
 
@@ -65,7 +70,7 @@ static int refound(struct world *w, const char *domain, uint64_t stamp_us)
     s->db = NULL;
     (void)snprintf(path, sizeof(path), "%s/statedb", s->path);
     assert_int_equal(statedb_disk_open(path, false, &base, &w->why), 0);
-    struct strbuf entry = founding(s, domain, stamp_us);
+    struct strbuf entry = founding(s, domain, stamp_us, w->is_isolated);
     const int rc =
         backup_restore_run(s->path, strbuf_span(&entry), base, &w->about, &next, &w->why);
     strbuf_done(&entry);
@@ -175,6 +180,61 @@ static void this_node_alone_votes(void **state)
     world_close(&w);
 }
 
+static const Store__RestoreRecord *record_of(const struct statedb_view *view,
+                                             struct arena *arena)
+{
+    Store__ObjectRow *row = NULL;
+    ProtobufCMessage *record = NULL;
+    assert_int_equal(
+        read_object(view, kinds_access_restore.id, SPAN(OBJECT_SINGLETON_NAME), &row), 1);
+    assert_int_equal(rpc_message_unpack(kinds_access_restore.type,
+                                        span_of(row->data.data, row->data.len), arena, &record),
+                     0);
+    store__object_row__free_unpacked(row, NULL);
+    return (const Store__RestoreRecord *)record;
+}
+
+static void the_original_is_recorded(void **state)
+{
+    (void)state;
+    for (int is_isolated = 0; is_isolated < 2; is_isolated++) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        struct world w = {.is_isolated = is_isolated};
+        struct store *s = &w.former;
+        Store__ClusterRow *cluster = NULL;
+        Store__GroupPut group = STORE__GROUP_PUT__INIT;
+        live(s);
+        store_upgrade(s);
+        group.name = store_text(s, "pair");
+        group.node_ids = (uint64_t[]){2};
+        group.n_node_ids = 1;
+        group.fallback_s = 77;
+        (void)store_apply(s, STORE_COMMAND(GROUP_PUT, group_put, &group));
+        (void)store_peer_add(s, 7, "west");
+        (void)store_peer_apply(s, STORE_PEER_STEP(LINK, 7));
+        assert_int_equal(read_cluster(statedb_view(s->db), &cluster), 1);
+        assert_true(read_peer(statedb_view(s->db), 7, &arena)->is_up);
+
+        assert_int_equal(refound(&w, "demo.example", s->stamp_us + 5), 0);
+        const struct statedb_view *view = statedb_view(w.db);
+        const Store__RestoreRecord *record = record_of(view, &arena);
+        assert_int_equal(record->deployment_id.len, cluster->cluster_id.len);
+        assert_memory_equal(record->deployment_id.data, cluster->cluster_id.data,
+                            cluster->cluster_id.len);
+        assert_string_equal(record->nodes[record->n_nodes - 1]->name, "n2");
+        assert_int_equal(record->n_groups, 1);
+        assert_string_equal(record->groups[0]->nodes[0], "n2");
+        assert_int_equal(record->groups[0]->fallback_s, 77);
+        assert_true(record->backup_us == s->stamp_us);
+        assert_false(read_peer(view, 7, &arena)->is_up);
+        assert_true(record->n_waiting_peers == 1 && record->waiting_peers[0] == 7);
+        assert_int_equal(record->state, is_isolated ? STORE__RESTORE_RECORD__STATE__ISOLATED
+                                                    : STORE__RESTORE_RECORD__STATE__CHECKING);
+        store__cluster_row__free_unpacked(cluster, NULL);
+        world_close(&w);
+    }
+}
+
 static void another_domain_is_refused(void **state)
 {
     (void)state;
@@ -194,6 +254,7 @@ int main(void)
         cmocka_unit_test(people_stay_and_the_cluster_goes),
         cmocka_unit_test(sessions_have_ended),
         cmocka_unit_test(this_node_alone_votes),
+        cmocka_unit_test(the_original_is_recorded),
         cmocka_unit_test(another_domain_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,188 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/restore_credentials.h"
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/object/object_store.h"
+#include "presenced/admin/v1/access.pb-c.h"
+#include "proto/rpc/object/kinds_access.h"
+#include "proto/rpc/object/kinds_directory.h"
+#include "proto/rpc/object/kinds_oauth.h"
+#include "proto/rpc/object/kinds_push.h"
+#include "proto/rpc/object/kinds_telephony.h"
+#include "proto/rpc/object/object_value.h"
+#include "replication/read/read.h"
+#include "replication/read/read_peer.h"
+#include "replication/replica.h"
+
+enum { RESTORED_NAMES_MAX = 100 };
+
+struct restored_list {
+    const struct services_context *services;
+    const struct statedb_view *view;
+    struct arena *arena;
+    uint64_t restored_us;
+    Presenced__Admin__V1__RestoreCredentials *entry;
+};
+
+struct restored_kind {
+    const char *kind, *title, *revoke;
+    /* Counts into the entry. Returns 0; 1 if there may be some that cannot be counted; or a
+     * store error. */
+    int (*find)(struct restored_list *list, const struct restored_kind *kind);
+    const struct object_kind *objects;
+    object_store_fn each;
+};
+
+static void restored_add(const struct restored_list *list, struct span name)
+{
+    Presenced__Admin__V1__RestoreCredentials *entry = list->entry;
+
+    entry->count++;
+    if (name.size > 0 && entry->n_names < RESTORED_NAMES_MAX)
+        entry->names[entry->n_names++] = arena_text(list->arena, name);
+}
+
+static bool restored_add_named(const void *object, void *arg)
+{
+    restored_add(arg, span_text(*object_value_name(object)));
+    return true;
+}
+
+static bool restored_add_unnamed(const void *object, void *arg)
+{
+    (void)object;
+    restored_add(arg, SPAN(""));
+    return true;
+}
+
+static bool restored_add_admin(const void *object, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    const Presenced__Admin__V1__AdminCredential *credential = object;
+    const struct restored_list *list = arg;
+
+    if (!credential->role[0] || credential->expires_us <= wallclock_us() ||
+        credential->created_us > list->restored_us)
+        return true;
+    strbuf_printf(&name, "%s (%s, %s)", credential->name, credential->holder, credential->role);
+    restored_add(list, strbuf_span(&name));
+    return true;
+}
+
+static int restored_objects(struct restored_list *list, const struct restored_kind *kind)
+{
+    return object_store_list(list->view, kind->objects, SPAN(""), SPAN(""), kind->each, list);
+}
+
+static bool restored_add_role(struct span user, const Store__UserRow *row, void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+
+    if (row->is_disabled || rpc_table_role_parse(span_text(row->role)) <= RPC_ROLE_ANYONE)
+        return true;
+    strbuf_printf(&name, "%.*s (%s)", SPAN_ARG(user), row->role);
+    restored_add(arg, strbuf_span(&name));
+    return true;
+}
+
+static int restored_roles(struct restored_list *list, const struct restored_kind *kind)
+{
+    (void)kind;
+    return read_users(list->view, SPAN_NONE, SIZE_MAX, restored_add_role, list);
+}
+
+static bool restored_add_password(struct span user, const Store__UserRow *row, void *arg)
+{
+    (void)user;
+    if (!row->is_disabled && row->n_verifiers > 0)
+        restored_add(arg, SPAN(""));
+    return true;
+}
+
+static int restored_passwords(struct restored_list *list, const struct restored_kind *kind)
+{
+    (void)kind;
+    return read_users(list->view, SPAN_NONE, SIZE_MAX, restored_add_password, list);
+}
+
+static int restored_peers(struct restored_list *list, const struct restored_kind *kind)
+{
+    const struct read_peer_list all = read_peer_all(list->view, list->arena);
+
+    (void)kind;
+    for (size_t i = 0; i < all.count; i++)
+        restored_add(list, span_text(all.rows[i]->name));
+    return 0;
+}
+
+static int restored_uncounted(struct restored_list *list, const struct restored_kind *kind)
+{
+    (void)list, (void)kind;
+    return 1;
+}
+
+static int restored_admin_ca(struct restored_list *list, const struct restored_kind *kind)
+{
+    (void)kind;
+    return list->services->node->tls.admin_ca[0] != '\0';
+}
+
+static const struct restored_kind restored_kinds[] = {
+    {"api_token", "API tokens", "presencectl apitoken remove ID", .find = restored_objects,
+     .objects = &kinds_access_token, .each = restored_add_admin},
+    {"admin_certificate", "administrator certificates", "presencectl admincert remove ID",
+     .find = restored_objects, .objects = &kinds_access_certificate,
+     .each = restored_add_admin},
+    {"admin_ca_certificate", "certificates of tls.admin_ca",
+     "presencectl admincert revoke FILE", .find = restored_admin_ca},
+    {"admin_role", "users with an admin role", "presencectl user role USER none",
+     .find = restored_roles},
+    {"password", "local passwords", "presencectl user passwd USER", .find = restored_passwords},
+    {"sip_password", "SIP passwords", "presencectl user update USER --sip-password-stdin",
+     .find = restored_uncounted},
+    {"oauth_grant", "OAuth grants and SOAP sessions", "presencectl oauth rotate --revoke",
+     .find = restored_uncounted},
+    {"console_session", "console sessions", "presencectl session end USER --revoke",
+     .find = restored_uncounted},
+    {"oauth_client", "OAuth clients", "presencectl oauthclient remove NAME",
+     .find = restored_objects, .objects = &kinds_oauth_client, .each = restored_add_named},
+    {"application_user", "application users", "presencectl appuser remove NAME",
+     .find = restored_objects, .objects = &kinds_directory_app_user,
+     .each = restored_add_named},
+    {"push_device", "push registrations", "presencectl push forget USER",
+     .find = restored_objects, .objects = &kinds_push_device, .each = restored_add_unnamed},
+    {"peer", "peer clusters", "presencectl peer remove NAME", .find = restored_peers},
+    {"telephony_cluster", "telephony clusters", "presencectl telephony remove NAME",
+     .find = restored_objects, .objects = &kinds_telephony_cluster, .each = restored_add_named},
+};
+enum { RESTORED_KINDS = sizeof(restored_kinds) / sizeof(restored_kinds[0]) };
+
+int restore_credentials_list(const struct services_context *services, struct arena *arena,
+                             Presenced__Admin__V1__RestoreReport *report)
+{
+    struct restored_list list = {.services = services,
+                                 .view = replica_view(services->replica),
+                                 .arena = arena,
+                                 .restored_us = report->restored_us};
+
+    report->credentials = arena_zeroed(arena, RESTORED_KINDS * sizeof(void *));
+    for (size_t i = 0; i < RESTORED_KINDS; i++) {
+        const struct restored_kind *kind = &restored_kinds[i];
+        list.entry =
+            object_value_new(&presenced__admin__v1__restore_credentials__descriptor, arena);
+        list.entry->kind = arena_text(arena, span_text(kind->kind));
+        list.entry->title = arena_text(arena, span_text(kind->title));
+        list.entry->revoke = arena_text(arena, span_text(kind->revoke));
+        list.entry->names = arena_zeroed(arena, RESTORED_NAMES_MAX * sizeof(char *));
+        const int rc = kind->find(&list, kind);
+        if (rc < 0)
+            return rc;
+        list.entry->is_counted = rc == 0;
+        if (rc == 1 || list.entry->count > 0)
+            report->credentials[report->n_credentials++] = list.entry;
+    }
+    return 0;
+}
