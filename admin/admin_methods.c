@@ -26,6 +26,7 @@
 #include "admin/system/admin_setting.h"
 #include "admin/system/admin_status.h"
 #include "admin/system/capacity_alarm.h"
+#include "admin/system/disk_monitor.h"
 #include "admin/system/restore_module.h"
 #include "admin/users/admin_announcement.h"
 #include "admin/users/admin_archive.h"
@@ -205,7 +206,7 @@ static const struct services_module *const modules[] = {
     &ils_module,          &pws_admin_module,
     &edge_module,         &calendar_admin_module,
     &user_purge_module,   &capacity_alarm_module,
-    &restore_module,
+    &restore_module,      &disk_monitor_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

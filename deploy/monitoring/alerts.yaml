@@ -37,6 +37,11 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} has less than 2 GiB free for its data."}
+      - alert: PresencedDiskFillingUp
+        expr: presenced_store_disk_full_seconds / 86400 < 30
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "The disk of {{ $labels.instance }} will be full in {{ $value | printf \"%.0f\" }} days."}
       - alert: PresencedCapacityLow
         expr: max by (job, scope) (presenced_capacity_alarm{scope!="failover"}) == 1
         for: 5m

@@ -86,6 +86,17 @@ tests:
             exp_annotations: {summary: "b has less than 2 GiB free for its data."}
   - interval: 1m
     input_series:
+      - {series: 'presenced_store_disk_full_seconds{job="presenced",instance="a"}', values: 2700000x90}
+      - {series: 'presenced_store_disk_full_seconds{job="presenced",instance="b"}', values: 1036800x90}
+    alert_rule_test:
+      - {alertname: PresencedDiskFillingUp, eval_time: 30m}
+      - alertname: PresencedDiskFillingUp
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: b, severity: warning}
+            exp_annotations: {summary: "The disk of b will be full in 12 days."}
+  - interval: 1m
+    input_series:
       - {series: 'presenced_capacity_alarm{job="presenced",instance="a",scope="node"}', values: 0x40 1x50}
       - {series: 'presenced_capacity_alarm{job="presenced",instance="a",scope="failover"}', values: 1x90}
       - {series: 'presenced_capacity_alarm{job="presenced",instance="b",scope="failover"}', values: 1x90}
