@@ -1,12 +1,16 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The capacity alarm, `group rebalance`, and the background erasure of a removed user's messages,
-on one pair of nodes."""
+"""The capacity alarm, the disk forecast, `group rebalance`, and the background erasure of a removed
+user's messages, on one pair of nodes."""
 import functools
 import json
+import math
 import re
+import shutil
 import ssl
+import struct
 import sys
+import time
 import urllib.request
 from pathlib import Path
 
@@ -134,6 +138,26 @@ def removed_users_messages_are_erased_in_the_background():
     expect(len(successor.archive()) == 1, "the new user's message is gone")
     successor.leave()
     receiver.leave()
+
+
+@case
+def the_disk_forecast_uses_the_stored_history():
+    node = pair()[1]
+    history = node.folder / "data/disk-history"
+    wait_for("history", history.exists)
+    expect(metric(node, "store_disk_full_seconds") == math.inf, "a forecast on the first day")
+    node.stop()
+    disk = shutil.disk_usage(node.folder)
+    growth = (disk.free - max(disk.total // 20, 10**9)) // 20
+    used = disk.total - disk.free
+    # The past days end above today's use, so that they are positive on any disk.
+    history.write_bytes(struct.pack(">I6Q", int(time.time()) // 86400 - 1,
+                                    *(used + day * growth for day in range(6))))
+    node.start()
+    days = metric(node, "store_disk_full_seconds") / 86400
+    expect(15 < days < 25, days)
+    checked = node.ctl("check", "disk", may_fail=True)
+    expect(checked.returncode == 4 and "the disk is full in" in checked.stdout, checked.stdout)
 
 
 if __name__ == "__main__":
