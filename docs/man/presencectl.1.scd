@@ -32,10 +32,18 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 *cluster verify* _FILE_ --passphrase-file _FILE_
 	Read a whole backup and describe it. Needs no node.
 
-*cluster restore* _FILE_ --passphrase-file _FILE_
-	Create a cluster from a backup, on a new node and instead of *cluster init*. Nodes and
-	groups are not restored, and clients need their password once. A damaged file changes
-	nothing. An interrupted restore resumes.
+*cluster restore* _FILE_ --passphrase-file _FILE_ [--isolated]
+	Create a cluster from a backup, on a new node and instead of *cluster init*. Groups return
+	when their nodes have joined, and clients need their password once. A damaged file changes
+	nothing. An interrupted restore resumes. While the original cluster runs, the new one is on
+	standby and acts towards no other system. With *--isolated* it never contacts one.
+
+*cluster restore-status*
+	Show the state of a restored cluster, and the credentials that are valid again.
+
+*cluster takeover* [--force]
+	Make a restored cluster replace the original permanently. Refused while the original runs,
+	unless *--force* is given.
 
 *node token* [--valid _1h_]
 	Print a token that admits one new node until it expires. A node receives all data, so treat
