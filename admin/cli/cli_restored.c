@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/cli_restored.h"
 
+#include <poll.h>
 #include <stdio.h>
-#include <unistd.h>
 
 #include "admin/cli/cli_backup.h"
 #include "base/sys/monoclock.h"
@@ -11,7 +11,7 @@
 
 #define SERVICE "/presenced.admin.v1.RestoreService/"
 
-enum { RESTORED_WAIT_MS = 60000, RESTORED_POLL_US = 100000 };
+enum { RESTORED_WAIT_MS = 60000, RESTORED_POLL_MS = 100 };
 
 const struct cli_flag cli_restored_flags[] = {
     {.name = "isolated",
@@ -48,7 +48,7 @@ static Presenced__Admin__V1__RestoreReport *restored_await(struct cli_command *c
             return NULL;
         if (strcmp(report->state, "checking") != 0)
             break;
-        (void)usleep(RESTORED_POLL_US);
+        (void)poll(NULL, 0, RESTORED_POLL_MS);
     }
     return restored_get(command, with_credentials, ret_exit);
 }

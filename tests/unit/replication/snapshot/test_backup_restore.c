@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What of a cluster's state is that of the next one, too. */
-#include "presenced/store/v1/restore_store.pb-c.h"
-#include "proto/rpc/object/kinds_access.h"
-#include "proto/rpc/rpc_message.h"
-#include "replication/read/read_object.h"
 #include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
+#include "presenced/store/v1/restore_store.pb-c.h"
+#include "proto/rpc/object/kinds_access.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/raft/membership.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_object.h"
 #include "replication/snapshot/backup_restore.h"
 #include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
