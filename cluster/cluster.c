@@ -23,6 +23,7 @@
 #include "cluster/live/livelink.h"
 #include "cluster/transfer/checkpointpull.h"
 #include "cluster/transfer/fileservice.h"
+#include "cluster/transfer/log_retention.h"
 #include "replication/replica.h"
 
 enum {
@@ -62,6 +63,7 @@ struct cluster {
     uint64_t commit_index;       /* as of the last check */
     struct join_client *joining; /* NULL: no join in progress */
     struct checkpointpull pull;
+    struct log_retention retention;
     struct wheel_timer look, leave_end;
     uint64_t judged_index; /* of the last divergence logged */
     bool is_closing;
@@ -129,13 +131,6 @@ void cluster_want_state(struct cluster *c, uint64_t index, uint64_t from)
         free(want); /* the replica repeats the request */
 }
 
-void cluster_outrun(void *arg)
-{
-    (void)arg;
-    log_warn("cluster: the log was compacted during a slow snapshot transfer, the transfer "
-             "will restart");
-}
-
 /* ---- Health reports ---------------------------------------------------------------------- */
 
 static void cluster_look_at_self(const struct cluster *c, struct cluster_report *ret)
@@ -152,10 +147,10 @@ static void cluster_notify_others(struct cluster *c)
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     c->own.reached_count = nodeview_reached(&c->view, c->own.reached);
     nodereport_pack(&c->own, monoclock_wall_us(), &bytes);
-    for (size_t i = 0; i < c->view.row_count; i++)
-        if (c->view.rows[i]->node_id != c->config.node_id)
-            (void)links_send(c->links, c->view.rows[i]->node_id, LINK_ORDINARY, LINK_BATCH_LIVE,
-                             strbuf_span(&bytes));
+    /* To every linked node: a new node has no node table until its snapshot has arrived. */
+    for (size_t i = 0; i < c->own.reached_count; i++)
+        (void)links_send(c->links, c->own.reached[i], LINK_ORDINARY, LINK_BATCH_LIVE,
+                         strbuf_span(&bytes));
 }
 
 /* Runs the periodic check now, for an event that must not wait for the timer. */
@@ -209,6 +204,16 @@ static void cluster_publish(struct cluster *c)
     shared_ref_set(&c->nodes, &nodes->value);
 }
 
+static void cluster_apply_limits(struct cluster *c)
+{
+    struct cluster_limits limits = {0};
+    if (c->config.read_limits && c->view.row_count > 1)
+        c->config.read_limits(&limits, c->config.arg);
+    c->service.copy_rate = limits.copy_rate;
+    log_retention_look(&c->retention, &c->view, c->replica, limits.log_retention_ms,
+                       loop_now_ms(c->loop), monoclock_wall_us());
+}
+
 static void cluster_group_returned(struct replica_group *group, void *owner)
 {
     struct cluster *c = owner;
@@ -233,6 +238,7 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     leases_look(&c->leases, &c->view, c->links, &c->group, c->replica, loop_now_ms(c->loop));
     failover_driver_look(&c->view, &c->leases.liveness, &c->group, c->replica,
                          loop_now_ms(c->loop), monoclock_wall_us());
+    cluster_apply_limits(c);
     cluster_notify_others(c);
     cluster_publish(c);
     const bool is_new = !cert_renewal_is_known(&c->identity) && c->identity.failed_s == 0 &&

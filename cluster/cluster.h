@@ -26,9 +26,6 @@ void cluster_send(struct cluster *c, uint64_t to, struct span message);
 /* For replica_events.wanted: fetches a snapshot from another node. */
 void cluster_want_state(struct cluster *c, uint64_t index, uint64_t from);
 
-/* Usable directly as replica_events.outrun: warns the operator. */
-void cluster_outrun(void *arg);
-
 /* Opens the port and starts the thread. The replica is borrowed until closed(). On failure, why
  * gets an error message. */
 int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why);

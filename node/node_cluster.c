@@ -31,6 +31,7 @@ int node_cluster_new(const struct node_config *node, uint64_t node_id, const cha
         .kind = node_config_kind_name(node),
         .version = version,
         .look = events->look,
+        .read_limits = events->read_limits,
         .closed = events->closed,
         .arg = events->arg};
     return cluster_new(&config, ret_cluster);

@@ -5,11 +5,13 @@
 #include <stdint.h>
 
 struct cluster;
+struct cluster_limits;
 struct cluster_report;
 struct node_config;
 
 struct node_cluster_events {
     void (*look)(struct cluster_report *report, void *arg); /* as in struct cluster_config */
+    void (*read_limits)(struct cluster_limits *ret_limits, void *arg);
     void (*closed)(void *arg);
     void *arg;
 };

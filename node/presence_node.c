@@ -394,7 +394,6 @@ static int node_open_replica(struct presence_node *node, struct strbuf *why)
                                           .changed = node_replica_changed,
                                           .send = node_send,
                                           .wanted = node_want_state,
-                                          .outrun = cluster_outrun,
                                           .closed = node_replica_gone,
                                           .arg = node};
     const struct replica_config config = {.data_dir = node->config->data_dir,
@@ -403,6 +402,7 @@ static int node_open_replica(struct presence_node *node, struct strbuf *why)
                                           .may_create = true,
                                           .is_witness =
                                               node->config->role == NODE_CONFIG_WITNESS,
+                                          .is_log_retained = node->cluster != NULL,
                                           .seed = (uint32_t)monoclock_us() | 1,
                                           .keep_entries = node->config->limits.log_entries};
     rc = replica_open(&config, &events, &node->replica, why);

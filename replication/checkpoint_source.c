@@ -1,49 +1,58 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/checkpoint_source.h"
 
-#include <inttypes.h>
-
 #include "base/event/loop.h"
 #include "base/sys/dirtree.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/log/crc32c.h"
 #include "replication/replicator.h"
 #include "replication/snapshot/checkpoint.h"
+#include "replication/snapshot/checkpoint_reader.h"
 #include "replication/state/statedb_dir.h"
 #include "replication/state/statewriter.h"
 
-enum { WRITER_BUSY_MS = 20 }; /* retry interval while the state writer is busy */
-
-/* One checkpoint. The pool thread owns it while its job runs, and reads chunks from it. */
-struct checkpoint_source_files {
-    struct pool_job job; /* must be first; hashes the files, later removes them */
-    struct checkpoint_source *checkpoint_source;
-    struct strbuf path;
-    struct strbuf about; /* manifest without files */
-    struct strbuf manifest;
-    Store__Checkpoint *checkpoint;
-    uint64_t id;
-    int rc;
+enum {
+    WRITER_BUSY_MS = 20,      /* retry interval while the state writer is busy */
+    HASH_JOB_SIZE = 16 << 20, /* bytes hashed before other jobs of the pool get a turn */
 };
 
-/* EMPTY -> COPYING (the state writer) -> HASHING (the pool) -> READY -> EMPTY */
 enum checkpoint_source_stage {
-    CHECKPOINT_SOURCE_EMPTY,
-    CHECKPOINT_SOURCE_COPYING,
-    CHECKPOINT_SOURCE_HASHING,
-    CHECKPOINT_SOURCE_READY
+    CHECKPOINT_SOURCE_WAITING, /* for the state writer */
+    CHECKPOINT_SOURCE_COPYING, /* on the state writer */
+    CHECKPOINT_SOURCE_LISTING, /* on the pool */
+    CHECKPOINT_SOURCE_READY,
+    CHECKPOINT_SOURCE_UNUSED, /* to be removed */
+};
+
+/* One checkpoint. */
+struct checkpoint_source_files {
+    struct pool_job job; /* must be first; lists the files, later removes them */
+    struct checkpoint_source *source;
+    enum checkpoint_source_stage stage;
+    bool is_hashed, is_private; /* is_private: see copy_to */
+    uint64_t index, node_id;
+    struct strbuf path;
+    struct message *waiting; /* requests that wait for the manifest */
+    size_t waiting_count;
+    uint64_t used_ms;
+    struct wheel_timer timer; /* WAITING, UNUSED: retry; READY: idle timeout */
+
+    /* Written by the pool while LISTING; then only the reader changes, on the pool. */
+    struct strbuf manifest; /* at first without files */
+    struct strbuf reference;
+    Store__Checkpoint *checkpoint;
+    size_t hashed_count;
+    struct checkpoint_reader *reader;
+    uint64_t id, reference_id;
+    int rc;
 };
 
 struct checkpoint_source {
     struct checkpoint_source_config config;
-    enum checkpoint_source_stage stage;
-    struct checkpoint_source_files *files;
-    struct message *waiting; /* requests that wait for the manifest */
-    size_t waiting_count;
-    uint64_t used_ms;
-    unsigned copy_count;      /* makes each directory name unique */
-    struct wheel_timer timer; /* COPYING: retry; READY: idle timeout */
+    struct checkpoint_source_files *all[CHECKPOINT_SOURCE_COUNT_MAX]; /* NULL: free */
+    unsigned copy_count; /* makes each directory name unique */
     bool is_closed;
 };
 
@@ -69,27 +78,28 @@ void checkpoint_source_answer(struct checkpoint_source_request *q, int rc)
     loop_reply(q->job.home, &q->job.done);
 }
 
-static void answer_manifest(const struct checkpoint_source *d,
+static void answer_manifest(const struct checkpoint_source_files *f,
                             struct checkpoint_source_request *q)
 {
-    const bool is_enough = d->files->checkpoint->index >= q->index;
-    if (is_enough)
-        strbuf_add(&q->bytes, strbuf_span(&d->files->manifest));
-    checkpoint_source_answer(q, is_enough ? 0 : ERR_FULL);
+    const bool is_reference =
+        !f->is_private && (q->form == CHECKPOINT_SOURCE_REFERENCE ||
+                           (q->size_max > 0 && f->manifest.size > q->size_max));
+    strbuf_add(&q->bytes, strbuf_span(is_reference ? &f->reference : &f->manifest));
+    q->checkpoint_index = f->index;
+    checkpoint_source_answer(q, 0);
 }
 
 /* Answers all waiting requests: with the manifest if rc is 0, else with rc. */
-static void answer_waiting(struct checkpoint_source *d, int rc)
+static void answer_waiting(struct checkpoint_source_files *f, int rc)
 {
-    while (d->waiting) {
-        struct checkpoint_source_request *q = (struct checkpoint_source_request *)d->waiting;
-        d->waiting = d->waiting->next;
+    while (f->waiting) {
+        struct checkpoint_source_request *q = (struct checkpoint_source_request *)f->waiting;
+        f->waiting = f->waiting->next;
         if (rc == 0)
-            answer_manifest(d, q);
+            answer_manifest(f, q);
         else
             checkpoint_source_answer(q, rc);
     }
-    d->waiting_count = 0;
 }
 
 /* ---- Removing a checkpoint --------------------------------------------------------------- */
@@ -98,17 +108,19 @@ static void free_files(struct checkpoint_source_files *f)
 {
     if (!f)
         return;
+    checkpoint_reader_free(f->reader);
     strbuf_done(&f->path);
-    strbuf_done(&f->about);
     strbuf_done(&f->manifest);
+    strbuf_done(&f->reference);
     checkpoint_free(f->checkpoint);
     free(f);
 }
 
 static void remove_files(struct pool_job *job)
 {
-    /* Best effort: the next start removes leftovers. */
-    (void)dirtree_remove(((struct checkpoint_source_files *)job)->path.data);
+    const struct checkpoint_source_files *f = (struct checkpoint_source_files *)job;
+    if (!f->is_private)
+        (void)dirtree_remove(f->path.data); /* best effort: the next start removes leftovers */
 }
 
 static void files_removed(struct message *self, void *owner)
@@ -122,65 +134,71 @@ static void files_forgotten(struct message *self)
     free_files((struct checkpoint_source_files *)self);
 }
 
-static void look_later(struct checkpoint_source *d, uint64_t wait_ms)
+static void look_later(struct checkpoint_source_files *f, uint64_t wait_ms)
 {
-    wheel_set(loop_wheel(d->config.loop), &d->timer, loop_now_ms(d->config.loop) + wait_ms);
+    struct loop *loop = f->source->config.loop;
+    wheel_set(loop_wheel(loop), &f->timer, loop_now_ms(loop) + wait_ms);
 }
 
-/* Returns false if the pool's queue is full; a timer then retries. */
-static bool drop_files(struct checkpoint_source *d)
+/* If the pool's queue is full, the checkpoint keeps its place and a timer retries. */
+static void drop_files(struct checkpoint_source_files *f)
 {
-    struct checkpoint_source_files *f = d->files;
+    struct checkpoint_source *d = f->source;
+    size_t at = 0;
+    while (d->all[at] != f)
+        at++;
+    wheel_cancel(loop_wheel(d->config.loop), &f->timer);
+    f->stage = CHECKPOINT_SOURCE_UNUSED;
     f->job = (struct pool_job){.done = {.deliver = files_removed, .discard = files_forgotten},
                                .work = remove_files,
                                .home = d->config.loop};
-    if (pool_submit(d->config.pool, &f->job) < 0) {
-        look_later(d, CHECKPOINT_SOURCE_IDLE_MS);
-        return false;
-    }
-    d->files = NULL;
-    d->stage = CHECKPOINT_SOURCE_EMPTY;
-    replicator_pin(d->config.replicator, UINT64_MAX);
-    return true;
+    if (pool_submit(d->config.pool, &f->job) == 0)
+        d->all[at] = NULL;
+    else
+        look_later(f, CHECKPOINT_SOURCE_IDLE_MS);
 }
 
-static void fail(struct checkpoint_source *d, int rc)
+static void end_files(struct checkpoint_source_files *f, int rc)
 {
-    answer_waiting(d, rc);
-    d->stage = CHECKPOINT_SOURCE_READY; /* no checkpoint; only the files remain to drop */
-    (void)drop_files(d);
+    answer_waiting(f, rc);
+    drop_files(f);
 }
 
 /* ---- Creating a checkpoint --------------------------------------------------------------- */
 
-static void hash_files(struct pool_job *job)
+static int list_files(struct checkpoint_source_files *f)
 {
-    struct checkpoint_source_files *f = (struct checkpoint_source_files *)job;
     Store__Checkpoint *about =
-        store__checkpoint__unpack(NULL, f->about.size, (const uint8_t *)f->about.data);
-    f->rc = about ? checkpoint_describe(f->path.data, about, &f->manifest) : ERR_STORAGE;
+        store__checkpoint__unpack(NULL, f->manifest.size, (const uint8_t *)f->manifest.data);
+    const int rc =
+        about ? checkpoint_list(f->path.data, about, f->node_id, &f->manifest) : ERR_STORAGE;
     checkpoint_free(about);
-    if (f->rc == 0)
-        f->rc = checkpoint_parse(strbuf_span(&f->manifest), &f->checkpoint);
-    if (f->rc == 0)
-        f->id = checkpoint_id(strbuf_span(&f->manifest));
+    return rc < 0 ? rc : checkpoint_parse(strbuf_span(&f->manifest), &f->checkpoint);
 }
 
-static void files_hashed(struct message *self, void *owner)
+/* Runs repeatedly until there is a reader or an error. */
+static void describe_files(struct pool_job *job)
 {
-    (void)owner;
-    const struct checkpoint_source_files *f = (const struct checkpoint_source_files *)self;
-    struct checkpoint_source *d = f->checkpoint_source;
-    if (d->is_closed)
-        return;
-    if (f->rc < 0) {
-        fail(d, f->rc);
-        return;
+    struct checkpoint_source_files *f = (struct checkpoint_source_files *)job;
+    f->rc = f->checkpoint ? 0 : list_files(f);
+    for (uint64_t size = 0;
+         f->rc == 0 && f->is_hashed && f->hashed_count < f->checkpoint->n_files;) {
+        Store__CheckpointFile *file = f->checkpoint->files[f->hashed_count];
+        if (size >= HASH_JOB_SIZE)
+            return;
+        f->rc = checkpoint_hash_file(f->path.data, file);
+        f->hashed_count++;
+        size += file->size;
     }
-    d->stage = CHECKPOINT_SOURCE_READY;
-    d->used_ms = loop_now_ms(d->config.loop);
-    look_later(d, CHECKPOINT_SOURCE_KEPT_MS);
-    answer_waiting(d, 0);
+    if (f->rc < 0)
+        return;
+    if (f->is_hashed)
+        checkpoint_format(f->checkpoint, &f->manifest);
+    const struct span manifest = strbuf_span(&f->manifest);
+    checkpoint_reference(manifest, checkpoint_size(f->checkpoint), &f->reference);
+    f->id = checkpoint_id(manifest);
+    f->reference_id = checkpoint_id(strbuf_span(&f->reference));
+    f->reader = checkpoint_reader_new(f->path.data, f->checkpoint, manifest);
 }
 
 static void files_kept(struct message *self)
@@ -188,119 +206,185 @@ static void files_kept(struct message *self)
     (void)self; /* owned by the checkpoint source */
 }
 
-static void state_copied(int rc, void *arg)
+/* Takes the next step after the state writer or the pool has returned the checkpoint. */
+static void files_returned(struct message *self, void *owner)
 {
-    struct checkpoint_source *d = arg;
-    struct checkpoint_source_files *f = d->files;
+    (void)owner;
+    struct checkpoint_source_files *f = (struct checkpoint_source_files *)self;
+    const struct checkpoint_source *d = f->source;
     if (d->is_closed)
         return;
-    f->job = (struct pool_job){.done = {.deliver = files_hashed, .discard = files_kept},
-                               .work = hash_files,
-                               .home = d->config.loop};
-    d->stage = CHECKPOINT_SOURCE_HASHING;
-    if (rc == 0)
-        rc = pool_submit(d->config.pool, &f->job);
-    if (rc < 0)
-        fail(d, rc);
+    if (f->rc < 0 || f->is_private) {
+        end_files(f, f->rc);
+    } else if (f->reader) {
+        f->stage = CHECKPOINT_SOURCE_READY;
+        f->used_ms = loop_now_ms(d->config.loop);
+        look_later(f, CHECKPOINT_SOURCE_KEPT_MS);
+        answer_waiting(f, 0);
+    } else {
+        f->stage = CHECKPOINT_SOURCE_LISTING;
+        f->job = (struct pool_job){.done = {.deliver = files_returned, .discard = files_kept},
+                                   .work = describe_files,
+                                   .home = d->config.loop};
+        const int rc = pool_submit(d->config.pool, &f->job);
+        if (rc < 0)
+            end_files(f, rc);
+    }
 }
 
-static void copy_state(struct checkpoint_source *d)
+static void state_copied(int rc, void *arg)
 {
-    struct checkpoint_source_files *f = d->files;
+    struct checkpoint_source_files *f = arg;
+    f->rc = rc;
+    files_returned(&f->job.done, NULL);
+}
+
+static void copy_state(struct checkpoint_source_files *f)
+{
+    const struct checkpoint_source *d = f->source;
     Store__Checkpoint about;
     replicator_describe_state(d->config.replicator, &about);
-    strbuf_clear(&f->path);
-    strbuf_printf(&f->path, "%s/" STATEDB_DIR_CHECKPOINT "%" PRIu64 "-%u", d->config.data_dir,
-                  about.index, ++d->copy_count);
-    if (!statewriter_copy(d->config.writer, f->path.data, state_copied, d)) {
+    if (!statewriter_copy(d->config.writer, f->path.data, state_copied, f)) {
         replicator_log_expect_flush(d->config.replicator);
-        look_later(d, WRITER_BUSY_MS);
+        look_later(f, WRITER_BUSY_MS);
         return;
     }
-    const size_t size = store__checkpoint__get_packed_size(&about);
-    strbuf_clear(&f->about);
-    store__checkpoint__pack(&about, (uint8_t *)strbuf_reserve(&f->about, size));
-    f->about.size = size;
-    replicator_pin(d->config.replicator, about.index);
+    f->stage = CHECKPOINT_SOURCE_COPYING;
+    f->index = about.index;
+    checkpoint_format(&about, &f->manifest);
 }
 
-static void checkpoint_source_looked(struct wheel_timer *timer, void *arg)
+static void files_looked(struct wheel_timer *timer, void *arg)
 {
     (void)timer;
-    struct checkpoint_source *d = arg;
-    const uint64_t idle_ms = loop_now_ms(d->config.loop) - d->used_ms;
-    if (d->stage == CHECKPOINT_SOURCE_COPYING)
-        copy_state(d);
-    else if (d->stage == CHECKPOINT_SOURCE_READY && idle_ms >= CHECKPOINT_SOURCE_KEPT_MS)
-        (void)drop_files(d);
-    else if (d->stage == CHECKPOINT_SOURCE_READY)
-        look_later(d, CHECKPOINT_SOURCE_KEPT_MS - idle_ms);
+    struct checkpoint_source_files *f = arg;
+    const uint64_t idle_ms = loop_now_ms(f->source->config.loop) - f->used_ms;
+    if (f->stage == CHECKPOINT_SOURCE_WAITING)
+        copy_state(f);
+    else if (f->stage == CHECKPOINT_SOURCE_UNUSED || idle_ms >= CHECKPOINT_SOURCE_KEPT_MS)
+        drop_files(f);
+    else
+        look_later(f, CHECKPOINT_SOURCE_KEPT_MS - idle_ms);
+}
+
+/* Returns a free place, if necessary that of the checkpoint that has been idle longest; or
+ * NULL. */
+static struct checkpoint_source_files **make_room(struct checkpoint_source *d)
+{
+    struct checkpoint_source_files **oldest = NULL;
+    for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX; i++) {
+        const struct checkpoint_source_files *f = d->all[i];
+        if (!f)
+            return &d->all[i];
+        if (f->stage == CHECKPOINT_SOURCE_READY && (!oldest || f->used_ms < (*oldest)->used_ms))
+            oldest = &d->all[i];
+    }
+    if (!oldest || loop_now_ms(d->config.loop) - (*oldest)->used_ms < CHECKPOINT_SOURCE_IDLE_MS)
+        return NULL;
+    drop_files(*oldest);
+    return *oldest ? NULL : oldest;
+}
+
+static struct checkpoint_source_files *add_files(struct checkpoint_source *d,
+                                                 const struct checkpoint_source_request *q)
+{
+    struct checkpoint_source_files **place = make_room(d);
+    if (!place)
+        return NULL;
+    struct checkpoint_source_files *f = *place = mem_zeroed(1, sizeof(*f));
+    f->source = d;
+    f->node_id = d->config.node_id;
+    f->is_hashed = q->form == CHECKPOINT_SOURCE_HASHED;
+    f->is_private = q->copy_to != NULL;
+    f->timer = (struct wheel_timer){.expired = files_looked, .arg = f};
+    if (q->copy_to)
+        strbuf_add_text(&f->path, q->copy_to);
+    else
+        strbuf_printf(&f->path, "%s/" STATEDB_DIR_CHECKPOINT "%u", d->config.data_dir,
+                      ++d->copy_count);
+    copy_state(f);
+    return f;
 }
 
 /* ---- Requests ---------------------------------------------------------------------------- */
 
-static void wait_for_manifest(struct checkpoint_source *d, struct checkpoint_source_request *q)
+/* A new reader gets the current state, because only the log after that is sure to be retained
+ * for it. A hashed checkpoint is reused as long as it is acceptable: it is expensive, and an
+ * old release resumes only the same one. */
+static struct checkpoint_source_files *find_usable(const struct checkpoint_source *d,
+                                                   const struct checkpoint_source_request *q,
+                                                   uint64_t applied)
 {
-    if (d->waiting_count == CHECKPOINT_SOURCE_WAITING_MAX) {
-        checkpoint_source_answer(q, ERR_FULL);
-        return;
+    const bool is_hashed = q->form == CHECKPOINT_SOURCE_HASHED;
+    for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX && !q->copy_to; i++) {
+        struct checkpoint_source_files *f = d->all[i];
+        if (f && f->stage != CHECKPOINT_SOURCE_UNUSED && !f->is_private &&
+            f->is_hashed == is_hashed &&
+            (f->stage == CHECKPOINT_SOURCE_WAITING ||
+             f->index >= (is_hashed ? q->index : applied)))
+            return f;
     }
-    q->job.done.next = d->waiting;
-    d->waiting = &q->job.done;
-    d->waiting_count++;
+    return NULL;
 }
 
 static void ask_manifest(struct checkpoint_source *d, struct checkpoint_source_request *q)
 {
     Store__Checkpoint about;
-    const uint64_t now_ms = loop_now_ms(d->config.loop);
     replicator_describe_state(d->config.replicator, &about);
     if (about.index < q->index || about.index == 0) {
         checkpoint_source_answer(q, ERR_NOT_FOUND);
         return;
     }
-    if (d->stage == CHECKPOINT_SOURCE_READY && d->files->checkpoint &&
-        (d->files->checkpoint->index >= q->index ||
-         now_ms - d->used_ms < CHECKPOINT_SOURCE_IDLE_MS)) {
-        if (d->files->checkpoint->index >= q->index)
-            d->used_ms = now_ms;
-        answer_manifest(d, q);
-        return;
-    }
-    if (d->stage == CHECKPOINT_SOURCE_READY && !drop_files(d)) {
+    struct checkpoint_source_files *f = find_usable(d, q, about.index);
+    if (!f)
+        f = add_files(d, q);
+    if (f && f->stage == CHECKPOINT_SOURCE_READY) {
+        f->used_ms = loop_now_ms(d->config.loop);
+        answer_manifest(f, q);
+    } else if (f && f->waiting_count < CHECKPOINT_SOURCE_WAITING_MAX) {
+        q->job.done.next = f->waiting;
+        f->waiting = &q->job.done;
+        f->waiting_count++;
+    } else {
         checkpoint_source_answer(q, ERR_FULL);
-        return;
     }
-    wait_for_manifest(d, q);
-    if (d->stage != CHECKPOINT_SOURCE_EMPTY)
-        return;
-    d->files = mem_zeroed(1, sizeof(*d->files));
-    d->files->checkpoint_source = d;
-    d->stage = CHECKPOINT_SOURCE_COPYING;
-    copy_state(d);
 }
 
 static void read_chunk(struct pool_job *job)
 {
     struct checkpoint_source_request *q = (struct checkpoint_source_request *)job;
-    q->rc = checkpoint_read(q->files->path.data, q->files->checkpoint, q->file, q->offset,
-                            &q->bytes, &q->crc);
+    const struct checkpoint_source_files *f = q->files;
+    const size_t size = q->size_max > 0 && q->size_max < CHECKPOINT_CHUNK_MAX
+                            ? q->size_max
+                            : CHECKPOINT_CHUNK_MAX;
+    if (q->id == f->id)
+        q->rc = checkpoint_reader_file(f->reader, q->file, q->offset, size, &q->bytes);
+    else if (q->file == 0)
+        q->rc = checkpoint_reader_stream(f->reader, q->offset, size, &q->bytes);
+    else
+        q->rc = ERR_INVALID;
+    if (q->rc == 0)
+        q->crc = crc32c_add(0, strbuf_span(&q->bytes));
 }
 
 static void ask_chunk(struct checkpoint_source *d, struct checkpoint_source_request *q)
 {
-    if (d->stage != CHECKPOINT_SOURCE_READY || q->id != d->files->id) {
-        checkpoint_source_answer(q, ERR_NOT_FOUND);
+    for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX; i++) {
+        struct checkpoint_source_files *f = d->all[i];
+        if (!f || f->stage != CHECKPOINT_SOURCE_READY ||
+            (q->id != f->id && q->id != f->reference_id))
+            continue;
+        f->used_ms = loop_now_ms(d->config.loop);
+        q->files = f;
+        q->job.work = read_chunk;
+        q->job.done =
+            (struct message){.deliver = question_returned, .discard = question_undeliverable};
+        const int rc = pool_submit(d->config.pool, &q->job);
+        if (rc < 0)
+            checkpoint_source_answer(q, rc);
         return;
     }
-    d->used_ms = loop_now_ms(d->config.loop);
-    q->files = d->files;
-    q->job.work = read_chunk;
-    q->job.done =
-        (struct message){.deliver = question_returned, .discard = question_undeliverable};
-    const int rc = pool_submit(d->config.pool, &q->job);
-    if (rc < 0)
-        checkpoint_source_answer(q, rc);
+    checkpoint_source_answer(q, ERR_NOT_FOUND);
 }
 
 void checkpoint_source_ask(struct checkpoint_source *d, struct checkpoint_source_request *q)
@@ -319,21 +403,25 @@ struct checkpoint_source *checkpoint_source_new(const struct checkpoint_source_c
 {
     struct checkpoint_source *d = mem_zeroed(1, sizeof(*d));
     d->config = *config;
-    d->timer = (struct wheel_timer){.expired = checkpoint_source_looked, .arg = d};
     return d;
 }
 
 void checkpoint_source_close(struct checkpoint_source *d)
 {
     d->is_closed = true;
-    wheel_cancel(loop_wheel(d->config.loop), &d->timer);
-    answer_waiting(d, ERR_CLOSED);
+    for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX; i++) {
+        if (!d->all[i])
+            continue;
+        wheel_cancel(loop_wheel(d->config.loop), &d->all[i]->timer);
+        answer_waiting(d->all[i], ERR_CLOSED);
+    }
 }
 
 void checkpoint_source_free(struct checkpoint_source *d)
 {
     if (!d)
         return;
-    free_files(d->files); /* the next start removes the directory */
+    for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX; i++)
+        free_files(d->all[i]); /* the next start removes the directory */
     free(d);
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Serves this node's state to other nodes as a checkpoint (checkpoint.h).
+/* Serves this node's state to other nodes and to backups as a checkpoint (checkpoint.h).
  *
- *   request -> flush -> checkpoint (hard links) -> files hashed -> read in chunks
+ *   request -> flush -> checkpoint (hard links) -> files listed -> read in chunks
  *
- * All requesters share one checkpoint. While it is being read, the log after it is retained so
- * that the reader can continue from there (replicator_pin()). It is deleted after
- * CHECKPOINT_SOURCE_KEPT_MS without a request. Its directory is DATA_DIR/checkpoint-INDEX-N;
- * the next start removes what a crash leaves (statedb_dir.h).
+ * A node keeps several checkpoints, so that readers do not disturb each other. Each is deleted
+ * after CHECKPOINT_SOURCE_KEPT_MS without a request. Its directory is DATA_DIR/checkpoint-N;
+ * the next start removes what a crash leaves (statedb_dir.h). A checkpoint does not hold the
+ * log: see replica_retain().
  *
  * Files are read on a single-thread pool, so a removal runs after all earlier reads.
  *
@@ -24,9 +24,20 @@ struct statewriter;
 
 enum {
     CHECKPOINT_SOURCE_KEPT_MS = 60000, /* without a request */
-    /* Idle time before it may be replaced. Active readers send requests more often. */
+    CHECKPOINT_SOURCE_COUNT_MAX = 8,
+    /* Idle time before a checkpoint may make room for a new one. Active readers send requests
+     * more often. */
     CHECKPOINT_SOURCE_IDLE_MS = 5000,
-    CHECKPOINT_SOURCE_WAITING_MAX = 64,
+    CHECKPOINT_SOURCE_WAITING_MAX = 64, /* requests, for each checkpoint */
+};
+
+/* What a request for a checkpoint is answered with (checkpoint.h). */
+enum checkpoint_source_form {
+    CHECKPOINT_SOURCE_MANIFEST,
+    CHECKPOINT_SOURCE_REFERENCE,
+    /* A hashed manifest, for old releases: all files are read first. It is a reference instead
+     * if it would exceed size_max. */
+    CHECKPOINT_SOURCE_HASHED,
 };
 
 /* A request, embedded by the caller. Like a proposal, it returns with its answer. */
@@ -35,22 +46,29 @@ struct checkpoint_source_request {
     void (*answered)(struct checkpoint_source_request *q, void *owner); /* on job.home */
     void (*dropped)(struct checkpoint_source_request *q); /* job.home closed; free q */
 
-    uint64_t id;    /* 0: requests the manifest of a checkpoint */
-    uint64_t index; /* manifest: lowest acceptable log index */
-    uint32_t file;  /* chunk: the file to read, at offset */
+    uint64_t id;    /* 0: requests a checkpoint; else a chunk of the one with that id */
+    uint64_t index; /* checkpoint: lowest acceptable log index */
+    enum checkpoint_source_form form;
+    /* Checkpoint: if not NULL, a new directory to make it in, which then belongs to the caller.
+     * The answer is a manifest without files. */
+    const char *copy_to;
+    uint32_t file; /* chunk: the file to read, at offset */
     uint64_t offset;
+    size_t size_max; /* of a chunk or a hashed manifest; 0: the limit of checkpoint.h */
 
     /* 0; ERR_NOT_FOUND: index not reached, or the checkpoint is gone; ERR_FULL: retry later;
      * ERR_INVALID, ERR_CLOSED, ERR_STORAGE. */
     int rc;
     struct strbuf bytes; /* manifest or chunk; the caller releases it */
     uint32_t crc;        /* of a chunk */
+    uint64_t checkpoint_index;
 
     const struct checkpoint_source_files *files; /* private */
 };
 
 struct checkpoint_source_config {
     const char *data_dir; /* all pointers are borrowed */
+    uint64_t node_id;
     struct loop *loop;
     struct pool *pool;
     struct statewriter *writer;

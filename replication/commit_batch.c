@@ -7,11 +7,30 @@
 #include "replication/raft/command.h"
 #include "replication/state/statedb.h"
 
+/* Reads ahead when entries are asked for in order, but only committed ones: those never
+ * change. */
+static int read_record(struct commit_batch *a, uint64_t index, struct logrecord *ret_record)
+{
+    const bool is_next = index == a->fetched_index + 1;
+    a->fetched_index = index;
+    if (index - a->ahead.first_index >= a->ahead.count) {
+        const uint64_t commit = a->core ? consensus_commit(a->core) : 0;
+        const uint64_t durable = a->core ? consensus_durable(a->core) : 0;
+        const uint64_t to = commit < durable ? commit : durable;
+        if (!is_next || index >= to)
+            return raftdb_read(a->raftdb, index, &a->fetched, ret_record);
+        const int rc = raftdb_read_run(a->raftdb, index, to, &a->ahead);
+        if (rc < 0)
+            return rc;
+    }
+    *ret_record = a->ahead.records[index - a->ahead.first_index];
+    return 0;
+}
+
 int commit_batch_read_back(uint64_t index, struct consensus_entry *ret_entry, void *arg)
 {
-    struct commit_batch *a = arg;
     struct logrecord record;
-    const int rc = raftdb_read(a->raftdb, index, &a->fetched, &record);
+    const int rc = read_record(arg, index, &record);
     if (rc < 0)
         return rc;
     *ret_entry = (struct consensus_entry){.term = record.term,
@@ -100,5 +119,6 @@ void commit_batch_done(struct commit_batch *a)
 {
     strbuf_done(&a->configuration);
     strbuf_done(&a->fetched);
+    arena_done(&a->ahead.arena);
     arena_done(&a->arena);
 }

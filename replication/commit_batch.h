@@ -10,11 +10,11 @@
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
 #include "replication/commit_watch.h"
+#include "replication/log/raftdb.h"
 #include "replication/raft/consensus.h"
 #include "replication/raft/proposer.h"
 #include "replication/state/statecheck.h"
 
-struct raftdb;
 struct statedb;
 
 enum {
@@ -38,6 +38,8 @@ struct commit_batch {
     uint64_t configuration_index;
     struct arena arena;    /* command and result of one entry */
     struct strbuf fetched; /* an entry read back from disk */
+    uint64_t fetched_index;
+    struct raftdb_run ahead; /* committed entries that followed it */
 };
 
 void commit_batch_done(struct commit_batch *a);

@@ -21,6 +21,8 @@
 
 enum { RECOVERY_STEP = 1000 }; /* entries per batch */
 
+enum { RECOVERY_LOADED_MAX = 200000 }; /* the state has the older entries */
+
 struct recovery {
     uint64_t node_id;
     struct raftdb *raftdb;
@@ -140,7 +142,8 @@ static int recovery_open_databases(struct recovery *r, const struct replica_conf
     const struct raftdb_config log = {.path = log_path.data,
                                       .group = config->group,
                                       .node_id = config->node_id,
-                                      .node_name = config->node_name};
+                                      .node_name = config->node_name,
+                                      .loaded_max = RECOVERY_LOADED_MAX};
     int rc = raftdb_open(&log, &r->raftdb, why);
     if (rc == 0)
         rc = statedb_dir_settle(config->data_dir, r->raftdb, why);

@@ -10,6 +10,7 @@
 #include "base/event/pool.h"
 #include "base/event/wakeup.h"
 #include "base/sys/entropy.h"
+#include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -88,7 +89,8 @@ static int open_databases(struct replica *r, struct strbuf *why)
                                          .group = r->config.group,
                                          .node_id = r->config.node_id,
                                          .node_name = r->node_name,
-                                         .may_create = r->config.may_create};
+                                         .may_create = r->config.may_create,
+                                         .loaded_max = 2 * r->config.keep_entries};
     int rc = raftdb_open(&config, &r->raftdb, why);
     if (rc < 0)
         return rc;
@@ -137,6 +139,9 @@ static int open_replicator(struct replica *r, struct strbuf *why)
     while (boot_id == 0)
         entropy_fill(&boot_id, sizeof(boot_id));
     storemetrics_init(&r->metrics);
+    r->received_bytes = metric_counter(
+        "raft_received_bytes_total",
+        "Bytes of Raft messages from other nodes, which are mostly log entries.");
     loop_set_owner(r->loop, r);
     int rc = pool_new(1, FILES_QUEUE_MAX, &r->files);
     if (rc < 0)
@@ -159,6 +164,7 @@ static int open_replicator(struct replica *r, struct strbuf *why)
         return rc;
     r->checkpoint_source =
         checkpoint_source_new(&(struct checkpoint_source_config){.data_dir = r->data_dir,
+                                                                 .node_id = r->config.node_id,
                                                                  .loop = r->loop,
                                                                  .pool = r->files,
                                                                  .writer = r->flusher,
@@ -460,6 +466,7 @@ int replica_receive(struct replica *r, uint64_t from, struct span message)
     struct replica_mail *mail = mem_zeroed(1, sizeof(*mail) + message.size);
     mail->message.deliver = mail_arrived;
     mail->message.discard = mail_discarded;
+    metric_add(r->received_bytes, (int64_t)message.size);
     mail->replica = r;
     mail->from = from;
     mail->size = message.size;

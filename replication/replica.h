@@ -43,6 +43,7 @@ struct replica_config {
     bool may_create;       /* data_dir may be empty */
     bool is_witness;       /* log and vote only: see applier_concerns_cluster() */
     bool is_founder;       /* bootstrap if empty: replica_found() */
+    bool is_log_retained;  /* compact nothing before the first replica_retain() */
     uint32_t seed;         /* for the election timers; not 0 */
 
     /* In the fields below, 0 selects the default that the comment gives. */
@@ -71,9 +72,6 @@ struct replica_events {
      * (replica_take()). from is the leader, a good source. Repeated until resolved. May be
      * NULL. */
     void (*wanted)(uint64_t index, uint64_t from, void *arg);
-    /* A node that fetches our snapshot is too slow: the log after it could not be retained, so
-     * it must start over. May be NULL. */
-    void (*outrun)(void *arg);
     /* Called after replica_close(), once all accepted proposals are answered. May be NULL. */
     void (*closed)(void *arg);
     void *arg;
@@ -114,6 +112,13 @@ int replica_give(struct replica *r, struct checkpoint_source_request *q);
 
 /* Stores a chunk of another node's snapshot (checkpoint_install.h). Returns as above. */
 int replica_take(struct replica *r, struct checkpoint_install_piece *p);
+
+/* Retains the log for a member that has applied it up to this index, until the next call.
+ * UINT64_MAX: none. The caller watches the disk. */
+void replica_retain(struct replica *r, uint64_t index);
+
+/* Whether the log after this index takes fewer bytes than a snapshot; an estimate. */
+bool replica_is_log_smaller(const struct replica *r, uint64_t index);
 
 /* ---- Proposing ------------------------------------------------------------------------ */
 

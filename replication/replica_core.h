@@ -23,6 +23,7 @@ struct replica {
     struct pool *files; /* one thread, for snapshot files */
     struct checkpoint_install *taker;
     struct atomic_cell mail_size; /* bytes of queued messages from other nodes */
+    struct metric *received_bytes;
 
     /* Owned by the replication thread. */
     struct replicator *replicator;
@@ -35,6 +36,7 @@ struct replica {
     struct message turn, tick_due;
     struct wheel_timer tick;
     bool is_tick_queued;
+    uint64_t freed_index; /* the log's first index at the last raftdb_free_space() */
 };
 
 /* Builds the replicator's I/O interface from the replica's thread, clocks, disks and events. */

@@ -100,13 +100,6 @@ static void replica_io_retire(struct statedb_disk *base, void *arg)
     checkpoint_install_retire(((struct replica *)arg)->taker, base);
 }
 
-static void replica_io_outrun(void *arg)
-{
-    const struct replica *r = arg;
-    if (r->events.outrun)
-        r->events.outrun(r->events.arg);
-}
-
 static int replica_io_check_space(void *arg)
 {
     struct replica *r = arg;
@@ -200,7 +193,6 @@ struct replicator_io replica_io_callbacks(struct replica *r)
                                   .flush = replica_io_flush,
                                   .fetch = replica_io_fetch,
                                   .retire = replica_io_retire,
-                                  .outrun = replica_io_outrun,
                                   .send = replica_io_send,
                                   .check_space = replica_io_check_space,
                                   .answer = replica_io_answer,

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/log/raftdb.h"
@@ -65,6 +66,45 @@ static int check_against_state(struct replicaboot *image, const struct raftdb_bo
     return 0;
 }
 
+/* Finds the run of entries that starts at first and ends before end, by binary search: terms
+ * never decrease. */
+static int find_term_run(const struct raftdb *raftdb, uint64_t first, uint64_t end,
+                         struct consensus_term_run *ret_run)
+{
+    CLEANUP(strbuf_done) struct strbuf buffer = {0};
+    struct logrecord record = {0};
+    int rc = raftdb_read(raftdb, first, &buffer, &record);
+    *ret_run = (struct consensus_term_run){.term = record.term, .last_index = first};
+    while (rc == 0 && end - ret_run->last_index > 1) {
+        const uint64_t middle = ret_run->last_index + (end - ret_run->last_index) / 2;
+        rc = raftdb_read(raftdb, middle, &buffer, &record);
+        if (record.term == ret_run->term)
+            ret_run->last_index = middle;
+        else
+            end = middle;
+    }
+    return rc;
+}
+
+static int add_older(const struct raftdb *raftdb, const struct raftdb_boot *log,
+                     struct replicaboot *image, struct strbuf *why)
+{
+    struct consensus_boot *boot = &image->boot;
+    boot->older_index = log->first_index;
+    for (uint64_t index = log->first_index; index < log->loaded_index;) {
+        image->older = mem_resized(image->older, boot->older_count + 1, sizeof(*image->older));
+        boot->older = image->older;
+        struct consensus_term_run *run = &image->older[boot->older_count++];
+        const int rc = find_term_run(raftdb, index, log->loaded_index, run);
+        if (rc < 0) {
+            strbuf_printf(why, "the log is damaged before entry %" PRIu64, log->loaded_index);
+            return rc;
+        }
+        index = run->last_index + 1;
+    }
+    return 0;
+}
+
 int replicaboot_load(struct raftdb *raftdb, const struct statedb *statedb,
                      struct replicaboot *image, struct strbuf *why)
 {
@@ -74,12 +114,14 @@ int replicaboot_load(struct raftdb *raftdb, const struct statedb *statedb,
     int rc = raftdb_load(raftdb, add_entry, image, &log, why);
     if (rc == 0)
         rc = check_against_state(image, &log, applied, why);
+    if (rc == 0)
+        rc = add_older(raftdb, &log, image, why);
     if (rc < 0)
         return rc;
 
     image->boot.term = log.vote.term;
     image->boot.voted_for = log.vote.voted_for;
-    image->boot.start_index = log.first_index;
+    image->boot.start_index = log.loaded_index;
     image->boot.entries = image->entries;
     image->boot.entry_count = image->entry_count;
     if (log.snapshot.index) {
@@ -102,5 +144,6 @@ int replicaboot_load(struct raftdb *raftdb, const struct statedb *statedb,
 void replicaboot_done(struct replicaboot *image)
 {
     free(image->entries);
+    free(image->older);
     arena_done(&image->arena);
 }

@@ -21,6 +21,7 @@ struct replicaboot {
 
     struct consensus_entry *entries; /* storage for boot.entries */
     size_t entry_count, entry_capacity;
+    struct consensus_term_run *older; /* storage for boot.older */
     uint64_t term_at_applied;
     struct arena arena;
 };

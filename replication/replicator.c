@@ -135,6 +135,9 @@ static void finish_run(struct replicator *r, struct proposalqueue *done)
     if (consensus_membership(r->consensus)->count <= 1 ||
         consensus_held_size(r->consensus) > HELD_SIZE_MAX)
         consensus_release(r->consensus, r->run.applied);
+    /* A node that catches up may receive entries faster than it applies them. */
+    if (consensus_held_size(r->consensus) > HELD_SIZE_MAX)
+        consensus_release(r->consensus, r->apply_to);
 }
 
 static bool can_apply(const struct replicator *r)
@@ -312,6 +315,9 @@ void replicator_describe_state(const struct replicator *r, Store__Checkpoint *re
 void replicator_pin(struct replicator *r, uint64_t index)
 {
     r->pinned_index = index;
+    if (!r->is_closing && !statedb_flush_is_busy(r->statedb))
+        replicator_compact_compact(r);
+    atomic_cell_set(&r->shared->first_index, r->first_index);
 }
 
 /* ---- Requests ---------------------------------------------------------------------------- */
@@ -489,7 +495,7 @@ int replicator_new(const struct replica_config *config, const struct replicator_
     r->config = config;
     r->io = *io;
     r->boot_id = boot_id;
-    r->pinned_index = UINT64_MAX;
+    r->pinned_index = config->is_log_retained ? 0 : UINT64_MAX;
     r->raftdb = raftdb;
     r->statedb = statedb;
     r->shared = shared;

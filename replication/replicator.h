@@ -29,8 +29,6 @@ struct readindex_read;
 struct replicator;
 struct statedb;
 
-enum { REPLICATOR_PINNED_MAX = 10 }; /* a pin retains at most this many times keep_entries */
-
 /* For any thread to read; see struct replica_status. */
 struct replicator_shared {
     struct atomic_cell is_leader, is_ready, is_failed, is_closing, is_needed;
@@ -56,9 +54,6 @@ struct replicator_io {
     /* Disposes of a database that is not our state: closes it after its last reader and deletes
      * its files. */
     void (*retire)(struct statedb_disk *base, void *arg);
-    /* The log could not be retained for a node that fetches our snapshot, so its copy is
-     * useless. */
-    void (*outrun)(void *arg);
     /* Sends a message, which may be lost. The message is borrowed. */
     void (*send)(uint64_t to, struct span message, void *arg);
     /* Checks free disk space: 0, ERR_NO_SPACE or ERR_STORAGE. */
@@ -128,8 +123,7 @@ void replicator_describe_state(const struct replicator *r, Store__Checkpoint *re
 /* For 250 ms, applies only entries that are on disk, so that a refused flush succeeds when the
  * caller retries. */
 void replicator_log_expect_flush(struct replicator *r);
-/* Retains the log after this index, within REPLICATOR_PINNED_MAX, until the next call.
- * UINT64_MAX releases it. */
+/* See replica_retain(). */
 void replicator_pin(struct replicator *r, uint64_t index);
 
 /* ---- Requests -------------------------------------------------------------------------- */

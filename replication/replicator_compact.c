@@ -5,7 +5,11 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_flush.h"
 
-enum { FLUSHES_HELD_MAX = 4 }; /* limit of unflushed state, in multiples of flush_size */
+enum {
+    FLUSHES_HELD_MAX = 4,  /* limit of unflushed state, in multiples of flush_size */
+    PINNED_STEPS = 8,      /* see is_compaction_due() */
+    ENTRIES_MAX = 1 << 30, /* of the log; libraft counts them in 32 bits */
+};
 
 bool replicator_compact_is_behind(const struct replicator *r)
 {
@@ -23,25 +27,37 @@ void replicator_compact_turn(struct replicator *r)
         r->unwritten.is_flush_wanted = true;
 }
 
-/* The number of entries up to index that compaction retains. */
-static uint64_t upkeep_kept(const struct replicator *r, uint64_t index)
+/* The first entry that compaction retains if the state at this index is on disk. keep_entries
+ * counts from the pin too: a member may have applied entries that it lost in a crash. */
+static uint64_t first_to_keep(const struct replicator *r, uint64_t index)
 {
-    const uint64_t kept = r->config->keep_entries;
-    if (r->pinned_index >= index || index - r->pinned_index <= kept)
-        return kept;
-    const uint64_t wanted = index - r->pinned_index;
-    return wanted < kept * REPLICATOR_PINNED_MAX ? wanted : kept * REPLICATOR_PINNED_MAX;
+    const uint64_t oldest = index > ENTRIES_MAX ? index - ENTRIES_MAX : 0;
+    const uint64_t pinned = r->pinned_index > oldest ? r->pinned_index : oldest;
+    const uint64_t needed = pinned < index ? pinned : index;
+    return needed >= r->first_index + r->config->keep_entries
+               ? needed + 1 - r->config->keep_entries
+               : r->first_index;
+}
+
+/* While the log is pinned, the snapshot's index still advances now and then, because the next
+ * start reads all entries after it. */
+static bool is_compaction_due(const struct replicator *r, uint64_t index, uint64_t first)
+{
+    const struct replica_config *c = r->config;
+    const uint64_t snapshot = consensus_snapshot_index(r->consensus);
+    return index > snapshot && (first > r->first_index + c->compact_after ||
+                                (index >= snapshot + PINNED_STEPS * c->compact_after &&
+                                 index > r->first_index + c->keep_entries + c->compact_after));
 }
 
 /* Deletes entries only after the state with their effects is synced to disk. If the latest
  * membership is not flushed yet, compaction waits for the next flush. */
 void replicator_compact_compact(struct replicator *r)
 {
-    const struct replica_config *c = r->config;
     const struct statedb_applied *flushed = statedb_get_flushed(r->statedb);
-    const uint64_t kept = upkeep_kept(r, flushed->index);
+    const uint64_t first = first_to_keep(r, flushed->index);
     if (r->is_failed || replicator_install_is_under_way(r) ||
-        flushed->index < r->first_index + kept + c->compact_after ||
+        !is_compaction_due(r, flushed->index, first) ||
         flushed->configuration_index != r->run.configuration_index)
         return;
     const struct consensus_event event = {
@@ -51,13 +67,13 @@ void replicator_compact_compact(struct replicator *r)
                      .term = flushed->term,
                      .configuration_index = r->run.configuration_index,
                      .configuration = strbuf_span(&r->run.configuration)},
-        .trailing = (uint32_t)kept,
+        .trailing = (uint32_t)(flushed->index + 1 - first),
     };
     const struct logrecord_snapshot snapshot = {.index = event.snapshot.index,
                                                 .term = event.snapshot.term,
                                                 .configuration_index =
                                                     r->run.configuration_index,
-                                                .first_index = event.snapshot.index - kept + 1,
+                                                .first_index = first,
                                                 .stamp_us = r->run.stamp_us,
                                                 .configuration = event.snapshot.configuration};
     int rc = statedb_flush_sync(r->statedb);
@@ -72,8 +88,4 @@ void replicator_compact_compact(struct replicator *r)
         return;
     }
     r->first_index = snapshot.first_index;
-    if (r->first_index > r->pinned_index && r->first_index - r->pinned_index > 1) {
-        r->pinned_index = UINT64_MAX;
-        r->io.outrun(r->io.arg);
-    }
 }

@@ -17,7 +17,8 @@ static bool peer_is_same(const struct consensus_message *a, const struct consens
 {
     return a->type == CONSENSUS_APPEND && b->type == CONSENSUS_APPEND && a->term == b->term &&
            a->prev_log_index == b->prev_log_index && a->entry_count == b->entry_count &&
-           a->leader_commit == b->leader_commit && a->is_deferrable == b->is_deferrable;
+           a->leader_commit == b->leader_commit && a->is_deferrable == b->is_deferrable &&
+           a->may_compress == b->may_compress;
 }
 
 void replicator_peer_send(struct replicator *r, const struct consensus_update *u)

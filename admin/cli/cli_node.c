@@ -118,6 +118,7 @@ struct join_progress {
     char line[400]; /* as last shown */
     bool is_terminal;
     uint64_t moved_ms;
+    uint64_t received; /* of a snapshot, at the last look */
 };
 
 static void progress_show(struct join_progress *p, const char *line)
@@ -138,15 +139,26 @@ join_self(const Presenced__Admin__V1__ClusterStatus *status)
     return NULL;
 }
 
-/* The node is ready once it is healthy and votes. It stays a standby, and is ready as such, if
- * the cluster already has an odd number of voters, at least three. */
+/* The entries that the node lacks of those that the others last reported as committed. */
+static uint64_t join_lag(const Presenced__Admin__V1__ClusterStatus *status,
+                         const Presenced__Admin__V1__NodeStatus *self)
+{
+    uint64_t commit_index = self->applied_index;
+    for (size_t i = 0; i < status->n_nodes; i++)
+        if (status->nodes[i] != self && status->nodes[i]->commit_index > commit_index)
+            commit_index = status->nodes[i]->commit_index;
+    return commit_index - self->applied_index;
+}
+
+/* The node is ready once it has caught up, is healthy and votes. It stays a standby, and is
+ * ready as such, if the cluster already has an odd number of voters, at least three. */
 static bool join_is_ready(const Presenced__Admin__V1__ClusterStatus *status,
                           const Presenced__Admin__V1__NodeStatus *self)
 {
     size_t voters = 0;
     for (size_t i = 0; i < status->n_nodes; i++)
         voters += strcmp(status->nodes[i]->vote, "voter") == 0;
-    return status->is_initialised &&
+    return status->is_initialised && join_lag(status, self) == 0 &&
            self->health == PRESENCED__ADMIN__V1__NODE_STATUS__HEALTH__OK &&
            (strcmp(self->vote, "voter") == 0 || (voters >= 3 && voters % 2 == 1));
 }
@@ -154,9 +166,11 @@ static bool join_is_ready(const Presenced__Admin__V1__ClusterStatus *status,
 static void join_describe(const Presenced__Admin__V1__ClusterStatus *status,
                           const Presenced__Admin__V1__NodeStatus *self, char line[400])
 {
-    if (self->trails_by > 0)
+    const uint64_t lag = join_lag(status, self);
+    /* Without data, the node is waiting for a snapshot, and the reason says so. */
+    if (lag > 0 && status->is_initialised && !self->snapshot)
         (void)snprintf(line, 400, "catching up: %llu log entries remaining",
-                       (unsigned long long)self->trails_by);
+                       (unsigned long long)lag);
     else if (self->reason[0])
         (void)snprintf(line, 400, "%.300s", self->reason);
     else
@@ -185,6 +199,11 @@ static int join_wait(struct cli_command *command)
                 cli_cluster_print_notes(status);
             }
             return CLI_EXIT_OK;
+        }
+        if (self && self->snapshot && self->snapshot->received != progress.received) {
+            progress.received =
+                self->snapshot->received; /* the line may be the same for long */
+            progress.moved_ms = monoclock_ms();
         }
         if (monoclock_ms() - progress.moved_ms > STUCK_MS) {
             if (progress.is_terminal)

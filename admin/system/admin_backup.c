@@ -29,6 +29,15 @@ struct backup_ask {
     unsigned retry_count;
 };
 
+/* While a node of release 0.2 is a member, backups use a hashed manifest, which that release
+ * can restore. Hashing must end before the call times out, and the manifest must fit into the
+ * one message of BeginRestore. */
+enum {
+    BACKUP_REFERENCE_LEVEL = 2,
+    BACKUP_HASHED_MANIFEST_MAX = RPC_MESSAGE_SIZE_MAX / 8 * 7,
+};
+#define BACKUP_HASHED_SIZE_MAX (UINT64_C(16) << 30)
+
 /* Retry while busy: an older checkpoint is replaced only after it has been idle for a while. */
 enum {
     BACKUP_RETRY_MS = 250,
@@ -62,7 +71,7 @@ static void backup_answered(struct checkpoint_source_request *q, void *owner)
     if (q->rc == ERR_FULL)
         rpc_call_fail(ask->call, rpc_status_of_err(q->rc),
                       "try again later, or use another node",
-                      "this node is busy with another backup or a snapshot transfer");
+                      "this node is busy with other backups or snapshot transfers");
     else if (q->rc == ERR_NOT_FOUND && q->id)
         rpc_call_fail(ask->call, RPC_STATUS_NOT_FOUND, "start again, or use another node",
                       "the checkpoint is gone: it expired or was replaced by a newer one");
@@ -102,41 +111,58 @@ static void backup_free_checkpoint(Store__Checkpoint **c)
     checkpoint_free(*c);
 }
 
+/* Fills in the sizes. With a reference, the backup is one file. */
+static bool backup_list_files(struct rpc_call *call, struct span manifest,
+                              Presenced__Admin__V1__Backup *answer)
+{
+    CLEANUP(backup_free_checkpoint) Store__Checkpoint *c = NULL;
+    struct checkpoint_reference reference;
+    if (checkpoint_parse_reference(manifest, &reference)) {
+        answer->size = reference.size;
+        answer->n_file_sizes = 1;
+        answer->file_sizes = &answer->size;
+        if (answer->format < 1 + BACKUP_REFERENCE_LEVEL)
+            answer->format = 1 + BACKUP_REFERENCE_LEVEL;
+        return true;
+    }
+    if (checkpoint_parse(manifest, &c) < 0)
+        return false;
+    answer->size = checkpoint_size(c);
+    answer->n_file_sizes = c->n_files;
+    answer->file_sizes = arena_zeroed(&call->arena, c->n_files * sizeof(uint64_t));
+    for (size_t i = 0; i < c->n_files; i++)
+        answer->file_sizes[i] = c->files[i]->size;
+    return true;
+}
+
+static uint32_t backup_level(struct replica *replica)
+{
+    uint32_t level = COMMAND_LEVEL;
+    (void)read_node_level(replica_view(replica), &level);
+    return level;
+}
+
 static void backup_describe(struct backup_ask *ask)
 {
     struct rpc_call *call = ask->call;
     const struct span manifest = strbuf_span(&ask->question.bytes);
     const char *domain = directory_account_domain(call);
-    CLEANUP(backup_free_checkpoint) Store__Checkpoint *c = NULL;
     Presenced__Admin__V1__Backup answer = PRESENCED__ADMIN__V1__BACKUP__INIT;
-    if (!domain || checkpoint_parse(manifest, &c) < 0) {
+    /* The format is read after the checkpoint was taken, so it is never too low. */
+    answer.format = 1 + backup_level(services_context_of(call)->replica);
+    if (!domain || !backup_list_files(call, manifest, &answer)) {
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "cannot read the checkpoint's manifest");
         return;
     }
-    /* The format is read after the checkpoint was taken, so it is never too low. */
-    uint32_t level = COMMAND_LEVEL;
-    (void)read_node_level(replica_view(services_context_of(call)->replica), &level);
-    answer.format = 1 + level;
     answer.domain = (char *)(uintptr_t)domain;
     answer.version = (char *)(uintptr_t)services_context_of(call)->version;
-    answer.index = c->index;
+    answer.index = ask->question.checkpoint_index;
     answer.taken_us = monoclock_wall_us();
-    answer.size = checkpoint_size(c);
     answer.id = checkpoint_id(manifest);
     answer.is_alone = ask->read.rc < 0;
     answer.manifest = (ProtobufCBinaryData){.len = manifest.size,
                                             .data = (uint8_t *)ask->question.bytes.data};
-    answer.n_file_sizes = c->n_files;
-    answer.file_sizes = arena_zeroed(&call->arena, c->n_files * sizeof(uint64_t));
-    for (size_t i = 0; i < c->n_files; i++)
-        answer.file_sizes[i] = c->files[i]->size;
-    /* A restore sends this description back in a single message. */
-    if (presenced__admin__v1__backup__get_packed_size(&answer) > RPC_MESSAGE_SIZE_MAX - 64)
-        rpc_call_fail(call, RPC_STATUS_OUT_OF_RANGE,
-                      "copy the data directory of a stopped node",
-                      "the store has too many files for a backup");
-    else
-        rpc_call_finish(call, &answer.base);
+    rpc_call_finish(call, &answer.base);
 }
 
 /* The linearizable read has ended. Continue even if it failed for lack of a leader, when a
@@ -145,8 +171,16 @@ static void backup_is_up_to_date(struct readindex_read *read, void *owner)
 {
     struct backup_ask *ask =
         (struct backup_ask *)((char *)read - offsetof(struct backup_ask, read));
+    struct replica *replica = services_context_of(ask->call)->replica;
+    struct replica_status status;
     (void)owner;
-    ask->question.index = replica_applied(services_context_of(ask->call)->replica);
+    replica_status(replica, &status);
+    ask->question.index = status.applied_index;
+    ask->question.form = backup_level(replica) < BACKUP_REFERENCE_LEVEL &&
+                                 status.store_size <= BACKUP_HASHED_SIZE_MAX
+                             ? CHECKPOINT_SOURCE_HASHED
+                             : CHECKPOINT_SOURCE_REFERENCE;
+    ask->question.size_max = BACKUP_HASHED_MANIFEST_MAX;
     backup_ask_source(ask);
 }
 

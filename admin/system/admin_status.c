@@ -125,6 +125,18 @@ static void status_fill_self(const struct services_context *services,
     admin_status_look(services->hooks, services->replica, report);
 }
 
+/* Adds what only the cluster thread knows. A node that catches up learns the commit index in
+ * steps from Raft, so its lag is measured against the other nodes' reports. */
+static void status_add_cluster_view(const struct cluster_nodes *known,
+                                    struct cluster_report *report)
+{
+    if (known->commit_index > report->applied_index + report->behind)
+        report->behind = known->commit_index - report->applied_index;
+    report->snapshot = known->own.snapshot;
+    if (report->snapshot.is_active || report->snapshot.is_refused)
+        report_trouble(report, known->own.trouble, known->own.hint);
+}
+
 /* ---- All nodes --------------------------------------------------------------------------- */
 
 static int by_name(const void *a, const void *b)
@@ -148,9 +160,11 @@ void admin_status_collect_nodes(const struct services_context *services, struct 
         if (nodes[i].is_self)
             self = i;
     }
-    if (known)
-        shared_ref_unref(&known->value);
     status_fill_self(services, &status, &nodes[self]);
+    if (known) {
+        status_add_cluster_view(known, &nodes[self].report);
+        shared_ref_unref(&known->value);
+    }
 
     *ret_nodes = (struct admin_status_nodes){.nodes = nodes,
                                              .count = known_count + (self == known_count),
@@ -176,6 +190,20 @@ void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_
 static char *status_text(const char *constant)
 {
     return (char *)(uintptr_t)constant;
+}
+
+static Presenced__Admin__V1__SnapshotProgress *status_snapshot(struct arena *arena,
+                                                               const struct cluster_node *node)
+{
+    const struct cluster_snapshot *from = &node->report.snapshot;
+    if (!from->is_active || node->silent_ms > CLUSTERHEALTH_SILENT_MS)
+        return NULL;
+    Presenced__Admin__V1__SnapshotProgress *progress = arena_zeroed(arena, sizeof(*progress));
+    presenced__admin__v1__snapshot_progress__init(progress);
+    progress->size = from->size;
+    progress->received = from->received;
+    progress->remaining_seconds = from->remaining_s;
+    return progress;
 }
 
 static void status_fill_node(const struct cluster_node *from,
@@ -249,6 +277,7 @@ admin_status_describe(const struct services_context *services, struct arena *are
         Presenced__Admin__V1__NodeStatus *node = arena_zeroed(arena, sizeof(*node));
         presenced__admin__v1__node_status__init(node);
         status_fill_node(&all.nodes[i], &health->nodes[i], all.leader_id, answer.now_us, node);
+        node->snapshot = status_snapshot(arena, &all.nodes[i]);
         if (!all.is_initialised && !all.is_joined)
             node->vote = status_text("");
         answer.nodes[answer.n_nodes++] = node;

@@ -7,6 +7,17 @@
 #include "cluster/ha/liveness.h"
 #include "cluster/link/cluster_types.h"
 
+/* The snapshot that a node is receiving. */
+struct cluster_snapshot {
+    bool is_active;
+    bool is_refused;         /* for lack of disk space; not sent to other nodes */
+    uint64_t size, received; /* bytes; size 0: not known yet */
+    uint64_t remaining_s;
+};
+
+/* Starts the report's trouble meanwhile. Release 0.2 reports only this text. */
+#define CLUSTER_STATUS_RECEIVING "receiving a snapshot"
+
 /* A node's health report, sent to the others twice a second. It renews the lease
  * (liveness.h). */
 struct cluster_report {
@@ -22,6 +33,7 @@ struct cluster_report {
     uint64_t gone[LIVENESS_GONE_MAX]; /* nodes that it considers dead */
     size_t gone_count;
     bool is_leaving; /* orderly shutdown: its last report */
+    struct cluster_snapshot snapshot;
     char version[CLUSTER_NAME_SIZE];
     char trouble[CLUSTER_TEXT_SIZE], hint[CLUSTER_TEXT_SIZE]; /* "": healthy */
 };
@@ -52,6 +64,8 @@ struct cluster_nodes {
     struct shared_ref_value value;
     bool is_joined;     /* this node has cluster credentials; the table may not be here yet */
     bool has_no_quorum; /* is_down and the states are observed ones (observed_state.h) */
+    struct cluster_report own; /* also while this node has no node table */
+    uint64_t commit_index;     /* the highest that any node has reported */
     size_t count;
     struct cluster_node nodes[CLUSTER_NODES_MAX];
 };

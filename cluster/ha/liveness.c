@@ -45,10 +45,15 @@ static void liveness_forget(struct liveness *l, const struct liveness_node *node
 /* ---- Reports ---------------------------------------------------------------------------- */
 
 /* Measures apply lag. The mark is a commit index that the node must apply; once it has, the
- * mark moves to the current commit index. Returns the age of an unreached mark, or 0. */
+ * mark moves to the current commit index. Returns the age of an unreached mark, or 0.
+ * Reaching an old mark proves little, so a late node stays late until it has applied what was
+ * committed at its previous report. */
 static uint64_t liveness_mark(struct liveness_sighting *seen, uint64_t applied_index,
                               uint64_t commit_index, uint64_t now_ms)
 {
+    if (now_ms - seen->mark_ms > LIVENESS_LATE_MS)
+        seen->mark_index = seen->commit_index;
+    seen->commit_index = commit_index;
     if (applied_index < seen->mark_index)
         return now_ms - seen->mark_ms;
     seen->mark_index = commit_index;

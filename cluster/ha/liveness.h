@@ -50,6 +50,7 @@ struct liveness_sighting {
     uint64_t healthy_ms;          /* when that arrived; 0: never */
     uint64_t healthy_since_ms;    /* start of its unbroken healthy reports */
     uint64_t mark_index, mark_ms; /* a commit index it has not applied, and when */
+    uint64_t commit_index;        /* at its last report */
     uint64_t said_ms;             /* when a verdict was last proposed; 0: never */
     bool is_refused;              /* the last connection attempt was refused */
     uint64_t gone[LIVENESS_GONE_MAX];

@@ -31,6 +31,11 @@ void nodereport_pack(const struct cluster_report *report, uint64_t now_us, struc
 {
     Link__Live live = LINK__LIVE__INIT;
     Link__NodeReport wire = LINK__NODE_REPORT__INIT;
+    Link__SnapshotProgress snapshot = LINK__SNAPSHOT_PROGRESS__INIT;
+    snapshot.size = report->snapshot.size;
+    snapshot.received = report->snapshot.received;
+    snapshot.remaining_seconds = report->snapshot.remaining_s;
+    wire.snapshot = report->snapshot.is_active ? &snapshot : NULL;
     wire.applied_index = report->applied_index;
     wire.commit_index = report->commit_index;
     wire.term = report->term;
@@ -88,6 +93,14 @@ int nodereport_unpack(struct span message, struct cluster_report *ret_report,
                                           .check_hash = wire->check_hash,
                                           .stall_ms = wire->still_ms,
                                           .is_leaving = wire->is_leaving};
+    ret_report->snapshot.is_active =
+        span_has_prefix(span_text(wire->trouble), SPAN(CLUSTER_STATUS_RECEIVING));
+    if (wire->snapshot)
+        ret_report->snapshot =
+            (struct cluster_snapshot){.is_active = true,
+                                      .size = wire->snapshot->size,
+                                      .received = wire->snapshot->received,
+                                      .remaining_s = wire->snapshot->remaining_seconds};
     ret_report->reached_count =
         wire->n_reached < CLUSTER_NODES_MAX ? wire->n_reached : CLUSTER_NODES_MAX;
     for (size_t i = 0; i < ret_report->reached_count; i++)

@@ -289,6 +289,13 @@ struct cluster_nodes *nodeview_picture(const struct nodeview *v,
 {
     struct cluster_nodes *nodes = mem_zeroed(1, sizeof(*nodes));
     shared_ref_value_init(&nodes->value, nodeview_release);
+    for (size_t i = 0; i < v->sighting_count; i++) {
+        const struct cluster_report *report = &v->sightings[i].report;
+        if (report->commit_index > nodes->commit_index)
+            nodes->commit_index = report->commit_index;
+        if (v->sightings[i].id == v->self)
+            nodes->own = *report;
+    }
     for (size_t i = 0; i < v->row_count; i++)
         if (!v->rows[i]->is_removed || nodeview_member(group, v->rows[i]->node_id))
             nodeview_describe(v, v->rows[i], group, now_ms, &nodes->nodes[nodes->count++]);

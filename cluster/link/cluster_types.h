@@ -34,6 +34,12 @@ struct cluster_clients {
     uint16_t xmpps_port; /* with direct TLS; 0: none */
 };
 
+/* The cluster settings that this layer needs. */
+struct cluster_limits {
+    uint64_t copy_rate;        /* of snapshots, bytes per second; 0: the default */
+    uint64_t log_retention_ms; /* how long the log is kept for an absent node */
+};
+
 struct cluster_config {
     const char *data_dir; /* holds cluster/, with the node's key and certificate */
     uint64_t node_id;
@@ -49,6 +55,8 @@ struct cluster_config {
     /* Adds the upper layers' data to the report (sessions, problems, stalled threads); on the
      * cluster thread. */
     void (*look)(struct cluster_report *report, void *arg);
+    /* Reads the current settings; on the cluster thread. May be NULL: all are 0. */
+    void (*read_limits)(struct cluster_limits *ret_limits, void *arg);
     void (*closed)(void *arg); /* after cluster_close() */
     void *arg;
 };

@@ -15,7 +15,8 @@ struct link_context {
     struct loop *loop;
     struct replica *replica;
     struct fileservice *files;
-    const char *kind; /* of this node; may be NULL */
+    const char *kind;   /* of this node; may be NULL */
+    uint64_t copy_rate; /* as in struct cluster_limits */
 };
 
 static inline const struct link_context *link_context_of(const struct rpc_call *call)

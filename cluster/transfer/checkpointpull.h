@@ -3,9 +3,9 @@
  *
  *   wanted -> open at a node -> manifest to the replica -> chunk -> to the replica -> ... done
  *
- * It tries the leader first, then the other nodes. After a failed request or a restart of this
- * node it resumes where it stopped. Changing the source starts over, because each node's files
- * differ.
+ * It tries the leader first, then the other nodes. After a failed request or a restart of
+ * either node it resumes where it stopped. Changing the source starts over, because each node's
+ * files differ, so a source is waited for in proportion to what it has delivered.
  *
  * Threads: the cluster thread. */
 #pragma once
@@ -18,16 +18,16 @@
 struct cluster_report;
 struct links;
 struct loop;
+struct metric;
 struct replica;
 struct replica_group;
 
 enum {
-    /* Bytes per second. A gigabyte takes half a minute and a small share of the source's core
-     * and disk, so its commit latency at most doubles. */
-    CHECKPOINTPULL_RATE = 32 << 20,
-    CHECKPOINTPULL_TRIES = 3,        /* per node, without receiving a chunk */
-    CHECKPOINTPULL_PAUSE_MS = 500,   /* before another try */
-    CHECKPOINTPULL_OPEN_MS = 600000, /* the source first hashes all its files */
+    CHECKPOINTPULL_RATE = 32 << 20, /* bytes per second, unless the source names a rate */
+    CHECKPOINTPULL_PATIENCE_MAX_MS = 30 * 60000, /* for a source that does not answer */
+    CHECKPOINTPULL_TRIES = 3,                    /* per node, without receiving a chunk */
+    CHECKPOINTPULL_PAUSE_MS = 500,               /* before another try */
+    CHECKPOINTPULL_OPEN_MS = 600000,             /* an old release first hashes all its files */
     CHECKPOINTPULL_CHUNK_MS = 20000,
 };
 
@@ -43,13 +43,24 @@ struct checkpointpull {
     uint64_t id;     /* of its checkpoint; 0: not open */
     uint32_t file;   /* position of the next chunk */
     uint64_t offset;
-    uint64_t received, size; /* bytes */
-    unsigned tries;          /* failed so far */
+    uint64_t size, missing; /* bytes; size 0: not known yet */
+    uint64_t kept;          /* bytes from this source that are here */
+    unsigned tries;         /* failed since the last chunk */
     size_t sources_tried;
-    uint64_t asked_ms;
+    uint64_t heard_ms;  /* when the source last delivered, or was chosen */
+    uint64_t abandoned; /* a source that was given up, although its files are here */
+
+    uint64_t rate;              /* the limit, bytes per second */
+    uint64_t asked_ms, trip_ms; /* time of the last request; duration of the one before */
+    uint64_t due_us;            /* earliest time for the next request */
+    uint64_t speed;             /* recent bytes per second */
+    uint64_t sample_ms, sample_size;
+
+    int unusable_rc;
     unsigned unusable_count; /* consecutive snapshots that could not be opened */
     uint64_t not_before_ms;  /* earliest retry after such a snapshot */
     struct wheel_timer pause;
+    struct metric *received_bytes, *received_count, *remaining_bytes, *remaining_seconds;
 };
 
 /* The caller fills in the first four fields and zeroes the rest. */
@@ -61,5 +72,5 @@ void checkpointpull_want(struct checkpointpull *p, uint64_t index, uint64_t from
 /* Call before the links are closed. */
 void checkpointpull_close(struct checkpointpull *p);
 
-/* Notes the running fetch in the node's report, unless that shows a worse problem. */
+/* Notes the running fetch in the node's report and in the metrics. */
 void checkpointpull_report(const struct checkpointpull *p, struct cluster_report *report);

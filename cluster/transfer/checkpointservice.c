@@ -44,10 +44,12 @@ static void ask_answered(struct checkpoint_source_request *q, void *owner)
         Link__Chunk chunk = LINK__CHUNK__INIT;
         chunk.data = bytes;
         chunk.crc = q->crc;
+        chunk.rate = link_context_of(call)->copy_rate;
         rpc_call_finish(call, &chunk.base);
     } else {
         Link__CheckpointOffer offer = LINK__CHECKPOINT_OFFER__INIT;
         offer.manifest = bytes;
+        offer.rate = link_context_of(call)->copy_rate;
         rpc_call_finish(call, &offer.base);
     }
     ask_free(q);
@@ -73,7 +75,11 @@ static void ask_checkpoint_source(struct rpc_call *call,
 void checkpointservice_open(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Link__CheckpointRequest *asked = (const Link__CheckpointRequest *)request;
-    ask_checkpoint_source(call, &(struct checkpoint_source_request){.index = asked->index});
+    const struct checkpoint_source_request what = {.index = asked->index,
+                                                   .form = asked->accepts_reference
+                                                               ? CHECKPOINT_SOURCE_REFERENCE
+                                                               : CHECKPOINT_SOURCE_HASHED};
+    ask_checkpoint_source(call, &what);
 }
 
 void checkpointservice_read(struct rpc_call *call, const ProtobufCMessage *request)
@@ -83,7 +89,9 @@ void checkpointservice_read(struct rpc_call *call, const ProtobufCMessage *reque
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
         return;
     }
-    ask_checkpoint_source(call, &(struct checkpoint_source_request){.id = asked->id,
-                                                                    .file = asked->file,
-                                                                    .offset = asked->offset});
+    ask_checkpoint_source(call,
+                          &(struct checkpoint_source_request){.id = asked->id,
+                                                              .file = asked->file,
+                                                              .offset = asked->offset,
+                                                              .size_max = asked->size_max});
 }

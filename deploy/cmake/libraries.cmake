@@ -13,6 +13,7 @@ pkg_check_modules(JANSSON REQUIRED IMPORTED_TARGET jansson>=2.14)
 pkg_check_modules(IDN REQUIRED IMPORTED_TARGET libidn>=1.41)
 pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft>=0.22.1) # 0.15 loses committed entries
 pkg_check_modules(ROCKSDB REQUIRED IMPORTED_TARGET rocksdb>=7.8)
+pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd>=1.5)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1>=0.2.5)
 pkg_check_modules(SMARTCOLS REQUIRED IMPORTED_TARGET smartcols>=2.38)
 pkg_check_modules(LDAP REQUIRED IMPORTED_TARGET ldap>=2.5 lber)

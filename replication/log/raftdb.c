@@ -16,7 +16,7 @@ enum { RAFT_CHANGE_TYPE = 3, WRITE_BUFFER_SIZE = 8 << 20, WRITE_BUFFERS_SIZE = 1
 struct raftdb {
     struct rocks rocks;
     uint32_t group;
-    uint64_t node_id;
+    uint64_t node_id, loaded_max;
     char *node_name;
     bool is_new;
     rocksdb_writeoptions_t *synced;
@@ -219,6 +219,43 @@ int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
     return logrecord_parse(strbuf_span(buffer), span_of(key, sizeof(key)), ret_record);
 }
 
+static rocksdb_iterator_t *raftdb_seek(const struct raftdb *db, uint64_t index)
+{
+    char key[LOGRECORD_KEY_SIZE];
+    logrecord_key(key, db->group, index);
+    rocksdb_iterator_t *it =
+        rocksdb_create_iterator_cf(db->rocks.db, db->reading, db->rocks.families[FAMILY_LOG]);
+    rocksdb_iter_seek(it, key, sizeof(key));
+    return it;
+}
+
+int raftdb_read_run(const struct raftdb *db, uint64_t from, uint64_t to, struct raftdb_run *run)
+{
+    rocksdb_iterator_t *it = raftdb_seek(db, from);
+    arena_reset(&run->arena);
+    run->first_index = from;
+    run->count = 0;
+    for (size_t size = 0; rocksdb_iter_valid(it); rocksdb_iter_next(it)) {
+        struct logrecord *record = &run->records[run->count];
+        struct span key, value;
+        key.ptr = rocksdb_iter_key(it, &key.size);
+        value.ptr = rocksdb_iter_value(it, &value.size);
+        if (logrecord_parse_key(key, db->group) != from + run->count ||
+            logrecord_parse(value, key, record) < 0)
+            break;
+        record->payload = arena_copy(&run->arena, record->payload);
+        size += value.size;
+        if (++run->count == RAFTDB_RUN_ENTRIES_MAX || from + run->count > to ||
+            size >= RAFTDB_RUN_SIZE)
+            break;
+    }
+    char *error = NULL;
+    rocksdb_iter_get_error(it, &error);
+    rocksdb_iter_destroy(it);
+    const int rc = rocks_error(error, NULL);
+    return rc == 0 && run->count == 0 ? ERR_CORRUPT : rc;
+}
+
 /* ---- Boot ----------------------------------------------------------------------------- */
 
 static int raftdb_check_diverged(const struct raftdb *db, struct strbuf *why)
@@ -295,14 +332,11 @@ static int raftdb_walk(struct raftdb *db,
                        void (*each)(uint64_t index, const struct logrecord *r, void *arg),
                        void *arg, struct raftdb_boot *boot, struct strbuf *why)
 {
-    struct log_walk walk = {.next = boot->first_index, .boot = boot};
-    char lower[LOGRECORD_KEY_SIZE];
-    logrecord_key(lower, db->group, 0);
+    struct log_walk walk = {.next = boot->loaded_index, .boot = boot};
     rocksdb_iterator_t *it =
-        rocksdb_create_iterator_cf(db->rocks.db, db->reading, db->rocks.families[FAMILY_LOG]);
+        raftdb_seek(db, boot->loaded_index > boot->first_index ? boot->loaded_index : 0);
     int rc = 0;
-    for (rocksdb_iter_seek(it, lower, sizeof(lower)); rc == 0 && rocksdb_iter_valid(it);
-         rocksdb_iter_next(it)) {
+    for (; rc == 0 && rocksdb_iter_valid(it); rocksdb_iter_next(it)) {
         struct span key;
         struct span value;
         struct logrecord record;
@@ -335,6 +369,9 @@ int raftdb_load(struct raftdb *db,
         return rc;
     if (boot.snapshot.index)
         boot.first_index = boot.snapshot.first_index;
+    boot.loaded_index = boot.first_index;
+    if (db->loaded_max > 0 && boot.snapshot.index >= boot.first_index + db->loaded_max)
+        boot.loaded_index = boot.snapshot.index + 1 - db->loaded_max;
     rc = raftdb_walk(db, each, arg, &boot, why);
     if (rc < 0)
         return rc;
@@ -422,6 +459,7 @@ int raftdb_open(const struct raftdb_config *config, struct raftdb **ret_db, stru
         return rc;
     db->group = config->group;
     db->node_id = config->node_id;
+    db->loaded_max = config->loaded_max;
     db->node_name = mem_text(config->node_name, strlen(config->node_name));
     db->synced = rocksdb_writeoptions_create();
     rocksdb_writeoptions_set_sync(db->synced, 1);
@@ -490,4 +528,31 @@ uint64_t raftdb_size(const struct raftdb *db)
     (void)rocksdb_property_int_cf(db->rocks.db, db->rocks.families[FAMILY_LOG],
                                   "rocksdb.total-sst-files-size", &size);
     return size;
+}
+
+uint64_t raftdb_size_from(const struct raftdb *db, uint64_t index)
+{
+    char lower[LOGRECORD_KEY_SIZE], upper[LOGRECORD_KEY_SIZE];
+    const size_t key_size = LOGRECORD_KEY_SIZE;
+    uint64_t size = 0;
+    char *error = NULL;
+    logrecord_key(lower, db->group, index);
+    logrecord_key(upper, db->group, UINT64_MAX);
+    rocksdb_approximate_sizes_cf(db->rocks.db, db->rocks.families[FAMILY_LOG], 1,
+                                 (const char *[]){lower}, &key_size, (const char *[]){upper},
+                                 &key_size, &size, &error);
+    return rocks_error(error, NULL) < 0 ? raftdb_size(db) : size;
+}
+
+/* No dropped entry can reappear: the last raftdb_compact() covers them all, and its file
+ * reaches up to first_index, so it stays. */
+void raftdb_free_space(const struct raftdb *db, uint64_t first_index)
+{
+    char lower[LOGRECORD_KEY_SIZE], upper[LOGRECORD_KEY_SIZE];
+    char *error = NULL;
+    logrecord_key(lower, db->group, 0);
+    logrecord_key(upper, db->group, first_index - 1);
+    rocksdb_delete_file_in_range_cf(db->rocks.db, db->rocks.families[FAMILY_LOG], lower,
+                                    sizeof(lower), upper, sizeof(upper), &error);
+    (void)rocks_error(error, NULL); /* the next write reports a failed database */
 }

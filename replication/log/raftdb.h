@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/util/arena.h"
 #include "base/util/strbuf.h"
 #include "replication/log/logrecord.h"
 
@@ -25,6 +26,7 @@ struct raftdb_config {
     uint64_t node_id;
     const char *node_name;
     bool may_create;
+    uint64_t loaded_max; /* entries up to the snapshot that raftdb_load() reads; 0: all */
 };
 
 /* Opens the database. If allowed, creates an empty one and records this node as its owner. On
@@ -49,11 +51,13 @@ struct raftdb_boot {
     struct logrecord_vote vote;
     struct logrecord_snapshot snapshot; /* its strings are valid until the database is closed */
     uint64_t first_index;               /* of the log; last_index + 1 when it is empty */
+    uint64_t loaded_index;              /* first_index, or later because of loaded_max */
     uint64_t last_index;                /* 0: neither entries nor snapshot */
 };
 
-/* Reads and verifies the whole log. Calls each() for every entry in order, with a borrowed
- * payload. On ERR_CORRUPT a sentence is added to why. */
+/* Reads and verifies the log from loaded_index on; older entries are verified when they are
+ * read. Calls each() for every entry in order, with a borrowed payload. On ERR_CORRUPT a
+ * sentence is added to why. */
 int raftdb_load(struct raftdb *db,
                 void (*each)(uint64_t index, const struct logrecord *r, void *arg), void *arg,
                 struct raftdb_boot *ret_boot, struct strbuf *why);
@@ -78,6 +82,20 @@ int raftdb_mark_diverged(struct raftdb *db, uint64_t index);
 int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
                 struct logrecord *ret_record);
 
+/* Consecutive entries that were read together. Zeroed is empty. */
+enum { RAFTDB_RUN_ENTRIES_MAX = 256, RAFTDB_RUN_SIZE = 128 << 10 };
+struct raftdb_run {
+    uint64_t first_index;
+    size_t count;
+    struct logrecord records[RAFTDB_RUN_ENTRIES_MAX];
+    struct arena arena; /* their payloads */
+};
+
+/* Replaces the run with the entries from `from` to at most `to`; it ends once it has
+ * RAFTDB_RUN_SIZE bytes. Much faster than reading them singly. Errors as raftdb_read(). */
+int raftdb_read_run(const struct raftdb *db, uint64_t from, uint64_t to,
+                    struct raftdb_run *run);
+
 /* ---- Batched, synced writes -------------------------------------------------------------- */
 
 /* These add to the database's single, reused batch. */
@@ -94,3 +112,9 @@ void raftdb_cool(const struct raftdb *db);
 
 /* Bytes on disk, an estimate. Any thread. */
 uint64_t raftdb_size(const struct raftdb *db);
+/* The same for the entries from this index on. */
+uint64_t raftdb_size_from(const struct raftdb *db, uint64_t index);
+
+/* Deletes the files that hold only entries dropped by raftdb_compact(). RocksDB would keep most
+ * of a long log's files until as much is written again. Any thread; blocks. */
+void raftdb_free_space(const struct raftdb *db, uint64_t first_index);

@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/raft/consensus_backlog.h"
 #include "replication/raft/consensus_boot.h"
 #include "replication/raft/consensus_core.h"
 #include "replication/raft/consensus_defer.h"
@@ -284,6 +285,8 @@ static int conclude(struct consensus *c, const struct position *before)
     if (rc == 0 && now.role == CONSENSUS_LEADER)
         rc = consensus_defer_conclude(c, now.commit > before->commit);
     if (rc == 0 && now.role == CONSENSUS_LEADER)
+        rc = consensus_backlog_conclude(c);
+    if (rc == 0 && now.role == CONSENSUS_LEADER)
         rc = consensus_core_spread(c);
     c->update->has_role_change =
         now.role != before->role || now.term != before->term || now.leader != before->leader;
@@ -365,6 +368,8 @@ static int boot_core(struct consensus *c, const struct consensus_boot *b, bool i
     const int rc = consensus_core_step(c, &event);
     if (rc == 0)
         raft_free(event.start.entries); /* on failure libraft has freed them */
+    if (rc == 0 && b->older_count > 0)
+        consensus_boot_add_older(b, &c->raft.trail);
     return rc;
 }
 
@@ -488,10 +493,17 @@ uint64_t consensus_last(const struct consensus *c)
     return c->last;
 }
 
+uint64_t consensus_snapshot_index(const struct consensus *c)
+{
+    return c->snapshot.index;
+}
+
 uint64_t consensus_wake_at_ms(const struct consensus *c)
 {
     const uint64_t core_ms = raft_timeout(&c->raft), held_ms = consensus_defer_wake_ms(c);
-    return held_ms < core_ms ? held_ms : core_ms;
+    const uint64_t backlog_ms = consensus_backlog_wake_ms(c);
+    const uint64_t own_ms = held_ms < backlog_ms ? held_ms : backlog_ms;
+    return own_ms < core_ms ? own_ms : core_ms;
 }
 
 uint64_t consensus_own_index(const struct consensus *c)

@@ -85,6 +85,9 @@ struct consensus_message {
     const struct consensus_entry *entries;
     size_t entry_count;
     bool is_deferrable; /* all of it is committed, so the leader waits for no answer */
+    /* APPEND_RESULT: the sender accepts compressed messages. APPEND: old entries for such a
+     * member. */
+    bool may_compress;
     /* APPEND_RESULT: rejected 0 or the refused index, last_log_index. VOTE, TIMEOUT_NOW:
      * last_log_index and _term. */
     uint64_t rejected, last_log_index, last_log_term;
@@ -159,6 +162,11 @@ struct consensus_update {
     uint64_t proposed_index, proposed_term;
 };
 
+/* Consecutive entries of one term. */
+struct consensus_term_run {
+    uint64_t term, last_index;
+};
+
 /* The persistent state at startup. A new cluster's first node is in term 1 and has one entry:
  * CHANGE, index 1, term 1. A joining node has nothing: all zero, start_index 1. */
 struct consensus_boot {
@@ -169,6 +177,11 @@ struct consensus_boot {
     const struct consensus_entry *entries; /* only CHANGE entries need a payload */
     size_t entry_count;
     uint64_t applied; /* applied to the state database, and therefore committed */
+    /* The log may begin earlier, at older_index, with entries that the snapshot covers. Of
+     * these only the terms are given, so that a long log needs no memory. */
+    uint64_t older_index;
+    const struct consensus_term_run *older;
+    size_t older_count;
 };
 
 /* Starts the core; execute its first update like any other. ERR_CORRUPT if the boot image is
@@ -197,6 +210,7 @@ uint64_t consensus_leader(const struct consensus *c); /* 0: not known */
 uint64_t consensus_commit(const struct consensus *c);
 uint64_t consensus_durable(const struct consensus *c); /* highest synced index */
 uint64_t consensus_last(const struct consensus *c);
+uint64_t consensus_snapshot_index(const struct consensus *c);
 uint64_t consensus_wake_at_ms(const struct consensus *c);
 /* On a leader: the index of the first entry of its term; else 0. */
 uint64_t consensus_own_index(const struct consensus *c);

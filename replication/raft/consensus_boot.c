@@ -1,7 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/raft/consensus_boot.h"
 
+#include <raft.h>
+#include <stdlib.h>
+
 #include "base/util/err.h"
+
+static bool boot_is_older_valid(const struct consensus_boot *b)
+{
+    struct consensus_term_run before = {.term = 0, .last_index = b->older_index - 1};
+    for (size_t i = 0; i < b->older_count; i++) {
+        if (b->older[i].term <= before.term || b->older[i].last_index <= before.last_index)
+            return false;
+        before = b->older[i];
+    }
+    return b->has_snapshot && b->entry_count > 0 && before.last_index + 1 == b->start_index &&
+           before.term <= b->entries[0].term;
+}
 
 int consensus_boot_check(const struct consensus_boot *b)
 {
@@ -9,6 +24,8 @@ int consensus_boot_check(const struct consensus_boot *b)
     uint64_t term = b->has_snapshot ? 0 : 1;
     struct membership m;
     if (b->start_index == 0 || b->applied >= end || (b->term == 0 && b->entry_count > 0))
+        return ERR_CORRUPT;
+    if (b->older_count > 0 && !boot_is_older_valid(b))
         return ERR_CORRUPT;
     if (b->has_snapshot
             ? (b->snapshot.index == 0 || b->start_index > b->snapshot.index + 1 ||
@@ -41,4 +58,23 @@ void consensus_boot_membership(const struct consensus_boot *b, struct membership
             if (b->start_index + i <= b->applied)
                 *ret_committed = i;
         }
+}
+
+void consensus_boot_add_older(const struct consensus_boot *b, struct raft_trail *trail)
+{
+    struct raft_trail longer = *trail;
+    longer.size = (unsigned)b->older_count + trail->size;
+    longer.records = raft_calloc(longer.size, sizeof(*longer.records));
+    if (!longer.records)
+        abort();
+    longer.front = longer.back = 0;
+    longer.offset = b->older_index - 1;
+    for (size_t i = 0; i < b->older_count && b->older[i].term < b->entries[0].term; i++) {
+        longer.records[longer.back].index = b->older[i].last_index;
+        longer.records[longer.back++].term = b->older[i].term;
+    }
+    for (unsigned i = trail->front; i != trail->back; i = (i + 1) % trail->size)
+        longer.records[longer.back++] = trail->records[i];
+    raft_free(trail->records);
+    *trail = longer;
 }

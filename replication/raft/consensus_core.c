@@ -41,7 +41,7 @@ int consensus_core_fetch(struct consensus *c, uint64_t index, struct consensus_e
 
 /* ---- Processing the core's output -------------------------------------------------------- */
 
-static struct consensus_message *add_message(struct consensus *c)
+struct consensus_message *consensus_core_message(struct consensus *c)
 {
     if (c->update->message_count == c->messages_capacity) {
         c->messages_capacity = c->messages_capacity ? c->messages_capacity * 2 : 16;
@@ -65,48 +65,57 @@ struct consensus_core_follower *consensus_core_follower(struct consensus *c, uin
     return NULL;
 }
 
+struct consensus_message *consensus_core_part(struct consensus *c, uint64_t to,
+                                              const struct raft_append_entries *in,
+                                              size_t size_max)
+{
+    const size_t room = in->n_entries < CONSENSUS_MESSAGE_ENTRIES_MAX
+                            ? in->n_entries
+                            : CONSENSUS_MESSAGE_ENTRIES_MAX;
+    struct consensus_entry *entries =
+        room ? arena_zeroed(&c->arena, room * sizeof(*entries)) : NULL;
+    size_t count = 0;
+    for (size_t size = 0; count < room; count++) {
+        if (consensus_core_fetch(c, in->prev_log_index + 1 + count, &entries[count]) < 0)
+            return NULL;
+        size += entries[count].payload.size;
+        if (count > 0 && (entries[count].type == CONSENSUS_CHANGE || size > size_max))
+            break;
+    }
+    const uint64_t last = in->prev_log_index + count;
+    struct consensus_message *m = consensus_core_message(c);
+    m->type = CONSENSUS_APPEND;
+    m->to = to;
+    m->version = in->version;
+    m->term = in->term;
+    m->prev_log_index = in->prev_log_index;
+    m->prev_log_term = in->prev_log_term;
+    m->entries = entries;
+    m->entry_count = count;
+    m->leader_commit = in->leader_commit < last ? in->leader_commit : last;
+    struct consensus_core_follower *f = consensus_core_follower(c, to);
+    if (f && m->leader_commit > f->commit)
+        f->commit = m->leader_commit;
+    return m;
+}
+
 /* Fences i and a (libraft workarounds): splits an AppendEntries message into parts of bounded
  * size. A CHANGE entry may only be the first of its part. */
 int consensus_core_append(struct consensus *c, uint64_t to,
                           const struct raft_append_entries *in, bool is_deferrable)
 {
-    uint64_t prev_index = in->prev_log_index;
-    uint64_t prev_term = in->prev_log_term;
-    const uint64_t end = in->prev_log_index + in->n_entries;
+    struct raft_append_entries rest = *in;
     do {
-        const uint64_t left = end - prev_index;
-        const size_t room =
-            left < CONSENSUS_MESSAGE_ENTRIES_MAX ? left : CONSENSUS_MESSAGE_ENTRIES_MAX;
-        struct consensus_entry *entries =
-            room ? arena_zeroed(&c->arena, room * sizeof(*entries)) : NULL;
-        size_t count = 0;
-        for (size_t size = 0; count < room; count++) {
-            const int rc = consensus_core_fetch(c, prev_index + 1 + count, &entries[count]);
-            if (rc < 0)
-                return consensus_core_break(c);
-            size += entries[count].payload.size;
-            if (count > 0 &&
-                (entries[count].type == CONSENSUS_CHANGE || size > CONSENSUS_MESSAGE_SIZE_MAX))
-                break;
-        }
-        struct consensus_message *m = add_message(c);
-        m->type = CONSENSUS_APPEND;
-        m->to = to;
-        m->version = in->version;
-        m->term = in->term;
-        m->prev_log_index = prev_index;
-        m->prev_log_term = prev_term;
-        m->entries = entries;
-        m->entry_count = count;
+        struct consensus_message *m =
+            consensus_core_part(c, to, &rest, CONSENSUS_MESSAGE_SIZE_MAX);
+        if (!m)
+            return consensus_core_break(c);
         m->is_deferrable = is_deferrable;
-        prev_index += count;
-        if (count > 0)
-            prev_term = entries[count - 1].term;
-        m->leader_commit = in->leader_commit < prev_index ? in->leader_commit : prev_index;
-        struct consensus_core_follower *f = consensus_core_follower(c, to);
-        if (f && m->leader_commit > f->commit)
-            f->commit = m->leader_commit;
-    } while (prev_index < end);
+        rest.prev_log_index += m->entry_count;
+        rest.n_entries -= (unsigned)m->entry_count;
+        if (m->entry_count > 0)
+            rest.prev_log_term = m->entries[m->entry_count - 1].term;
+    } while (rest.n_entries > 0);
     return 0;
 }
 
@@ -115,7 +124,7 @@ static int take_message(struct consensus *c, const struct raft_message *in)
     if (in->type == RAFT_APPEND_ENTRIES)
         return consensus_defer_append(c, in->server_id, &in->append_entries);
 
-    struct consensus_message *m = add_message(c);
+    struct consensus_message *m = consensus_core_message(c);
     m->to = in->server_id;
     switch (in->type) {
     case RAFT_APPEND_ENTRIES: /* handled above */
@@ -128,6 +137,7 @@ static int take_message(struct consensus *c, const struct raft_message *in)
         m->last_log_index = in->append_entries_result.last_log_index;
         m->features = in->append_entries_result.features;
         m->capacity = in->append_entries_result.capacity;
+        m->may_compress = true;
         break;
     case RAFT_REQUEST_VOTE:
         m->type = CONSENSUS_VOTE;

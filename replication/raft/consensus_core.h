@@ -21,12 +21,21 @@ struct consensus_core_cut {
     uint64_t index;
 };
 
+/* See consensus_backlog.h. */
+struct consensus_core_backlog {
+    uint64_t from;       /* the entry before the first one */
+    uint64_t after, to;  /* the unsent entries; none if they are equal */
+    uint64_t after_term; /* of the entry `after` */
+    uint64_t due_ms;     /* earliest time for the next batch */
+};
+
 struct consensus_core_follower {
     uint64_t id;     /* 0: free */
     uint64_t commit; /* the commit index sent to it, capped at the entries it has */
     uint64_t held_after, held_to; /* held entries that the core considers sent */
-    uint8_t version;              /* of the core's messages */
-    bool is_deferred;
+    struct consensus_core_backlog backlog;
+    uint8_t version; /* of the core's messages */
+    bool is_deferred, accepts_compressed;
 };
 
 /* Leader only: see consensus_defer.h. */
@@ -59,7 +68,8 @@ struct consensus {
     struct consensus_core_deferral deferral;
     struct consensus_snapshot snapshot;
     struct strbuf snapshot_configuration;
-    uint64_t heard_ms; /* time of the last message from the leader */
+    uint64_t heard_ms;                    /* time of the last message from the leader */
+    uint64_t offered_term, offered_index; /* term and own index at the last InstallSnapshot */
     bool is_installing;
     /* We own its configuration until the core gets it back. */
     struct raft_snapshot_metadata installing;
@@ -72,6 +82,15 @@ int consensus_core_break(struct consensus *c);
 /* Gets an entry from memory, or a copy from disk that is valid during this step. */
 int consensus_core_fetch(struct consensus *c, uint64_t index,
                          struct consensus_entry *ret_entry);
+
+/* Adds a message of this step to the update. */
+struct consensus_message *consensus_core_message(struct consensus *c);
+
+/* Adds the first part of an AppendEntries message, with at most size_max payload bytes or one
+ * entry. NULL if an entry cannot be read. */
+struct consensus_message *consensus_core_part(struct consensus *c, uint64_t to,
+                                              const struct raft_append_entries *in,
+                                              size_t size_max);
 
 /* Adds an AppendEntries message of the core to the update, split into parts (libraft
  * workarounds: fence i, and fence a on the sending side). The parts carry all its entries; a

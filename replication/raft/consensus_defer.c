@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/raft/consensus_defer.h"
 
+#include "replication/raft/consensus_backlog.h"
+
 /* ---- Leader ----------------------------------------------------------------------------- */
 
 static bool defer_is_holding(const struct consensus_core_follower *f)
@@ -29,6 +31,10 @@ int consensus_defer_append(struct consensus *c, uint64_t to,
                            const struct raft_append_entries *in)
 {
     struct consensus_core_follower *f = consensus_core_follower(c, to);
+    if (f && consensus_backlog_concerns(c, f, in)) {
+        const int rc = defer_release(c, f, UINT64_MAX);
+        return rc < 0 ? rc : consensus_backlog_add(c, f, in);
+    }
     if (!f || !f->is_deferred)
         return consensus_core_append(c, to, in, false);
     if (defer_is_holding(f) && in->prev_log_index == f->held_to && in->n_entries > 0) {

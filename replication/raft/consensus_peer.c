@@ -127,6 +127,26 @@ static int receive_append(struct consensus *c, struct raft_message *message,
     return rc;
 }
 
+/* Fence o (libraft workaround): a leader that has offered a snapshot learns how far the member
+ * is only from an acknowledgement. If the one after an installation was lost, it would offer
+ * the next snapshot, although it has retained the log. So the first offer is answered with the
+ * committed index, and only a repeated one starts a transfer. Returns true if it answered. */
+static bool acknowledge_offer(struct consensus *c, const struct consensus_message *in)
+{
+    const uint64_t committed = c->apply_to < c->durable ? c->apply_to : c->durable;
+    if (committed == 0 || (c->offered_term == in->term && c->offered_index == committed))
+        return false;
+    c->offered_term = in->term;
+    c->offered_index = committed;
+    struct consensus_message *m = consensus_core_message(c);
+    m->type = CONSENSUS_APPEND_RESULT;
+    m->to = in->from;
+    m->term = in->term;
+    m->last_log_index = committed;
+    m->may_compress = true;
+    return true;
+}
+
 static int receive_install(struct consensus *c, const struct consensus_message *in)
 {
     struct membership m;
@@ -137,6 +157,8 @@ static int receive_install(struct consensus *c, const struct consensus_message *
         return 0;
     c->heard_ms = c->raft.now;
     if (in->snapshot.index <= c->apply_to || c->is_installing)
+        return 0;
+    if (in->term == raft_current_term(&c->raft) && acknowledge_offer(c, in))
         return 0;
     c->update->has_wanted = true;
     c->update->wanted_from = in->from;
@@ -181,6 +203,13 @@ static int receive_vote(struct consensus *c, struct raft_message *message,
     return rc;
 }
 
+static void note_compression(struct consensus *c, const struct consensus_message *in)
+{
+    for (size_t i = 0; i < MEMBERSHIP_MAX && c->deferral.followers[i].id; i++)
+        if (c->deferral.followers[i].id == in->from)
+            c->deferral.followers[i].accepts_compressed = in->may_compress;
+}
+
 int consensus_peer_received(struct consensus *c, const struct consensus_message *in)
 {
     char address[CONSENSUS_CORE_ADDRESS_SIZE];
@@ -199,6 +228,7 @@ int consensus_peer_received(struct consensus *c, const struct consensus_message 
     case CONSENSUS_INSTALL:
         return receive_install(c, in);
     case CONSENSUS_APPEND_RESULT:
+        note_compression(c, in);
         message.type = RAFT_APPEND_ENTRIES_RESULT;
         message.append_entries_result =
             (struct raft_append_entries_result){.version = in->version,

@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/raft/peermessage.h"
 
+#include <zstd.h>
+
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/mem.h"
 #include "presenced/store/v1/peer.pb-c.h"
 #include "proto/rpc/rpc_message.h"
+
+enum { COMPRESSION_LEVEL = 1 };
 
 static ProtobufCBinaryData wire_bytes(struct span bytes)
 {
@@ -16,6 +22,23 @@ static struct span wire_span(ProtobufCBinaryData bytes)
 }
 
 /* ---- Encoding ---------------------------------------------------------------------------- */
+
+static void format_compressed(const Peer__Message *inner, struct strbuf *out)
+{
+    CLEANUP(strbuf_done) struct strbuf plain = {0};
+    CLEANUP(strbuf_done) struct strbuf frame = {0};
+    Peer__Message wire = PEER__MESSAGE__INIT;
+    rpc_message_pack(&inner->base, &plain);
+    const size_t size = ZSTD_compress(strbuf_reserve(&frame, plain.size), plain.size,
+                                      plain.data, plain.size, COMPRESSION_LEVEL);
+    if (ZSTD_isError(size)) { /* it would grow */
+        strbuf_add(out, strbuf_span(&plain));
+        return;
+    }
+    wire.body_case = PEER__MESSAGE__BODY_COMPRESSED;
+    wire.compressed = wire_bytes(span_of(frame.data, size));
+    rpc_message_pack(&wire.base, out);
+}
 
 static void format_append(const struct consensus_message *m, Peer__Message wire,
                           struct strbuf *out)
@@ -38,7 +61,10 @@ static void format_append(const struct consensus_message *m, Peer__Message wire,
     }
     wire.body_case = PEER__MESSAGE__BODY_APPEND;
     wire.append = &append;
-    rpc_message_pack(&wire.base, out);
+    if (m->may_compress)
+        format_compressed(&wire, out);
+    else
+        rpc_message_pack(&wire.base, out);
     arena_done(&arena);
 }
 
@@ -61,6 +87,7 @@ static void format_consensus(const struct consensus_message *m, Peer__Message wi
         append_result.last_log_index = m->last_log_index;
         append_result.features = m->features;
         append_result.capacity = m->capacity;
+        append_result.accepts_compressed = m->may_compress;
         wire.body_case = PEER__MESSAGE__BODY_APPEND_RESULT;
         wire.append_result = &append_result;
         break;
@@ -194,6 +221,7 @@ static bool parse_consensus(const Peer__Message *wire, struct arena *arena,
         ret->last_log_index = wire->append_result->last_log_index;
         ret->features = (uint16_t)wire->append_result->features;
         ret->capacity = (uint16_t)wire->append_result->capacity;
+        ret->may_compress = wire->append_result->accepts_compressed;
         return true;
     case PEER__MESSAGE__BODY_VOTE:
         parse_vote(wire->vote, CONSENSUS_VOTE, ret);
@@ -256,11 +284,33 @@ static int parse_other(const Peer__Message *wire, struct arena *arena, struct pe
     }
 }
 
+static int unpack(struct span bytes, struct arena *arena, ProtobufCMessage **ret_wire)
+{
+    return rpc_message_unpack_large(&peer__message__descriptor, bytes, PEERMESSAGE_SIZE_MAX,
+                                    arena, ret_wire);
+}
+
+static int unpack_compressed(struct span frame, struct arena *arena,
+                             ProtobufCMessage **ret_wire)
+{
+    const unsigned long long size = ZSTD_getFrameContentSize(frame.ptr, frame.size);
+    if (size == 0 || size == ZSTD_CONTENTSIZE_ERROR || size == ZSTD_CONTENTSIZE_UNKNOWN)
+        return ERR_PROTOCOL;
+    if (size > PEERMESSAGE_SIZE_MAX)
+        return ERR_TOO_BIG;
+    CLEANUP(mem_release) char *plain = mem_resized(NULL, (size_t)size, 1);
+    if (ZSTD_decompress(plain, (size_t)size, frame.ptr, frame.size) != size)
+        return ERR_PROTOCOL;
+    return unpack(span_of(plain, (size_t)size), arena, ret_wire);
+}
+
 int peermessage_parse(struct span bytes, struct arena *arena, struct peermessage *ret_message)
 {
     ProtobufCMessage *unpacked = NULL;
-    const int rc = rpc_message_unpack_large(&peer__message__descriptor, bytes,
-                                            PEERMESSAGE_SIZE_MAX, arena, &unpacked);
+    int rc = unpack(bytes, arena, &unpacked);
+    const Peer__Message *outer = (const Peer__Message *)unpacked;
+    if (rc == 0 && outer->body_case == PEER__MESSAGE__BODY_COMPRESSED)
+        rc = unpack_compressed(wire_span(outer->compressed), arena, &unpacked);
     if (rc < 0)
         return rc;
     const Peer__Message *wire = (const Peer__Message *)unpacked;

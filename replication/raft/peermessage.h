@@ -31,9 +31,10 @@ struct peermessage {
     uint64_t round, index, term;
 };
 
-/* Adds the message to out. */
+/* Adds the message to out. An AppendEntries message with may_compress is compressed. */
 void peermessage_format(const struct peermessage *m, struct strbuf *out);
 
 /* Returns 0 and the message, which points into the arena; ERR_TOO_BIG; or ERR_PROTOCOL for
- * invalid input. Values are checked where they are used (consensus.h). */
+ * invalid input. The limit applies after decompression too.
+ * Values are checked where they are used (consensus.h). */
 int peermessage_parse(struct span bytes, struct arena *arena, struct peermessage *ret_message);

@@ -10,6 +10,7 @@
 #include "replication/snapshot/backup_restore.h"
 #include "replication/snapshot/checkpoint.h"
 #include "replication/snapshot/checkpoint_receive.h"
+#include "replication/snapshot/checkpoint_staging.h"
 #include "replication/state/statedb_disk.h"
 
 enum { READERS_LOOK_MS = 50 };
@@ -104,10 +105,15 @@ static void take_piece(struct pool_job *job)
 {
     struct checkpoint_install_piece *p = (struct checkpoint_install_piece *)job;
     struct checkpoint_install *t = p->taker;
+    if (p->is_query) {
+        checkpoint_staging_look(t->config.data_dir, &p->node_id, &p->received);
+        return;
+    }
     p->rc = take_bytes(t, p);
     if (t->arrival) {
         p->received = checkpoint_receive_received(t->arrival);
-        p->size = checkpoint_size(checkpoint_receive_checkpoint(t->arrival));
+        p->size = checkpoint_receive_size(t->arrival);
+        p->missing = checkpoint_receive_missing(t->arrival);
         p->is_over = !checkpoint_receive_next(t->arrival, &p->file, &p->offset);
     }
     if (p->rc == 0 && p->is_over)

@@ -25,7 +25,9 @@ struct checkpoint_install_piece {
     void (*taken)(struct checkpoint_install_piece *p, void *owner); /* on job.home */
     void (*dropped)(struct checkpoint_install_piece *p); /* job.home closed; free p */
 
-    bool is_manifest;    /* starts a new checkpoint, or resumes the same one */
+    /* Only asks about an interrupted transfer; the answer is node_id and received. */
+    bool is_query;
+    bool is_manifest;    /* or a reference: starts a new checkpoint, or resumes one */
     struct strbuf bytes; /* the caller releases it */
     uint32_t crc;        /* of a chunk */
     /* With a manifest: the ClusterInit of the new cluster to restore into (backup_restore.h);
@@ -38,7 +40,8 @@ struct checkpoint_install_piece {
     bool is_over;  /* with rc 0: the replicator now owns the state */
     uint32_t file; /* position of the next chunk to send */
     uint64_t offset;
-    uint64_t received, size; /* bytes of the whole snapshot */
+    uint64_t size, received, missing; /* see checkpoint_receive_size() */
+    uint64_t node_id;
 
     struct checkpoint_install *taker; /* private */
 };

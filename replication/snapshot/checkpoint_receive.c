@@ -16,6 +16,7 @@
 #include "replication/log/crc32c.h"
 #include "replication/log/freespace.h"
 #include "replication/snapshot/checkpoint.h"
+#include "replication/snapshot/checkpoint_staging.h"
 #include "replication/state/statedb_dir.h"
 #include "replication/state/statedb_disk.h"
 
@@ -23,12 +24,18 @@ enum { HASH_PIECE_SIZE = 64 << 10 };
 
 struct checkpoint_receive {
     char *data_dir;
-    struct strbuf dir, state, part; /* paths */
-    Store__Checkpoint *checkpoint;
-    uint32_t file; /* the file being received; n_files: all have arrived */
-    uint64_t offset, received;
-    int fd;             /* of the part; -1: not open */
-    EVP_MD_CTX *digest; /* of the part so far */
+    uint64_t free_min;
+    struct checkpoint_reference reference; /* size 0: the files are requested one by one */
+    struct strbuf manifest;                /* of a reference, while it arrives */
+    Store__Checkpoint *checkpoint;         /* NULL until then */
+    uint64_t size, missing;
+
+    uint32_t file;                      /* the file being received; n_files: all have arrived */
+    uint64_t start;                     /* bytes before it */
+    uint64_t offset;                    /* in it */
+    int fd;                             /* of its part; -1: not open */
+    EVP_MD_CTX *digest;                 /* of the part so far */
+    uint8_t hash[CHECKPOINT_HASH_SIZE]; /* what follows its content */
 };
 
 static int write_all(int fd, struct span bytes)
@@ -44,11 +51,6 @@ static int write_all(int fd, struct span bytes)
 
 /* ---- Files ------------------------------------------------------------------------------ */
 
-static void path_of_file(const struct checkpoint_receive *in, struct strbuf *ret_path)
-{
-    strbuf_printf(ret_path, "%s/%s", in->state.data, in->checkpoint->files[in->file]->name);
-}
-
 static int begin_part(struct checkpoint_receive *in)
 {
     in->offset = 0;
@@ -60,38 +62,40 @@ static int begin_part(struct checkpoint_receive *in)
 
 /* Resumes after the bytes that an earlier attempt received. The file's hash verifies them at
  * the end. */
-static int resume_part(struct checkpoint_receive *in)
+static int open_part(struct checkpoint_receive *in, uint64_t stored)
 {
+    CLEANUP(strbuf_done) struct strbuf path = {0};
     char piece[HASH_PIECE_SIZE];
     ssize_t got = 0;
-    in->fd = open(in->part.data, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    checkpoint_staging_part_path(in->data_dir, in->checkpoint->files[in->file]->name, &path);
+    in->fd = open(path.data, O_RDWR | O_CREAT | O_CLOEXEC | (stored ? 0 : O_TRUNC), 0600);
     if (in->fd < 0 || EVP_DigestInit_ex(in->digest, EVP_sha256(), NULL) != 1)
         return ERR_STORAGE;
-    in->offset = 0;
     while ((got = read(in->fd, piece, sizeof(piece))) > 0) {
         (void)EVP_DigestUpdate(in->digest, piece, (size_t)got);
         in->offset += (uint64_t)got;
     }
-    if (got < 0)
-        return ERR_STORAGE;
-    return in->offset < in->checkpoint->files[in->file]->size ? 0 : begin_part(in);
+    return got < 0 ? ERR_STORAGE : 0;
 }
 
 /* Verifies the completed part and renames it to its final name. On ERR_CORRUPT the file starts
  * over. */
 static int end_part(struct checkpoint_receive *in)
 {
+    const Store__CheckpointFile *f = in->checkpoint->files[in->file];
+    CLEANUP(strbuf_done) struct strbuf part = {0};
     CLEANUP(strbuf_done) struct strbuf path = {0};
     uint8_t hash[EVP_MAX_MD_SIZE];
-    path_of_file(in, &path);
+    checkpoint_staging_part_path(in->data_dir, f->name, &part);
+    checkpoint_staging_file_path(in->data_dir, f->name, &path);
     if (EVP_DigestFinal_ex(in->digest, hash, NULL) != 1)
         return ERR_STORAGE;
-    if (memcmp(hash, in->checkpoint->files[in->file]->sha256.data, CHECKPOINT_HASH_SIZE) != 0) {
-        in->received -= in->offset;
+    if (memcmp(hash, f->sha256.len ? f->sha256.data : in->hash, CHECKPOINT_HASH_SIZE) != 0) {
+        in->missing += in->offset;
         const int rc = begin_part(in);
         return rc < 0 ? rc : ERR_CORRUPT;
     }
-    if (FAULT("arrival.sync") || fsync(in->fd) != 0 || rename(in->part.data, path.data) != 0)
+    if (FAULT("arrival.sync") || fsync(in->fd) != 0 || rename(part.data, path.data) != 0)
         return ERR_STORAGE;
     (void)close(in->fd);
     in->fd = -1;
@@ -101,69 +105,93 @@ static int end_part(struct checkpoint_receive *in)
 /* Skips the complete files and opens the first missing one. */
 static int next_file(struct checkpoint_receive *in)
 {
+    in->offset = 0;
     for (; in->file < in->checkpoint->n_files; in->file++) {
-        CLEANUP(strbuf_done) struct strbuf path = {0};
-        const uint64_t size = in->checkpoint->files[in->file]->size;
-        struct stat st;
-        path_of_file(in, &path);
-        if (stat(path.data, &st) == 0 && (uint64_t)st.st_size == size) {
-            in->received += size;
+        const Store__CheckpointFile *f = in->checkpoint->files[in->file];
+        const uint64_t stored = checkpoint_staging_stored(in->data_dir, f);
+        if (stored == f->size && f->size > 0) {
+            in->start += f->size;
             continue;
         }
-        int rc = resume_part(in);
-        if (rc == 0 && size == 0)
+        int rc = open_part(in, stored);
+        if (rc == 0 && f->size == 0)
             rc = end_part(in);
-        if (rc < 0 || size > 0) {
-            in->received += in->offset;
+        if (rc < 0 || f->size > 0)
             return rc;
-        }
     }
     return 0;
 }
 
+/* Stores bytes of the current file, which must not go beyond its end. */
+static int take_for_file(struct checkpoint_receive *in, struct span bytes)
+{
+    const Store__CheckpointFile *f = in->checkpoint->files[in->file];
+    const uint64_t end = checkpoint_content_size(f);
+    const struct span content =
+        span_first(bytes, in->offset < end ? (size_t)(end - in->offset) : 0);
+    if (FAULT("arrival.write") || write_all(in->fd, content) < 0)
+        return ERR_STORAGE;
+    /* Start the writeback now. Otherwise the sync at the end of a large file would delay other
+     * syncs on this disk. */
+    (void)sync_file_range(in->fd, (off_t)in->offset, (off_t)content.size,
+                          SYNC_FILE_RANGE_WRITE);
+    (void)EVP_DigestUpdate(in->digest, content.ptr, content.size);
+    if (content.size < bytes.size)
+        memcpy(in->hash + (in->offset + content.size - end), bytes.ptr + content.size,
+               bytes.size - content.size);
+    in->offset += bytes.size;
+    in->missing -= bytes.size;
+    if (in->offset < f->size)
+        return 0;
+    const int rc = end_part(in);
+    if (rc < 0)
+        return rc;
+    in->start += f->size;
+    in->file++;
+    return next_file(in);
+}
+
 /* ---- Opening ---------------------------------------------------------------------------- */
 
-static bool is_the_same(const struct strbuf *path, struct span manifest)
-{
-    CLEANUP(strbuf_done) struct strbuf former = {0};
-    const int fd = open(path->data, O_RDONLY | O_CLOEXEC);
-    if (fd < 0)
-        return false;
-    const ssize_t size =
-        read(fd, strbuf_reserve(&former, manifest.size + 1), manifest.size + 1);
-    (void)close(fd);
-    former.size = size > 0 ? (size_t)size : 0;
-    return span_equal(strbuf_span(&former), manifest);
-}
-
-/* Recreates the directory. The manifest is written last and atomically; without it, the
- * contents are discarded. */
-static int write_manifest(const struct checkpoint_receive *in, const struct strbuf *path,
-                          struct span manifest)
-{
-    CLEANUP(strbuf_done) struct strbuf beside = {0};
-    strbuf_printf(&beside, "%s.new", path->data);
-    if (dirtree_remove(in->dir.data) < 0 || mkdir(in->dir.data, 0700) != 0 ||
-        mkdir(in->state.data, 0700) != 0)
-        return ERR_STORAGE;
-    const int fd = open(beside.data, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return ERR_STORAGE;
-    int rc = write_all(fd, manifest);
-    if (rc == 0 && fsync(fd) != 0)
-        rc = ERR_STORAGE;
-    (void)close(fd);
-    return rc == 0 && rename(beside.data, path->data) != 0 ? ERR_STORAGE : rc;
-}
-
-static int check_space(const struct checkpoint_receive *in, uint64_t free_min)
+static int check_space(const struct checkpoint_receive *in)
 {
     struct freespace space;
     if (freespace_read(in->data_dir, &space) < 0)
         return ERR_STORAGE;
-    const uint64_t missing = checkpoint_size(in->checkpoint) - in->received;
-    const uint64_t min = free_min ? free_min : freespace_default_min(space.size);
-    return space.free < min || space.free - min < missing ? ERR_NO_SPACE : 0;
+    const uint64_t min = in->free_min ? in->free_min : freespace_default_min(space.size);
+    return space.free < min || space.free - min < in->missing ? ERR_NO_SPACE : 0;
+}
+
+static int open_manifest(struct checkpoint_receive *in, struct span manifest)
+{
+    int rc = checkpoint_parse(manifest, &in->checkpoint);
+    if (rc < 0)
+        return rc;
+    in->start = in->reference.manifest_size;
+    in->missing = checkpoint_size(in->checkpoint);
+    in->size = in->start + in->missing;
+    if (in->reference.size > 0 && in->reference.size != in->size)
+        return ERR_PROTOCOL;
+    rc = checkpoint_staging_prepare(in->data_dir, in->checkpoint, manifest);
+    if (rc < 0)
+        return rc;
+    for (size_t i = 0; i < in->checkpoint->n_files; i++)
+        in->missing -= checkpoint_staging_stored(in->data_dir, in->checkpoint->files[i]);
+    rc = check_space(in);
+    return rc < 0 ? rc : next_file(in);
+}
+
+/* Continues with the manifest that has been collected. If that is not the referenced one,
+ * returns ERR_CORRUPT and starts it over. */
+static int open_collected(struct checkpoint_receive *in)
+{
+    CLEANUP(strbuf_done) struct strbuf manifest = in->manifest;
+    in->manifest = (struct strbuf){0};
+    in->size = in->missing = in->reference.size;
+    in->start = 0;
+    return checkpoint_is_referenced(&in->reference, strbuf_span(&manifest))
+               ? open_manifest(in, strbuf_span(&manifest))
+               : ERR_CORRUPT;
 }
 
 static void free_arrival(struct checkpoint_receive **in)
@@ -175,30 +203,20 @@ int checkpoint_receive_open(const char *data_dir, struct span manifest, uint64_t
                             struct checkpoint_receive **ret_arrival)
 {
     CLEANUP(free_arrival) struct checkpoint_receive *in = mem_zeroed(1, sizeof(*in));
-    CLEANUP(strbuf_done) struct strbuf path = {0};
+    int rc = 0;
     in->fd = -1;
-    int rc = checkpoint_parse(manifest, &in->checkpoint);
-    if (rc < 0)
-        return rc;
     in->data_dir = mem_text(data_dir, strlen(data_dir));
+    in->free_min = free_min;
     in->digest = EVP_MD_CTX_new();
-    strbuf_printf(&in->dir, "%s/" STATEDB_DIR_PULL, data_dir);
-    strbuf_printf(&in->state, "%s/state", in->dir.data);
-    strbuf_printf(&in->part, "%s/part", in->dir.data);
-    strbuf_printf(&path, "%s/manifest", in->dir.data);
     if (!in->digest)
         return ERR_STORAGE;
-    /* With the same manifest, state/ is missing if checkpoint_receive_finish() was cut short.
-     */
-    if (!is_the_same(&path, manifest))
-        rc = write_manifest(in, &path, manifest);
-    else if (mkdir(in->state.data, 0700) != 0 && errno != EEXIST)
-        rc = ERR_STORAGE;
-    if (rc == 0)
-        rc = next_file(in);
-    if (rc == 0)
-        rc = check_space(in, free_min);
-    if (rc < 0)
+    if (checkpoint_parse_reference(manifest, &in->reference)) {
+        checkpoint_staging_manifest(data_dir, &in->manifest); /* it may be here already */
+        rc = open_collected(in);
+    } else {
+        rc = open_manifest(in, manifest);
+    }
+    if (rc < 0 && (rc != ERR_CORRUPT || in->checkpoint))
         return rc;
     *ret_arrival = STEAL(in);
     return 0;
@@ -212,16 +230,9 @@ void checkpoint_receive_close(struct checkpoint_receive *in)
         (void)close(in->fd);
     EVP_MD_CTX_free(in->digest);
     checkpoint_free(in->checkpoint);
-    strbuf_done(&in->dir);
-    strbuf_done(&in->state);
-    strbuf_done(&in->part);
+    strbuf_done(&in->manifest);
     free(in->data_dir);
     free(in);
-}
-
-const Store__Checkpoint *checkpoint_receive_checkpoint(const struct checkpoint_receive *in)
-{
-    return in->checkpoint;
 }
 
 Store__Checkpoint *checkpoint_receive_take_checkpoint(struct checkpoint_receive *in)
@@ -229,9 +240,19 @@ Store__Checkpoint *checkpoint_receive_take_checkpoint(struct checkpoint_receive 
     return STEAL(in->checkpoint);
 }
 
+uint64_t checkpoint_receive_size(const struct checkpoint_receive *in)
+{
+    return in->size;
+}
+
 uint64_t checkpoint_receive_received(const struct checkpoint_receive *in)
 {
-    return in->received;
+    return in->start + in->offset;
+}
+
+uint64_t checkpoint_receive_missing(const struct checkpoint_receive *in)
+{
+    return in->missing;
 }
 
 /* ---- Receiving -------------------------------------------------------------------------- */
@@ -239,31 +260,47 @@ uint64_t checkpoint_receive_received(const struct checkpoint_receive *in)
 bool checkpoint_receive_next(const struct checkpoint_receive *in, uint32_t *ret_file,
                              uint64_t *ret_offset)
 {
-    *ret_file = in->file;
-    *ret_offset = in->offset;
-    return in->file < in->checkpoint->n_files;
+    const bool is_stream = in->reference.size > 0;
+    *ret_file = is_stream ? 0 : in->file;
+    *ret_offset = is_stream ? checkpoint_receive_received(in) : in->offset;
+    return !in->checkpoint || in->file < in->checkpoint->n_files;
+}
+
+static int take_for_manifest(struct checkpoint_receive *in, struct span bytes)
+{
+    strbuf_add(&in->manifest, bytes);
+    in->start += bytes.size;
+    in->missing -= bytes.size;
+    return in->start < in->reference.manifest_size ? 0 : open_collected(in);
+}
+
+/* Bytes up to the end of the manifest or the current file. */
+static uint64_t room_left(const struct checkpoint_receive *in)
+{
+    if (!in->checkpoint)
+        return in->reference.manifest_size - in->start;
+    return in->file < in->checkpoint->n_files
+               ? in->checkpoint->files[in->file]->size - in->offset
+               : 0;
 }
 
 int checkpoint_receive_take(struct checkpoint_receive *in, struct span bytes, uint32_t crc)
 {
-    if (in->file >= in->checkpoint->n_files || bytes.size == 0 ||
-        bytes.size > in->checkpoint->files[in->file]->size - in->offset)
+    const uint64_t from = checkpoint_receive_received(in);
+    int rc = 0;
+    if (bytes.size == 0 ||
+        bytes.size > (in->reference.size > 0 ? in->size - from : room_left(in)))
         return ERR_PROTOCOL;
     if (crc32c_add(0, bytes) != crc)
         return ERR_CORRUPT;
-    if (FAULT("arrival.write") || write_all(in->fd, bytes) < 0)
-        return ERR_STORAGE;
-    (void)EVP_DigestUpdate(in->digest, bytes.ptr, bytes.size);
-    in->offset += bytes.size;
-    in->received += bytes.size;
-    if (in->offset < in->checkpoint->files[in->file]->size)
-        return 0;
-    const int rc = end_part(in);
-    if (rc < 0)
-        return rc;
-    in->file++;
-    in->offset = 0;
-    return next_file(in);
+    /* The position jumps over the files that are already here. */
+    for (uint64_t at = 0; rc == 0 && at < bytes.size;
+         at = checkpoint_receive_received(in) - from) {
+        const struct span part =
+            span_first(span_from(bytes, (size_t)at), (size_t)room_left(in));
+        rc = in->checkpoint ? take_for_file(in, part) : take_for_manifest(in, part);
+    }
+    return rc;
 }
 
 /* ---- Finishing --------------------------------------------------------------------------- */
@@ -284,20 +321,23 @@ int checkpoint_receive_finish(struct checkpoint_receive *in, struct statedb_disk
                               struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf place = {0};
+    CLEANUP(strbuf_done) struct strbuf dir = {0};
+    CLEANUP(strbuf_done) struct strbuf state = {0};
     struct statedb_disk *base = NULL;
     struct stat st;
+    strbuf_printf(&dir, "%s/" STATEDB_DIR_PULL, in->data_dir);
+    strbuf_printf(&state, "%s/state", dir.data);
     statedb_dir_aside(&place, in->data_dir, in->checkpoint->index);
     if (stat(place.data, &st) == 0) {
         strbuf_printf(why, "%s already exists", place.data); /* and is in use */
         return ERR_EXISTS;
     }
-    if (dirtree_sync(in->state.data) < 0 || rename(in->state.data, place.data) != 0 ||
+    if (dirtree_sync(state.data) < 0 || rename(state.data, place.data) != 0 ||
         dirtree_sync(in->data_dir) < 0) {
-        strbuf_printf(why, "%s cannot be moved into place: %s", in->state.data,
-                      strerror(errno));
+        strbuf_printf(why, "%s cannot be moved into place: %s", state.data, strerror(errno));
         return ERR_STORAGE;
     }
-    (void)dirtree_remove(in->dir.data);
+    (void)dirtree_remove(dir.data);
     int rc = statedb_disk_open(place.data, false, &base, why);
     if (rc == 0)
         rc = check_base(base, in->checkpoint, why);

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Receives another node's checkpoint (checkpoint.h) in chunks.
- *
- *   DATA_DIR/pull/manifest    what is being received
- *                 part        the current file
- *                 state/      complete files, verified and on disk
+/* Receives a checkpoint (checkpoint.h) in chunks, into the directory of checkpoint_staging.h.
  *
  * After a crash, checkpoint_receive_open() with the same manifest resumes after the last stored
- * byte; another manifest starts over. A file with a wrong hash is received again. The result
- * becomes DATA_DIR/statedb-INDEX (statedb_dir.h).
+ * byte. With a newer manifest of the same node, the table files that both have are kept. A file
+ * with a wrong hash is received again. The result becomes DATA_DIR/statedb-INDEX
+ * (statedb_dir.h).
  *
  * Threads: any, one at a time; all calls block on the disk. */
 #pragma once
@@ -21,26 +18,30 @@
 struct checkpoint_receive;
 struct statedb_disk;
 
-/* Returns 0; ERR_PROTOCOL or ERR_TOO_BIG (the manifest), ERR_NO_SPACE when less than free_min
- * bytes would be left, ERR_STORAGE. */
+/* Takes a manifest or a reference. Returns 0; ERR_PROTOCOL or ERR_TOO_BIG (the manifest),
+ * ERR_NO_SPACE when less than free_min bytes would be left, ERR_STORAGE. */
 int checkpoint_receive_open(const char *data_dir, struct span manifest, uint64_t free_min,
                             struct checkpoint_receive **ret_arrival);
 
 /* Leaves the received files on disk. NULL is fine. */
 void checkpoint_receive_close(struct checkpoint_receive *in);
 
-const Store__Checkpoint *checkpoint_receive_checkpoint(const struct checkpoint_receive *in);
 /* After completion: passes ownership to the caller; the receiver can then only be closed. */
 Store__Checkpoint *checkpoint_receive_take_checkpoint(struct checkpoint_receive *in);
-uint64_t checkpoint_receive_received(
-    const struct checkpoint_receive *in); /* bytes received, out of checkpoint_size() */
+
+/* Bytes of the whole transfer; those before the next chunk; and those still to be sent, which
+ * leaves out the later files that are already here. */
+uint64_t checkpoint_receive_size(const struct checkpoint_receive *in);
+uint64_t checkpoint_receive_received(const struct checkpoint_receive *in);
+uint64_t checkpoint_receive_missing(const struct checkpoint_receive *in);
 
 /* The next chunk to request; false if all have arrived. */
 bool checkpoint_receive_next(const struct checkpoint_receive *in, uint32_t *ret_file,
                              uint64_t *ret_offset);
 
 /* Stores that chunk. ERR_CORRUPT if the chunk or its file fails its checksum: request again
- * what checkpoint_receive_next() returns. ERR_PROTOCOL: wrong size. ERR_STORAGE. */
+ * what checkpoint_receive_next() returns. ERR_PROTOCOL: wrong size. ERR_STORAGE. The chunk
+ * that completes the manifest of a reference has the errors of checkpoint_receive_open(). */
 int checkpoint_receive_take(struct checkpoint_receive *in, struct span bytes, uint32_t crc);
 
 /* After the last chunk: opens the database and verifies it against the manifest. Returns 0 and

@@ -9,13 +9,14 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "replication/snapshot/checkpoint.h"
+#include "replication/snapshot/checkpoint_reader.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 static bool is_plain(const Store__CheckpointFile *f)
 {
     return f->name[0] != '\0' && f->name[0] != '.' && !strchr(f->name, '/') &&
-           strlen(f->name) <= CHECKPOINT_NAME_MAX && f->sha256.len == CHECKPOINT_HASH_SIZE;
+           strlen(f->name) <= CHECKPOINT_NAME_MAX && checkpoint_content_size(f) <= f->size;
 }
 
 /* Returns the bytes of the files up to this one. */
@@ -42,14 +43,22 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     struct cursor in = cursor_of(bytes, size);
     Store__Checkpoint *c = NULL;
     struct strbuf chunk = {0};
-    uint32_t crc = 0;
+    struct checkpoint_reference reference;
     const uint32_t file = cursor_u32be(&in);
     const uint64_t high = cursor_u32be(&in);
     const uint64_t offset = high << 32 | cursor_u32be(&in);
-    if (in.is_short || checkpoint_parse(span_of(in.pos, cursor_left(&in)), &c) < 0)
+    const struct span manifest = span_of(in.pos, cursor_left(&in));
+    if (checkpoint_parse_reference(manifest, &reference))
+        assert(reference.manifest_size <= CHECKPOINT_MANIFEST_MAX &&
+               reference.manifest_size <= reference.size);
+    if (in.is_short || checkpoint_parse(manifest, &c) < 0)
         return 0;
     check(c);
-    const int rc = checkpoint_read("/nowhere", c, file, offset, &chunk, &crc);
+    struct checkpoint_reader *reader = checkpoint_reader_new("/nowhere", c, manifest);
+    const int stream_rc = checkpoint_reader_stream(reader, offset, 100, &chunk);
+    assert((stream_rc == ERR_INVALID) == (offset >= manifest.size + checkpoint_size(c)));
+    const int rc = checkpoint_reader_file(reader, file, offset, 100, &chunk);
+    checkpoint_reader_free(reader);
     const bool is_of_it = file < c->n_files && offset < c->files[file]->size;
     assert(rc == (is_of_it ? ERR_NOT_FOUND : ERR_INVALID));
     strbuf_done(&chunk);

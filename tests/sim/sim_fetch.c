@@ -9,7 +9,9 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/log/crc32c.h"
 #include "replication/snapshot/checkpoint.h"
+#include "replication/snapshot/checkpoint_reader.h"
 #include "replication/snapshot/checkpoint_receive.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_disk.h"
@@ -41,6 +43,7 @@ struct sim_fetch {
     char path[PATH_SIZE];
     struct strbuf manifest; /* empty: there is no checkpoint */
     Store__Checkpoint *checkpoint;
+    struct checkpoint_reader *reader;
 };
 
 static void fetch_send(const struct sim_fetch *f, size_t to, const struct strbuf *message)
@@ -60,6 +63,7 @@ static void drop_checkpoint(struct sim_fetch *f)
 {
     sim_clock_cancel(f->config.clock, &f->expiry);
     strbuf_clear(&f->manifest);
+    checkpoint_reader_free(STEAL(f->reader));
     checkpoint_free(f->checkpoint);
     f->checkpoint = NULL;
 }
@@ -90,12 +94,14 @@ static int fetch_make_checkpoint(struct sim_fetch *f)
     if (rc == 0)
         rc = statedb_checkpoint(f->statedb, f->path);
     if (rc == 0)
-        rc = checkpoint_describe(f->path, &about, &f->manifest);
+        rc = checkpoint_list(f->path, &about, f->config.number + 1, &f->manifest);
     if (rc == 0)
         rc = checkpoint_parse(strbuf_span(&f->manifest), &f->checkpoint);
-    if (rc == 0)
-        replicator_pin(f->replicator, about.index);
-    return rc;
+    if (rc < 0)
+        return rc;
+    f->reader = checkpoint_reader_new(f->path, f->checkpoint, strbuf_span(&f->manifest));
+    replicator_pin(f->replicator, about.index);
+    return 0;
 }
 
 static void give_open(struct sim_fetch *f, size_t to, uint64_t index, struct strbuf *answer)
@@ -117,16 +123,15 @@ static void give_chunk(struct sim_fetch *f, size_t to, struct cursor *c, struct 
     const uint64_t id = fetch_u64(c);
     const uint32_t file = cursor_u32be(c);
     const uint64_t offset = fetch_u64(c);
-    uint32_t crc = 0;
     if (!f->checkpoint || id != checkpoint_id(strbuf_span(&f->manifest)) ||
-        checkpoint_read(f->path, f->checkpoint, file, offset, &bytes, &crc) < 0) {
+        checkpoint_reader_file(f->reader, file, offset, CHECKPOINT_CHUNK_MAX, &bytes) < 0) {
         strbuf_add_byte(answer, SAY_GONE);
     } else {
         strbuf_add_byte(answer, SAY_CHUNK);
         strbuf_add_u64be(answer, id);
         strbuf_add_u32be(answer, file);
         strbuf_add_u64be(answer, offset);
-        strbuf_add_u32be(answer, crc);
+        strbuf_add_u32be(answer, crc32c_add(0, strbuf_span(&bytes)));
         strbuf_add(answer, strbuf_span(&bytes));
     }
     fetch_send(f, to, answer);

@@ -172,11 +172,6 @@ static void sim_fetch_state(uint64_t index, uint64_t from, void *arg)
             sim_fetch_want(n->fetch, index, i);
 }
 
-static void sim_outrun(void *arg)
-{
-    (void)arg;
-}
-
 static void sim_retire(struct statedb_disk *base, void *arg)
 {
     (void)arg;
@@ -259,7 +254,8 @@ static int sim_open(struct sim_node *n, struct strbuf *why)
     const struct raftdb_config log = {.path = n->log_path,
                                       .node_id = n->config.ids[n->config.number],
                                       .node_name = "n",
-                                      .may_create = true};
+                                      .may_create = true,
+                                      .loaded_max = n->config.keep_entries / 2};
     int rc = raftdb_open(&log, &n->raftdb, why);
     if (rc == 0)
         rc = statedb_dir_settle(n->config.dir, n->raftdb, why);
@@ -284,7 +280,6 @@ int sim_node_start(struct sim_node *n, struct strbuf *why)
                                         .flush = sim_flush,
                                         .fetch = sim_fetch_state,
                                         .retire = sim_retire,
-                                        .outrun = sim_outrun,
                                         .send = sim_send,
                                         .check_space = sim_check_space,
                                         .answer = sim_answer,

@@ -257,3 +257,26 @@ void rocksdb_iter_get_error(const rocksdb_iterator_t *it, char **errptr)
 {
     sim_rocksdb_core_error(errptr, it->error);
 }
+
+/* ---- Table files: there are none --------------------------------------------------------- */
+
+void rocksdb_approximate_sizes_cf(rocksdb_t *db, rocksdb_column_family_handle_t *column_family,
+                                  int num_ranges, const char *const *range_start_key,
+                                  const size_t *range_start_key_len,
+                                  const char *const *range_limit_key,
+                                  const size_t *range_limit_key_len, uint64_t *sizes,
+                                  char **errptr)
+{
+    (void)db, (void)column_family, (void)range_start_key, (void)range_start_key_len;
+    (void)range_limit_key, (void)range_limit_key_len, (void)errptr;
+    memset(sizes, 0, (size_t)num_ranges * sizeof(*sizes));
+}
+
+void rocksdb_delete_file_in_range_cf(rocksdb_t *db,
+                                     rocksdb_column_family_handle_t *column_family,
+                                     const char *start_key, size_t start_key_len,
+                                     const char *limit_key, size_t limit_key_len, char **errptr)
+{
+    (void)db, (void)column_family, (void)start_key, (void)start_key_len;
+    (void)limit_key, (void)limit_key_len, (void)errptr;
+}

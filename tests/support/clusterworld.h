@@ -103,7 +103,6 @@ static inline void clusterworld_start(struct clusterworld *w, size_t at)
     const struct replica_events events = {.failed = clusterworld_failed,
                                           .send = clusterworld_send,
                                           .wanted = clusterworld_wanted,
-                                          .outrun = cluster_outrun,
                                           .arg = n};
     const struct replica_config replica = {.data_dir = n->dir.path,
                                            .node_name = n->name,

@@ -44,6 +44,7 @@ struct node {
     size_t wake_count;     /* ticks that happened */
     size_t run_count;      /* applied since the last event */
     size_t run_count_max;
+    size_t received_size; /* bytes of messages */
 };
 
 struct letter {
@@ -61,7 +62,8 @@ struct world {
     size_t lost_count;
     uint64_t last_round; /* of a question for a read index */
     size_t answer_count;
-    int expected_rc; /* a node is to fail with this; 0 when it has */
+    uint64_t loaded_max; /* as in struct raftdb_config */
+    int expected_rc;     /* a node is to fail with this; 0 when it has */
 };
 
 /* One call of a client. rc: OPEN until it is answered. */
@@ -144,11 +146,6 @@ static inline void w_retire(struct statedb_disk *base, void *arg)
     statedb_disk_close(base);
 }
 
-static inline void w_outrun(void *arg)
-{
-    (void)arg; /* a test copies in no time */
-}
-
 static inline int w_check_space(void *arg)
 {
     return ((struct node *)arg)->is_full ? ERR_NO_SPACE : 0;
@@ -205,7 +202,6 @@ static inline void node_start(struct world *w, uint64_t id, bool is_founder, uin
                                         .flush = w_flush,
                                         .fetch = w_fetch,
                                         .retire = w_retire,
-                                        .outrun = w_outrun,
                                         .send = w_send,
                                         .check_space = w_check_space,
                                         .answer = w_answer,
@@ -233,8 +229,11 @@ static inline void node_start(struct world *w, uint64_t id, bool is_founder, uin
                                         .compact_after = 100000,
                                         .election_timeout_ms = 500,
                                         .heartbeat_timeout_ms = 100};
-    const struct raftdb_config log = {
-        .path = log_path, .node_id = id, .node_name = "n", .may_create = true};
+    const struct raftdb_config log = {.path = log_path,
+                                      .node_id = id,
+                                      .node_name = "n",
+                                      .may_create = true,
+                                      .loaded_max = w->loaded_max};
     assert_int_equal(raftdb_open(&log, &n->raftdb, &why), 0);
     assert_int_equal(statedb_open(state_path, true, &n->statedb, &why), 0);
     assert_int_equal(replicator_new(&n->config, &world, boot_id, n->raftdb, n->statedb,
@@ -315,8 +314,10 @@ static inline bool world_deliver(struct world *w)
     }
     struct letter letter = w->mail[w->mail_read++];
     struct node *to = &w->nodes[letter.to - 1];
-    if (to->replicator && !to->is_cut_off && !w->nodes[letter.from - 1].is_cut_off)
+    if (to->replicator && !to->is_cut_off && !w->nodes[letter.from - 1].is_cut_off) {
+        to->received_size += letter.bytes.size;
         replicator_received(to->replicator, letter.from, strbuf_span(&letter.bytes));
+    }
     strbuf_done(&letter.bytes);
     return true;
 }
@@ -413,4 +414,34 @@ static inline void release(struct call *calls, size_t count)
 {
     for (size_t i = 0; i < count; i++)
         proposal_release(&calls[i].proposal);
+}
+
+static inline void propose_many(struct world *w, struct node *n, size_t count)
+{
+    struct call *calls = mem_zeroed(count, sizeof(*calls));
+    for (size_t i = 0; i < count; i++)
+        propose(n, &calls[i]);
+    world_pass(w, 100);
+    assert_int_equal(calls[count - 1].proposal.rc, 0);
+    release(calls, count);
+    free(calls);
+}
+
+/* Brings what a node has asked for. */
+static inline void node_fetch(const struct node *to, const struct node *from)
+{
+    char path[PATH_SIZE + 16];
+    struct strbuf manifest = {0}, why = {0};
+    struct statedb_disk *base = NULL;
+    Store__Checkpoint about, *copy = NULL;
+    (void)snprintf(path, sizeof(path), "%s/copy", to->dir);
+    replicator_describe_state(from->replicator, &about);
+    assert_int_equal(statedb_flush_all(from->statedb), 0);
+    assert_int_equal(statedb_checkpoint(from->statedb, path), 0);
+    assert_int_equal(checkpoint_list(path, &about, 1, &manifest), 0);
+    assert_int_equal(checkpoint_parse(strbuf_span(&manifest), &copy), 0);
+    assert_int_equal(statedb_disk_open(path, false, &base, &why), 0);
+    replicator_fetched(to->replicator, copy, base);
+    strbuf_done(&manifest);
+    strbuf_done(&why);
 }

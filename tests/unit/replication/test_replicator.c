@@ -326,17 +326,6 @@ static void a_new_life_asks_in_other_rounds(void **state)
 
 /* ---- The state of another node ---------------------------------------------------------- */
 
-static void propose_many(struct world *w, struct node *n, size_t count)
-{
-    struct call *calls = mem_zeroed(count, sizeof(*calls));
-    for (size_t i = 0; i < count; i++)
-        propose(n, &calls[i]);
-    world_pass(w, 100);
-    assert_int_equal(calls[count - 1].proposal.rc, 0);
-    release(calls, count);
-    free(calls);
-}
-
 /* Behind its replicator's back. */
 static void node_spoil(const struct node *n)
 {
@@ -344,25 +333,6 @@ static void node_spoil(const struct node *n)
     struct statedb_batch *b = statedb_batch_begin(n->statedb);
     statedb_put(b, KEYSPACE_USERS, SPAN("nobody"), SPAN(""));
     assert_int_equal(statedb_batch_commit(b, applied.index, applied.term), 0);
-}
-
-/* Brings what a node has asked for. */
-static void node_fetch(const struct node *to, const struct node *from)
-{
-    char path[PATH_SIZE + 16];
-    struct strbuf manifest = {0}, why = {0};
-    struct statedb_disk *base = NULL;
-    Store__Checkpoint about, *copy = NULL;
-    (void)snprintf(path, sizeof(path), "%s/copy", to->dir);
-    replicator_describe_state(from->replicator, &about);
-    assert_int_equal(statedb_flush_all(from->statedb), 0);
-    assert_int_equal(statedb_checkpoint(from->statedb, path), 0);
-    assert_int_equal(checkpoint_describe(path, &about, &manifest), 0);
-    assert_int_equal(checkpoint_parse(strbuf_span(&manifest), &copy), 0);
-    assert_int_equal(statedb_disk_open(path, false, &base, &why), 0);
-    replicator_fetched(to->replicator, copy, base);
-    strbuf_done(&manifest);
-    strbuf_done(&why);
 }
 
 /* The logs of all but one node are cut behind its end. */

@@ -294,9 +294,26 @@ static void lateness_is_told(void **state)
     assert_true(liveness_is_healthy(&l, SELF, START_MS + 10500));
 }
 
+/* After a long copy, a node has what was committed when the copy began. */
+static void an_old_commit_index_does_not_end_lateness(void **state)
+{
+    (void)state;
+    struct liveness l = {.count = 0};
+    struct liveness_node_report told = {.epoch = 1};
+    for (uint64_t at_ms = 0; at_ms <= 10000; at_ms += STEP_MS)
+        (void)liveness_report(&l, SELF, &told, 20 + at_ms, START_MS + at_ms);
+    told.applied_index = 1000;
+    (void)liveness_report(&l, SELF, &told, 10520, START_MS + 10500);
+    assert_int_equal(liveness_late_ms(&l, SELF, START_MS + 10500), 10500);
+    told.applied_index = 10520;
+    (void)liveness_report(&l, SELF, &told, 11020, START_MS + 11000);
+    assert_int_equal(liveness_late_ms(&l, SELF, START_MS + 11000), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_old_commit_index_does_not_end_lateness),
         cmocka_unit_test(every_story_ends_as_it_should),
         cmocka_unit_test(two_are_killed_at_once),
         cmocka_unit_test(who_has_slept_gives_time),

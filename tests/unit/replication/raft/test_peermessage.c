@@ -193,9 +193,43 @@ static void sizes_have_a_limit(void **state)
     free(bytes);
 }
 
+/* Formats an AppendEntries message with one entry of that many zeros. */
+static void format_zeros(size_t size, struct strbuf *bytes)
+{
+    char *zeros = mem_zeroed(size, 1);
+    const struct consensus_entry entry = {3, CONSENSUS_COMMAND, {zeros, size}};
+    struct peermessage m = cases[0].message;
+    m.consensus.entries = &entry;
+    m.consensus.entry_count = 1;
+    m.consensus.may_compress = true;
+    strbuf_clear(bytes);
+    peermessage_format(&m, bytes);
+    free(zeros);
+}
+
+static void compressed_messages_keep_the_size_limit(void **state)
+{
+    (void)state;
+    struct strbuf bytes = {0};
+    struct arena arena = {0};
+    struct peermessage m;
+    format_zeros(100000, &bytes);
+    assert_true(bytes.size < 200);
+    assert_int_equal(peermessage_parse(strbuf_span(&bytes), &arena, &m), 0);
+    assert_int_equal(m.group, 9);
+    assert_int_equal(m.consensus.prev_log_index, 300);
+    assert_int_equal(m.consensus.entries[0].payload.size, 100000);
+    bytes.data[2] ^= 1; /* the frame's magic number */
+    assert_int_equal(peermessage_parse(strbuf_span(&bytes), &arena, &m), ERR_PROTOCOL);
+    format_zeros(PEERMESSAGE_SIZE_MAX, &bytes);
+    assert_int_equal(peermessage_parse(strbuf_span(&bytes), &arena, &m), ERR_TOO_BIG);
+    arena_done(&arena);
+    strbuf_done(&bytes);
+}
+
 int main(void)
 {
-    struct CMUnitTest rows[COUNT_OF(cases) + 3];
+    struct CMUnitTest rows[COUNT_OF(cases) + 4];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         rows[i] = (struct CMUnitTest){.name = cases[i].name,
                                       .test_func = what_is_said_is_heard,
@@ -203,5 +237,7 @@ int main(void)
     rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(the_wire_form_stays);
     rows[COUNT_OF(cases) + 1] = (struct CMUnitTest)cmocka_unit_test(no_message_is_refused);
     rows[COUNT_OF(cases) + 2] = (struct CMUnitTest)cmocka_unit_test(sizes_have_a_limit);
+    rows[COUNT_OF(cases) + 3] =
+        (struct CMUnitTest)cmocka_unit_test(compressed_messages_keep_the_size_limit);
     return cmocka_run_group_tests(rows, NULL, NULL);
 }

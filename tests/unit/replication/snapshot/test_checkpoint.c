@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include "base/util/err.h"
-#include "replication/log/crc32c.h"
 #include "replication/snapshot/checkpoint.h"
 #include "tests/support/checkpointworld.h"
 
@@ -102,7 +101,7 @@ static void refuses_names_that_lead_away(void **state)
 static void refuses_what_cannot_be(void **state)
 {
     (void)state;
-    for (int fault = 0; fault < 7; fault++) {
+    for (int fault = 0; fault < 9; fault++) {
         Store__Checkpoint c;
         struct strbuf configuration = {0};
         fill(&c, &configuration);
@@ -118,6 +117,10 @@ static void refuses_what_cannot_be(void **state)
             c.files[0]->sha256.len = 31;
         if (fault == 5)
             c.files[0]->size = UINT64_MAX;
+        if (fault == 7) /* no room for the hash after the content */
+            c.files[1]->sha256.len = 0;
+        if (fault == 8)
+            c.files[0]->identity = c.files[0]->sha256;
         const size_t count = c.n_files;
         if (fault == 6)
             c.n_files = 0;
@@ -128,34 +131,68 @@ static void refuses_what_cannot_be(void **state)
     }
 }
 
-static void reads_what_the_manifest_names(void **state)
+static const Store__CheckpointFile *find(const struct checkpointworld *w, const char *name)
+{
+    for (size_t i = 0; i < w->checkpoint->n_files; i++)
+        if (strcmp(w->checkpoint->files[i]->name, name) == 0)
+            return w->checkpoint->files[i];
+    abort();
+}
+
+static void identities_tell_table_files_apart(void **state)
 {
     (void)state;
     struct checkpointworld w;
-    struct strbuf bytes = {0};
-    uint32_t crc = 0;
+    uint8_t first[CHECKPOINT_IDENTITY_SIZE];
     checkpointworld_open(&w, 5, "x", false);
-    const Store__Checkpoint *c = w.checkpoint;
-    const uint32_t file_count = (uint32_t)c->n_files;
-    uint64_t all = 0;
-    for (uint32_t i = 0; i < file_count; i++) {
-        const uint64_t size = c->files[i]->size;
-        all += size;
-        assert_int_equal(checkpoint_read(w.copy, c, i, size, &bytes, &crc), ERR_INVALID);
-        if (size == 0)
-            continue;
-        assert_int_equal(checkpoint_read(w.copy, c, i, size - 1, &bytes, &crc), 0);
-        assert_int_equal(bytes.size, 1);
-        assert_int_equal(checkpoint_read(w.copy, c, i, 0, &bytes, &crc), 0);
-        assert_true(bytes.size == size || bytes.size == CHECKPOINT_CHUNK_MAX);
-        assert_int_equal(crc, crc32c_add(0, strbuf_span(&bytes)));
-    }
-    assert_int_equal(checkpoint_size(c), all);
-    assert_int_equal(checkpoint_read(w.copy, c, file_count, 0, &bytes, &crc), ERR_INVALID);
-    tempdir_remove_tree(w.copy);
-    assert_int_equal(checkpoint_read(w.copy, c, 0, 0, &bytes, &crc), ERR_NOT_FOUND);
-    strbuf_done(&bytes);
+    checkpointworld_add(&w, "900000.sst", 10, 'a');
+    checkpointworld_list(&w, 1);
+    assert_int_equal(find(&w, "CURRENT")->identity.len, 0);
+    assert_int_equal(checkpoint_content_size(find(&w, "900000.sst")), 10);
+    memcpy(first, find(&w, "900000.sst")->identity.data, sizeof(first));
+    checkpointworld_list(&w, 1);
+    assert_memory_equal(find(&w, "900000.sst")->identity.data, first, sizeof(first));
+    checkpointworld_list(&w, 2);
+    assert_memory_not_equal(find(&w, "900000.sst")->identity.data, first, sizeof(first));
     checkpointworld_close(&w);
+}
+
+static void a_reference_stands_for_a_million_files(void **state)
+{
+    enum { COUNT = 1000001, NAME_SIZE = 16 };
+    (void)state;
+    Store__Checkpoint c, *back = NULL;
+    struct strbuf configuration = {0}, manifest = {0}, bytes = {0};
+    struct checkpoint_reference reference;
+    fill(&c, &configuration);
+    Store__Checkpoint large = c;
+    Store__CheckpointFile *files = mem_zeroed(COUNT, sizeof(*files));
+    char *names = mem_zeroed(COUNT, NAME_SIZE);
+    large.files = mem_zeroed(COUNT, sizeof(Store__CheckpointFile *));
+    for (large.n_files = 0; large.n_files < COUNT; large.n_files++) {
+        Store__CheckpointFile *f = large.files[large.n_files] = &files[large.n_files];
+        *f = *c.files[0];
+        f->name = names + large.n_files * NAME_SIZE;
+        f->size = 6 << 20;
+        (void)snprintf(f->name, NAME_SIZE, "%07u.sst", (unsigned)large.n_files);
+    }
+    checkpoint_format(&large, &manifest);
+    assert_int_equal(checkpoint_parse(strbuf_span(&manifest), &back), 0);
+    checkpoint_reference(strbuf_span(&manifest), checkpoint_size(back), &bytes);
+    checkpoint_free(back);
+    assert_true(checkpoint_parse_reference(strbuf_span(&bytes), &reference));
+    assert_int_equal(reference.size, manifest.size + COUNT * (UINT64_C(6) << 20));
+    assert_int_equal(checkpoint_parse(strbuf_span(&bytes), &back), ERR_PROTOCOL);
+    assert_true(checkpoint_is_referenced(&reference, strbuf_span(&manifest)));
+    manifest.data[manifest.size - 1] ^= 1;
+    assert_false(checkpoint_is_referenced(&reference, strbuf_span(&manifest)));
+    assert_false(checkpoint_parse_reference(strbuf_span(&manifest), &reference));
+    free(large.files);
+    free(files);
+    free(names);
+    strbuf_done(&manifest);
+    strbuf_done(&bytes);
+    release(&c, &configuration);
 }
 
 int main(void)
@@ -164,7 +201,8 @@ int main(void)
         cmocka_unit_test(the_manifest_does_not_change),
         cmocka_unit_test(refuses_names_that_lead_away),
         cmocka_unit_test(refuses_what_cannot_be),
-        cmocka_unit_test(reads_what_the_manifest_names),
+        cmocka_unit_test(identities_tell_table_files_apart),
+        cmocka_unit_test(a_reference_stands_for_a_million_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

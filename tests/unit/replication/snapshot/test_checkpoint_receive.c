@@ -7,6 +7,7 @@
 #include "base/util/err.h"
 #include "replication/log/crc32c.h"
 #include "replication/snapshot/checkpoint_receive.h"
+#include "replication/snapshot/checkpoint_staging.h"
 #include "replication/state/statedb_disk.h"
 #include "tests/support/checkpointworld.h"
 
@@ -27,8 +28,7 @@ static void carry(const struct checkpointworld *w, struct checkpoint_receive *in
     uint64_t offset = 0;
     while (checkpoint_receive_received(in) < until &&
            checkpoint_receive_next(in, &file, &offset)) {
-        assert_int_equal(checkpoint_read(w->copy, w->checkpoint, file, offset, &bytes, &crc),
-                         0);
+        assert_int_equal(checkpointworld_read(w, file, offset, &bytes, &crc), 0);
         const struct span piece = span_first(strbuf_span(&bytes), size_max);
         assert_int_equal(checkpoint_receive_take(in, piece, crc32c_add(0, piece)), 0);
     }
@@ -79,7 +79,7 @@ static void asks_again_for_what_was_damaged(void **state)
     checkpointworld_open(&w, 5, "x", false);
     struct checkpoint_receive *in = open_arrival(&w);
     assert_true(checkpoint_receive_next(in, &file, &offset));
-    assert_int_equal(checkpoint_read(w.copy, w.checkpoint, file, offset, &bytes, &crc), 0);
+    assert_int_equal(checkpointworld_read(&w, file, offset, &bytes, &crc), 0);
     assert_int_equal(checkpoint_receive_take(in, strbuf_span(&bytes), crc + 1), ERR_CORRUPT);
     bytes.data[0] ^= 1; /* where it lay: the checksum is right, the file is not */
     crc = crc32c_add(0, strbuf_span(&bytes));
@@ -164,7 +164,7 @@ static void says_why_the_disk_will_not_do(void **state)
         ERR_NO_SPACE);
     assert_int_equal(checkpoint_receive_open(w.dir.path, SPAN("\1"), 1, &in), ERR_PROTOCOL);
     in = open_arrival(&w);
-    assert_int_equal(checkpoint_read(w.copy, w.checkpoint, 0, 0, &bytes, &crc), 0);
+    assert_int_equal(checkpointworld_read(&w, 0, 0, &bytes, &crc), 0);
     assert_int_equal(faults_arm("arrival.write", 1, 1), 0);
     assert_int_equal(checkpoint_receive_take(in, strbuf_span(&bytes), crc), ERR_STORAGE);
     assert_int_equal(faults_arm("arrival.sync", 1, 1), 0);
@@ -172,6 +172,133 @@ static void says_why_the_disk_will_not_do(void **state)
     faults_reset();
     checkpoint_receive_close(in);
     strbuf_done(&bytes);
+    checkpointworld_close(&w);
+}
+
+static void takes_a_hashed_manifest(void **state)
+{
+    (void)state;
+    struct checkpointworld w;
+    checkpointworld_open(&w, 5, "x", false);
+    checkpointworld_hash(&w);
+    struct checkpoint_receive *in = open_arrival(&w);
+    carry(&w, in, 1000, UINT64_MAX);
+    assert_finishes(in, 5);
+    checkpoint_receive_close(in);
+    checkpointworld_close(&w);
+}
+
+static struct checkpoint_receive *open_stream(const struct checkpointworld *w)
+{
+    struct checkpoint_receive *in = NULL;
+    struct strbuf reference = {0};
+    checkpoint_reference(strbuf_span(&w->manifest), checkpoint_size(w->checkpoint), &reference);
+    assert_int_equal(checkpoint_receive_open(w->dir.path, strbuf_span(&reference), 1, &in), 0);
+    strbuf_done(&reference);
+    return in;
+}
+
+/* As carry(); returns the bytes that were sent. */
+static uint64_t carry_stream(const struct checkpointworld *w, struct checkpoint_receive *in,
+                             size_t size_max, uint64_t until)
+{
+    struct strbuf bytes = {0};
+    uint32_t file = 0;
+    uint64_t offset = 0, sent = 0;
+    while (checkpoint_receive_next(in, &file, &offset) && offset < until) {
+        assert_int_equal(file, 0);
+        assert_int_equal(checkpoint_reader_stream(w->reader, offset, size_max, &bytes), 0);
+        const struct span piece = strbuf_span(&bytes);
+        assert_int_equal(checkpoint_receive_take(in, piece, crc32c_add(0, piece)), 0);
+        sent += piece.size;
+    }
+    strbuf_done(&bytes);
+    return sent;
+}
+
+static void keeps_the_table_files_of_an_older_checkpoint(void **state)
+{
+    enum { SIZE = 100000, PIECE = 1000 };
+    static const char *const names[] = {"0.sst", "00.sst", "000.sst", "0000.sst"};
+    (void)state;
+    struct checkpointworld w;
+    uint64_t node_id = 0, stored = 0;
+    checkpointworld_open(&w, 5, "x", false);
+    for (size_t i = 0; i < COUNT_OF(names); i++)
+        checkpointworld_add(&w, names[i], SIZE, 'a');
+    checkpointworld_list(&w, 7);
+    struct checkpoint_receive *in = open_stream(&w);
+    (void)carry_stream(&w, in, PIECE, w.manifest.size + 3 * SIZE + SIZE / 2);
+    checkpoint_receive_close(in);
+    checkpoint_staging_look(w.dir.path, &node_id, &stored);
+    assert_int_equal(node_id, 7);
+    assert_in_range(stored, 3 * SIZE + SIZE / 2, 3 * SIZE + SIZE / 2 + PIECE);
+
+    checkpointworld_add(&w, names[1], SIZE + 1, 'b'); /* another file under the same name */
+    checkpointworld_list(&w, 7);
+    in = open_stream(&w);
+    const uint64_t wanted =
+        checkpoint_receive_size(in) - (stored - SIZE - CHECKPOINT_HASH_SIZE);
+    assert_in_range(carry_stream(&w, in, PIECE, UINT64_MAX), wanted, wanted + PIECE);
+    assert_int_equal(checkpoint_receive_missing(in), 0);
+    checkpoint_receive_close(in);
+
+    checkpointworld_list(&w, 8); /* nothing is kept from another node */
+    in = open_stream(&w);
+    assert_int_equal(carry_stream(&w, in, PIECE, UINT64_MAX), checkpoint_receive_size(in));
+    checkpoint_receive_close(in);
+    checkpointworld_close(&w);
+}
+
+static void asks_again_for_a_damaged_manifest(void **state)
+{
+    (void)state;
+    struct checkpointworld w;
+    checkpointworld_open(&w, 5, "x", false);
+    struct checkpoint_receive *in = open_stream(&w);
+    const struct span manifest = strbuf_span(&w.manifest);
+    w.manifest.data[1] ^= 1;
+    assert_int_equal(checkpoint_receive_take(in, manifest, crc32c_add(0, manifest)),
+                     ERR_CORRUPT);
+    w.manifest.data[1] ^= 1;
+    assert_int_equal(carry_stream(&w, in, 100, UINT64_MAX), checkpoint_receive_size(in));
+    assert_finishes(in, 5);
+    checkpoint_receive_close(in);
+    checkpointworld_close(&w);
+}
+
+/* More than release 0.2 could send, with a manifest of several chunks. */
+static void takes_many_small_files(void **state)
+{
+    enum { COUNT = 33000 };
+    (void)state;
+    struct checkpointworld w;
+    checkpointworld_open(&w, 5, "x", false);
+    for (unsigned i = 0; i < COUNT; i++) {
+        char name[32];
+        (void)snprintf(name, sizeof(name), "small-%u.sst", i);
+        checkpointworld_add(&w, name, i % 3, 'a');
+    }
+    checkpointworld_list(&w, 1);
+    assert_true(w.manifest.size > CHECKPOINT_CHUNK_MAX);
+    struct checkpoint_receive *in = open_stream(&w);
+    (void)carry_stream(&w, in, CHECKPOINT_CHUNK_MAX, w.manifest.size);
+    checkpoint_receive_close(in);
+    /* Most are here already: a sync for each would take a minute. */
+    for (size_t i = 200; i < w.checkpoint->n_files - 200; i++) {
+        struct strbuf from = {0}, to = {0};
+        strbuf_printf(&from, "%s/%s", w.copy, w.checkpoint->files[i]->name);
+        checkpoint_staging_file_path(w.dir.path, w.checkpoint->files[i]->name, &to);
+        assert_int_equal(link(from.data, to.data), 0);
+        strbuf_done(&from);
+        strbuf_done(&to);
+    }
+    in = open_stream(&w);
+    const uint64_t missing = checkpoint_receive_missing(in);
+    assert_true(missing < checkpoint_size(w.checkpoint) / 2);
+    assert_in_range(carry_stream(&w, in, 1000, UINT64_MAX), missing, missing + 1000);
+    assert_finishes(in, 5);
+    checkpoint_receive_close(in);
     checkpointworld_close(&w);
 }
 
@@ -184,6 +311,10 @@ int main(void)
         cmocka_unit_test(refuses_a_state_that_is_not_what_it_says),
         cmocka_unit_test(leaves_alone_what_is_in_use),
         cmocka_unit_test(says_why_the_disk_will_not_do),
+        cmocka_unit_test(takes_a_hashed_manifest),
+        cmocka_unit_test(keeps_the_table_files_of_an_older_checkpoint),
+        cmocka_unit_test(asks_again_for_a_damaged_manifest),
+        cmocka_unit_test(takes_many_small_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
