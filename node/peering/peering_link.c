@@ -44,8 +44,9 @@ struct peering_link {
     struct tlsctx *tls;
     struct nodeclient *client;
     struct rpc_client *stream;
-    struct gate *gate;  /* set once the stream has been acknowledged */
-    struct strbuf info; /* as last sent */
+    struct gate *gate;       /* set once the stream has been acknowledged */
+    struct strbuf info;      /* as last sent */
+    struct strbuf endpoints; /* the peer's at the last tick, each as " HOST:PORT " */
     uint64_t frames_sent, frames_acked;
     struct link_totals totals[LINK_FRAMES_MAX]; /* cumulative, per frame */
     uint64_t acked;                             /* last acknowledged position */
@@ -69,6 +70,7 @@ static void peering_link_release(struct peering_link *l)
     if (--l->holds > 0)
         return;
     strbuf_done(&l->info);
+    strbuf_done(&l->endpoints);
     free(l);
     peering_context_release(context);
 }
@@ -448,6 +450,36 @@ static void peering_link_report(struct peering_link *l, const Store__PeerRow *ro
     peering_link_propose(l, &change, STORE__PEER_CHANGE__STEP__LINK, peering_link_reported);
 }
 
+static void peering_link_synced(int rc, const Store__Result *result, void *arg)
+{
+    (void)rc, (void)result;
+    peering_link_release(arg);
+}
+
+/* If all of the peer's endpoints change at once, a restored copy has replaced the original, or
+ * the original has returned. The link must follow, and both directories may be outdated. */
+static void peering_link_follow_move(struct peering_link *l, const Store__PeerRow *row)
+{
+    Store__PeerChange change = STORE__PEER_CHANGE__INIT;
+    struct strbuf now = {0};
+    bool has_moved = l->endpoints.size > 0;
+
+    if (row->cluster->n_endpoints == 0)
+        return;
+    for (size_t i = 0; i < row->cluster->n_endpoints; i++) {
+        const Peering__Endpoint *at = row->cluster->endpoints[i];
+        const size_t start = now.size;
+        strbuf_printf(&now, " %s:%u ", at->host, (unsigned)at->port);
+        has_moved = has_moved && !strstr(l->endpoints.data, now.data + start);
+    }
+    strbuf_done(&l->endpoints);
+    l->endpoints = now;
+    if (!has_moved)
+        return;
+    peering_link_fail(l, SPAN("the peer has moved to other addresses"));
+    peering_link_propose(l, &change, STORE__PEER_CHANGE__STEP__SYNC, peering_link_synced);
+}
+
 /* ---- The link --------------------------------------------------------------------------- */
 
 void peering_link_tick(struct peering_link *l, const Store__PeerRow *row)
@@ -461,6 +493,7 @@ void peering_link_tick(struct peering_link *l, const Store__PeerRow *row)
 
     l->was_scanning = row->is_scanning;
     l->pages = 0;
+    peering_link_follow_move(l, row);
     peering_link_trim(l);
     if (refusal && l->client)
         peering_link_fail(l, span_text(refusal));

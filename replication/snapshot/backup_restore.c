@@ -234,7 +234,7 @@ void backup_restore_founding(struct strbuf *ret_founding, const Store__Command *
 {
     CLEANUP(strbuf_done) struct strbuf entry = {0};
     (void)command_format(&entry, &(struct command_header){.stamp_us = now_us}, init);
-    strbuf_add_byte(ret_founding, is_isolated);
+    strbuf_add_byte(ret_founding, is_isolated ? '\1' : '\0');
     strbuf_add(ret_founding, strbuf_span(&entry));
 }
 
