@@ -7,6 +7,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
@@ -16,15 +17,13 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/kinds_directory.h"
-#include "proto/rpc/object/kinds_phone.h"
 #include "replication/replica.h"
 
 enum {
     JOB_PAUSE_MS = 1000,
     JOB_COMMANDS_IN_FLIGHT = 64, /* bounds the delay for users' messages */
     JOB_CHUNK_LINES = 500,
-    JOB_RENAME_ROWS = JOB_RUN_STEP_ROWS / 4, /* what a rename counts for in a step */
-    JOB_LINE_SUBJECT_MAX = 200,              /* bytes */
+    JOB_LINE_SUBJECT_MAX = 200, /* bytes */
     JOB_LINE_MESSAGE_MAX = 500,
     JOB_MESSAGE_MAX = 1500,
 };
@@ -174,11 +173,11 @@ Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,
         job_report_preview(run, item, former, object);
         return NULL;
     }
-    /* A rename takes long to apply. Two of them must not change one line in one step. */
-    const bool has_line_changes =
-        run->batch.ops[run->batch.count - 1]->kind == KINDS_PHONE_LINE;
-    if (edit.op->rename)
-        run->change_count += has_line_changes ? JOB_RUN_STEP_ROWS : JOB_RENAME_ROWS;
+    /* A rename takes as long to apply as many other changes, and fills the step. */
+    if (edit.op->rename) {
+        run->change_count += JOB_RUN_STEP_ROWS;
+        run->has_rename = true;
+    }
     edit.op->is_required = false;
     job_add_change(run, item)->op = position;
     return edit.op;
@@ -331,6 +330,9 @@ static void job_batch_answered(struct proposal *p, void *owner)
         else
             job_report_error(run, change->item, &error);
     }
+    /* Users' commands queue behind a rename, so leave them most of the time. */
+    if (run->has_rename)
+        run->pause_ms = 1 + (monoclock_us() - run->proposed_us) / 1000;
     run->unsent = run->changes;
     job_send_commands(run);
     job_schedule(run);
@@ -344,6 +346,7 @@ static void job_clear_step(struct job_run *run)
     run->changes_tail = &run->changes;
     run->change_count = 0;
     run->pause_ms = 0;
+    run->has_rename = false;
     object_batch_done(&run->batch);
     arena_reset(&run->scratch);
 }
@@ -391,6 +394,7 @@ static void job_step(struct wheel_timer *timer, void *arg)
     struct job_change *commit = job_add_change(run, (struct job_item){0});
     proposal_fill(&commit->proposal, object_batch_command(&run->batch));
     if (commit->proposal.command.size > 0) {
+        run->proposed_us = monoclock_us();
         job_propose(run, &commit->proposal, job_batch_answered);
         return;
     }

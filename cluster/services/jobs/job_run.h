@@ -59,8 +59,8 @@ struct job_run {
     size_t line_count;
     char *cursor;
     const char *end_state;
-    uint64_t pause_ms;
-    bool is_over;
+    uint64_t pause_ms, proposed_us;
+    bool has_rename, is_over;
 };
 
 /* Takes over a stored job; NULL if it has ended. */
