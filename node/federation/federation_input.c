@@ -136,6 +136,8 @@ static void foreign_message_or_iq(const struct federation_input *in)
         federation_input_refuse(in, STANZA_ERROR_SERVICE_UNAVAILABLE);
         return;
     }
+    class.kind =
+        message_class_stored(&class, im_worker_settings(in->context->worker)->keeps_receipts);
     Peering__Stanza stanza = federation_input_stanza(
         in,
         (struct packet){.class = class.kind == MESSAGE_CLASS_KEEP ? PACKET_KEEP : PACKET_QUEUE,

@@ -135,6 +135,8 @@ static void remote_occupant_post(const struct federation_input *in, bool is_subj
 
     like_chat.type = STANZA_CHAT;
     message_class_of(&like_chat, &class);
+    class.kind =
+        message_class_stored(&class, im_worker_settings(in->context->worker)->keeps_receipts);
     (void)muc_presence_strip(in->stanza.node);
     const bool is_kept = is_subject || class.kind == MESSAGE_CLASS_KEEP;
     Peering__Stanza stanza = federation_input_stanza(

@@ -11,7 +11,7 @@ import cases
 from cases import case, expect
 from events import PUBSUB, event, publish, wish
 from people import (STATE, arriving, bare, befriend, chat, close, fence, line, online, people, server,
-                    sync)
+                    sync, with_settings)
 from wire import CLIENT, signed_in
 
 SID = "{urn:xmpp:sid:0}stanza-id"
@@ -35,7 +35,7 @@ def one_of(elements, number):
     return found[0] if found else None
 
 
-def goes(payload, is_kept=True):
+def goes(payload, is_kept=True, is_queued=False):
     """Sends the payload from one of two devices to one of two others, and to somebody away."""
     a, b, c = people("alice", "bob", "carol")
     desk, phone, tablet, watch = (online(n, r) for n, r in (
@@ -57,7 +57,7 @@ def goes(payload, is_kept=True):
     waiting = chat(desk, bare(c), payload)
     sync(desk)
     late = one_of(sync(arriving(c)), waiting)
-    expect((late is not None) == is_kept, "waits:", late is not None)
+    expect((late is not None) == (is_kept or is_queued), "waits:", late is not None)
     return came
 
 
@@ -71,7 +71,9 @@ def xep_0085_chat_states():
 @case
 def xep_0184_receipts():
     goes(line("read this") + "<request xmlns='urn:xmpp:receipts'/>")
-    goes("<received xmlns='urn:xmpp:receipts' id='x1'/>")
+    receipt = "<received xmlns='urn:xmpp:receipts' id='x1'/><store xmlns='urn:xmpp:hints'/>"
+    goes(receipt, is_kept=False, is_queued=True)
+    with_settings({"archive.receipts": "true"}, lambda: goes(receipt))
 
 
 @case
@@ -82,7 +84,7 @@ def xep_0308_corrections():
 @case
 def xep_0333_markers():
     goes(line("mark this") + "<markable xmlns='urn:xmpp:chat-markers:0'/>")
-    goes("<displayed xmlns='urn:xmpp:chat-markers:0' id='x1'/>")
+    goes("<displayed xmlns='urn:xmpp:chat-markers:0' id='x1'/>", is_kept=False, is_queued=True)
 
 
 @case

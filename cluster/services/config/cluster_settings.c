@@ -120,6 +120,9 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(
         struct cluster_settings, has_archive, "archive.enabled", "true",
         "Whether messages are archived; `archive keep` overrides it for users and teams."),
+    SETTINGS_BOOL(struct cluster_settings, keeps_receipts, "archive.receipts", "false",
+                  "Whether delivery receipts and chat markers are archived. If not, they are "
+                  "kept until one of the recipient's devices has them."),
     SETTINGS_BOOL(struct cluster_settings, has_messages, "messages.enabled", "true",
                   "Whether users may send messages; if not, only presence is available."),
     SETTINGS_BOOL(struct cluster_settings, has_offline, "messages.offline", "true",

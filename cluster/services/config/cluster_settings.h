@@ -111,6 +111,7 @@ struct cluster_settings {
     uint32_t upload_keep_days;                  /* 0: forever */
     char upload_url[CLUSTER_SETTINGS_URL_SIZE]; /* "": https://upload.DOMAIN:PORT */
     uint32_t archive_days;                      /* 0: forever */
+    bool keeps_receipts;                        /* archive.receipts */
     bool has_archive;                           /* archive.enabled */
     bool has_messages;                          /* messages.enabled */
     bool has_offline;                           /* messages.offline */

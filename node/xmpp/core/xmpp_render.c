@@ -131,7 +131,8 @@ struct xml_node *xmpp_render_stored(struct arena *arena, const struct packet *p,
                                     struct span owner)
 {
     struct xml_node *n = xmpp_render_plain(arena, p, p->from);
-    if (p->index && !p->refusal)
+    /* Clients continue an archive query after the last ID, so it must be in the archive. */
+    if (p->index && !p->refusal && p->class != PACKET_QUEUE)
         stanza_id_add(arena, n, owner, decimal_text(arena, p->index));
     return n;
 }

@@ -118,7 +118,9 @@ static enum packet_class muc_class(const struct xmpp_iq *in)
     struct message_class class;
     like_chat.type = STANZA_CHAT;
     message_class_of(&like_chat, &class);
-    return class.kind == MESSAGE_CLASS_KEEP ? PACKET_KEEP : PACKET_QUEUE;
+    const bool keeps_receipts = im_worker_settings(in->worker)->keeps_receipts;
+    return message_class_stored(&class, keeps_receipts) == MESSAGE_CLASS_KEEP ? PACKET_KEEP
+                                                                              : PACKET_QUEUE;
 }
 
 /* Sends a message through the log. The caller sets to, kind, class, body and any flags. */

@@ -130,6 +130,8 @@ static void component_send(const struct component_stanza *in)
     struct message_class class = {.kind = MESSAGE_CLASS_PASS};
     if (in->stanza.kind == STANZA_MESSAGE)
         message_class_of(&in->stanza, &class);
+    const struct im_worker *worker = im_worker_of(in->component->im, in->from.domain);
+    class.kind = message_class_stored(&class, im_worker_settings(worker)->keeps_receipts);
     component_body(in, &body);
     struct packet *p = packet_new(&(struct packet){
         .kind = xmpp_render_kind_of(&in->stanza),

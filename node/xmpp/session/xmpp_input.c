@@ -71,6 +71,7 @@ static void intake_message(const struct intake *in)
     };
     struct session *session = in->xmpp->session;
     CLEANUP(strbuf_done) struct strbuf body = {0};
+    const bool keeps_receipts = im_worker_settings(in->xmpp->worker)->keeps_receipts;
     struct message_class class;
 
     if (span_is_none(in->to.local)) { /* the server itself accepts no messages */
@@ -82,7 +83,7 @@ static void intake_message(const struct intake *in)
     const struct span origin_id = stanza_id_origin(in->stanza.node);
     struct packet *p = packet_new(&(struct packet){
         .kind = kinds[in->stanza.type],
-        .class = classes[class.kind],
+        .class = classes[message_class_stored(&class, keeps_receipts)],
         .is_private = class.is_private,
         .is_carbon_sent = class.is_carbon_sent,
         .is_carbon_received = class.is_carbon_received,

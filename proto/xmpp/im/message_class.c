@@ -18,7 +18,8 @@ enum content {
     CONTENT_CARBON = 512, /* a carbon copy itself */
     CONTENT_MUC = 1024,   /* muc#user: an invitation, or sent through a room */
     CONTENT_INVITE = 2048,
-    CONTENT_OTHER = 4096, /* not in the table */
+    CONTENT_OTHER = 4096,   /* not in the table */
+    CONTENT_RECEIPT = 8192, /* or a chat marker */
 };
 
 /* A NULL name matches any element of the namespace. The first matching row applies. */
@@ -31,9 +32,10 @@ static const struct {
     {"subject", XMPP_NS_CLIENT, CONTENT_KEEP},
     {"thread", XMPP_NS_CLIENT, CONTENT_BYSTANDER},
     {"error", XMPP_NS_CLIENT, CONTENT_BYSTANDER},
-    {NULL, XMPP_NS_RECEIPTS, CONTENT_KEEP | CONTENT_IM},
+    {"request", XMPP_NS_RECEIPTS, CONTENT_KEEP | CONTENT_IM},
+    {NULL, XMPP_NS_RECEIPTS, CONTENT_RECEIPT | CONTENT_IM},
     {"markable", XMPP_NS_MARKERS, CONTENT_IM},
-    {NULL, XMPP_NS_MARKERS, CONTENT_KEEP | CONTENT_IM},
+    {NULL, XMPP_NS_MARKERS, CONTENT_RECEIPT | CONTENT_IM},
     {NULL, XMPP_NS_CHATSTATES, CONTENT_STATE | CONTENT_IM},
     {"x", XMPP_NS_CONFERENCE, CONTENT_KEEP | CONTENT_IM | CONTENT_INVITE},
     {"x", XMPP_NS_MUC_USER, CONTENT_MUC},
@@ -88,7 +90,8 @@ static enum message_class_kind kind_of(enum stanza_type type, unsigned all)
         return MESSAGE_CLASS_PASS;
     if (all & CONTENT_NO_ARCHIVE)
         return MESSAGE_CLASS_QUEUE;
-    return all & (CONTENT_STORE | CONTENT_KEEP) ? MESSAGE_CLASS_KEEP : MESSAGE_CLASS_PASS;
+    return all & (CONTENT_STORE | CONTENT_KEEP | CONTENT_RECEIPT) ? MESSAGE_CLASS_KEEP
+                                                                  : MESSAGE_CLASS_PASS;
 }
 
 /* Whether a message is eligible for carbons (XEP-0280, 6.1). An error counts as the reply to an
@@ -111,16 +114,23 @@ void message_class_of(const struct stanza *message, struct message_class *ret_cl
     for (; n; n = xml_node_next(n, NULL, NULL))
         all |= content_of(n);
 
-    const unsigned meaning =
-        all & (CONTENT_KEEP | CONTENT_OTHER | CONTENT_CARBON | CONTENT_EVENT | CONTENT_STORE);
+    const unsigned meaning = all & (CONTENT_KEEP | CONTENT_RECEIPT | CONTENT_OTHER |
+                                    CONTENT_CARBON | CONTENT_EVENT | CONTENT_STORE);
     struct message_class c = {
         .kind = kind_of(message->type, all),
         .is_private = (all & CONTENT_NO_COPY) != 0,
         .is_carbon_sent = is_eligible(message->type, all),
         .is_lone_state = (all & CONTENT_STATE) && !meaning,
-        .is_event = (all & CONTENT_EVENT) && !(all & CONTENT_KEEP),
+        .is_event = (all & CONTENT_EVENT) && !(all & (CONTENT_KEEP | CONTENT_RECEIPT)),
+        .is_receipt = (all & CONTENT_RECEIPT) && !(all & (CONTENT_KEEP | CONTENT_OTHER)),
     };
     /* Private messages through a room get no received carbons: the room makes the copies. */
     c.is_carbon_received = c.is_carbon_sent && (!(all & CONTENT_MUC) || (all & CONTENT_INVITE));
     *ret_class = c;
+}
+
+enum message_class_kind message_class_stored(const struct message_class *c, bool keeps_receipts)
+{
+    const bool is_left_out = c->kind == MESSAGE_CLASS_KEEP && c->is_receipt && !keeps_receipts;
+    return is_left_out ? MESSAGE_CLASS_QUEUE : c->kind;
 }

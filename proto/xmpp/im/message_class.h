@@ -22,6 +22,12 @@ struct message_class {
     bool is_carbon_received; /* copies to the recipient's other resources */
     bool is_lone_state;      /* a chat state and nothing else that matters (XEP-0085) */
     bool is_event;           /* a PubSub or PEP notification without a body */
+    bool is_receipt;         /* only a receipt (XEP-0184) or a chat marker (XEP-0333) */
 };
 
 void message_class_of(const struct stanza *message, struct message_class *ret_class);
+
+/* The kind under the setting archive.receipts. Clients put a store hint into every receipt, so
+ * the setting overrides the hint. */
+enum message_class_kind message_class_stored(const struct message_class *c,
+                                             bool keeps_receipts);

@@ -4,14 +4,15 @@
 
 #include "proto/xmpp/im/message_class.h"
 
-enum { S = 1, R = 2, P = 4, L = 8, E = 16, C = S | R };
+enum { S = 1, R = 2, P = 4, L = 8, E = 16, T = 32, C = S | R };
 
 struct class_case {
     const char *name;
     const char *type; /* NULL: normal */
     const char *content;
     enum message_class_kind want;
-    unsigned flags; /* S, R: carbons when sent, received; P private; L lone state; E event */
+    unsigned flags; /* S, R: carbons when sent, received; P private; L lone state; E event; T
+                       receipt */
 };
 
 #define KEEP     MESSAGE_CLASS_KEEP
@@ -21,6 +22,7 @@ struct class_case {
 #define HINT(h)  "<" h " xmlns='urn:xmpp:hints'/>"
 #define STATE(s) "<" s " xmlns='http://jabber.org/protocol/chatstates'/>"
 #define MUC(in)  "<x xmlns='http://jabber.org/protocol/muc#user'>" in "</x>"
+#define RECEIPT  "<received xmlns='urn:xmpp:receipts' id='1'/>"
 #define EVENT    "<event xmlns='http://jabber.org/protocol/pubsub#event'/>"
 static const struct class_case cases[] = {
     {"chat with body", "chat", BODY, KEEP, C},
@@ -58,8 +60,12 @@ static const struct class_case cases[] = {
     {"chat state beside the unknown", "chat", STATE("active") "<x xmlns='what'/>", PASS, C},
     {"chat state in a room", "groupchat", STATE("composing"), PASS, L},
 
-    {"receipt", NULL, "<received xmlns='urn:xmpp:receipts' id='1'/>", KEEP, C},
-    {"marker", NULL, "<displayed xmlns='urn:xmpp:chat-markers:0' id='1'/>", KEEP, C},
+    {"receipt", NULL, "<received xmlns='urn:xmpp:receipts' id='1'/>", KEEP, C | T},
+    {"receipt with a store hint", "chat", RECEIPT HINT("store"), KEEP, C | T},
+    {"receipt with a no-store hint", "chat", RECEIPT HINT("no-store"), PASS, C | T},
+    {"receipt with a body", "chat", RECEIPT BODY, KEEP, C},
+    {"receipt with unknown content", "chat", RECEIPT "<x xmlns='a:b'/>", KEEP, C},
+    {"marker", NULL, "<displayed xmlns='urn:xmpp:chat-markers:0' id='1'/>", KEEP, C | T},
     {"markable alone", NULL, "<markable xmlns='urn:xmpp:chat-markers:0'/>", PASS, C},
     {"correction", "chat", "<replace xmlns='urn:xmpp:message-correct:0' id='1'/>", KEEP, C},
     {"reaction", NULL, "<reactions xmlns='urn:xmpp:reactions:0' id='1'/>", KEEP, 0},
@@ -95,6 +101,9 @@ static void class_case_holds(void **state)
     struct message_class c;
     message_class_of(&s, &c);
     assert_int_equal(c.kind, t->want);
+    assert_int_equal(message_class_stored(&c, true), t->want);
+    assert_int_equal(message_class_stored(&c, false),
+                     t->want == KEEP && (t->flags & T) ? QUEUE : t->want);
     assert_int_equal(c.is_carbon_sent, (t->flags & S) != 0);
     assert_int_equal(c.is_carbon_received, (t->flags & R) != 0);
     assert_int_equal(c.is_private, (t->flags & P) != 0);
