@@ -14,9 +14,7 @@ A row fails if a message is lost, or if the maximum exceeds --stall-ms.
 import argparse
 import contextlib
 import json
-import multiprocessing
 import os
-import select
 import shutil
 import sys
 import tempfile
@@ -26,6 +24,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import bystanders
 import machine
 from accounts import DOMAIN, PASSWORD
 from cases import expect, wait_for
@@ -38,41 +37,10 @@ from slapd import GROUPS, SUFFIX, Slapd, group, person, person_dn
 from wire import CLIENT, Wire, signed_in
 
 PARTS = ("group", "contacts", "archive", "convert")
-PROBE_PAIRS, PROBE_RATE = 4, 200  # messages a second over all pairs
 LIMIT_S = 1500
 FILL_BATCH = 200
 PARTNERS = [f"partner{n}" for n in range(10)]  # of the user with the large archive
 ARCHIVED, POPULAR, FIRST_MEMBER = "u0", "u1", 2
-
-
-def probe(nodes, pipe):
-    """Sends at a fixed rate until the pipe is written to; answers with (due, latency) pairs."""
-    pairs = [[signed_in(nodes[(pair + side) % len(nodes)], f"probe{2 * pair + side}")
-              for side in (0, 1)] for pair in range(PROBE_PAIRS)]
-    receivers = {receiver.socket: receiver for _, receiver in pairs}
-    samples, sent, begun, deadline = [], 0, time.monotonic(), None
-    pipe.send("ready")
-    while not deadline or (len(samples) < sent and time.monotonic() < deadline):
-        due = begun + sent / PROBE_RATE
-        if not deadline and pipe.poll():
-            deadline = time.monotonic() + 120
-        if not deadline and due <= time.monotonic():
-            sender, receiver = pairs[sent % PROBE_PAIRS]
-            sender.message(receiver.jid, repr(due))
-            sent += 1
-            continue
-        wait_s = 0.1 if deadline else max(0, due - time.monotonic())
-        for ready in select.select(receivers, [], [], wait_s)[0]:
-            wire = receivers[ready]
-            with contextlib.suppress(BlockingIOError, TimeoutError):
-                wire.feed(0.001)
-            while wire.queue:
-                if body := wire.next().findtext(CLIENT + "body"):
-                    samples.append((float(body), time.monotonic() - float(body)))
-    pipe.send((samples, sent - len(samples)))
-    for pair in pairs:
-        for wire in pair:
-            wire.leave()
 
 
 def fill_conversation(node, partner, count):
@@ -122,32 +90,19 @@ class Site(Nodes):
 
     def begin(self, *arguments):
         super().begin(*arguments)
-        self.nodes[0].add_users(*(f"probe{n}" for n in range(2 * PROBE_PAIRS)))
+        self.nodes[0].add_users(*bystanders.USERS)
         if "archive" in self.sizes.part:
             fill_archive(self.nodes[0], self.sizes.messages)
 
     @contextlib.contextmanager
     def measured(self, name):
         """Adds a row for the block and the second after it."""
-        ours, theirs = multiprocessing.Pipe()
-        process = multiprocessing.get_context("fork").Process(
-            target=probe, args=(self.nodes, theirs), daemon=True)
-        process.start()
-        theirs.close()
-        try:
-            ours.recv()
+        with bystanders.watching(self.nodes) as row:
             cpu, begun = self.cpu_us(), time.monotonic()
             yield
             took = time.monotonic() - begun
-            time.sleep(1)
-            ours.send("stop")
-            samples, lost = ours.recv()
-            process.join(60)
-        finally:
-            process.kill()
-        latencies = sorted(1000 * latency for _, latency in samples)
-        row = {"name": name, "took_s": took, "cpu_s": (self.cpu_us() - cpu) / 1e6, "lost": lost,
-               "p99_ms": latencies[len(latencies) * 99 // 100], "max_ms": latencies[-1]}
+        row.update(name=name, took_s=took, cpu_s=(self.cpu_us() - cpu) / 1e6)
+        lost = row["lost"]
         row["is_ok"] = not lost and row["max_ms"] <= self.sizes.stall_ms
         self.rows.append(row)
         print(f"{'ok' if row['is_ok'] else 'not ok'} {len(self.rows)} - {name}: {took:.2f} s, "

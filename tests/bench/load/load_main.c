@@ -29,6 +29,7 @@ static const struct scenario scenarios[] = {
     {"queue", load_queue_run, "messages for who is away, then they sign in"},
     {"churn", load_churn_run, "connections break and are resumed (--sm on, implied)"},
     {"archive", load_archive_run, "pages out of a long conversation"},
+    {"office", load_office_run, "messages as real clients send them, to fill the archives"},
     {"refuge", load_refuge_run, "who loses his node comes back at another (--sm on, implied)"},
 };
 

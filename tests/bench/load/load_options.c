@@ -64,7 +64,7 @@ static const struct option_row rows[] = {
     SECONDS("limit", limit_ms, "300", "the whole run ends after this"),
     SECONDS("hold", hold_ms, "10", "idle: how long they stay"),
     TEXT("phase-file", phase_file, NULL, "gets lines `begin T` and `end T`"),
-    TEXT("go-file", go_file, NULL, "refuge: clients write only while this file exists"),
+    TEXT("go-file", go_file, NULL, "refuge, office: clients write only while this file exists"),
     NUMBER("count", count, "0", 0, 100000000, "signin: sign-ins in all, 0: one a user"),
     CHOICE("then", is_dropping, "close", "signin, refuge: how sessions end", "close", "drop"),
     CHOICE("roster", has_roster, "off", "signin: also roster and presence", "off", "on"),
@@ -76,10 +76,12 @@ static const struct option_row rows[] = {
     NUMBER("senders", senders, "4", 1, 10000, "fanout: accounts that write to it"),
     NUMBER("group", group, "21", 2, 1000, "accounts that are contacts of each other"),
     NUMBER("message-rate", message_rate, "200", 1, 10000000, "churn: messages a second"),
-    NUMBER("messages", messages, "100", 1, 10000000, "queue: for each user; archive: in all"),
+    NUMBER("messages", messages, "100", 1, 100000000, "queue: for each user; else in all"),
     NUMBER("page", page, "50", 1, 1000, "archive: messages on a page"),
     NUMBER("pages", pages, "500", 1, 1000000, "archive: pages asked for"),
     CHOICE("fill", is_filling, "on", "archive: whether to write the messages", "off", "on"),
+    TEXT("text", text_file, NULL, "office: a file with a message's text in each line"),
+    CHOICE("receipts", has_receipts, "off", "office: a receipt and a marker each", "off", "on"),
 };
 
 enum { ROW_COUNT = sizeof(rows) / sizeof(rows[0]) };

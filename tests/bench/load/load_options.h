@@ -18,7 +18,7 @@ enum load_options_sm { LOAD_OPTIONS_NO_SM, LOAD_OPTIONS_SM, LOAD_OPTIONS_ACKS };
 struct load_options {
     const char *scenario;
     const char *address, *ca, *domain, *password, *keys_file, *phase_file, *go_file, *watch;
-    const char *homes, *second_domain, *tls_group, *tokens_file, *status;
+    const char *homes, *second_domain, *tls_group, *tokens_file, *status, *text_file;
     uint32_t port, first, users, inflight, sm_every, bytes;
     uint32_t is_direct, is_plain, has_sm, has_csi, has_carbons, hint;
     uint32_t seconds_ms, warmup_ms, limit_ms, hold_ms; /* given in seconds */
@@ -26,6 +26,7 @@ struct load_options {
     uint32_t window, rate, is_to_full;                 /* chat, presence, churn */
     uint32_t resources, senders, group, message_rate;
     uint32_t messages, page, pages, is_filling; /* queue, archive */
+    uint32_t has_receipts;                      /* office */
     int pids[LOAD_OPTIONS_PIDS_MAX];
     unsigned pid_count;
     char places[LOAD_OPTIONS_PLACES_MAX][LOAD_OPTIONS_PLACE_SIZE]; /* the addresses */

@@ -15,3 +15,4 @@ int load_queue_run(struct load_world *w, const struct load_options *o);
 int load_churn_run(struct load_world *w, const struct load_options *o);
 int load_archive_run(struct load_world *w, const struct load_options *o);
 int load_refuge_run(struct load_world *w, const struct load_options *o);
+int load_office_run(struct load_world *w, const struct load_options *o);
