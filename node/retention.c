@@ -13,8 +13,8 @@
 
 enum {
     RETENTION_ROUND_MS = 3600000, /* between rounds */
-    RETENTION_STEP_MS = 50,       /* between steps of a round */
-    RETENTION_STEP_ROWS = 1000,   /* archive rows per step: a few milliseconds to apply */
+    RETENTION_STEP_MS = 50,       /* between steps that only skip users */
+    RETENTION_STEP_ROWS = 32,     /* messages per step; users' commands wait behind it */
     RETENTION_STEP_USERS = 100,   /* users without expired messages that one step skips */
 };
 #define RETENTION_DAY_US (UINT64_C(86400) * 1000000)
@@ -26,8 +26,9 @@ struct retention {
     struct retention_config config;
     struct wheel_timer timer;
     struct strbuf user; /* the current user; empty: the default policy */
-    bool has_more;      /* the current archive needs another step */
-    bool is_under_way;  /* a round is in progress */
+    uint64_t proposed_ms;
+    bool has_more;     /* the current archive needs another step */
+    bool is_under_way; /* a round is in progress */
     bool is_proposed;
     bool is_closing;
     void (*closed)(void *arg);
@@ -58,7 +59,8 @@ static void retention_answered(struct proposal *proposal, void *owner)
         return;
     }
     r->has_more = proposal->rc == 0 && proposal->result->has_more;
-    retention_set_timer(r, RETENTION_STEP_MS);
+    /* A slow disk or a busy cluster lengthens the step, and so the pause. */
+    retention_set_timer(r, 1 + loop_now_ms(r->config.loop) - r->proposed_ms);
 }
 
 /* ---- Rounds ----------------------------------------------------------------------------- */
@@ -125,6 +127,7 @@ static void retention_trim(struct retention *r, uint64_t before_us)
     command.body_case = STORE__COMMAND__BODY_ARCHIVE_TRIM;
     command.archive_trim = &trim;
     proposal_fill(&r->proposal, &command);
+    r->proposed_ms = loop_now_ms(r->config.loop);
     r->is_proposed = replica_propose(r->config.replica, &r->proposal) == 0;
     if (!r->is_proposed)
         retention_set_timer(r, RETENTION_ROUND_MS);

@@ -9,7 +9,7 @@
 #include "replication/read/read_account.h"
 #include "replication/replica.h"
 
-enum { ARCHIVE_USERS_MAX = 1000, ARCHIVE_STEP_ROWS = 1000 };
+enum { ARCHIVE_USERS_MAX = 1000, ARCHIVE_STEP_ROWS = 32 };
 
 /* ---- Keep ----------------------------------------------------------------------------- */
 

@@ -6,6 +6,7 @@
 #include "base/util/mem.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
+#include "replication/state/deleted_range.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
@@ -142,6 +143,23 @@ struct apply_list apply_list_range(struct apply *a, enum keyspace_cf cf, struct 
                                    size_t max)
 {
     return apply_list(a, cf, upper, false, max);
+}
+
+struct apply_list apply_list_to_delete(struct apply *a, enum keyspace_cf cf, struct span upper,
+                                       size_t max)
+{
+    struct deleted_range_set *deleted = statedb_batch_deleted(a->batch);
+    CLEANUP(strbuf_done) struct strbuf lower = {0};
+
+    strbuf_add(&lower, strbuf_span(&a->key));
+    deleted_range_skip(deleted, cf, &a->key);
+    if (span_compare(strbuf_span(&a->key), upper) >= 0)
+        return (struct apply_list){0};
+    const struct apply_list rows = apply_list(a, cf, upper, false, max);
+    if (a->rc == 0 && max > 0)
+        deleted_range_add(deleted, cf, strbuf_span(&lower),
+                          rows.count ? rows.rows[0].key : upper);
+    return rows;
 }
 
 struct apply_list apply_list_last(struct apply *a, enum keyspace_cf cf, struct span upper,

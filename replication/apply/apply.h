@@ -79,7 +79,10 @@ struct apply_list {
 /* The rows with a->key <= key < upper, at most max. */
 struct apply_list apply_list_range(struct apply *a, enum keyspace_cf cf, struct span upper,
                                    size_t max);
-/* The same from the highest key down. */
+/* The same for a caller that deletes a large range in steps, each from the same a->key. */
+struct apply_list apply_list_to_delete(struct apply *a, enum keyspace_cf cf, struct span upper,
+                                       size_t max);
+/* As apply_list_range(), from the highest key down. */
 struct apply_list apply_list_last(struct apply *a, enum keyspace_cf cf, struct span upper,
                                   size_t max);
 /* The rows whose keys begin with a->key, at most max of them. */

@@ -12,8 +12,9 @@ enum {
     READ_CACHE_MIN = 16 << 20,
     READ_CACHE_MAX = 1 << 30,
     READ_CACHE_SHARE = 16, /* the cache grows by 1/16 of the table files' size */
-    OPEN_FILES_MAX = 256,
-    BACKGROUND_JOBS = 2,
+    READ_CACHE_OTHER_MAX = 16 << 20,
+    OPEN_FILES_MAX = 1024,
+    COMPACTION_THREADS = 2,  /* the second works only while the first is busy for long */
     WAL_SIZE_MAX = 64 << 20, /* total WAL size that forces a flush of idle families */
     /* Sync incrementally. Otherwise the next sync of the Raft log, which shares the file
      * system's journal, waits for all dirty bytes. */
@@ -26,10 +27,30 @@ enum {
     COOL_MEMTABLES_MAX = 1 << 20, /* smaller memtables are not worth flushing */
 };
 
+#define SIZE_PROPERTY "rocksdb.live-sst-files-size"
+
 /* Nice values of RocksDB's threads, which all databases of the process share, so that they do
  * not delay client requests. Flushes must not starve under full CPU load, because applying
  * would then stop. Compactions can wait. */
 enum { FLUSHES_NICENESS = 4, COMPACTIONS_NICENESS = 15 };
+
+/* Stalls come late, because the threads above wait while the CPU is busy. The ttl, 30 days,
+ * bounds how long an erased row stays in a file. */
+#define ROCKS_LARGE_OPTIONS                                                                    \
+    "compression=kZSTD;compression_opts={level=1};target_file_size_base=256M;"                 \
+    "ttl=2592000;"                                                                             \
+    "max_compaction_bytes=1G;level0_slowdown_writes_trigger=48;level0_stop_writes_trigger=64;" \
+    "block_based_table_factory={index_type=kTwoLevelIndexSearch;partition_filters=true};"
+
+static const char *const layout_options[ROCKS_LAYOUT_COUNT] = {
+    /* Lookups are for keys that exist, so a filter would save nothing. */
+    [ROCKS_ASCENDING] = ROCKS_LARGE_OPTIONS
+    "max_bytes_for_level_base=8M;level_compaction_dynamic_level_bytes=false;"
+    "block_based_table_factory={block_size=16K;filter_policy=nullptr}",
+    [ROCKS_SCATTERED] = ROCKS_LARGE_OPTIONS
+    "compaction_style=kCompactionStyleUniversal;level0_file_num_compaction_trigger=8;"
+    "block_based_table_factory={block_size=8K}",
+};
 
 static void rocks_start_flushes(void *env)
 {
@@ -38,11 +59,10 @@ static void rocks_start_flushes(void *env)
 
 static void rocks_start_compactions(void *env)
 {
-    rocksdb_env_set_background_threads(env, 1);
+    rocksdb_env_set_background_threads(env, COMPACTION_THREADS);
 }
 
-/* Starts the threads that RocksDB would start later for BACKGROUND_JOBS, at a lower
- * priority. */
+/* Starts the threads that RocksDB would start later, at a lower priority. */
 static void rocks_start_threads(void)
 {
     static bool has_flushes, has_compactions;
@@ -82,24 +102,26 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
                               struct strbuf *why)
 {
     rocksdb_options_t *plain = rocksdb_options_create();
-    r->options = rocksdb_options_create();
+    for (size_t i = 0; i < ROCKS_LAYOUT_COUNT; i++)
+        r->options[i] = rocksdb_options_create();
+    rocksdb_options_t *o = r->options[ROCKS_PLAIN];
     char *error = NULL;
     rocksdb_get_options_from_string(plain,
                                     "track_and_verify_wals_in_manifest=true;"
                                     "wal_recovery_mode=kPointInTimeRecovery",
-                                    r->options, &error);
+                                    o, &error);
     rocksdb_options_destroy(plain);
     if (error)
         return rocks_error(error, why);
 
-    rocksdb_options_t *o = r->options;
     rocksdb_options_set_create_if_missing(o, config->may_create);
     rocksdb_options_set_create_missing_column_families(o, 1);
     rocksdb_options_set_write_buffer_size(o, config->write_buffer_size);
     rocksdb_options_set_max_write_buffer_number(o, 2);
     rocksdb_options_set_db_write_buffer_size(o, config->db_write_buffer_size);
     rocksdb_options_set_max_open_files(o, OPEN_FILES_MAX);
-    rocksdb_options_set_max_background_jobs(o, BACKGROUND_JOBS);
+    rocksdb_options_set_max_background_flushes(o, 1);
+    rocksdb_options_set_max_background_compactions(o, COMPACTION_THREADS);
     rocksdb_options_set_max_total_wal_size(o, WAL_SIZE_MAX);
     rocksdb_options_set_max_log_file_size(o, INFO_LOG_SIZE_MAX);
     rocksdb_options_set_keep_log_file_num(o, INFO_LOGS_KEPT);
@@ -125,7 +147,14 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
     }
     rocksdb_options_set_block_based_table_factory(o, table);
     rocksdb_block_based_options_destroy(table);
-    return 0;
+    for (size_t i = ROCKS_PLAIN + 1; config->layouts && !error && i < ROCKS_LAYOUT_COUNT; i++)
+        rocksdb_get_options_from_string(o, layout_options[i], r->options[i], &error);
+    return rocks_error(error, why);
+}
+
+static enum rocks_layout rocks_layout_of(const struct rocks *r, size_t family)
+{
+    return r->layouts ? r->layouts[family] : ROCKS_PLAIN;
 }
 
 static bool rocks_is_retired(const struct rocks_config *config, const char *name)
@@ -144,10 +173,10 @@ static void rocks_drop_retired(const struct rocks_config *config, const struct r
         mem_zeroed(count, sizeof(rocksdb_column_family_handle_t *));
     const rocksdb_options_t **options = mem_zeroed(count, sizeof(const rocksdb_options_t *));
     for (size_t i = 0; i < count; i++)
-        options[i] = r->options;
+        options[i] = r->options[ROCKS_PLAIN];
     char *error = NULL;
     rocksdb_t *db =
-        rocksdb_open_column_families(r->options, config->path, (int)count,
+        rocksdb_open_column_families(r->options[ROCKS_PLAIN], config->path, (int)count,
                                      (const char *const *)names, options, families, &error);
     for (size_t i = 0; db && i < count; i++) {
         if (!error && rocks_is_retired(config, names[i]))
@@ -169,7 +198,8 @@ static int rocks_check_families(const struct rocks_config *config, const struct 
     bool has_retired = false;
     size_t count = 0;
     char *error = NULL;
-    char **names = rocksdb_list_column_families(r->options, config->path, &count, &error);
+    char **names =
+        rocksdb_list_column_families(r->options[ROCKS_PLAIN], config->path, &count, &error);
     if (error) {
         rocksdb_free(error); /* no database yet, or rocks_open() reports the error */
         rocksdb_list_column_families_destroy(names, count);
@@ -213,7 +243,7 @@ static int rocks_explain(const struct rocks_config *config, char *error, struct 
 
 int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struct strbuf *why)
 {
-    CLEANUP(rocks_close) struct rocks r = {0};
+    CLEANUP(rocks_close) struct rocks r = {.layouts = config->layouts};
     int rc = rocks_make_options(config, &r, why);
     if (rc == 0)
         rc = rocks_check_families(config, &r, why);
@@ -225,10 +255,11 @@ int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struc
     const rocksdb_options_t **options =
         mem_zeroed(r.family_count, sizeof(const rocksdb_options_t *));
     for (size_t i = 0; i < r.family_count; i++)
-        options[i] = r.options;
+        options[i] = r.options[rocks_layout_of(&r, i)];
     char *error = NULL;
-    r.db = rocksdb_open_column_families(r.options, config->path, (int)r.family_count,
-                                        config->families, options, r.families, &error);
+    r.db =
+        rocksdb_open_column_families(r.options[ROCKS_PLAIN], config->path, (int)r.family_count,
+                                     config->families, options, r.families, &error);
     free(options);
     if (error) {
         r.family_count = 0; /* no handles were created */
@@ -248,40 +279,53 @@ void rocks_close(struct rocks *r)
     free(r->families);
     if (r->db)
         rocksdb_close(r->db);
-    if (r->options)
-        rocksdb_options_destroy(r->options);
+    for (size_t i = 0; i < ROCKS_LAYOUT_COUNT && r->options[i]; i++)
+        rocksdb_options_destroy(r->options[i]);
     if (r->cache)
         rocksdb_cache_destroy(r->cache);
     *r = (struct rocks){0};
+}
+
+static uint64_t rocks_property(const struct rocks *r, size_t family, const char *property)
+{
+    uint64_t value = 0;
+    (void)rocksdb_property_int_cf(r->db, r->families[family], property, &value);
+    return value;
 }
 
 /* The sum of a property over all families. */
 static uint64_t rocks_total(const struct rocks *r, const char *property)
 {
     uint64_t all = 0;
-    for (size_t i = 0; i < r->family_count; i++) {
-        uint64_t size = 0;
-        (void)rocksdb_property_int_cf(r->db, r->families[i], property, &size);
-        all += size;
-    }
+    for (size_t i = 0; i < r->family_count; i++)
+        all += rocks_property(r, i, property);
     return all;
 }
 
 uint64_t rocks_size(const struct rocks *r)
 {
-    return rocks_total(r, "rocksdb.total-sst-files-size");
+    return rocks_total(r, SIZE_PROPERTY);
 }
 
-size_t rocks_cache_size(uint64_t data_size)
+size_t rocks_cache_size(uint64_t plain_size, uint64_t other_size)
 {
-    const uint64_t size = READ_CACHE_MIN + data_size / READ_CACHE_SHARE;
+    const uint64_t other = other_size / READ_CACHE_SHARE;
+    const uint64_t size = READ_CACHE_MIN + plain_size / READ_CACHE_SHARE +
+                          (other < READ_CACHE_OTHER_MAX ? other : READ_CACHE_OTHER_MAX);
     return size < READ_CACHE_MAX ? size : READ_CACHE_MAX;
 }
 
 void rocks_fit_cache(const struct rocks *r)
 {
-    if (r->cache)
-        rocksdb_cache_set_capacity(r->cache, rocks_cache_size(rocks_size(r)));
+    const bool is_converted = atomic_cell_get(&r->is_converted);
+    uint64_t plain_size = 0, other_size = 0;
+    if (!r->cache)
+        return;
+    for (size_t i = 0; i < r->family_count; i++) {
+        const bool is_plain = !is_converted || rocks_layout_of(r, i) == ROCKS_PLAIN;
+        *(is_plain ? &plain_size : &other_size) += rocks_property(r, i, SIZE_PROPERTY);
+    }
+    rocksdb_cache_set_capacity(r->cache, rocks_cache_size(plain_size, other_size));
 }
 
 void rocks_cool(const struct rocks *r)

@@ -7,21 +7,34 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/event/atomic_cell.h"
 #include "base/util/strbuf.h"
 
 enum { ROCKS_TABLE_FORMAT = 5 };
 
+/* How a family's files are kept (docs/adr/0021-the-archive-stays-in-rocksdb.md). All but the
+ * first are for families that grow for years. */
+enum rocks_layout {
+    ROCKS_PLAIN,     /* uncompressed, in levels */
+    ROCKS_ASCENDING, /* new keys are above all others: compressed, in levels */
+    ROCKS_SCATTERED, /* new keys are anywhere: compressed, in sorted runs of growing size */
+    ROCKS_LAYOUT_COUNT,
+};
+
 struct rocks {
     rocksdb_t *db;
-    rocksdb_options_t *options;
+    rocksdb_options_t *options[ROCKS_LAYOUT_COUNT];
     rocksdb_cache_t *cache;
     rocksdb_column_family_handle_t **families; /* in the order of rocks_config.families */
+    const enum rocks_layout *layouts;          /* as in the config */
     size_t family_count;
+    struct atomic_cell is_converted; /* no file of an earlier release has another layout */
 };
 
 struct rocks_config {
     const char *path;
-    const char *const *families; /* the first is "default" */
+    const char *const *families;      /* the first is "default" */
+    const enum rocks_layout *layouts; /* of each family, static; NULL: all are plain */
     size_t family_count;
     const char *const *retired; /* obsolete families to drop; NULL-terminated, or NULL */
     bool may_create;
@@ -39,9 +52,10 @@ void rocks_close(struct rocks *r);
 /* Bytes of all table files. Any thread. */
 uint64_t rocks_size(const struct rocks *r);
 
-/* The capacity of the block cache for table files of that size, in bytes. Their indexes and
- * filters take up to 3 % and must fit, or each lookup reads a whole index from disk. */
-size_t rocks_cache_size(uint64_t data_size);
+/* The capacity of the block cache for table files of these sizes, in bytes. The indexes and
+ * filters of plain files take up to 3 % and must fit, or each lookup reads a whole index from
+ * disk. Those of the others are read in small parts, so their share has a low limit. */
+size_t rocks_cache_size(uint64_t plain_size, uint64_t other_size);
 
 /* Adjusts the block cache to the table files; call it as they grow. Any thread. */
 void rocks_fit_cache(const struct rocks *r);

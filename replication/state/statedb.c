@@ -64,6 +64,7 @@ void statedb_close(struct statedb *db)
     assert(!db->flush);
     statedb_disk_close(db->base);
     rowtable_done(&db->batch.rows);
+    deleted_range_clear(&db->batch.deleted);
     rowtable_done(&db->rows);
     rowtable_done(&db->sealed);
     rowcache_done(&db->cache);
@@ -86,6 +87,7 @@ struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *b
     db->flushed = db->applied = base->applied;
     rowtable_done(&rows);
     rowtable_done(&sealed);
+    deleted_range_clear(&db->batch.deleted);
     rowcache_done(&db->cache);
     rowcache_init(&db->cache, CACHE_SIZE);
     return former;
@@ -238,10 +240,16 @@ const struct statedb_view *statedb_batch_view(const struct statedb_batch *b)
     return &b->view;
 }
 
+struct deleted_range_set *statedb_batch_deleted(struct statedb_batch *b)
+{
+    return &b->deleted;
+}
+
 static void batch_put(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
                       struct span value, bool is_new)
 {
     rowtable_put(&b->rows, cf, key, rowtable_hash(cf, key), rowtable_value_new(value), is_new);
+    deleted_range_fill(&b->deleted, cf, key);
     b->hash = hash_bytes(hash_bytes(hash_number(b->hash, (uint64_t)cf << 1), key), value);
     if (FAULT("statedb.put")) /* simulates a bit flip in memory */
         b->hash ^= 1;
@@ -332,6 +340,7 @@ int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
         atomic_cell_set(&db->index, index);
         rwlock_leave(&db->lock);
         db->applied = applied;
+        b->is_open = false;
     } else {
         db->is_failed = true;
     }
@@ -343,6 +352,8 @@ void statedb_batch_abandon(struct statedb_batch *b)
 {
     if (!b)
         return;
+    if (b->is_open) /* its deletions are undone */
+        deleted_range_clear(&b->deleted);
     rowtable_clear(&b->rows);
     b->is_open = false;
 }

@@ -26,6 +26,7 @@
 #include "base/util/strbuf.h"
 #include "replication/state/keyspace.h"
 
+struct deleted_range_set;
 struct statedb_disk;
 struct statedb;
 struct statedb_batch;
@@ -97,6 +98,9 @@ void statedb_delete(struct statedb_batch *b, enum keyspace_cf cf, struct span ke
 /* Deletes the existing keys with lower <= key < upper, one by one. */
 void statedb_delete_range(struct statedb_batch *b, enum keyspace_cf cf, struct span lower,
                           struct span upper);
+
+/* The ranges that scans of the batch's view have found empty. Writes keep them true. */
+struct deleted_range_set *statedb_batch_deleted(struct statedb_batch *b);
 
 /* Records that the entry at index, within this batch, changed the membership. */
 void statedb_batch_configuration(struct statedb_batch *b, uint64_t index);

@@ -11,6 +11,7 @@
 #include "base/event/atomic_cell.h"
 #include "base/event/rwlock.h"
 #include "base/util/strbuf.h"
+#include "replication/state/deleted_range.h"
 #include "replication/state/rowcache.h"
 #include "replication/state/rowtable.h"
 #include "replication/state/statedb.h"
@@ -25,6 +26,7 @@ struct statedb_batch {
     struct statedb *db;
     struct statedb_view view;
     struct rowtable rows;
+    struct deleted_range_set deleted; /* kept from one committed batch to the next */
     uint64_t hash;
     uint64_t configuration_index;
     size_t size;
@@ -37,11 +39,12 @@ struct statedb {
     struct statedb_batch batch;
     struct rowcache cache; /* of the database, for reads through the batch */
 
-    /* Guards the five fields below and the base's last keys. Only the owning thread changes
-     * them, except for the row order and the observer. The index is read without the lock. A
-     * thread that reads the base after unlocking must be registered as its reader. */
+    /* Guards the six fields below and the base's last keys. Only the owning thread changes
+     * them, except for the row order and the observer. The two cells are read without the lock.
+     * A thread that reads the base after unlocking must be registered as its reader. */
     struct rwlock lock;
-    struct atomic_cell index; /* of the last entry in rows */
+    struct atomic_cell index;       /* of the last entry in rows */
+    struct atomic_cell flush_count; /* flushes begun */
     struct rowtable rows;
     struct rowtable sealed; /* being flushed: older than rows, newer than the database */
     struct statedb_disk *base;

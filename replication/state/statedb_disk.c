@@ -7,9 +7,21 @@
 #include "base/util/mem.h"
 #include "replication/state/readcache.h"
 
-/* Family 0 is RocksDB's own "default", which holds only the applied row. */
+/* Family 0 is RocksDB's own "default", which holds no replicated rows. */
 enum { FAMILY_COUNT = KEYSPACE_CF_COUNT + 1, APPLIED_SIZE = 32 };
 enum { WRITE_BUFFER_SIZE = 4 << 20, WRITE_BUFFERS_SIZE = 32 << 20 };
+
+static const enum rocks_layout layouts[FAMILY_COUNT] = {
+    [KEYSPACE_MESSAGES + 1] = ROCKS_ASCENDING,
+    [KEYSPACE_ARCHIVE + 1] = ROCKS_SCATTERED,
+    [KEYSPACE_ARCHIVE_BOTH + 1] = ROCKS_SCATTERED,
+    [KEYSPACE_ARCHIVE_WITH + 1] = ROCKS_SCATTERED,
+};
+
+enum rocks_layout statedb_disk_layout(enum keyspace_cf cf)
+{
+    return layouts[cf + 1];
+}
 
 static uint64_t statedb_disk_u64be(struct cursor *c)
 {
@@ -75,6 +87,7 @@ int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **r
         families[cf + 1] = keyspace_name((enum keyspace_cf)cf);
     const struct rocks_config config = {.path = path,
                                         .families = families,
+                                        .layouts = layouts,
                                         .family_count = FAMILY_COUNT,
                                         .retired = keyspace_retired(),
                                         .may_create = may_create,

@@ -36,6 +36,8 @@ int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **r
  * the database is in use. */
 int statedb_disk_reduce(struct statedb_disk *base);
 
+enum rocks_layout statedb_disk_layout(enum keyspace_cf cf);
+
 /* Call after the last reader has left. NULL is fine. */
 void statedb_disk_close(struct statedb_disk *base);
 

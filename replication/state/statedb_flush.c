@@ -55,6 +55,7 @@ struct statedb_flush *statedb_flush_hold(struct statedb *db)
     f->db = db;
     f->applied = db->applied;
     rwlock_write(&db->lock);
+    atomic_cell_set(&db->flush_count, atomic_cell_get(&db->flush_count) + 1);
     db->sealed = db->rows;
     db->rows = (struct rowtable){0};
     rwlock_leave(&db->lock);

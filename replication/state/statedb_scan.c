@@ -157,26 +157,16 @@ static void scan_leave_database(struct statedb_scan *s)
 }
 
 /* The iterator borrows the bounds, which must not change until it is destroyed. */
-static void scan_enter_database(struct statedb_scan *s)
+static void scan_open_iterator(struct statedb_scan *s)
 {
-    struct statedb *db = s->view->db;
-    const struct span lower = strbuf_span(&s->lower);
-    const struct span upper = strbuf_span(&s->upper);
-    if (statedb_core_is_beyond(db, s->cf, lower))
-        return;
     s->reading = rocksdb_readoptions_create();
-    if (lower.size)
-        rocksdb_readoptions_set_iterate_lower_bound(s->reading, lower.ptr, lower.size);
+    if (s->lower.size)
+        rocksdb_readoptions_set_iterate_lower_bound(s->reading, s->lower.data, s->lower.size);
     if (s->has_upper)
-        rocksdb_readoptions_set_iterate_upper_bound(s->reading, upper.ptr, upper.size);
-    s->base = db->base;
-    reader_count_enter(&s->base->readers);
+        rocksdb_readoptions_set_iterate_upper_bound(s->reading, strbuf_span(&s->upper).ptr,
+                                                    s->upper.size);
     s->it = rocksdb_create_iterator_cf(s->base->rocks.db, s->reading,
                                        statedb_disk_family(s->base, s->cf));
-    if (!s->is_reverse)
-        rocksdb_iter_seek(s->it, lower.ptr, lower.size);
-    else
-        rocksdb_iter_seek_to_last(s->it);
 }
 
 /* Takes the read lock with the family sorted. In-memory rows are sorted on demand, which needs
@@ -195,18 +185,38 @@ static void scan_lock_ordered(struct statedb *db, enum keyspace_cf cf)
     }
 }
 
-static void scan_take_piece(struct statedb_scan *s)
+/* Opening an iterator may read the disk, so it happens outside the lock. Returns false if a
+ * flush began meanwhile: the database may then be newer than the chunk. */
+static bool scan_try_piece(struct statedb_scan *s)
 {
     struct statedb *db = s->view->db;
     strbuf_clear(&s->bytes);
     s->row_count = s->row_next = 0;
     s->has_more = false;
-    if (s->view->batch)
-        rowtable_put_in_order(&s->view->batch->rows, s->cf);
     scan_lock_ordered(db, s->cf);
     scan_copy(s);
-    scan_enter_database(s);
+    const uint64_t flush_count = atomic_cell_get(&db->flush_count);
+    if (!statedb_core_is_beyond(db, s->cf, strbuf_span(&s->lower))) {
+        s->base = db->base;
+        reader_count_enter(&s->base->readers);
+    }
     rwlock_leave(&db->lock);
+    if (!s->base)
+        return true;
+    scan_open_iterator(s);
+    return flush_count == atomic_cell_get(&db->flush_count);
+}
+
+static void scan_take_piece(struct statedb_scan *s)
+{
+    if (s->view->batch)
+        rowtable_put_in_order(&s->view->batch->rows, s->cf);
+    while (!scan_try_piece(s))
+        scan_leave_database(s);
+    if (s->it && s->is_reverse)
+        rocksdb_iter_seek_to_last(s->it);
+    else if (s->it)
+        rocksdb_iter_seek(s->it, strbuf_span(&s->lower).ptr, s->lower.size);
 }
 
 /* Continues after the last row of the chunk. */

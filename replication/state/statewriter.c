@@ -9,6 +9,7 @@
 #include "replication/log/raftdb.h"
 #include "replication/state/idle_release.h"
 #include "replication/state/statedb.h"
+#include "replication/state/statedb_compact.h"
 #include "replication/state/statedb_flush.h"
 
 /* Nice value of the writing thread. It must not delay client requests on a shared core, nor
@@ -20,6 +21,7 @@ struct statewriter {
     struct loop *loop; /* the writing thread */
     struct loop *home;
     struct statedb *statedb;
+    struct statedb_compact *compact;
     const struct raftdb *raftdb;
     statewriter_written_fn written;
     struct wheel_timer look;
@@ -178,8 +180,11 @@ int statewriter_open(struct statedb *statedb, const struct raftdb *raftdb, struc
     if (rc < 0)
         return rc;
     loop_set_owner(w->loop, w);
-    rc = loop_start(w->loop);
+    rc = statedb_compact_open(statedb, home, &w->compact);
+    if (rc == 0)
+        rc = loop_start(w->loop);
     if (rc < 0) {
+        statedb_compact_close(w->compact);
         loop_free(w->loop);
         return rc;
     }
@@ -193,6 +198,7 @@ void statewriter_close(struct statewriter *w)
     if (!w)
         return;
     wheel_cancel(loop_wheel(w->home), &w->look);
+    statedb_compact_close(w->compact);
     loop_stop(w->loop);
     loop_join(w->loop);
     loop_free(w->loop);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The thread that writes state flushes, one at a time, in the background: within two seconds of
  * the last entry, and every ten seconds under load. When the store is idle (idle_release.h) it
- * flushes the rest and releases the caches of both databases and free heap memory.
+ * flushes the rest and releases the caches of both databases and free heap memory. It also
+ * owns the thread of statedb_compact.h.
  *
  * Threads: all calls on the owning loop's thread, before or while it runs. */
 #pragma once

@@ -6,6 +6,6 @@
 
 #include "cluster/services/core/services_module.h"
 
-enum { USER_PURGE_STEP_ROWS = 128 }; /* about 4 ms to apply */
+enum { USER_PURGE_STEP_ROWS = 32 }; /* users' commands wait behind a step */
 
 extern const struct services_module user_purge_module;

@@ -81,10 +81,14 @@ static const Store__InboxRow *message_inbox_remove(struct apply *a, struct span 
 }
 
 /* A rename moves the inbox, but not the archive. */
-static bool message_is_referred(struct apply *a, struct span user, uint64_t index)
+static bool message_is_referred(struct apply *a, const Store__MessageRow *m, struct span user,
+                                uint64_t index)
 {
+    const bool may_be_archived =
+        m->class_ != STORE__MESSAGE_CLASS__QUEUE || m->is_past || m->room;
+
     keyspace_user_number(&a->key, a->group, user, index);
-    if (apply_has(a, KEYSPACE_ARCHIVE))
+    if (may_be_archived && apply_has(a, KEYSPACE_ARCHIVE))
         return true;
     keyspace_user_number(&a->key, a->group, apply_address_now(a, user, index), index);
     return apply_has(a, KEYSPACE_INBOX);
@@ -97,8 +101,8 @@ bool apply_message_release(struct apply *a, uint64_t index)
     if (!m)
         return true;
     const struct span holder = message_holder(a, message_recipient(m));
-    if (message_is_referred(a, holder, index) ||
-        message_is_referred(a, message_sender(m), index))
+    if (message_is_referred(a, m, holder, index) ||
+        message_is_referred(a, m, message_sender(m), index))
         return false;
     keyspace_number(&a->key, a->group, index);
     apply_delete(a, KEYSPACE_MESSAGES);
@@ -486,8 +490,12 @@ void apply_message_erase(struct apply *a, uint64_t index)
 static bool message_erase_listed(struct apply *a, enum keyspace_cf cf, struct span user,
                                  uint64_t last, size_t max)
 {
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    keyspace_text(&upper, a->group, user);
+    keyspace_after_prefix(&upper);
     keyspace_text(&a->key, a->group, user);
-    const struct apply_list rows = apply_list_prefix(a, cf, max);
+    const struct apply_list rows = apply_list_to_delete(a, cf, strbuf_span(&upper), max);
 
     for (size_t i = 0; i < rows.count; i++) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t));

@@ -7,7 +7,8 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_roomhost.h"
 
-enum { ROOMROW_SWEEP_MAX = 1024 }; /* messages deleted per step */
+/* Messages deleted in the first step, and from level 2 on in each later one. */
+enum { ROOMROW_SWEEP_MAX = 1024, ROOMROW_SWEEP_LATER = 128 };
 
 static struct span roomrow_id(ProtobufCBinaryData session_id)
 {
@@ -42,7 +43,9 @@ static uint64_t roomrow_count(struct apply *a)
 /* Deletes one step of a deleted room's messages. apply_roomrow_trim() deletes the rest. */
 static void roomrow_sweep(struct apply *a, struct span name, uint64_t gone)
 {
-    const bool is_clean = apply_message_sweep(a, name, gone, ROOMROW_SWEEP_MAX);
+    const bool is_later = gone < a->index && apply_has_level(a, 2);
+    const bool is_clean =
+        apply_message_sweep(a, name, gone, is_later ? ROOMROW_SWEEP_LATER : ROOMROW_SWEEP_MAX);
 
     keyspace_room_gone(&a->key, a->group, name);
     if (is_clean)

@@ -53,7 +53,7 @@ struct apply_list apply_address_archive(struct apply *a, struct span user, size_
         keyspace_user_number(&upper, a->group, period->address, period->until + 1);
         keyspace_user_number(&a->key, a->group, period->address, period->after + 1);
         const struct apply_list more =
-            apply_list_range(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), max - all.count);
+            apply_list_to_delete(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), max - all.count);
         struct apply_found *rows =
             arena_zeroed(a->arena, (all.count + more.count + 1) * sizeof(*rows));
         for (size_t k = 0; k < all.count + more.count; k++)

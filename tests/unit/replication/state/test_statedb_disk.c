@@ -152,11 +152,13 @@ static void a_witness_keeps_the_cluster_alone(void **state)
 static void block_cache_grows_with_the_data(void **state)
 {
     static const struct {
-        uint64_t data_mib, cache_mib;
-    } rows[] = {{0, 16}, {160, 26}, {4096, 272}, {1 << 20, 1024}};
+        uint64_t data_mib, archive_mib, cache_mib;
+    } rows[] = {{0, 0, 16},         {160, 0, 26}, {4096, 0, 272},
+                {1 << 20, 0, 1024}, {0, 160, 26}, {160, 4 << 20, 42}};
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++)
-        assert_int_equal(rocks_cache_size(rows[i].data_mib << 20), rows[i].cache_mib << 20);
+        assert_int_equal(rocks_cache_size(rows[i].data_mib << 20, rows[i].archive_mib << 20),
+                         rows[i].cache_mib << 20);
 }
 
 int main(void)
