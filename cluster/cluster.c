@@ -204,16 +204,6 @@ static void cluster_publish(struct cluster *c)
     shared_ref_set(&c->nodes, &nodes->value);
 }
 
-static void cluster_apply_limits(struct cluster *c)
-{
-    struct cluster_limits limits = {0};
-    if (c->config.read_limits && c->view.row_count > 1)
-        c->config.read_limits(&limits, c->config.arg);
-    c->service.copy_rate = limits.copy_rate;
-    log_retention_look(&c->retention, &c->view, c->replica, limits.log_retention_ms,
-                       loop_now_ms(c->loop), monoclock_wall_us());
-}
-
 static void cluster_group_returned(struct replica_group *group, void *owner)
 {
     struct cluster *c = owner;
@@ -238,7 +228,10 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     leases_look(&c->leases, &c->view, c->links, &c->group, c->replica, loop_now_ms(c->loop));
     failover_driver_look(&c->view, &c->leases.liveness, &c->group, c->replica,
                          loop_now_ms(c->loop), monoclock_wall_us());
-    cluster_apply_limits(c);
+    if (c->config.read_limits && c->view.row_count > 1)
+        c->config.read_limits(&c->service.limits, c->config.arg);
+    log_retention_look(&c->retention, &c->view, c->replica, c->service.limits.log_retention_ms,
+                       loop_now_ms(c->loop), monoclock_wall_us());
     cluster_notify_others(c);
     cluster_publish(c);
     const bool is_new = !cert_renewal_is_known(&c->identity) && c->identity.failed_s == 0 &&

@@ -16,6 +16,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/cluster.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
@@ -379,11 +380,22 @@ static void node_look(struct cluster_report *report, void *arg)
     admin_status_look(&node->hooks, node->replica, report);
 }
 
+static void node_read_limits(struct cluster_limits *ret_limits, void *arg)
+{
+    const struct presence_node *node = arg;
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, replica_view(node->replica));
+    *ret_limits = (struct cluster_limits){.copy_rate = settings.copy_rate,
+                                          .log_retention_ms = settings.log_retention_ms};
+}
+
 static int node_open_replica(struct presence_node *node, struct strbuf *why)
 {
     uint64_t node_id = 0;
-    const struct node_cluster_events links = {
-        .look = node_look, .closed = node_cluster_gone, .arg = node};
+    const struct node_cluster_events links = {.look = node_look,
+                                              .read_limits = node_read_limits,
+                                              .closed = node_cluster_gone,
+                                              .arg = node};
     int rc = node_identity_load(node->config->data_dir, &node_id, why);
     if (rc == 0)
         rc = node_cluster_new(node->config, node_id, node->version, &links, &node->cluster);

@@ -166,7 +166,7 @@ static void end_files(struct checkpoint_source_files *f, int rc)
 
 /* ---- Creating a checkpoint --------------------------------------------------------------- */
 
-static int list_files(struct checkpoint_source_files *f)
+static int make_manifest(struct checkpoint_source_files *f)
 {
     Store__Checkpoint *about =
         store__checkpoint__unpack(NULL, f->manifest.size, (const uint8_t *)f->manifest.data);
@@ -180,7 +180,7 @@ static int list_files(struct checkpoint_source_files *f)
 static void describe_files(struct pool_job *job)
 {
     struct checkpoint_source_files *f = (struct checkpoint_source_files *)job;
-    f->rc = f->checkpoint ? 0 : list_files(f);
+    f->rc = f->checkpoint ? 0 : make_manifest(f);
     for (uint64_t size = 0;
          f->rc == 0 && f->is_hashed && f->hashed_count < f->checkpoint->n_files;) {
         Store__CheckpointFile *file = f->checkpoint->files[f->hashed_count];
@@ -269,7 +269,7 @@ static void files_looked(struct wheel_timer *timer, void *arg)
 
 /* Returns a free place, if necessary that of the checkpoint that has been idle longest; or
  * NULL. */
-static struct checkpoint_source_files **make_room(struct checkpoint_source *d)
+static struct checkpoint_source_files **free_place(struct checkpoint_source *d)
 {
     struct checkpoint_source_files **oldest = NULL;
     for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX; i++) {
@@ -288,7 +288,7 @@ static struct checkpoint_source_files **make_room(struct checkpoint_source *d)
 static struct checkpoint_source_files *add_files(struct checkpoint_source *d,
                                                  const struct checkpoint_source_request *q)
 {
-    struct checkpoint_source_files **place = make_room(d);
+    struct checkpoint_source_files **place = free_place(d);
     if (!place)
         return NULL;
     struct checkpoint_source_files *f = *place = mem_zeroed(1, sizeof(*f));

@@ -118,7 +118,7 @@ int replica_take(struct replica *r, struct checkpoint_install_piece *p);
 void replica_retain(struct replica *r, uint64_t index);
 
 /* Whether the log after this index takes fewer bytes than a snapshot; an estimate. */
-bool replica_is_log_smaller(const struct replica *r, uint64_t index);
+bool replica_retain_is_smaller(const struct replica *r, uint64_t index);
 
 /* ---- Proposing ------------------------------------------------------------------------ */
 

@@ -58,7 +58,7 @@ void replica_retain(struct replica *r, uint64_t index)
     loop_reply(r->loop, &request->job.done);
 }
 
-bool replica_is_log_smaller(const struct replica *r, uint64_t index)
+bool replica_retain_is_smaller(const struct replica *r, uint64_t index)
 {
     return raftdb_size_from(r->raftdb, index + 1) < statedb_size(r->statedb);
 }

@@ -4,6 +4,7 @@
  * Threads: the cluster thread. */
 #pragma once
 
+#include "cluster/link/cluster_types.h"
 #include "proto/rpc/rpc_call.h"
 
 struct fileservice;
@@ -15,8 +16,8 @@ struct link_context {
     struct loop *loop;
     struct replica *replica;
     struct fileservice *files;
-    const char *kind;   /* of this node; may be NULL */
-    uint64_t copy_rate; /* as in struct cluster_limits */
+    const char *kind; /* of this node; may be NULL */
+    struct cluster_limits limits;
 };
 
 static inline const struct link_context *link_context_of(const struct rpc_call *call)

@@ -44,12 +44,12 @@ static void ask_answered(struct checkpoint_source_request *q, void *owner)
         Link__Chunk chunk = LINK__CHUNK__INIT;
         chunk.data = bytes;
         chunk.crc = q->crc;
-        chunk.rate = link_context_of(call)->copy_rate;
+        chunk.rate = link_context_of(call)->limits.copy_rate;
         rpc_call_finish(call, &chunk.base);
     } else {
         Link__CheckpointOffer offer = LINK__CHECKPOINT_OFFER__INIT;
         offer.manifest = bytes;
-        offer.rate = link_context_of(call)->copy_rate;
+        offer.rate = link_context_of(call)->limits.copy_rate;
         rpc_call_finish(call, &offer.base);
     }
     ask_free(q);

@@ -97,8 +97,8 @@ void log_retention_look(struct log_retention *r, const struct nodeview *view,
             .disk_reserve = status.free_space_min};
         facts.is_log_smaller =
             !retention_is_active(&facts) &&
-            replica_is_log_smaller(replica,
-                                   is_before_log ? status.first_index - 1 : m->applied_index);
+            replica_retain_is_smaller(replica, is_before_log ? status.first_index - 1
+                                                             : m->applied_index);
         if (facts.is_compacted && !m->is_compacted)
             retention_log_verdict(row->name, m->verdict);
         m->is_compacted = facts.is_compacted;

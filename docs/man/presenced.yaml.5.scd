@@ -242,8 +242,7 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Seconds that a new connection has to complete its login. Default: 60.
 
 *limits.log\_entries* (1000 to 100000000)
-	Raft log entries kept for lagging nodes; a node further behind receives a snapshot. Default:
-	100000.
+	Raft log entries that are always kept; see also replication.log\_retention. Default: 100000.
 
 *probe.enabled* (true, false)
 	Whether anyone who can reach the admin listener may write test rows to the store; for

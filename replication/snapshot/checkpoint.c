@@ -25,7 +25,7 @@ static void free_digest(EVP_MD_CTX **digest)
     EVP_MD_CTX_free(*digest);
 }
 
-static void hash_bytes(struct span bytes, uint8_t ret_hash[CHECKPOINT_HASH_SIZE])
+static void sha256_of(struct span bytes, uint8_t ret_hash[CHECKPOINT_HASH_SIZE])
 {
     if (EVP_Digest(bytes.ptr, bytes.size, ret_hash, NULL, EVP_sha256(), NULL) != 1)
         abort(); /* out of memory */
@@ -84,7 +84,7 @@ static void identify_file(Store__CheckpointFile *file, const struct stat *st, ui
     strbuf_add_u64be(&facts, (uint64_t)st->st_mtim.tv_nsec);
     strbuf_add_u64be(&facts, (uint64_t)st->st_size);
     strbuf_add_text(&facts, file->name);
-    hash_bytes(strbuf_span(&facts), hash);
+    sha256_of(strbuf_span(&facts), hash);
     file->identity.data =
         memcpy(mem_zeroed(CHECKPOINT_IDENTITY_SIZE, 1), hash, CHECKPOINT_IDENTITY_SIZE);
     file->identity.len = CHECKPOINT_IDENTITY_SIZE;
@@ -208,7 +208,7 @@ uint64_t checkpoint_id(struct span manifest)
 {
     uint8_t hash[CHECKPOINT_HASH_SIZE];
     uint64_t id = 0;
-    hash_bytes(manifest, hash);
+    sha256_of(manifest, hash);
     for (size_t i = 0; i < sizeof(id); i++)
         id = id << 8 | hash[i];
     return id;
@@ -235,7 +235,7 @@ void checkpoint_reference(struct span manifest, uint64_t files_size,
     Store__Checkpoint c = STORE__CHECKPOINT__INIT;
     Store__CheckpointReference reference = STORE__CHECKPOINT_REFERENCE__INIT;
     uint8_t hash[CHECKPOINT_HASH_SIZE];
-    hash_bytes(manifest, hash);
+    sha256_of(manifest, hash);
     reference.manifest_size = manifest.size;
     reference.manifest_sha256 = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
     reference.size = manifest.size + files_size;
@@ -269,6 +269,6 @@ bool checkpoint_is_referenced(const struct checkpoint_reference *reference,
     uint8_t hash[CHECKPOINT_HASH_SIZE];
     if (manifest.size != reference->manifest_size)
         return false;
-    hash_bytes(manifest, hash);
+    sha256_of(manifest, hash);
     return memcmp(hash, reference->manifest_hash, sizeof(hash)) == 0;
 }

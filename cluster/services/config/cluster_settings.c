@@ -79,6 +79,12 @@ static const struct settings_key keys[] = {
                  "Maximum blocked addresses per user."),
     SETTINGS_U32(struct cluster_settings, inbox_max, "inbox.max", "10000", "1", "1000000",
                  "Maximum undelivered messages per user."),
+    SETTINGS_SIZE(struct cluster_settings, copy_rate, "replication.copy_rate", "32MiB", "64KiB",
+                  "4GiB", "Bytes per second at which a node copies the store from another."),
+    SETTINGS_DURATION(struct cluster_settings, log_retention_ms, "replication.log_retention",
+                      "48h", "0s", "30d",
+                      "How long the Raft log is kept for an absent node, so that it needs no "
+                      "copy of the store."),
     SETTINGS_SIZE(struct cluster_settings, spool_size_max, "spool.size_max", "256MiB", "64KiB",
                   "4GiB", "Size of each node's spool for messages accepted without a quorum."),
     SETTINGS_DURATION(

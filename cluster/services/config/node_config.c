@@ -100,10 +100,9 @@ static const struct settings_key node_keys[] = {
                  "Maximum concurrent client connections per IP address; 0: no limit."),
     SETTINGS_U32(struct node_config, limits.header_seconds, "limits.header_seconds", "60", "5",
                  "600", "Seconds that a new connection has to complete its login."),
-    SETTINGS_U32(
-        struct node_config, limits.log_entries, "limits.log_entries", "100000", "1000",
-        "100000000",
-        "Raft log entries kept for lagging nodes; a node further behind receives a snapshot."),
+    SETTINGS_U32(struct node_config, limits.log_entries, "limits.log_entries", "100000", "1000",
+                 "100000000",
+                 "Raft log entries that are always kept; see also replication.log_retention."),
     SETTINGS_BOOL(struct node_config, probe.is_enabled, "probe.enabled", "false",
                   "Whether anyone who can reach the admin listener may write test rows to the "
                   "store; for benchmarks and tests."),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "cluster/transfer/log_retention.h"
-
 #include "tests/support/unit.h"
+
+#include "cluster/transfer/log_retention.h"
 
 enum { HOUR_MS = 3600000, RESERVE = 1000 };
 
