@@ -7,6 +7,7 @@
 #include "admin/core/admin_hooks.h"
 #include "admin/system/capacity_alarm.h"
 #include "admin/system/clusterhealth.h"
+#include "admin/system/restore_module.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -283,6 +284,7 @@ admin_status_describe(const struct services_context *services, struct arena *are
         answer.nodes[answer.n_nodes++] = node;
     }
     status_fill_words(arena, health, &answer);
+    restore_module_describe(services, arena, &answer);
     capacity_alarm_describe(services, &all, arena, &answer);
     if (read_cluster(replica_view(services->replica), &row) == 1) {
         answer.is_initialised = true;
