@@ -139,7 +139,7 @@ static void nodeclient_closed(int rc, void *arg)
     else if (trouble)
         (void)snprintf(why, sizeof(why), NODECLIENT_UNTRUSTED ": %s", trouble);
     else if (!n->http)
-        (void)snprintf(why, sizeof(why), "the TLS handshake failed: %s", err_name(rc));
+        (void)snprintf(why, sizeof(why), NODECLIENT_NO_TLS ": %s", err_name(rc));
     else
         (void)snprintf(why, sizeof(why), "the connection ended: %s", err_name(rc));
     nodeclient_finish(n, n->rc ? n->rc : rc ? rc : UV_EOF, why);

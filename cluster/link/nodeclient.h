@@ -19,8 +19,9 @@ struct bytestream;
 struct nodeclient; /* opaque */
 struct tlsctx;
 
-/* closed(): the beginning of `why` if a server answered with an untrusted certificate. */
+/* closed(): how `why` begins if the server accepted the connection, but it did not open. */
 #define NODECLIENT_UNTRUSTED "its certificate is not trusted"
+#define NODECLIENT_NO_TLS    "the TLS handshake failed"
 
 enum {
     NODECLIENT_DIAL_MS = 5000,

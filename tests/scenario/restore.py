@@ -252,6 +252,13 @@ def a_peer_of_the_previous_release_cannot_say(site):
     n1.kill()
     says(copy.ctl("cluster", "takeover"), OK, "final")
     chat(copy, p1)
+    copy.kill()
+    site.network.heal()
+    for node in (copy, n1):
+        node.forget_all()
+    n1.start_blank()  # a new node at the old address shows that the original is gone
+    expect(restore(copy, backup)["state"] == "provisional", copy.tail())
+    chat(copy, p1)
 
 
 def log_in_during_a_drill(copy, backup):

@@ -5,6 +5,7 @@
 #include "base/net/tlspem.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/link/nodecall.h"
 #include "cluster/link/nodeclient.h"
@@ -125,9 +126,13 @@ static void probe_closed(int rc, const char *why, void *arg)
     struct probe_visit *v = arg;
     const bool is_untrusted =
         strncmp(why, NODECLIENT_UNTRUSTED, strlen(NODECLIENT_UNTRUSTED)) == 0;
+    /* A new node accepts the connection and closes it, until it has a certificate. */
+    const bool is_refused =
+        rc == UV_ECONNREFUSED ||
+        (rc != ERR_TIMEOUT && strncmp(why, NODECLIENT_NO_TLS, strlen(NODECLIENT_NO_TLS)) == 0);
 
     v->client = NULL;
-    if (!v->peer && !v->is_opened && rc != UV_ECONNREFUSED)
+    if (!v->peer && !v->is_opened && !is_refused)
         probe_note_node(v, is_untrusted ? RESTORE_VERDICT_NODE_UNKNOWN
                                         : RESTORE_VERDICT_NODE_SILENT);
     probe_release(v->probe);

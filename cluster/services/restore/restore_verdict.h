@@ -17,7 +17,7 @@
 
 /* Both in the order of their weight. */
 enum restore_verdict_node {
-    RESTORE_VERDICT_NODE_GONE,    /* the port is closed, or it is one of our own nodes */
+    RESTORE_VERDICT_NODE_GONE,    /* refuses the connection, or is a new node */
     RESTORE_VERDICT_NODE_SILENT,  /* dead, or out of our reach */
     RESTORE_VERDICT_NODE_UNKNOWN, /* answers with a certificate of an unknown CA */
     RESTORE_VERDICT_NODE_RUNS,
