@@ -39,6 +39,12 @@ static const struct rpc_method methods[] = {
      .kind = RPC_KIND_UNARY,
      .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
      .handle = fileservice_copy},
+    {.path = FILESERVICE_LIST,
+     .in = &link__file_folder__descriptor,
+     .out = &link__file_list__descriptor,
+     .kind = RPC_KIND_UNARY,
+     .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
+     .handle = fileservice_list},
 };
 
 const struct rpc_table link_methods_table = {.methods = methods,

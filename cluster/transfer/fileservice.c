@@ -53,8 +53,7 @@ static size_t fileservice_nodes(const struct fileservice *service, struct span i
     return count;
 }
 
-/* Builds the FileLabel message, which borrows from both arguments. id: NUL-terminated. */
-static Link__FileLabel fileservice_pack_label(char *id, const struct filestore_label *label)
+Link__FileLabel fileservice_pack_label(char *id, const struct filestore_label *label)
 {
     Link__FileLabel m = LINK__FILE_LABEL__INIT;
     m.id = id;
@@ -168,6 +167,7 @@ struct file_job {
     struct fileservice *service;
     char id[FILESTORE_ID_SIZE + 1];
     uint64_t offset;
+    unsigned folder;
     struct filestore_label label, wanted;
     struct strbuf piece;
     bool is_pulled; /* fetch at most once */
@@ -235,6 +235,34 @@ void fileservice_read(struct rpc_call *call, const ProtobufCMessage *request)
     job->offset = asked->offset;
     (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_read,
                         file_job_read_done);
+}
+
+static void file_job_list(uv_work_t *work)
+{
+    struct file_job *job = (struct file_job *)work;
+    job->rc = filestore_list(job->service->pulls.data_dir, job->folder, &job->piece);
+}
+
+static void file_job_listed(uv_work_t *work, int status)
+{
+    struct file_job *job = (struct file_job *)work;
+    Link__FileList list = LINK__FILE_LIST__INIT;
+    (void)status;
+    if (job->rc < 0) {
+        file_job_fail(job);
+        return;
+    }
+    list.entries = (ProtobufCBinaryData){job->piece.size, (uint8_t *)job->piece.data};
+    rpc_call_finish(job->call, &list.base);
+    file_job_free(job);
+}
+
+void fileservice_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    struct file_job *job = file_job_new(call, "");
+    job->folder = ((const Link__FileFolder *)request)->folder;
+    (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_list,
+                        file_job_listed);
 }
 
 /* Checks that the local file with this id is the same as the caller's. */

@@ -25,6 +25,7 @@ struct rpc_call;
 
 #define FILESERVICE_READ "/presenced.link.v1.FileService/Read"
 #define FILESERVICE_COPY "/presenced.link.v1.FileService/Copy"
+#define FILESERVICE_LIST "/presenced.link.v1.FileService/List"
 
 enum { FILESERVICE_COPY_MS = 15000 }; /* timeout of a copy, which may still finish */
 
@@ -60,6 +61,10 @@ void fileservice_ask(struct fileservice *service, struct fileservice_ask *ask);
 /* Handlers for other nodes' requests (link_methods.h). */
 void fileservice_read(struct rpc_call *call, const ProtobufCMessage *request);
 void fileservice_copy(struct rpc_call *call, const ProtobufCMessage *request);
+void fileservice_list(struct rpc_call *call, const ProtobufCMessage *request);
+
+/* Builds the FileLabel message, which borrows from both arguments. id: NUL-terminated. */
+Link__FileLabel fileservice_pack_label(char *id, const struct filestore_label *label);
 
 /* Parses file metadata from another node. ERR_PROTOCOL if it is invalid. */
 int fileservice_label(const Link__FileLabel *m, struct filestore_label *ret_label);

@@ -21,7 +21,7 @@
 
 /* ---- Paths ------------------------------------------------------------------------------- */
 
-static bool filestore_is_id(struct span id)
+bool filestore_is_id(struct span id)
 {
     for (size_t i = 0; i < id.size; i++)
         if (!(id.ptr[i] >= '0' && id.ptr[i] <= '9') && !(id.ptr[i] >= 'a' && id.ptr[i] <= 'f'))
@@ -60,7 +60,7 @@ static int filestore_make_folder(const char *path)
 
 /* ---- Labels ----------------------------------------------------------------------------- */
 
-static void label_write(const struct filestore_label *label, struct strbuf *out)
+void filestore_label_write(const struct filestore_label *label, struct strbuf *out)
 {
     const struct span type = utf8_cut(span_text(label->type), FILESTORE_TYPE_SIZE - 1);
     strbuf_add_text(out, FILESTORE_MAGIC);
@@ -79,7 +79,7 @@ static uint64_t label_number(struct cursor *c)
     return high << 32U | cursor_u32be(c);
 }
 
-static int label_read(struct span bytes, struct filestore_label *ret_label)
+int filestore_label_read(struct span bytes, struct filestore_label *ret_label)
 {
     struct cursor c = cursor_of(bytes.ptr, bytes.size);
     const uint8_t *magic = cursor_take(&c, sizeof(FILESTORE_MAGIC) - 1);
@@ -144,7 +144,7 @@ int filestore_create(const char *data_dir, struct span id, const struct filestor
     if (draft.fd < 0)
         return errno == EEXIST ? ERR_EXISTS : -errno;
     draft.is_open = true;
-    label_write(label, &head);
+    filestore_label_write(label, &head);
     rc = filestore_write_at(draft.fd, 0, strbuf_span(&head));
     if (rc < 0) {
         filestore_drop(&draft);
@@ -212,8 +212,8 @@ int filestore_open(const char *data_dir, struct span id, struct filestore_label 
     if (fd < 0)
         return errno == ENOENT ? ERR_NOT_FOUND : -errno;
     const long size = filestore_read_at(fd, 0, head, sizeof(head));
-    int rc =
-        size == sizeof(head) ? label_read(span_of(head, sizeof(head)), ret_label) : ERR_CORRUPT;
+    int rc = size == sizeof(head) ? filestore_label_read(span_of(head, sizeof(head)), ret_label)
+                                  : ERR_CORRUPT;
     if (rc == 0 && (fstat(fd, &stat) < 0 ||
                     (uint64_t)stat.st_size != FILESTORE_LABEL_SIZE + ret_label->size))
         rc = ERR_CORRUPT;
@@ -229,12 +229,43 @@ long filestore_read(int fd, uint64_t offset, void *bytes, size_t size)
     return filestore_read_at(fd, FILESTORE_LABEL_SIZE + offset, bytes, size);
 }
 
+int filestore_list(const char *data_dir, unsigned folder, struct strbuf *ret_entries)
+{
+    char path[FILESTORE_PATH_SIZE];
+    struct stat stat;
+    if (snprintf(path, sizeof(path), "%s/uploads/%02x", data_dir, folder) >= (int)sizeof(path))
+        return -ENAMETOOLONG;
+    DIR *files = opendir(path);
+    if (!files)
+        return errno == ENOENT ? 0 : -errno;
+    const struct dirent *entry = NULL;
+    for (errno = 0; (entry = readdir(files)) != NULL; errno = 0) {
+        if (!filestore_is_id(span_text(entry->d_name)) ||
+            fstatat(dirfd(files), entry->d_name, &stat, AT_SYMLINK_NOFOLLOW) < 0 ||
+            stat.st_size <= FILESTORE_LABEL_SIZE)
+            continue;
+        strbuf_add_text(ret_entries, entry->d_name);
+        strbuf_add_u64be(ret_entries, (uint64_t)stat.st_size - FILESTORE_LABEL_SIZE);
+    }
+    const int rc = -errno;
+    (void)closedir(files);
+    return rc;
+}
+
 /* ---- Removal ---------------------------------------------------------------------------- */
 
 void filestore_remove(const char *data_dir, struct span id)
 {
     char path[FILESTORE_PATH_SIZE];
     if (filestore_path(data_dir, id, "", path) == 0)
+        (void)unlink(path);
+}
+
+void filestore_remove_all(const char *data_dir, struct span id)
+{
+    char path[FILESTORE_PATH_SIZE];
+    filestore_remove(data_dir, id);
+    if (filestore_path(data_dir, id, FILESTORE_DRAFT, path) == 0)
         (void)unlink(path);
 }
 
@@ -254,7 +285,7 @@ static bool filestore_is_expired(int folder, const char *name, uint64_t before_u
     if (fd < 0)
         return false;
     const bool is_read = filestore_read_at(fd, 0, head, sizeof(head)) == sizeof(head) &&
-                         label_read(span_of(head, sizeof(head)), &label) == 0;
+                         filestore_label_read(span_of(head, sizeof(head)), &label) == 0;
     (void)close(fd);
     return !is_read || label.created_us < before_us;
 }
@@ -278,7 +309,7 @@ static uint64_t filestore_sweep_folder(const char *path, uint64_t before_us,
 uint64_t filestore_sweep(const char *data_dir, uint64_t before_us, uint64_t drafts_before_us)
 {
     uint64_t count = 0;
-    for (unsigned i = 0; i < 256; i++) {
+    for (unsigned i = 0; i < FILESTORE_FOLDERS; i++) {
         char path[FILESTORE_PATH_SIZE];
         if (snprintf(path, sizeof(path), "%s/uploads/%02x", data_dir, i) < (int)sizeof(path))
             count += filestore_sweep_folder(path, before_us, drafts_before_us);

@@ -13,12 +13,15 @@
 #include <stdint.h>
 
 #include "base/util/span.h"
+#include "base/util/strbuf.h"
 
 enum {
     FILESTORE_ID_SIZE = 32, /* hexadecimal digits, lower case */
     FILESTORE_TYPE_SIZE = 200,
     FILESTORE_LABEL_SIZE = 256,
     FILESTORE_PATH_SIZE = 1200,
+    FILESTORE_FOLDERS = 256,
+    FILESTORE_ENTRY_SIZE = FILESTORE_ID_SIZE + 8, /* see filestore_list() */
 };
 
 struct filestore_label {
@@ -34,6 +37,13 @@ static inline bool filestore_is_same(const struct filestore_label *a,
 {
     return a->created_us == b->created_us && a->origin == b->origin;
 }
+
+/* The label as it is stored. out must be empty. ERR_CORRUPT: the bytes begin with no label. */
+void filestore_label_write(const struct filestore_label *label, struct strbuf *out);
+int filestore_label_read(struct span bytes, struct filestore_label *ret_label);
+
+/* Whether the text is a well-formed id. */
+bool filestore_is_id(struct span id);
 
 /* A file that is being written. Zeroed means none. */
 struct filestore_draft {
@@ -59,7 +69,13 @@ int filestore_open(const char *data_dir, struct span id, struct filestore_label 
 /* Bytes read, fewer only at the end of the file; or -errno. */
 long filestore_read(int fd, uint64_t offset, void *bytes, size_t size);
 
+/* Appends an entry for each file whose id begins with the byte `folder`, in no order: its id,
+ * then its size without the label (8 bytes, big endian). Returns 0 or -errno. */
+int filestore_list(const char *data_dir, unsigned folder, struct strbuf *ret_entries);
+
 void filestore_remove(const char *data_dir, struct span id);
+/* The same, and also removes a draft, which nobody may be writing. */
+void filestore_remove_all(const char *data_dir, struct span id);
 
 /* Removes files uploaded before before_us (0: none), and drafts not written to since
  * drafts_before_us. Returns the number of files. */

@@ -4,6 +4,7 @@
 
 #include <unistd.h>
 
+#include "cluster/transfer/fileremote.h"
 #include "cluster/transfer/fileservice.h"
 #include "tests/support/clusterworld.h"
 
@@ -94,6 +95,55 @@ static void files_are_found_and_kept_apart(void **state)
     clusterworld_close(&w);
 }
 
+struct remote_calls {
+    struct fileservice *service;
+    uint64_t node;
+    struct filestore_label label;
+    struct strbuf before, after, bytes;
+    int rcs[5];
+    atomic_bool is_done;
+};
+
+static void call_remote(void *arg)
+{
+    struct remote_calls *c = arg;
+    struct filestore_label label;
+    c->rcs[0] = fileremote_list(c->service, c->node, 0xab, &c->before);
+    c->rcs[1] = fileremote_read(c->service, c->node, ID, 0, &label, &c->bytes);
+    while ((c->rcs[2] = fileremote_copy(c->service, c->node, ID, &c->label)) == ERR_NOT_FOUND)
+        uv_sleep(10); /* its own link to us may not be up yet */
+    c->rcs[3] = fileremote_list(c->service, c->node, 0xab, &c->after);
+    while (c->rcs[4] == 0 && c->bytes.size < FILE_SIZE)
+        c->rcs[4] = fileremote_read(c->service, c->node, ID, c->bytes.size, &label, &c->bytes);
+    c->is_done = true;
+}
+
+static void a_thread_lists_copies_and_reads(void **state)
+{
+    const int expected[] = {0, ERR_NOT_FOUND, 0, 0, 0};
+    struct remote_calls c = {.label = {FILE_SIZE, 1000, 7, "text/plain"}};
+    struct replica_status other;
+    struct clusterworld w;
+    uv_thread_t thread;
+    (void)state;
+    open_three(&w);
+    put(&w, 0, &c.label);
+    replica_status(w.nodes[1].replica, &other);
+    c.service = cluster_files(w.nodes[0].cluster);
+    c.node = other.node_id;
+    assert_int_equal(uv_thread_create(&thread, call_remote, &c), 0);
+    CLUSTERWORLD_UNTIL(&w, c.is_done);
+    assert_int_equal(uv_thread_join(&thread), 0);
+    assert_memory_equal(c.rcs, expected, sizeof(expected));
+    assert_int_equal(c.before.size, 0);
+    assert_true(span_equal(strbuf_span(&c.after), SPAN(ID "\0\0\0\0\0\x10\0\3")));
+    assert_int_equal(c.bytes.data[FILE_SIZE - 1], 7);
+    strbuf_done(&c.before);
+    strbuf_done(&c.after);
+    strbuf_done(&c.bytes);
+    clusterworld_close(&w);
+}
+
 static void every_id_has_its_order(void **state)
 {
     uint64_t nodes[] = {1, 2, 3, 4}, again[] = {4, 2, 1, 3};
@@ -117,6 +167,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_id_has_its_order),
         cmocka_unit_test(files_are_found_and_kept_apart),
+        cmocka_unit_test(a_thread_lists_copies_and_reads),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
