@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
+#include <openssl/hmac.h>
 #include <openssl/sha.h>
 #include <stdlib.h>
 
@@ -49,15 +50,24 @@ static void file_cipher_must(int is_done)
 /* ---- Key derivation ---------------------------------------------------------------------- */
 
 /* Derives the cipher's key. The remaining derived bytes are the key check, which detects a
- * wrong passphrase. */
-static void file_cipher_derive(struct file_cipher *s, struct span passphrase,
+ * wrong passphrase. name: of a keyed file, whose key is passed as the passphrase; else NULL. */
+static void file_cipher_derive(struct file_cipher *s, struct span passphrase, const char *name,
                                uint8_t ret_proof[PROOF_SIZE])
 {
-    uint8_t secret[KEY_SIZE + PROOF_SIZE];
-    const uint64_t n = UINT64_C(1) << s->head[COST_AT];
-    const uint64_t memory = UINT64_C(128) * SCRYPT_R * (n + 4);
-    file_cipher_must(EVP_PBE_scrypt(passphrase.ptr, passphrase.size, s->head + SALT_AT,
-                                    SALT_SIZE, n, SCRYPT_R, 1, memory, secret, sizeof(secret)));
+    uint8_t secret[SHA512_DIGEST_LENGTH];
+    if (name) {
+        CLEANUP(strbuf_done) struct strbuf input = {0};
+        strbuf_add(&input, span_of(s->head + SALT_AT, SALT_SIZE));
+        strbuf_add_text(&input, name);
+        file_cipher_must(HMAC(EVP_sha512(), passphrase.ptr, (int)passphrase.size,
+                              (const uint8_t *)input.data, input.size, secret, NULL) != NULL);
+    } else {
+        const uint64_t n = UINT64_C(1) << s->head[COST_AT];
+        const uint64_t memory = UINT64_C(128) * SCRYPT_R * (n + 4);
+        file_cipher_must(EVP_PBE_scrypt(passphrase.ptr, passphrase.size, s->head + SALT_AT,
+                                        SALT_SIZE, n, SCRYPT_R, 1, memory, secret,
+                                        KEY_SIZE + PROOF_SIZE));
+    }
     s->cipher = EVP_CIPHER_CTX_new();
     file_cipher_must(s->cipher != NULL);
     file_cipher_must(EVP_CipherInit_ex(s->cipher, EVP_aes_256_gcm(), NULL, secret, NULL,
@@ -71,24 +81,35 @@ static void file_cipher_digest(const uint8_t *head, uint8_t ret_digest[SHA256_DI
     file_cipher_must(EVP_Digest(head, DIGEST_AT, ret_digest, NULL, EVP_sha256(), NULL));
 }
 
-struct file_cipher *file_cipher_new(struct span passphrase, unsigned cost, struct strbuf *out)
+static struct file_cipher *file_cipher_create(struct span passphrase, const char *name,
+                                              unsigned cost, struct strbuf *out)
 {
     uint8_t digest[SHA256_DIGEST_LENGTH];
     struct file_cipher *s = mem_zeroed(1, sizeof(*s));
-    assert(cost > 0 && cost <= FILE_CIPHER_COST_MAX);
     s->is_writing = true;
     memcpy(s->head, FILE_CIPHER_MAGIC, VERSION_AT);
     s->head[VERSION_AT] = FILE_CIPHER_VERSION;
     s->head[COST_AT] = (uint8_t)cost;
     entropy_fill(s->head + SALT_AT, SALT_SIZE);
-    file_cipher_derive(s, passphrase, s->head + PROOF_AT);
+    file_cipher_derive(s, passphrase, name, s->head + PROOF_AT);
     file_cipher_digest(s->head, digest);
     memcpy(s->head + DIGEST_AT, digest, FILE_CIPHER_HEAD_SIZE - DIGEST_AT);
     strbuf_add(out, span_of(s->head, sizeof(s->head)));
     return s;
 }
 
-static int file_cipher_check_head(const uint8_t *head)
+struct file_cipher *file_cipher_new(struct span passphrase, unsigned cost, struct strbuf *out)
+{
+    assert(cost > 0 && cost <= FILE_CIPHER_COST_MAX);
+    return file_cipher_create(passphrase, NULL, cost, out);
+}
+
+struct file_cipher *file_cipher_new_keyed(struct span key, const char *name, struct strbuf *out)
+{
+    return file_cipher_create(key, name, 0, out);
+}
+
+static int file_cipher_check_head(const uint8_t *head, bool is_keyed)
 {
     uint8_t digest[SHA256_DIGEST_LENGTH];
     if (memcmp(head, FILE_CIPHER_MAGIC, VERSION_AT) != 0)
@@ -98,8 +119,9 @@ static int file_cipher_check_head(const uint8_t *head)
     file_cipher_digest(head, digest);
     const bool is_whole =
         memcmp(head + DIGEST_AT, digest, FILE_CIPHER_HEAD_SIZE - DIGEST_AT) == 0;
-    return is_whole && head[COST_AT] > 0 && head[COST_AT] <= FILE_CIPHER_COST_MAX ? 0
-                                                                                  : ERR_CORRUPT;
+    return is_whole && (head[COST_AT] == 0) == is_keyed && head[COST_AT] <= FILE_CIPHER_COST_MAX
+               ? 0
+               : ERR_CORRUPT;
 }
 
 static void free_sealing(struct file_cipher **s)
@@ -107,21 +129,33 @@ static void free_sealing(struct file_cipher **s)
     file_cipher_free(*s);
 }
 
-int file_cipher_open(struct span passphrase, struct span head, struct file_cipher **ret_sealing)
+static int file_cipher_read_head(struct span passphrase, const char *name, struct span head,
+                                 struct file_cipher **ret_sealing)
 {
     uint8_t proof[PROOF_SIZE];
     if (head.size != FILE_CIPHER_HEAD_SIZE)
         return ERR_PROTOCOL;
-    const int rc = file_cipher_check_head((const uint8_t *)head.ptr);
+    const int rc = file_cipher_check_head((const uint8_t *)head.ptr, name != NULL);
     if (rc < 0)
         return rc;
     CLEANUP(free_sealing) struct file_cipher *s = mem_zeroed(1, sizeof(*s));
     memcpy(s->head, head.ptr, sizeof(s->head));
-    file_cipher_derive(s, passphrase, proof);
+    file_cipher_derive(s, passphrase, name, proof);
     if (CRYPTO_memcmp(proof, s->head + PROOF_AT, PROOF_SIZE) != 0)
         return ERR_DENIED; /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
     *ret_sealing = STEAL(s);
     return 0;
+}
+
+int file_cipher_open(struct span passphrase, struct span head, struct file_cipher **ret_sealing)
+{
+    return file_cipher_read_head(passphrase, NULL, head, ret_sealing);
+}
+
+int file_cipher_open_keyed(struct span key, const char *name, struct span head,
+                           struct file_cipher **ret_sealing)
+{
+    return file_cipher_read_head(key, name, head, ret_sealing);
 }
 
 void file_cipher_free(struct file_cipher *s)

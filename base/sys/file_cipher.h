@@ -4,7 +4,7 @@
  *
  *   head    offset  0  8  "PRESSEAL"
  *                   8  1  version, 1
- *                   9  1  log2 of scrypt's N (r 8, p 1)
+ *                   9  1  log2 of scrypt's N (r 8, p 1); 0 for a keyed file
  *                  10  6  zero
  *                  16 32  salt
  *                  48  8  key check, to tell a wrong passphrase from damage
@@ -14,10 +14,11 @@
  *           16-byte tag, which also covers the head and the size
  *
  * The key is derived from passphrase and salt, so it is unique to the file. A chunk's nonce is
- * its position, so none can be dropped or moved.
+ * its position, so none can be dropped or moved. A keyed file derives its key from a random
+ * key, the salt and its name by HMAC-SHA-512, so it cannot be read under another name.
  *
- * Threads: any, one at a time. Key derivation blocks for some tenths of a second and takes 128
- * MiB. */
+ * Threads: any, one at a time. Deriving a key from a passphrase blocks for some tenths of a
+ * second and takes 128 MiB. */
 #pragma once
 
 #include <stdbool.h>
@@ -29,6 +30,7 @@
 
 enum {
     FILE_CIPHER_HEAD_SIZE = 64,
+    FILE_CIPHER_OVERHEAD = 20,       /* bytes added to each chunk */
     FILE_CIPHER_PIECE_MAX = 1 << 20, /* plaintext bytes per chunk */
     FILE_CIPHER_COST = 17,           /* log2 of scrypt's N for new files */
     FILE_CIPHER_COST_MAX = 18,       /* caps a reader's memory at 256 MiB */
@@ -48,6 +50,12 @@ void file_cipher_add(struct file_cipher *s, struct span piece, bool is_last,
  * ERR_FOREIGN (a newer version), ERR_CORRUPT, ERR_DENIED (wrong passphrase). */
 int file_cipher_open(struct span passphrase, struct span head,
                      struct file_cipher **ret_sealing);
+
+/* The same two for a keyed file. ERR_DENIED: another key or name. */
+struct file_cipher *file_cipher_new_keyed(struct span key, const char *name,
+                                          struct strbuf *out);
+int file_cipher_open_keyed(struct span key, const char *name, struct span head,
+                           struct file_cipher **ret_sealing);
 
 /* Decrypts the next chunk into ret_piece, which is emptied first. Returns 1; 0 if the input has
  * no complete chunk, and nothing is consumed; or ERR_CORRUPT. */
