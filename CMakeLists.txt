@@ -63,11 +63,12 @@ endif()
 add_program(presenced-saml PkgConfig::LASSO cluster/services/sso/saml_main.c)
 target_include_directories(presenced-saml PRIVATE ${PROJECT_SOURCE_DIR})
 add_dependencies(presenced presenced-saml)
-# presencectl sees base and proto only.
-file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS admin/cli/*.c)
+# presencectl sees only base, proto and the code that reads backups from their target.
+file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS admin/cli/*.c cluster/services/repository/*.c)
 if(cli_sources)
     add_program(presencectl proto ${cli_sources})
-    target_link_libraries(presencectl PRIVATE build_version PkgConfig::SMARTCOLS)
+    target_link_libraries(presencectl PRIVATE build_version PkgConfig::SMARTCOLS ${CMAKE_DL_LIBS})
+    target_include_directories(presencectl SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
 endif()
 
 include(deploy/cmake/install.cmake)

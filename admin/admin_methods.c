@@ -37,6 +37,9 @@
 #include "admin/users/admin_trace.h"
 #include "admin/users/admin_user_count.h"
 #include "admin/users/admin_xep0227.h"
+#include "cluster/services/backup/backup_module.h"
+#include "cluster/services/backup/upload_repair.h"
+#include "cluster/services/backup/upload_restore.h"
 #include "cluster/services/directory/directory_module.h"
 #include "cluster/services/directory/directory_team_rpc.h"
 #include "cluster/services/directory/directory_user_rpc.h"
@@ -194,19 +197,21 @@ enum { METHOD_COUNT = sizeof(methods) / sizeof(methods[0]) };
 
 /* The order decides that of methods and checks, and of starting and stopping. */
 static const struct services_module *const modules[] = {
-    &audit_trail_module,  &access_credential_module,
-    &access_login_module, &directory_module,
-    &search_module,       &job_module,
-    &bulk_module,         &ldapsync_module,
-    &oauth_module,        &telephony_module,
-    &peer_module,         &sip_admin_module,
-    &phone_module,        &grpc_reflection_module,
-    &event_stream_module, &sso_module,
-    &federation_module,   &push_module,
-    &ils_module,          &pws_admin_module,
-    &edge_module,         &calendar_admin_module,
-    &user_purge_module,   &capacity_alarm_module,
-    &restore_module,      &disk_monitor_module,
+    &audit_trail_module,   &access_credential_module,
+    &access_login_module,  &directory_module,
+    &search_module,        &job_module,
+    &bulk_module,          &ldapsync_module,
+    &oauth_module,         &telephony_module,
+    &peer_module,          &sip_admin_module,
+    &phone_module,         &grpc_reflection_module,
+    &event_stream_module,  &sso_module,
+    &federation_module,    &push_module,
+    &ils_module,           &pws_admin_module,
+    &edge_module,          &calendar_admin_module,
+    &user_purge_module,    &capacity_alarm_module,
+    &restore_module,       &disk_monitor_module,
+    &backup_module,        &upload_restore_module,
+    &upload_repair_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

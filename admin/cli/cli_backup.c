@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "admin/cli/cli_target.h"
 #include "admin/cli/cli_verbs.h"
 #include "admin/cli/core/cli_backupfile.h"
 #include "base/util/cleanup.h"
@@ -162,8 +163,26 @@ int cli_backup_check(struct cli_backupfile *file)
     return exit_code;
 }
 
+static int backup_verify_target(struct cli_command *command)
+{
+    CLEANUP(cli_target_close) struct cli_target *target = NULL;
+    int exit_code = cli_target_open(command, &target);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_target_verify(target);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    cli_target_print(target);
+    cli_backup_print_summary(command, "verified", cli_target_about(target));
+    return CLI_EXIT_OK;
+}
+
+const struct cli_flag cli_backup_verify_flags[] = {
+    CLI_TARGET_BACKUP_FLAG, CLI_TARGET_FLAGS, {0}};
+
 int cli_backup_verify(struct cli_command *command)
 {
+    if (cli_target_is_target(command))
+        return backup_verify_target(command);
     CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
     int exit_code = cli_backup_open(command, &file);
     if (exit_code == CLI_EXIT_OK)

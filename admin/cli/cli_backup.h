@@ -10,6 +10,8 @@
 #include "admin/cli/core/cli_backupfile.h"
 #include "admin/cli/core/cli_command.h"
 
+extern const struct cli_flag cli_backup_verify_flags[];
+
 struct cli_backup_progress {
     const char *what;
     uint64_t done, size; /* bytes */

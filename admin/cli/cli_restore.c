@@ -2,6 +2,7 @@
 /* presencectl cluster restore: decrypts a backup and sends its checkpoint to a new node. */
 #include "admin/cli/cli_backup.h"
 #include "admin/cli/cli_restored.h"
+#include "admin/cli/cli_target.h"
 #include "admin/cli/cli_verbs.h"
 #include "base/util/cleanup.h"
 
@@ -68,9 +69,49 @@ static int restore_files(struct cli_command *command, struct cli_backupfile *fil
     return exit_code;
 }
 
-/* Reads the file twice, verifying it first, so that no part of a damaged backup is uploaded. */
+struct restore_stream {
+    struct cli_command *command;
+    Presenced__Admin__V1__RestoreState **state;
+    struct cli_backup_progress progress;
+};
+
+static int restore_forward(struct span bytes, uint64_t offset, void *arg)
+{
+    struct restore_stream *stream = arg;
+    cli_backup_advance(&stream->progress, offset + bytes.size);
+    return restore_send(stream->command, bytes, offset, stream->state);
+}
+
+/* Reads the backup only once, since it may be large and far away. The uploads go first, because
+ * the cluster starts with the last byte of the database. */
+static int restore_target(struct cli_command *command)
+{
+    CLEANUP(cli_target_close) struct cli_target *target = NULL;
+    int exit_code = cli_target_open(command, &target);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    const Presenced__Admin__V1__Backup *backup = cli_target_about(target);
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__RestoreState *state =
+        restore_call(command, cli_restored_begin_method(command), &backup->base, &exit_code);
+    struct restore_stream stream = {.command = command,
+                                    .state = &state,
+                                    .progress = {.what = "restore", .size = backup->size}};
+    if (exit_code == CLI_EXIT_OK && !state->is_over)
+        exit_code = cli_target_send_uploads(target);
+    while (exit_code == CLI_EXIT_OK && !state->is_over)
+        exit_code = cli_target_read(target, state->received, restore_forward, &stream);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    cli_target_print(target);
+    return cli_restored_report(command, backup);
+}
+
+/* Reads a file twice, verifying it first, so that no part of a damaged backup is uploaded. */
 int cli_restore_run(struct cli_command *command)
 {
+    if (cli_target_is_target(command))
+        return restore_target(command);
     CLEANUP(cli_backup_close) struct cli_backupfile *checked = NULL;
     CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
     int exit_code = cli_backup_open(command, &checked);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "admin/cli/cli_backup.h"
+#include "admin/cli/cli_target.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "proto/rpc/rpc_json.h"
@@ -16,6 +17,9 @@ enum { RESTORED_WAIT_MS = 60000, RESTORED_POLL_MS = 100 };
 const struct cli_flag cli_restored_flags[] = {
     {.name = "isolated",
      .help = "Make a copy that never contacts another system, for a drill."},
+    CLI_TARGET_BACKUP_FLAG,
+    CLI_TARGET_RESTORE_FLAG,
+    CLI_TARGET_FLAGS,
     {0},
 };
 

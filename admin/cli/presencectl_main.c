@@ -6,10 +6,12 @@
 #include <string.h>
 
 #include "admin/cli/cli_access.h"
+#include "admin/cli/cli_backup.h"
 #include "admin/cli/cli_calendar.h"
 #include "admin/cli/cli_ils.h"
 #include "admin/cli/cli_pws.h"
 #include "admin/cli/cli_restored.h"
+#include "admin/cli/cli_schedule.h"
 #include "admin/cli/cli_sso.h"
 #include "admin/cli/cli_verbs.h"
 #include "admin/cli/config/cli_completion.h"
@@ -27,9 +29,10 @@ static const struct cli_verb verbs[] = {
     {"cluster", "backup", "FILE --passphrase-file FILE",
      "Write an encrypted backup of the cluster.", CLI_OPTION_PASSPHRASE, 1, 1,
      .run = cli_backup_make},
-    {"cluster", "verify", "FILE --passphrase-file FILE", "Verify a backup and print a summary.",
-     CLI_OPTION_PASSPHRASE | CLI_OPTION_OFFLINE, 1, 1, .run = cli_backup_verify},
-    {"cluster", "restore", "FILE --passphrase-file FILE [--isolated]",
+    {"cluster", "verify", "FILE|TARGET --passphrase-file FILE [--backup NAME]",
+     "Verify a backup and print a summary.", CLI_OPTION_PASSPHRASE | CLI_OPTION_OFFLINE, 1, 1,
+     .run = cli_backup_verify, .flags = cli_backup_verify_flags},
+    {"cluster", "restore", "FILE|TARGET --passphrase-file FILE [--backup NAME] [--isolated]",
      "Create a cluster on this new node from a backup.", CLI_OPTION_PASSPHRASE, 1, 1,
      .run = cli_restore_run, .flags = cli_restored_flags},
     {"node", "token", "[--valid 1h]", "Create a join token for one new node.", CLI_OPTION_VALID,
@@ -166,11 +169,11 @@ static void verbs_insert(struct cli_verb *all, size_t *count, const struct cli_v
 static struct cli_verb_table verbs_collect(struct arena *arena)
 {
     const struct cli_verb_table tables[] = {
-        CLI_VERBS(verbs),  cli_bulk_verbs,       cli_ldap_verbs,      cli_oauth_verbs,
-        cli_peer_verbs,    cli_sip_verbs,        cli_telephony_verbs, cli_access_verbs,
-        cli_config_verbs,  cli_completion_verbs, cli_sso_verbs,       cli_federation_verbs,
-        cli_push_verbs,    cli_calendar_verbs,   cli_ils_verbs,       cli_pws_verbs,
-        cli_restored_verbs};
+        CLI_VERBS(verbs),   cli_bulk_verbs,       cli_ldap_verbs,      cli_oauth_verbs,
+        cli_peer_verbs,     cli_sip_verbs,        cli_telephony_verbs, cli_access_verbs,
+        cli_config_verbs,   cli_completion_verbs, cli_sso_verbs,       cli_federation_verbs,
+        cli_push_verbs,     cli_calendar_verbs,   cli_ils_verbs,       cli_pws_verbs,
+        cli_restored_verbs, cli_schedule_verbs};
     const size_t table_count = sizeof(tables) / sizeof(tables[0]);
     size_t max = 0, count = 0;
 

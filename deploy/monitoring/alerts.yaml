@@ -93,6 +93,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.job }} cannot reach a cluster of its ILS network."}
+      - alert: PresencedBackupOverdue
+        expr: max by (job) (presenced_backup_overdue_schedules) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.job }} has had no backup for two intervals."}
+      - alert: PresencedBackupFailing
+        expr: max by (job) (presenced_backup_failed_schedules) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "A backup or its verification failed in {{ $labels.job }}."}
       - alert: PresencedSipOverloaded
         expr: rate(presenced_sip_overloads_total[5m]) > 0
         for: 10m

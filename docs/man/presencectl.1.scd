@@ -26,17 +26,20 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 
 *cluster backup* _FILE_ --passphrase-file _FILE_
 	Write an encrypted backup of the running cluster to a new file. The passphrase is the first
-	line of its file. Works on any node but a witness. Uploaded files are not included: copy
-	_uploads/_ from the nodes' data directories.
+	line of its file. Works on any node but a witness. Uploaded files are not included; a
+	scheduled backup has them.
 
-*cluster verify* _FILE_ --passphrase-file _FILE_
-	Read a whole backup and describe it. Needs no node.
+*cluster verify* _FILE_|_TARGET_ --passphrase-file _FILE_ [--backup _NAME_]
+	Read a whole backup and describe it. Needs no node. A _TARGET_ is the directory or sftp:// URL
+	of scheduled backups, of which the newest is the default. SFTP needs *--host-key*, and
+	*--private-key-file* or *--sftp-password-file*.
 
-*cluster restore* _FILE_ --passphrase-file _FILE_ [--isolated]
+*cluster restore* _FILE_|_TARGET_ --passphrase-file _FILE_ [--backup _NAME_] [--isolated]
 	Create a cluster from a backup, on a new node and instead of *cluster init*. Groups return
 	when their nodes have joined, and clients need their password once. A damaged file changes
 	nothing. An interrupted restore resumes. While the original cluster runs, the new one is on
 	standby and acts towards no other system. With *--isolated* it never contacts one.
+	*--skip-damaged-uploads* continues without the uploads that a target has lost.
 
 *cluster restore-status*
 	Show the state of a restored cluster, and the credentials that are valid again.
@@ -228,7 +231,7 @@ _NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
 
 The nouns are *domain*, *appuser*, *template*, *ucservice*, *profile*, *centralprofile*, *telephony*,
 *gateway*, *acl*, *tlspeer*, *tlscontext*, *trunk*, *line*, *remotecluster*,
-*oauthclient*, *idp*, *calendar*, *push-app*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *ils*, *sso*, *push* and *edge* exist once, and have only *show*
+*oauthclient*, *idp*, *calendar*, *backupschedule*, *push-app*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *ils*, *sso*, *push* and *edge* exist once, and have only *show*
 and *update*.
 
 *ldap preview*|*sync*|*status*|*cancel* _NAME_
@@ -301,6 +304,13 @@ and *update*.
 
 *push devices* _USER_, *push forget* _USER_
 	List or remove a user's registrations for push notifications.
+
+*backup list* [_TARGET_ --passphrase-file _FILE_], *backup status*
+	List the scheduled backups, with a target also without a node; or show each schedule's
+	progress and last result.
+
+*backup run*|*verify*|*cancel* [_SCHEDULE_] [--no-wait]
+	Take a backup now, have the cluster read a whole one (*--backup* _NAME_), or stop either.
 
 *calendar status* [_USER_], *calendar refresh* _USER_
 	Show how the calendar servers are polled, or read one user's calendar now.

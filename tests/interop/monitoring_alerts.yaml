@@ -241,3 +241,25 @@ tests:
         exp_alerts:
           - exp_labels: {job: presenced, severity: info}
             exp_annotations: {summary: "The nodes of presenced run different versions."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_backup_overdue_schedules{job="presenced",instance="a"}', values: 1x90}
+      - {series: 'presenced_backup_overdue_schedules{job="presenced-other",instance="b"}', values: 0x90}
+    alert_rule_test:
+      - {alertname: PresencedBackupOverdue, eval_time: 0m}
+      - alertname: PresencedBackupOverdue
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: critical}
+            exp_annotations: {summary: "presenced has had no backup for two intervals."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_backup_failed_schedules{job="presenced",instance="a"}', values: 1x90}
+      - {series: 'presenced_backup_failed_schedules{job="presenced-other",instance="b"}', values: 0x90}
+    alert_rule_test:
+      - {alertname: PresencedBackupFailing, eval_time: 0m}
+      - alertname: PresencedBackupFailing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "A backup or its verification failed in presenced."}

@@ -297,6 +297,16 @@ class UpgradeSite(contextlib.ExitStack):
         n1.ctl("edge", "update", "--host", free_address(), "--proxy", free_address(), "--enabled")
         self.saml_metadata = n1.ctl("sso", "metadata").stdout
 
+    def add_backup_schedule(self):
+        """Release 0.2.0 has none. Takes a backup of the store that it has written."""
+        target, secret = self.n1.folder / "backups", self.n1.folder / "schedule-passphrase"
+        target.mkdir()
+        secret.write_text("correct horse\n")
+        self.n1.ctl("backupschedule", "add", "nightly", "--target", target, "--passphrase-file",
+                    secret, "--enabled", "false")
+        self.n1.ctl("backup", "run")
+        self.n1.ctl("cluster", "verify", target, "--passphrase-file", secret)
+
     def check_every_kind_has_a_sample(self):
         """A kind that the release lacks needs its sample after the upgrade."""
         found = [objects_of(node) for node in self.contents]

@@ -2,6 +2,7 @@
 #include "proto/rpc/object/object_kind.h"
 
 #include "proto/rpc/object/kinds_access.h"
+#include "proto/rpc/object/kinds_backup.h"
 #include "proto/rpc/object/kinds_calendar.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ils.h"
@@ -23,6 +24,7 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_ils_table,       /* 170 to 179 */
     &kinds_calendar_table,  /* 190 to 199 */
     &kinds_push_table,      /* 200 to 209 */
+    &kinds_backup_table,    /* 210 to 219 */
 };
 
 const struct object_kind *object_kind_at(size_t n)

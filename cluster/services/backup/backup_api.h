@@ -1,0 +1,11 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* ScheduledBackupService (backup_schedule.proto), except RestoreUpload. Admin loop only. */
+#pragma once
+
+#include "proto/rpc/rpc_call.h"
+
+void backup_api_status(struct rpc_call *call, const ProtobufCMessage *request);
+void backup_api_list(struct rpc_call *call, const ProtobufCMessage *request);
+void backup_api_start(struct rpc_call *call, const ProtobufCMessage *request);
+void backup_api_verify(struct rpc_call *call, const ProtobufCMessage *request);
+void backup_api_cancel(struct rpc_call *call, const ProtobufCMessage *request);

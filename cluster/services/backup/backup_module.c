@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/backup/backup_module.h"
+
+#include <inttypes.h>
+
+#include "base/event/loop.h"
+#include "base/net/egress.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "cluster/services/backup/backup_api.h"
+#include "cluster/services/backup/backup_plan.h"
+#include "cluster/services/backup/backup_rules.h"
+#include "cluster/services/backup/backup_runner.h"
+#include "cluster/services/backup/backup_state.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "replication/replica.h"
+
+enum { BACKUP_POLL_MS = 200 };
+
+struct backup_service {
+    struct services_context *services;
+    struct backup_runner *runner;
+    struct wheel_timer timer;
+    struct metric *schedules, *age, *overdue, *failed;
+};
+
+/* The run that needs attention, or NULL. The next backup replaces what a verification missed.
+ */
+static const Presenced__Admin__V1__BackupRun *
+backup_failure(const Presenced__Admin__V1__BackupState *state)
+{
+    const Presenced__Admin__V1__BackupRun *backup = state->last_backup;
+    const Presenced__Admin__V1__BackupRun *verification = state->last_verification;
+    if (backup && backup->error[0] && !backup->is_cancelled)
+        return backup;
+    if (verification && verification->error[0] && !verification->is_cancelled &&
+        verification->ended_us > state->success_us)
+        return verification;
+    return NULL;
+}
+
+/* ---- The check --------------------------------------------------------------------------- */
+
+static void backup_check_one(struct check_report *report,
+                             const Presenced__Admin__V1__BackupSchedule *schedule,
+                             const Presenced__Admin__V1__BackupState *state)
+{
+    const uint64_t now_us = wallclock_us();
+    const uint64_t minutes = backup_plan_age_us(state, now_us) / BACKUP_PLAN_SECOND_US / 60;
+    const bool is_overdue = backup_plan_is_overdue(schedule, state, now_us);
+    const Presenced__Admin__V1__BackupRun *failure = backup_failure(state);
+    if (failure)
+        check_report_add(report, "backup.run", CHECK_REPORT_FAIL,
+                         failure->hint[0] ? failure->hint : "presencectl backup run",
+                         "the last %s of schedule %s failed on %s: %s",
+                         failure->is_verification ? "verification" : "backup", state->name,
+                         failure->node, failure->error);
+    else if (state->last_backup && state->last_backup->warning[0])
+        check_report_add(report, "backup.run", CHECK_REPORT_WARN, "presencectl backup run",
+                         "the last backup of schedule %s has a warning: %s", state->name,
+                         state->last_backup->warning);
+    check_report_add(report, "backup.age", is_overdue ? CHECK_REPORT_FAIL : CHECK_REPORT_PASS,
+                     is_overdue ? "presencectl backup status" : NULL,
+                     "schedule %s %s %" PRIu64 " h %" PRIu64 " min ago%s", state->name,
+                     state->success_us ? "took its newest backup"
+                                       : "has no backup yet; it began",
+                     minutes / 60, minutes % 60, is_overdue ? ": a backup is overdue" : "");
+}
+
+static void backup_check(struct check_report *report)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const struct statedb_view *view = replica_view(report->services->replica);
+    const char *refusal = egress_refusal(EGRESS_ACT);
+    Presenced__Admin__V1__BackupSchedule **schedules = NULL;
+    const size_t count = refusal ? 0 : backup_state_schedules(view, &arena, &schedules);
+    size_t checked = 0;
+    for (size_t i = 0; i < count; i++) {
+        const Presenced__Admin__V1__BackupState *state =
+            schedules[i]->enabled ? backup_state_read(view, schedules[i], &arena, NULL) : NULL;
+        if (state)
+            backup_check_one(report, schedules[i], state);
+        checked += state != NULL;
+    }
+    /* No warning: backups may be taken with `cluster backup`. */
+    if (checked == 0)
+        check_report_add(report, "backup.age", CHECK_REPORT_PASS, NULL,
+                         "no backups are scheduled%s%s", refusal ? ": " : "",
+                         refusal ? refusal : "");
+}
+
+/* ---- Metrics and polling ----------------------------------------------------------------- */
+
+static void backup_publish(const struct backup_service *b)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const struct statedb_view *view = replica_view(b->services->replica);
+    Presenced__Admin__V1__BackupSchedule **schedules = NULL;
+    const size_t count =
+        egress_refusal(EGRESS_ACT) ? 0 : backup_state_schedules(view, &arena, &schedules);
+    const uint64_t now_us = wallclock_us();
+    uint64_t age_us = 0;
+    unsigned enabled = 0, overdue = 0, failed = 0;
+    for (size_t i = 0; i < count; i++) {
+        const Presenced__Admin__V1__BackupState *state =
+            schedules[i]->enabled ? backup_state_read(view, schedules[i], &arena, NULL) : NULL;
+        if (!state)
+            continue;
+        enabled++;
+        overdue += backup_plan_is_overdue(schedules[i], state, now_us);
+        failed += backup_failure(state) != NULL;
+        if (backup_plan_age_us(state, now_us) > age_us)
+            age_us = backup_plan_age_us(state, now_us);
+    }
+    metric_set(b->schedules, enabled);
+    metric_set(b->age, (double)age_us / BACKUP_PLAN_SECOND_US);
+    metric_set(b->overdue, overdue);
+    metric_set(b->failed, failed);
+}
+
+static void backup_poll(struct wheel_timer *timer, void *arg)
+{
+    const struct backup_service *b = arg;
+    struct loop *loop = b->services->loop;
+    backup_runner_poll(b->runner);
+    backup_publish(b);
+    wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + BACKUP_POLL_MS);
+}
+
+static void *backup_open(struct services_context *services)
+{
+    struct backup_service *b = mem_zeroed(1, sizeof(*b));
+    b->services = services;
+    b->runner = backup_runner_new(services);
+    b->timer = (struct wheel_timer){.expired = backup_poll, .arg = b};
+    b->schedules = metric_gauge("backup_schedules", "Enabled backup schedules.");
+    b->age = metric_gauge("backup_age_seconds",
+                          "Age of a schedule's newest backup; with several, the highest.");
+    b->overdue = metric_gauge("backup_overdue_schedules",
+                              "Schedules without a backup for two intervals.");
+    b->failed = metric_gauge("backup_failed_schedules",
+                             "Schedules whose last backup or verification failed.");
+    if (services->node->role == NODE_CONFIG_FULL)
+        wheel_set(loop_wheel(services->loop), &b->timer,
+                  loop_now_ms(services->loop) + BACKUP_POLL_MS);
+    return b;
+}
+
+static void backup_close(void *state)
+{
+    struct backup_service *b = state;
+    wheel_cancel(loop_wheel(b->services->loop), &b->timer);
+    backup_runner_close(b->runner);
+}
+
+static void backup_free(void *state)
+{
+    struct backup_service *b = state;
+    backup_runner_free(b->runner);
+    free(b);
+}
+
+static const struct rpc_method backup_methods[] = {
+    SERVICES_METHOD("ScheduledBackupService", "GetStatus", backup_status_request, backup_status,
+                    VIEWER, backup_api_status),
+    SERVICES_METHOD("ScheduledBackupService", "ListBackups", backup_status_request,
+                    backup_summary_list, VIEWER, backup_api_list),
+    SERVICES_METHOD("ScheduledBackupService", "Start", backup_run_request, backup_run, OPERATOR,
+                    backup_api_start),
+    SERVICES_METHOD("ScheduledBackupService", "Verify", backup_run_request, backup_run,
+                    OPERATOR, backup_api_verify),
+    SERVICES_METHOD("ScheduledBackupService", "Cancel", backup_run_request, backup_run,
+                    OPERATOR, backup_api_cancel),
+};
+
+static const struct object_hooks backup_hooks[] = {
+    {.kind = &kinds_backup_schedule, .stage = backup_rules_stage}};
+
+static const struct check_report_family backup_checks[] = {{"backup", backup_check, true}};
+
+const struct services_module backup_module = {
+    SERVICES_METHODS(backup_methods),
+    SERVICES_HOOKS(backup_hooks),
+    SERVICES_CHECKS(backup_checks),
+    .open = backup_open,
+    .close = backup_close,
+    .free = backup_free,
+};

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/backup/backup_state.h"
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/hex.h"
+#include "cluster/services/backup/backup_plan.h"
+#include "cluster/services/repository/repository_catalog.h"
+#include "replication/read/read.h"
+
+enum { STATE_CLUSTER_ID_SIZE = 8 /* bytes in a folder's name */, STATE_SKEW_S = 60 };
+
+size_t backup_state_schedules(const struct statedb_view *view, struct arena *arena,
+                              Presenced__Admin__V1__BackupSchedule ***ret_schedules)
+{
+    size_t count = 0;
+    if (object_store_version(view, &kinds_backup_schedule) == 0 ||
+        object_store_all(view, &kinds_backup_schedule, arena, ret_schedules, &count) < 0)
+        return 0;
+    return count;
+}
+
+static char *state_location(const struct statedb_view *view,
+                            const Presenced__Admin__V1__BackupSchedule *schedule,
+                            struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    char digits[2 * STATE_CLUSTER_ID_SIZE];
+    Store__ClusterRow *row = NULL;
+    if (read_cluster(view, &row) != 1)
+        return NULL;
+    const struct span id = hex_write(
+        span_first(span_of(row->cluster_id.data, row->cluster_id.len), STATE_CLUSTER_ID_SIZE),
+        digits);
+    store__cluster_row__free_unpacked(row, NULL);
+    strbuf_printf(&text, "%.*s/%s-%.*s", target_name_size(schedule->target), schedule->target,
+                  schedule->name, SPAN_ARG(id));
+    return arena_text(arena, strbuf_span(&text));
+}
+
+Presenced__Admin__V1__BackupState *
+backup_state_read(const struct statedb_view *view,
+                  const Presenced__Admin__V1__BackupSchedule *schedule, struct arena *arena,
+                  bool *ret_is_stored)
+{
+    Presenced__Admin__V1__BackupState *stored = NULL;
+    char *location = state_location(view, schedule, arena);
+    const int rc =
+        object_store_read(view, &kinds_backup_state, span_text(schedule->name), arena, &stored);
+    if (!location || rc < 0)
+        return NULL;
+    const bool is_stored = rc == 1 && strcmp(stored->location, location) == 0;
+    if (ret_is_stored)
+        *ret_is_stored = is_stored;
+    if (is_stored)
+        return stored;
+    Presenced__Admin__V1__BackupState *state = object_value_new(kinds_backup_state.type, arena);
+    state->name = schedule->name;
+    state->version = rc == 1 ? stored->version : 0;
+    state->run_count = rc == 1 ? stored->run_count : 0;
+    state->location = location;
+    state->created_us = state->started_us = wallclock_us();
+    return state;
+}
+
+const char *backup_state_folder(const Presenced__Admin__V1__BackupState *state)
+{
+    return strrchr(state->location, '/') + 1;
+}
+
+void backup_state_queue(Presenced__Admin__V1__BackupState *state, const char *backup,
+                        struct arena *arena)
+{
+    char name[REPOSITORY_CATALOG_NAME_SIZE];
+    Presenced__Admin__V1__BackupRun *run =
+        object_value_new(&presenced__admin__v1__backup_run__descriptor, arena);
+    run->is_verification = backup != NULL;
+    if (!backup) {
+        /* Names must differ, even for two backups in one second or from two clocks. */
+        const uint64_t now_us = wallclock_us();
+        const uint64_t after_us =
+            (state->started_us / BACKUP_PLAN_SECOND_US + 1) * BACKUP_PLAN_SECOND_US;
+        const bool is_early =
+            now_us < after_us && after_us < now_us + STATE_SKEW_S * BACKUP_PLAN_SECOND_US;
+        state->started_us = is_early ? after_us : now_us;
+        state->retry_us = 0;
+        repository_catalog_name(state->started_us, name);
+    }
+    run->backup = arena_text(arena, span_text(backup ? backup : name));
+    run->schedule = state->name;
+    run->number = ++state->run_count;
+    run->phase = arena_text(arena, SPAN("queued"));
+    state->run = run;
+}
+
+void backup_state_end(const Presenced__Admin__V1__BackupSchedule *schedule,
+                      Presenced__Admin__V1__BackupState *state)
+{
+    Presenced__Admin__V1__BackupRun *run = STEAL(state->run);
+    run->ended_us = wallclock_us();
+    *(run->is_verification ? &state->last_verification : &state->last_backup) = run;
+    if (!run->is_verification && run->error[0] && !run->is_cancelled)
+        state->retry_us = backup_plan_retry_us(schedule, run->ended_us);
+}
+
+void backup_state_put(struct object_batch *batch,
+                      const Presenced__Admin__V1__BackupState *state)
+{
+    (void)object_batch_put(batch, &kinds_backup_state, state,
+                           state->version ? OBJECT_BATCH_REPLACE : OBJECT_BATCH_CREATE);
+}
+
+bool backup_state_was_put(const Store__Result *result)
+{
+    return result->n_rows > 0 && result->rows[0] == STORE__RESULT__OUTCOME__DONE;
+}
+
+/* ---- The list of backups ----------------------------------------------------------------- */
+
+size_t backup_state_backups(const struct statedb_view *view,
+                            const Presenced__Admin__V1__BackupState *state, struct arena *arena,
+                            Presenced__Admin__V1__BackupSummary ***ret_backups)
+{
+    Presenced__Admin__V1__BackupCatalog *catalog = NULL;
+    if (object_store_read(view, &kinds_backup_catalog, span_text(state->name), arena,
+                          &catalog) != 1 ||
+        strcmp(catalog->location, state->location) != 0)
+        return 0;
+    for (size_t i = 0; i < catalog->n_backups; i++) {
+        catalog->backups[i]->location = state->location;
+        catalog->backups[i]->schedule = state->name;
+    }
+    *ret_backups = catalog->backups;
+    return catalog->n_backups;
+}
+
+void backup_state_put_backups(struct object_batch *batch,
+                              const Presenced__Admin__V1__BackupState *state,
+                              Presenced__Admin__V1__BackupSummary *const *backups, size_t count)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Presenced__Admin__V1__BackupCatalog catalog = PRESENCED__ADMIN__V1__BACKUP_CATALOG__INIT;
+    const size_t first = count > BACKUP_STATE_LISTED_MAX ? count - BACKUP_STATE_LISTED_MAX : 0;
+    catalog.name = state->name;
+    catalog.location = state->location;
+    catalog.backups = arena_zeroed(&arena, (count - first) * sizeof(void *));
+    for (size_t i = first; i < count; i++) {
+        Presenced__Admin__V1__BackupSummary *brief = object_value_clone(backups[i], &arena);
+        brief->schedule = brief->index_object = catalog.notice; /* empty */
+        brief->reference.len = 0;
+        if (brief->error[0])
+            brief->error = arena_text(&arena, SPAN("its summary is damaged"));
+        catalog.backups[catalog.n_backups++] = brief;
+    }
+    (void)object_batch_put(batch, &kinds_backup_catalog, &catalog, OBJECT_BATCH_PUT);
+}

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/backup/upload_census.h"
+
+#include <stdio.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/cursor.h"
+#include "base/util/mem.h"
+#include "cluster/cluster.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/transfer/fileremote.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+struct census_members {
+    struct upload_census *census;
+    const struct cluster_nodes *links; /* NULL just after the start */
+    uint64_t self;
+};
+
+static bool census_add_node(const Store__NodeRow *row, void *arg)
+{
+    const struct census_members *m = arg;
+    if (row->node_id == m->self || row->is_removed ||
+        row->role == STORE__NODE_ROLE__NODE_WITNESS)
+        return true;
+    struct upload_census_node *node = &m->census->nodes[m->census->node_count++];
+    *node = (struct upload_census_node){
+        .id = row->node_id, .is_missing = true, .is_down = row->is_down};
+    (void)snprintf(node->name, sizeof(node->name), "%s", row->name);
+    for (size_t i = 0; m->links && i < m->links->count; i++)
+        if (m->links->nodes[i].id == node->id)
+            node->is_missing = !m->links->nodes[i].is_up;
+    return m->census->node_count <= CLUSTER_NODES_MAX;
+}
+
+void upload_census_init(struct upload_census *c, const struct services_context *services)
+{
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *links = cluster_nodes(services->cluster);
+    struct replica_status status;
+    replica_status(services->replica, &status);
+    struct census_members members = {.census = c, .links = links, .self = status.node_id};
+    *c = (struct upload_census){.services = services, .node_count = 1};
+    (void)snprintf(c->nodes[0].name, sizeof(c->nodes[0].name), "%s", services->node->name);
+    (void)read_node_table(replica_view(services->replica), census_add_node, &members);
+}
+
+void upload_census_done(struct upload_census *c)
+{
+    free(STEAL(c->copies));
+    c->count = 0;
+}
+
+static void census_add(struct upload_census *c, size_t node, const struct strbuf *entries)
+{
+    const size_t count = entries->size / FILESTORE_ENTRY_SIZE;
+    c->copies = mem_resized(c->copies, c->count + count, sizeof(*c->copies));
+    for (size_t i = 0; i < count; i++) {
+        const char *entry = entries->data + i * FILESTORE_ENTRY_SIZE;
+        struct cursor size = cursor_of(entry + FILESTORE_ID_SIZE, sizeof(uint64_t));
+        struct upload_census_copy copy = {.node = (uint8_t)node};
+        memcpy(copy.id, entry, FILESTORE_ID_SIZE);
+        copy.size = (uint64_t)cursor_u32be(&size) << 32U;
+        copy.size |= cursor_u32be(&size);
+        c->copies[c->count++] = copy;
+    }
+}
+
+static int census_compare(const void *a, const void *b)
+{
+    const struct upload_census_copy *x = a, *y = b;
+    const int order = strcmp(x->id, y->id);
+    return order ? order : x->node - y->node;
+}
+
+void upload_census_list(struct upload_census *c, unsigned folder)
+{
+    c->count = 0;
+    for (size_t i = 0; i < c->node_count; i++) {
+        CLEANUP(strbuf_done) struct strbuf entries = {0};
+        if (c->nodes[i].is_missing)
+            continue;
+        const int rc = i == 0 ? filestore_list(c->services->node->data_dir, folder, &entries)
+                              : fileremote_list(cluster_files(c->services->cluster),
+                                                c->nodes[i].id, folder, &entries);
+        c->nodes[i].is_missing = rc < 0;
+        census_add(c, i, &entries);
+    }
+    if (c->count > 0)
+        qsort(c->copies, c->count, sizeof(*c->copies), census_compare);
+}
+
+size_t upload_census_group(const struct upload_census *c, size_t first)
+{
+    size_t end = first + 1;
+    while (end < c->count && strcmp(c->copies[end].id, c->copies[first].id) == 0)
+        end++;
+    return end - first;
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/repository/repository_catalog.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "proto/rpc/rpc_message.h"
+
+#define CATALOG_NAME_FORMAT "%Y%m%d-%H%M%S"
+
+enum { CATALOG_SECOND_US = 1000000 };
+
+void repository_catalog_name(uint64_t us, char ret_name[REPOSITORY_CATALOG_NAME_SIZE])
+{
+    const time_t seconds = (time_t)(us / CATALOG_SECOND_US);
+    struct tm fields;
+    if (!gmtime_r(&seconds, &fields) ||
+        strftime(ret_name, REPOSITORY_CATALOG_NAME_SIZE, CATALOG_NAME_FORMAT, &fields) == 0)
+        ret_name[0] = '\0';
+}
+
+uint64_t repository_catalog_time(const char *name)
+{
+    char again[REPOSITORY_CATALOG_NAME_SIZE];
+    struct tm fields = {0};
+    const time_t seconds = strptime(name, CATALOG_NAME_FORMAT, &fields) ? timegm(&fields) : 0;
+    const uint64_t us = seconds > 0 ? (uint64_t)seconds * CATALOG_SECOND_US : 0;
+    repository_catalog_name(us, again);
+    return strcmp(name, again) == 0 ? us : 0;
+}
+
+static void catalog_path(const char *name, char ret_path[REPOSITORY_PATH_SIZE])
+{
+    (void)snprintf(ret_path, REPOSITORY_PATH_SIZE, REPOSITORY_BACKUPS "/%s", name);
+}
+
+static int catalog_read_one(struct repository *r, const char *name,
+                            struct repository_catalog *catalog)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    char path[REPOSITORY_PATH_SIZE];
+    ProtobufCMessage *message = NULL;
+    catalog_path(name, path);
+    int rc = repository_get_bytes(r, path, true, &bytes);
+    if (rc == 0 && rpc_message_unpack(&presenced__admin__v1__backup_summary__descriptor,
+                                      strbuf_span(&bytes), &catalog->arena, &message) < 0)
+        rc = repository_fail(r, ERR_CORRUPT, path, "is damaged");
+    if (rc < 0 && rc != ERR_CORRUPT && rc != ERR_FOREIGN)
+        return rc;
+    Presenced__Admin__V1__BackupSummary *summary = (void *)message;
+    if (rc < 0) {
+        summary = arena_zeroed(&catalog->arena, sizeof(*summary));
+        presenced__admin__v1__backup_summary__init(summary);
+        summary->taken_us = repository_catalog_time(name);
+        summary->error = arena_text(&catalog->arena, span_text(r->target->error));
+    }
+    summary->name = arena_text(&catalog->arena, span_text(name));
+    catalog->backups[catalog->count++] = summary;
+    return 0;
+}
+
+int repository_catalog_read(struct repository *r, struct repository_catalog *catalog)
+{
+    CLEANUP(repository_listing_done) struct repository_listing files = {0};
+    repository_catalog_done(catalog);
+    int rc = repository_list(r, REPOSITORY_BACKUPS, &files);
+    catalog->backups = arena_zeroed(&catalog->arena, files.count * sizeof(void *));
+    for (size_t i = 0; rc == 0 && i < files.count; i++)
+        if (repository_catalog_time(files.names[i].name) > 0)
+            rc = catalog_read_one(r, files.names[i].name, catalog);
+    return rc;
+}
+
+void repository_catalog_done(struct repository_catalog *catalog)
+{
+    arena_done(&catalog->arena);
+    *catalog = (struct repository_catalog){0};
+}
+
+int repository_catalog_find(struct repository *r, const struct repository_catalog *catalog,
+                            const char *name,
+                            const Presenced__Admin__V1__BackupSummary **ret_summary)
+{
+    for (size_t i = catalog->count; i-- > 0;) {
+        const Presenced__Admin__V1__BackupSummary *summary = catalog->backups[i];
+        if (name[0] && strcmp(name, summary->name) != 0)
+            continue;
+        if (summary->error[0])
+            return target_fail(r->target, ERR_CORRUPT, "choose another backup with --backup",
+                               "%s", summary->error);
+        *ret_summary = summary;
+        return 0;
+    }
+    return target_fail(r->target, ERR_NOT_FOUND, "presencectl backup list",
+                       "%s holds no backup%s%s", r->target->config.location, name[0] ? " " : "",
+                       name);
+}
+
+int repository_catalog_add(struct repository *r,
+                           const Presenced__Admin__V1__BackupSummary *summary)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    char path[REPOSITORY_PATH_SIZE];
+    const int rc = r->fence ? r->fence(r->arg) : 0;
+    catalog_path(summary->name, path);
+    rpc_message_pack(&summary->base, &bytes);
+    return rc < 0 ? rc : repository_put_bytes(r, path, strbuf_span(&bytes));
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Verifies a backup by reading and authenticating all of its objects (repository.h). */
+#pragma once
+
+#include "cluster/services/repository/repository_index.h"
+
+struct repository_verify_options {
+    FILE *index;     /* a temporary file to use */
+    bool sets_aside; /* renames damaged objects, so that the next backup sends them again */
+    void (*progress)(uint64_t done, uint64_t total, void *arg); /* bytes */
+    void *arg;
+};
+
+/* Continues after a damaged or missing object, and then returns ERR_CORRUPT, with an error that
+ * names the first one and counts the others. */
+int repository_verify_backup(struct repository *r,
+                             const Presenced__Admin__V1__BackupSummary *summary,
+                             const struct repository_verify_options *options);

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/rpc/object/kinds_backup.h"
+
+static const struct object_field backup_schedule_fields[] = {
+    {"target", "An existing directory, or sftp://USER@HOST[:PORT]/PATH.",
+     .flags = OBJECT_REQUIRED | OBJECT_COLUMN | OBJECT_DESTINATION, .max = 512},
+    {"passphrase", "Protects the backups' key. A restore needs it.",
+     .flags = OBJECT_REQUIRED | OBJECT_SECRET, .max = 1023},
+    {"enabled", "Whether backups start by themselves.", .flags = OBJECT_COLUMN,
+     .fallback = "true"},
+    {"interval_seconds", "The time between backups.", .flags = OBJECT_COLUMN, .min = 1,
+     .max = 2678400, .fallback = "86400"},
+    {"start_time", "The time of day from which intervals count, as HH:MM in UTC.",
+     .flags = OBJECT_COLUMN, .max = 5, .fallback = "02:00"},
+    {"keep_count", "How many of the newest backups are kept.", .flags = OBJECT_COLUMN, .min = 1,
+     .max = 1000, .fallback = "14"},
+    {"keep_days", "Backups younger than this are kept too.", .flags = OBJECT_COLUMN,
+     .max = 3660, .fallback = "0"},
+    {"host_keys", "SFTP: the fingerprints of the server's host keys, as SHA256:...",
+     .flags = OBJECT_DESTINATION, .max = 64, .count_max = 8, .option = "host-key"},
+    {"sftp_password", "SFTP: the user's password.", .flags = OBJECT_SECRET, .max = 1023},
+    {"private_key", "SFTP: the user's Ed25519 or ECDSA key, without a passphrase.",
+     .flags = OBJECT_SECRET | OBJECT_FILE, .max = 16384},
+    {"megabytes_per_second", "The limit for writing to and reading from the target.", .min = 1,
+     .max = 4000, .fallback = "50"},
+    {"preferred_node", "Takes the backups while it is up; by default the one that did last.",
+     .max = 63},
+    {"takeover_seconds", "How long the other nodes wait for that node.", .min = 2, .max = 86400,
+     .fallback = "300"},
+};
+
+const struct object_kind kinds_backup_schedule = {
+    .id = KINDS_BACKUP_SCHEDULE,
+    .noun = "backupschedule",
+    .title = "backup schedule",
+    OBJECT_MESSAGES(BackupSchedule, backup_schedule),
+    .read_role = RPC_ROLE_VIEWER,
+    .write_role = RPC_ROLE_ADMIN,
+    OBJECT_FIELDS(backup_schedule_fields),
+};
+
+const struct object_kind kinds_backup_state = {
+    .id = KINDS_BACKUP_STATE,
+    .title = "backup state",
+    .type = &presenced__admin__v1__backup_state__descriptor,
+};
+
+const struct object_kind kinds_backup_catalog = {
+    .id = KINDS_BACKUP_CATALOG,
+    .title = "backup catalog",
+    .type = &presenced__admin__v1__backup_catalog__descriptor,
+};
+
+static const struct object_kind *const backup_kinds[] = {
+    &kinds_backup_schedule, &kinds_backup_state, &kinds_backup_catalog};
+
+const struct object_kind_table kinds_backup_table = OBJECT_KINDS(backup_kinds);

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a backup target or its administrator supplies: a location, a line of an SFTP listing,
+ * the name of a backup or an object, a time of day, an entry of an index, and a stored file. */
+#include <assert.h>
+#include <stdint.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/services/backup/backup_plan.h"
+#include "cluster/services/repository/repository_catalog.h"
+#include "cluster/services/repository/repository_index.h"
+#include "cluster/services/repository/target_sftp.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+static void read_texts(const char *text)
+{
+    struct target_location location;
+    uint8_t id[REPOSITORY_ID_SIZE];
+    uint32_t seconds = 0;
+    if (!target_parse(text, &location)) {
+        assert(!strpbrk(text, "\"\\\r\n"));
+        assert(location.is_sftp == (location.user.size > 0 && location.server.size > 0));
+    }
+    assert(!backup_plan_parse_time(text, &seconds) || seconds < 86400);
+    assert(repository_catalog_time(text) == 0 || !strchr(text, '/'));
+    assert(!repository_parse_id(text, id) || strlen(text) >= 2 * sizeof(id));
+    assert(!target_sftp_is_fingerprint(text) || text[6] == ':');
+}
+
+static void read_entry(struct span bytes)
+{
+    struct repository_index_entry entry, again;
+    CLEANUP(strbuf_done) struct strbuf written = {0};
+    if (repository_index_parse(bytes, &entry) < 0)
+        return;
+    repository_index_format(&entry, &written);
+    const int rc = repository_index_parse(strbuf_span(&written), &again);
+    assert(rc == 0 && again.size == entry.size && again.file == entry.file &&
+           strcmp(again.upload, entry.upload) == 0);
+}
+
+/* Delivers the input in small parts, as the content of any file. */
+static int give_input(struct target *t, const char *path, target_sink_fn sink, void *arg)
+{
+    int rc = 0;
+    (void)path;
+    for (struct span rest = *(struct span *)t->state; rc == 0 && rest.size > 0;
+         rest = span_from(rest, 23))
+        rc = sink(span_first(rest, 23), arg);
+    return rc;
+}
+
+/* The seed `stored` is the file "f" with the content "content", under a key of zeroes. */
+static void read_file(struct span bytes)
+{
+    static const struct target_ops ops = {.get = give_input};
+    struct target target = {.config.location = "/", .ops = &ops, .state = &bytes};
+    struct repository r = {.target = &target};
+    CLEANUP(strbuf_done) struct strbuf content = {0};
+    const int rc = repository_get_bytes(&r, "f", true, &content);
+    assert(rc == 0 ? span_is(strbuf_span(&content), "content")
+                   : rc == ERR_CORRUPT || rc == ERR_FOREIGN);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
+{
+    CLEANUP(mem_release) char *text = mem_text(bytes, size);
+    struct span name;
+    uint64_t file_size = 0;
+    read_texts(text);
+    target_sftp_parse_entry(span_of(bytes, size), &name, &file_size);
+    assert(span_index(name, ' ') == name.size);
+    read_entry(span_of(bytes, size));
+    read_file(span_of(bytes, size));
+    return 0;
+}

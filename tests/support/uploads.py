@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Uploading and downloading files (XEP-0363) at a given node, whatever host a URL names."""
+import http.client
+import ssl
+import urllib.parse
+
+from cases import expect
+from wire import show
+
+NS = "urn:xmpp:http:upload:0"
+
+
+def transfer(node, method, url, body=None):
+    context = ssl.create_default_context(cafile=str(node.pki / "ca.pem"))
+    context.check_hostname = False
+    connection = http.client.HTTPSConnection(node.address, 5443, context=context, timeout=60)
+    parts = urllib.parse.urlsplit(url)
+    connection.request(method, parts.path + ("?" + parts.query if parts.query else ""), body,
+                       {"content-type": "text/plain"} if body else {})
+    answer = connection.getresponse()
+    content = answer.read()
+    connection.close()
+    return answer.status, content
+
+
+def upload(node, wire, data):
+    """Returns the URL for downloads."""
+    domain = wire.jid.split("/")[0].split("@")[1]
+    answer = wire.ask(f"<request xmlns='{NS}' filename='a.txt' size='{len(data)}' "
+                      "content-type='text/plain'/>", to=f"upload.{domain}")
+    expect(answer.get("type") == "result", show(answer))
+    put, get = [answer.find(f".//{{{NS}}}{one}").get("url") for one in ("put", "get")]
+    status, content = transfer(node, "PUT", put, data)
+    expect(status == 201, status, content)
+    return get
+
+
+def expect_downloads(node, files):
+    """files: the content of each URL."""
+    for url, data in files.items():
+        status, content = transfer(node, "GET", url)
+        expect(status == 200 and content == data, node.address, url, status, len(content))
