@@ -393,6 +393,30 @@ def calendars_show_failed_polls():
 
 
 @case
+def a_backup_is_scheduled_taken_and_verified():
+    target = node().folder / "backups"
+    with browser().open(node()) as page:
+        page.go("backups")
+        page.see("p", "No backups are scheduled")
+        page.press("main", "Add")
+        page.fill("dialog", {"Name": "nightly", "Target": str(target), "Passphrase": "a horse"})
+        page.press("dialog", "Save")
+        page.press("main", "Back up now")
+        page.press("dialog", "Confirm")
+        page.see("td", "does not exist")
+        inspect(page, "backups-failed")
+        target.mkdir()
+        page.press("main", "Back up now")
+        page.press("dialog", "Confirm")
+        page.press("main", "Verify")
+        page.press("dialog", "Confirm")
+        page.see("td", "Last verification: passed")
+        page.see("td", ctl_json(node(), "backup", "list")["backups"][0]["name"])
+        inspect(page, "backups-taken")
+        node().ctl("backupschedule", "remove", "nightly", "--yes")
+
+
+@case
 def pages_are_accessible():
     """Two kinds of object by default; in the long form every kind, and both themes."""
     with Dnsmasq([]) as dns, browser().open(node()) as page:

@@ -2,19 +2,23 @@
 # SPDX-License-Identifier: Apache-2.0
 """./deploy/demo, the contract that other people's checks run: every verb, twice where it
 must not matter. Needs 127.0.1.1; leaves a demo that was running before alone."""
+import contextlib
 import itertools
+import json
 import os
 import pathlib
 import re
 import socket
 import subprocess
 import sys
+import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import Skip, case, expect
-from server import PORTS, ROOT
+from cases import Skip, case, expect, wait_for
+from server import DOMAIN, PORTS, ROOT, Server, make_certificate
 from sip import Agent
+from uploads import expect_downloads, upload
 from wire import CLIENT, Wire
 
 
@@ -187,6 +191,72 @@ def walk():
     alice.message("grace@demo.example", "across")
     grace.wait_message("across", 60)
     demo("login", "erin")
+
+
+def archives(server):
+    """Every message of the demo's local users."""
+    found = {}
+    for user in ("alice", "bob", "carol"):
+        wire = Wire(server, is_direct=True, domain="demo.example")
+        wire.login(user, "demo")
+        wire.bind()
+        found[user] = [(key, m.findtext(CLIENT + "body")) for key, m in wire.archive()]
+        wire.leave()
+    return found
+
+
+def fill_demo():
+    """Each user writes and uploads at another node. Returns the files."""
+    files = {}
+    for user, other, address in zip(("alice", "bob", "carol"), ("bob", "carol", "alice"),
+                                    ADDRESSES, strict=True):
+        wire = sign_in(user, address)
+        for number in range(20):
+            data = os.urandom(1 + number * 40_000)
+            url = upload(DemoServer(address), wire, data)
+            files[url] = data
+            wire.message(f"{other}@demo.example", url)
+        wire.leave()
+    return files
+
+
+@case
+def restored_from_a_scheduled_backup():
+    """The whole demo is lost, and a new node has every message and file."""
+    need_free_address()
+    with tempfile.TemporaryDirectory() as target, contextlib.closing(Server()) as fresh:
+        secret = fresh.folder / "passphrase"
+        secret.write_text("correct horse\n")
+
+        def ctl(*arguments):
+            return subprocess.run([ROOT / "build/release/presencectl", *arguments], text=True,
+                                  env={**os.environ, **shown}, capture_output=True,
+                                  check=True).stdout
+
+        try:
+            demo("reset")
+            demo("up")
+            shown = environment()
+            files = fill_demo()
+            wait_for("messages", lambda: all(
+                sum(text in files for _, text in one) == 40
+                for one in archives(DemoServer()).values()))
+            messages, users = archives(DemoServer()), ctl("user", "list", "--entry")
+            ctl("backupschedule", "add", "often", "--target", target, "--passphrase-file", secret,
+                "--interval-seconds", "3")
+            wait_for("a backup", lambda: json.loads(ctl("backup", "list", "-o", "json"))["backups"],
+                     60)
+        finally:
+            demo("reset")
+        make_certificate(fresh.pki, fresh.name, "/CN=demo.example",
+                         f"subjectAltName=DNS:demo.example,DNS:{DOMAIN},IP:{fresh.address}")
+        fresh.config.write_text(fresh.config.read_text().replace(DOMAIN, "demo.example"))
+        fresh.start_blank().ctl("cluster", "restore", target, "--passphrase-file", secret,
+                                "--isolated")
+        fresh.wait_clients()
+        expect(archives(fresh) == messages, "the archives differ")
+        expect(fresh.ctl("user", "list", "--entry").stdout == users, "the users differ")
+        expect_downloads(fresh, files)
 
 
 @case

@@ -6,6 +6,7 @@ import { kinds, loadApi, may, request, session, type Identity, type Problem } fr
 import { language, setLanguage, t } from "./core/i18n";
 import { useLive, type Live } from "./core/live";
 import { Access } from "./pages/access";
+import { Backups } from "./pages/backups";
 import { Calendars } from "./pages/calendar";
 import { Deployment } from "./pages/deployment";
 import { Ils } from "./pages/ils";
@@ -28,7 +29,7 @@ function pages(): Page[] {
   const all: Page[] = [
     ["overview", t("Overview"), Overview], ["nodes", t("Nodes"), Nodes], ["peers", t("Peers"), Peers], ["ils", t("ILS"), Ils],
     ["users", t("Users"), Users], ["sessions", t("Sessions"), Sessions], ["deployment", t("Deployment"), Deployment],
-    ["jobs", t("Jobs"), Jobs], ["checks", t("Checks"), Checks], ["audit", t("Audit"), Audit],
+    ["jobs", t("Jobs"), Jobs], ["backups", t("Backups"), Backups], ["checks", t("Checks"), Checks], ["audit", t("Audit"), Audit],
     ["access", t("Access"), Access], ["sso", t("Single sign-on"), SingleSignOn], ["pws", t("Presence Web Service"), Applications],
     ["calendars", t("Calendars"), Calendars], ["settings", t("Settings"), Settings],
   ];

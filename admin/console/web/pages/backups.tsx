@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+// Scheduled backups.
+import { kindOf, type Values } from "../core/api";
+import { formatTime, t, translate } from "../core/i18n";
+import { POLL, useQuery } from "../core/live";
+import { Action } from "../ui/action";
+import { Table } from "../ui/table";
+import { Badge, Loaded, Section } from "../ui/widgets";
+import { Collection } from "./objects";
+
+interface Run {
+  node: string;
+  phase: string;
+  percent: number;
+  sentSize: string;
+  isCancelled: boolean;
+  error: string;
+  hint: string;
+  warning: string;
+}
+
+interface Schedule extends Values {
+  name: string;
+  enabled: boolean;
+  isOverdue: boolean;
+  lastSuccessUs: string;
+  run?: Run;
+  lastBackup?: Run;
+  lastVerification?: Run;
+}
+
+interface Backup extends Values {
+  name: string;
+  schedule: string;
+  takenUs: string;
+  totalSize: string;
+  sentSize: string;
+  error: string;
+  warning: string;
+}
+
+function formatSize(bytes: string): string {
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+  const power = Math.min(Math.floor(Math.log2(Math.max(Number(bytes), 1)) / 10), units.length - 1);
+  return `${(Number(bytes) / 1024 ** power).toFixed(power ? 1 : 0)} ${units[power] ?? ""}`;
+}
+
+function stateOf({ run, lastBackup, enabled, isOverdue, lastSuccessUs }: Schedule): string {
+  if (run) return run.node ? "running" : "queued";
+  if (lastBackup?.error) return lastBackup.isCancelled ? "cancelled" : "failed";
+  if (!enabled) return "disabled";
+  if (isOverdue) return "overdue";
+  return Number(lastSuccessUs) ? "ok" : "waiting";
+}
+
+function details({ run, lastBackup, lastVerification }: Schedule) {
+  if (run) return run.node && t("{0}, {1} % on {2}; {3} sent", translate(run.phase), run.percent, run.node, formatSize(run.sentSize));
+  return (
+    <>
+      {lastBackup && <div>{lastBackup.error || lastBackup.warning} <span class="muted">{lastBackup.hint}</span></div>}
+      {lastVerification && <div>{t("Last verification: {0}", lastVerification.error || translate("passed"))}</div>}
+    </>
+  );
+}
+
+function scheduleActions({ name, run }: Schedule) {
+  return (
+    <>
+      <Action id="ScheduledBackupService_Start" name={t("Back up now")} subject={name} values={{ schedule: name }} isHidden={!!run}
+              text={t("Takes a backup in addition to the scheduled ones.")} />
+      <Action id="ScheduledBackupService_Cancel" name={t("Stop")} subject={name} values={{ schedule: name }} isHidden={!run}
+              text={t("What has arrived in the target is not sent again.")} />
+    </>
+  );
+}
+
+function backupActions({ name, schedule }: Backup) {
+  return <Action id="ScheduledBackupService_Verify" name={t("Verify")} subject={name} values={{ schedule, backup: name }}
+                 text={t("Reads the whole backup from the target. The result appears under Status.")} />;
+}
+
+export function Backups() {
+  const status = useQuery<{ schedules: Schedule[] }>("ScheduledBackupService_GetStatus", {}, [POLL]);
+  const list = useQuery<{ backups: Backup[] }>("ScheduledBackupService_ListBackups", {}, [POLL]);
+  return (
+    <>
+      <Section title={t("Status")} command="backup status">
+        <Loaded query={status}>{({ schedules }) => !schedules.length ? <p class="muted">{t("No backups are scheduled. Add a schedule below.")}</p> : (
+          <Table rows={schedules} actions={scheduleActions} rowKey={({ name }) => name}
+                 columns={[[t("Schedule"), ({ name }) => name], [t("State"), (s) => <Badge state={stateOf(s)} />],
+                           [t("Newest backup"), (s) => <time>{formatTime(s.lastSuccessUs)}</time>], "nextUs", [t("Details"), details]]} />
+        )}</Loaded>
+      </Section>
+      <Collection kind={kindOf("backupschedule")} />
+      <Section title={t("Backups")} command="backup list">
+        <Loaded query={list}>{({ backups }) => (
+          <Table rows={[...backups].sort((a, b) => Number(b.takenUs) - Number(a.takenUs))} actions={backupActions}
+                 rowKey={({ schedule, name }) => `${schedule}/${name}`}
+                 columns={["name", "schedule", "takenUs", "node", "users", "uploads", [t("Total"), (b) => formatSize(b.totalSize)],
+                           [t("Sent"), (b) => formatSize(b.sentSize)], [t("Details"), (b) => b.error || b.warning]]} />
+        )}</Loaded>
+      </Section>
+    </>
+  );
+}
