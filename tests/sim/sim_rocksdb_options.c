@@ -102,7 +102,12 @@ void rocksdb_options_set_max_write_buffer_number(rocksdb_options_t *options, int
     (void)options, (void)value;
 }
 
-void rocksdb_options_set_max_background_jobs(rocksdb_options_t *options, int value)
+void rocksdb_options_set_max_background_compactions(rocksdb_options_t *options, int value)
+{
+    (void)options, (void)value;
+}
+
+void rocksdb_options_set_max_background_flushes(rocksdb_options_t *options, int value)
 {
     (void)options, (void)value;
 }
