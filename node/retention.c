@@ -2,6 +2,7 @@
 #include "node/retention.h"
 
 #include "base/event/loop.h"
+#include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
@@ -25,6 +26,7 @@ struct retention {
     struct proposal proposal; /* must be first */
     struct retention_config config;
     struct wheel_timer timer;
+    struct metric *running;
     struct strbuf user; /* the current user; empty: the default policy */
     uint64_t proposed_ms;
     bool has_more;     /* the current archive needs another step */
@@ -154,6 +156,7 @@ static void retention_due(struct wheel_timer *timer, void *arg)
         passed++;
     }
     r->is_under_way = is_there;
+    metric_set(r->running, is_there);
     r->has_more = is_there && passed == RETENTION_STEP_USERS;
     if (r->has_more) {
         retention_set_timer(r, RETENTION_STEP_MS);
@@ -171,6 +174,8 @@ struct retention *retention_open(const struct retention_config *config)
 {
     struct retention *r = mem_zeroed(1, sizeof(*r));
     r->config = *config;
+    r->running = metric_gauge("archive_retention_running",
+                              "1 on the leader while it deletes expired messages.");
     r->proposal.home = config->loop;
     r->proposal.answered = retention_answered;
     r->timer = (struct wheel_timer){.expired = retention_due, .arg = r};

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """A cluster with a large archive, for archive.py."""
 import contextlib
+import json
 import random
+import shutil
 import statistics
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -14,7 +16,7 @@ from accounts import PASSWORD
 from cases import expect, wait_for
 from load_run import Load
 from nodes import Nodes
-from wire import MAM, Wire
+from wire import CLIENT, MAM, Wire
 
 LIMIT_S = 7200
 IDLE_SHARE = 0.05  # of a core
@@ -22,17 +24,28 @@ RSM = "http://jabber.org/protocol/rsm"
 
 
 class Site(Nodes):
-    """Begins with one node. options: those of archive.py."""
+    """Begins with one node. options: those of archive.py. saved: a folder of save()."""
 
-    def __init__(self, options, build, limits=""):
-        self.sizes, self.messages, self.periods = options, 0, []
+    def __init__(self, options, build, saved=None):
+        self.sizes = options
+        self.messages, self.periods, self.costs = (
+            json.loads((saved / "figures.json").read_text()) if saved else (0, [], None))
 
         def make_load(nodes):
             place = SimpleNamespace(folder=options.folder, build=options.build, users=0,
                                     ca=nodes.nodes[0].pki / "ca.pem")
             return Load(place, machine.CORES)
-        super().__init__(1, make_load, options.users, limits=limits, build=build)
-        self.nodes[0].add_users(*bystanders.USERS)
+        super().__init__(1, make_load, options.users, kept=saved and saved / "data",
+                         limits="  log_entries: 1000\n", build=build)
+        if not saved:
+            self.nodes[0].add_users(*bystanders.USERS)
+            self.write(1)
+            self.restart_s()
+
+    def save(self, folder):
+        expect(self.nodes[0].stop() == 0, self.nodes[0].tail())
+        shutil.copytree(self.nodes[0].folder / "data", folder / "data", dirs_exist_ok=True)
+        (folder / "figures.json").write_text(json.dumps([self.messages, self.periods, self.costs]))
 
     def write(self, count, nodes=None, **options):
         """Returns the generator's figures once the messages have arrived."""
@@ -46,7 +59,7 @@ class Site(Nodes):
         return figures
 
     def fill(self, count, **options):
-        """Returns the bytes and the µs of CPU that a message added, with its compactions."""
+        """Returns what a message cost, with its compactions."""
         node = self.nodes[0]
         size, cpu = store_size(node), self.cpu_us()
         figures = self.write(count, **options)
@@ -58,7 +71,9 @@ class Site(Nodes):
         self.settle()
         print(f"# {count} messages at {figures['rate']:.0f} a second; {self.messages} in "
               f"{len(table_files(node))} files, {store_size(node) / 1e6:.0f} MB", flush=True)
-        return (store_size(node) - size) / count, cpu / count
+        self.costs = {"bytes": (store_size(node) - size) / count, "cpu_us": cpu / count,
+                      "rate": figures["rate"]}
+        return self.costs
 
     @contextlib.contextmanager
     def writing(self, rate, nodes):
@@ -97,6 +112,15 @@ class Site(Nodes):
         wire.login(f"u{number}", PASSWORD)
         wire.bind()
         return wire
+
+    def sample(self, node):
+        """The archives of some users."""
+        archives = []
+        for number in range(0, self.sizes.users, self.sizes.users // 10):
+            wire = self.log_in(number, node)
+            archives.append([(key, m.findtext(CLIENT + "body")) for key, m in wire.archive()])
+            wire.leave()
+        return archives
 
     def pages(self):
         """The median time and the mean CPU time, in ms, of a page of 50 from a random time on."""

@@ -28,6 +28,7 @@ BY_NAME = ("desktop", "clean_install", "api_schema", "smack_client")  # scripts 
 FUZZ_RUNS = 1_000_000  # of each fuzzer that is asked for, however long they take
 SCRIPT_LIMIT_S = 900
 SCRIPT_LONG_LIMIT_S = 3600
+BENCH_LIMIT_S = 3 * 3600
 CTEST_LIMIT_S = 2400
 BUILD_LIMIT_S = 1800
 SIM_WHOLE = ("lives", "mutants", "services", "crash")  # of the simulator: whole clusters
@@ -462,13 +463,14 @@ def part_bench(names):
     if is_every_part:
         yield from (by_name(f"bench.{n}", f"bench {n}") for n in names_of("bench"))
         return
-    failure = build("release", ("presenced", "presencectl", "xmpp_load", "sync_bench"))
+    failure = build("release", ("presenced", "presencectl", "xmpp_load", "sync_bench",
+                                "presenced_libc"))
     if failure:
         yield failure
         return
     for script in scripts("bench"):
         if not names or script.stem in names:
-            yield from tap("bench", script, [], SCRIPT_LONG_LIMIT_S, [], "./tests/run bench")
+            yield from tap("bench", script, [], BENCH_LIMIT_S, [], "./tests/run bench")
 
 
 def names_of(part):

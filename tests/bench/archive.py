@@ -1,0 +1,250 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A store with millions of messages as real clients send them, beside the last release.
+
+    size       disk and CPU for a message, and for its receipt and marker
+    cluster    a join under load, a returning node, two backups, and retention
+    upgrade    three nodes of the last release are upgraded under load, and killed as they convert
+    large      an archive page, a restart and memory, with ten times the messages
+"""
+import argparse
+import contextlib
+import json
+import os
+import random
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import bystanders
+import machine
+import sentences
+from archive_site import LIMIT_S, Site, store_size
+from cases import expect, wait_for
+from jobs import document
+from released import PREVIOUS, released_build
+from server import ROOT
+from sip_site import metric
+
+CURRENT = "current"
+JOIN_RATE, UPGRADE_RATE = 1200, 200  # messages a second
+DAY_S = 86400
+rows = []
+
+
+def target(name, measured, limit, detail):
+    rows.append({"name": name, "measured": measured, "limit": limit, "detail": detail})
+    print(f"{'ok' if measured <= limit else 'not ok'} {len(rows)} - {name}: {measured:.3g}, "
+          f"at most {limit} ({detail})", flush=True)
+
+
+def ratio(name, value, other, unit, limit):
+    target(name, value / other, limit, f"{value:.4g} against {other:.4g} {unit}")
+
+
+def filled(options, side):
+    """One node with --messages messages. They are written once for each side."""
+    build = options.build
+    if side == PREVIOUS:
+        build = options.baseline or released_build(PREVIOUS, is_optimized=True)
+    saved = (options.data or options.folder) / f"{side}-{options.users}-{options.messages}"
+    if not (saved / "figures.json").exists():
+        with contextlib.closing(Site(options, build)) as site:
+            site.fill(options.messages)
+            site.save(saved)
+    return contextlib.closing(Site(options, build, saved))
+
+
+def part_size(options):
+    plain, answered = {}, {}
+    for side in (PREVIOUS, CURRENT):
+        with filled(options, side) as site:
+            plain[side] = site.costs
+            answered[side] = site.fill(options.messages // 10, receipts="on")
+        each = {key: (answered[side][key] - plain[side][key]) / 2 for key in ("bytes", "cpu_us")}
+        print(f"# {side}: a receipt or marker takes {each['bytes']:.0f} bytes and "
+              f"{each['cpu_us']:.0f} µs of CPU", flush=True)
+    now, then = plain[CURRENT], plain[PREVIOUS]
+    ratio(f"disk for a message, against {PREVIOUS}", now["bytes"], then["bytes"], "bytes", 0.35)
+    ratio(f"CPU for a message, against {PREVIOUS}", now["cpu_us"], then["cpu_us"], "µs", 1)
+    ratio("disk for a receipt or marker, against a message", each["bytes"], now["bytes"], "bytes",
+          0.2)
+
+
+@contextlib.contextmanager
+def undisturbed(name, nodes):
+    with bystanders.watching(nodes) as quiet:
+        time.sleep(15)
+    with bystanders.watching(nodes) as busy:
+        begun = time.monotonic()
+        yield
+        took = time.monotonic() - begun
+    expect(busy["lost"] == 0, busy)
+    target(f"other users' p99 during {name}, against its quiet value",
+           busy["p99_ms"] / quiet["p99_ms"], 3,
+           f"{busy['p99_ms']:.1f} against {quiet['p99_ms']:.1f} ms, for {took:.0f} s")
+
+
+def measure_joins(site):
+    first = site.nodes[0]
+    with site.writing(JOIN_RATE, [first]):
+        begun = time.monotonic()
+        second = site.add()
+        took = time.monotonic() - begun
+    target(f"copies for a join at {JOIN_RATE} messages a second",
+           metric(second, "snapshots_received_total"), 1,
+           f"{metric(second, 'snapshot_received_bytes_total') / 1e6:.0f} MB in {took:.0f} s")
+    with undisturbed("a copy", [first, second]):
+        third = site.add()
+    site.wait_well()
+    copied = metric(third, "snapshot_received_bytes_total")
+    expect(third.stop() == 0, third.tail())
+    site.write(site.messages // 100)
+    third.start()
+    site.wait_well()
+    missed = sum(metric(third, f"{kind}_received_bytes_total") for kind in ("snapshot", "raft"))
+    ratio("bytes for a returning node after 1 % more messages", missed / 1e6, copied / 1e6, "MB",
+          0.05)
+
+
+def measure_backups(site):
+    node, folder = site.nodes[0], site.sizes.folder
+
+    def take():
+        name = document(node, "backup", "run")["backup"]
+        return next(b for b in document(node, "backup", "list")["backups"] if b["name"] == name)
+    (folder / "backups").mkdir()
+    (folder / "passphrase").write_text("correct horse battery staple\n")
+    node.ctl("backupschedule", "add", "bench", "--target", folder / "backups", "--enabled", "false",
+             "--passphrase-file", folder / "passphrase")
+    with undisturbed("a backup", site.nodes):
+        whole = int(take()["sentSize"])
+    sizes = []
+    for _ in range(5):  # compactions make them differ
+        site.write(site.messages // 100)
+        sizes.append(int(take()["sentSize"]) / whole)
+    target("bytes of a later backup after 1 % more messages, the mean of five",
+           sum(sizes) / len(sizes), 0.05,
+           f"{', '.join(f'{size:.3f}' for size in sizes)} of {whole / 1e6:.0f} MB")
+
+
+def measure_retention(site):
+    """A clock that is almost a day ahead expires the first third of the messages."""
+    first, last = site.periods[0]
+    for node in site.nodes:
+        expect(node.stop() == 0, node.tail())
+        node.give_clock()
+        node.turn_clock(int(first + (last - first) / 3 + DAY_S - time.time()) - 60)
+    for node in site.nodes:
+        node.start_blank()
+    site.wait_well()
+    node = site.nodes[0]
+    before = store_size(node)
+    node.ctl("setting", "set", "archive.days", "1")
+    leader = site.leader()
+    time.sleep(40)  # the first round begins a minute after the start
+    with undisturbed("retention", site.nodes):
+        wait_for("a round", lambda: metric(leader, "archive_retention_running"), 60)
+        wait_for("its end", lambda: not metric(leader, "archive_retention_running"), LIMIT_S)
+    site.settle()
+    ratio("disk after a third has expired", store_size(node) / 1e6, before / 1e6, "MB", 0.8)
+
+
+def part_cluster(options):
+    with filled(options, CURRENT) as site:
+        measure_joins(site)
+        measure_backups(site)
+        measure_retention(site)
+
+
+def part_upgrade(options):
+    with filled(options, PREVIOUS) as site:
+        before, size, kills = site.sample(site.nodes[0]), store_size(site.nodes[0]), 0
+        for _ in range(2):
+            site.add()
+        site.wait_well()
+        begun = time.monotonic()
+        for node in site.nodes:
+            with site.writing(UPGRADE_RATE, [n for n in site.nodes if n is not node]):
+                expect(node.stop() == 0, node.tail())
+                node.build = options.build
+                node.start()
+                for _ in range(3):
+                    time.sleep(random.uniform(0.2, 3))
+                    kills += 1
+                    node.kill()
+                    node.start()
+                site.wait_well()
+        site.settle()
+        took = time.monotonic() - begun
+        for node in site.nodes:
+            expect(metric(node, "store_uncompressed_bytes") == 0, node.name, "has not converted")
+            for old, new in zip(before, site.sample(node), strict=True):
+                expect(old and new[:len(old)] == old, node.name, "has another archive")
+        print(f"# three nodes upgraded and converted in {took:.0f} s, with {kills} kills")
+        ratio("disk after the upgrade", max(map(store_size, site.nodes)) / 1e6, size / 1e6, "MB",
+              0.35)
+
+
+def at_rest(site):
+    restart_s = min(site.restart_s() for _ in range(3))
+    page_ms, page_cpu_ms = site.pages()
+    return {"an archive page": (page_ms, "ms"), "its CPU": (page_cpu_ms, "ms"),
+            "a restart": (restart_s, "s"), "memory": (site.pss_kb() / 1024, "MiB")}
+
+
+def part_large(options):
+    for side in options.sides:
+        with filled(options, side) as site:
+            small = at_rest(site)
+            site.fill(9 * options.messages, sm="off", window=2000)
+            for name, (value, unit) in at_rest(site).items():
+                if side == CURRENT:
+                    ratio(f"{name} with ten times the messages", value, small[name][0], unit, 1.5)
+                else:
+                    print(f"# {side}: {name}: {value:.4g} against {small[name][0]:.4g} {unit}")
+
+
+PARTS = {"size": part_size, "cluster": part_cluster, "upgrade": part_upgrade, "large": part_large}
+
+
+def parse():
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("part", nargs="*", choices=[*PARTS, []])
+    parser.add_argument("--messages", type=int, default=2_000_000)
+    parser.add_argument("--users", type=int, default=5000)
+    parser.add_argument("--sides", nargs="+", choices=[CURRENT, PREVIOUS],
+                        default=[CURRENT, PREVIOUS], help="for the part `large`")
+    parser.add_argument("--build", type=Path, default=ROOT / "build" / "release")
+    parser.add_argument("--baseline", type=Path, help=f"a release build of {PREVIOUS}")
+    parser.add_argument("--folder", type=Path, default="/var/tmp", help="for the nodes' data")
+    parser.add_argument("--data", type=Path, help="keeps the filled stores for the next run")
+    parser.add_argument("--list", action="store_true")
+    return parser.parse_args()
+
+
+def main():
+    options = parse()
+    if options.list:
+        print("\n".join(PARTS))
+        return 0
+    machine.take_files()
+    os.environ["PRESENCED_BUILD"] = str(options.build)
+    with tempfile.TemporaryDirectory(prefix="bench-", dir=options.folder) as folder:
+        tempfile.tempdir, options.folder = folder, Path(folder)
+        sentences.write(options.folder / "text")
+        for name in options.part or PARTS:
+            PARTS[name](options)
+    print(f"1..{len(rows)}")
+    out = ROOT / "build" / "bench"
+    out.mkdir(parents=True, exist_ok=True)
+    (out / "archive.json").write_text(json.dumps({"machine": machine.describe(), "rows": rows},
+                                                 indent=1))
+    return int(any(row["measured"] > row["limit"] for row in rows))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
