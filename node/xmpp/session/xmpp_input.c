@@ -80,10 +80,13 @@ static void intake_message(const struct intake *in)
     }
     message_class_of(&in->stanza, &class);
     xmpp_body_write(in->xmpp, in->stanza.node, &body);
-    const struct span origin_id = stanza_id_origin(in->stanza.node);
+    const enum message_class_kind stored = message_class_stored(&class, keeps_receipts);
+    /* A receipt that arrives twice does no harm, so the store need not remember its ID. */
+    const struct span origin_id =
+        stored != class.kind ? SPAN("") : stanza_id_origin(in->stanza.node);
     struct packet *p = packet_new(&(struct packet){
         .kind = kinds[in->stanza.type],
-        .class = classes[message_class_stored(&class, keeps_receipts)],
+        .class = classes[stored],
         .is_private = class.is_private,
         .is_carbon_sent = class.is_carbon_sent,
         .is_carbon_received = class.is_carbon_received,
