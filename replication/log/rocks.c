@@ -27,6 +27,7 @@ enum {
     COOL_MEMTABLES_MAX = 1 << 20, /* smaller memtables are not worth flushing */
 };
 
+#define MEMTABLE_FILTER_SHARE 0.01 /* of its size; most lookups are for keys in the files */
 #define SIZE_PROPERTY "rocksdb.live-sst-files-size"
 
 /* Nice values of RocksDB's threads, which all databases of the process share, so that they do
@@ -108,7 +109,8 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
     char *error = NULL;
     rocksdb_get_options_from_string(plain,
                                     "track_and_verify_wals_in_manifest=true;"
-                                    "wal_recovery_mode=kPointInTimeRecovery",
+                                    "wal_recovery_mode=kPointInTimeRecovery;"
+                                    "memtable_whole_key_filtering=true",
                                     o, &error);
     rocksdb_options_destroy(plain);
     if (error)
@@ -138,6 +140,7 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
     rocksdb_block_based_options_set_format_version(table, ROCKS_TABLE_FORMAT);
     if (config->has_read_cache) {
         r->cache = rocks_cache();
+        rocksdb_options_set_memtable_prefix_bloom_size_ratio(o, MEMTABLE_FILTER_SHARE);
         rocksdb_block_based_options_set_block_cache(table, r->cache);
         rocksdb_block_based_options_set_cache_index_and_filter_blocks(table, 1);
         rocksdb_block_based_options_set_filter_policy(
