@@ -44,15 +44,20 @@ def ratio(name, value, other, unit, limit):
     target(name, value / other, limit, f"{value:.4g} against {other:.4g} {unit}")
 
 
-def filled(options, side):
-    """One node with --messages messages. They are written once for each side."""
+def filled(options, side, times=1):
+    """One node with so many times --messages. Each store is written once. Beyond --messages,
+    clients send in bursts and without stream management, which takes half the time."""
     build = options.build
     if side == PREVIOUS:
         build = options.baseline or released_build(PREVIOUS, is_optimized=True)
-    saved = (options.data or options.folder) / f"{side}-{options.users}-{options.messages}"
-    if not (saved / "figures.json").exists():
+    saved = (options.data or options.folder) / f"{side}-{options.users}-{times * options.messages}"
+    if not (saved / "figures.json").exists() and times == 1:
         with contextlib.closing(Site(options, build)) as site:
             site.fill(options.messages)
+            site.save(saved)
+    elif not (saved / "figures.json").exists():
+        with filled(options, side) as site:
+            site.fill((times - 1) * options.messages, sm="off", window=4 * options.users)
             site.save(saved)
     return contextlib.closing(Site(options, build, saved))
 
@@ -189,6 +194,7 @@ def part_upgrade(options):
 
 
 def at_rest(site):
+    site.settle()
     restart_s = min(site.restart_s() for _ in range(3))
     page_ms, page_cpu_ms = site.pages()
     return {"an archive page": (page_ms, "ms"), "its CPU": (page_cpu_ms, "ms"),
@@ -197,14 +203,15 @@ def at_rest(site):
 
 def part_large(options):
     for side in options.sides:
+        with filled(options, side, 10) as site:
+            large = at_rest(site)
         with filled(options, side) as site:
             small = at_rest(site)
-            site.fill(9 * options.messages, sm="off", window=2000)
-            for name, (value, unit) in at_rest(site).items():
-                if side == CURRENT:
-                    ratio(f"{name} with ten times the messages", value, small[name][0], unit, 1.5)
-                else:
-                    print(f"# {side}: {name}: {value:.4g} against {small[name][0]:.4g} {unit}")
+        for name, (value, unit) in large.items():
+            if side == CURRENT:
+                ratio(f"{name} with ten times the messages", value, small[name][0], unit, 1.5)
+            else:
+                print(f"# {side}: {name}: {value:.4g} against {small[name][0]:.4g} {unit}")
 
 
 PARTS = {"size": part_size, "cluster": part_cluster, "upgrade": part_upgrade, "large": part_large}
