@@ -84,6 +84,13 @@ static int target_read_secret(struct cli_target *t, const char *flag, struct str
     return 0;
 }
 
+/* As when the schedule's secret was read from the same file. */
+static void target_drop_byte_order_mark(struct strbuf *text)
+{
+    if (span_has_prefix(strbuf_span(text), SPAN("\xef\xbb\xbf")))
+        strbuf_consume(text, 3);
+}
+
 static int target_connect(struct cli_target *t)
 {
     const struct cli_command *command = t->command;
@@ -96,6 +103,9 @@ static int target_connect(struct cli_target *t)
         rc = target_read_secret(t, "private-key-file", &t->private_key);
     if (rc < 0)
         return rc;
+    target_drop_byte_order_mark(&t->passphrase);
+    target_drop_byte_order_mark(&t->password);
+    target_drop_byte_order_mark(&t->private_key);
     t->password.data[strcspn(t->password.data, "\r\n")] = '\0';
     config->password = t->password.data;
     config->private_key = t->private_key.data;

@@ -33,11 +33,11 @@ def close():
 
 
 def secret(name, text):
-    (folder / name).write_text(f"{text}\n")
+    (folder / name).write_bytes(f"{text}\n".encode())
     return folder / name
 
 
-PASSPHRASE = ("--passphrase-file", secret("passphrase", "correct horse battery staple"))
+PASSPHRASE = ("--passphrase-file", secret("passphrase", "\ufeffas Notepad saves it \r"))
 WRONG = ("--passphrase-file", secret("wrong", "wrong horse"))
 
 
@@ -215,6 +215,35 @@ def bad_schedules_are_refused():
 
 
 @case
+def many_small_uploads():
+    """Written to the nodes' disks, because the limits concern their number."""
+    nodes, count = cluster().nodes, 3000
+    add_uploads(10)
+    (sample,) = [p for n in nodes for p in (n.folder / "data/uploads").glob("*/*")
+                 if p.stat().st_size == 256 + 10][:1]
+    paths = []
+    for number in range(count):
+        name = os.urandom(16).hex()
+        paths.append(nodes[number % 3].folder / "data/uploads" / name[:2] / name)
+        paths[-1].parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(sample, paths[-1])
+    try:
+        with schedule("many", "--keep-count", 1) as target, blank() as fresh:
+            expect(int(take(nodes[0])["uploads"]) == len(files) + count, "not all were found")
+            restore(fresh, target, "--isolated")
+            expect(len(stored(fresh)) == len(files) + count, "not all were restored")
+            before = objects(target, "uploads")
+            for path in paths[:1000]:
+                path.unlink()  # expired
+            take(nodes[0])
+            after = objects(target, "uploads")
+            expect(after < before and len(before - after) == 1000, len(before), len(after))
+    finally:
+        for path in paths:
+            path.unlink(missing_ok=True)
+
+
+@case
 def sftp_restores_and_names_its_failures():
     node = cluster().nodes[0]
     add_uploads(5000)
@@ -252,7 +281,10 @@ def a_full_directory_keeps_earlier_backups():
         fails(node, ("check", "backup"), "the target is full", code=DEGRADED)
         wait_for("the metric", lambda: metric(node, "backup_failed_schedules") == 1)
         says(node.ctl("cluster", "verify", target, *PASSPHRASE), 0, good["name"])
-        (target / "ballast").unlink()
+        unused = next(target.glob("*/database/??")) / ("0" * 32)  # as a deleted backup leaves it
+        (target / "ballast").rename(unused)
+        fails(node, ("backup", "run"), "the target is full")
+        expect(not unused.exists(), "retention did not run")
         expect(int(take(node)["uploads"]) == len(files), "uploads are missing")
         node.ctl("check", "backup")
 

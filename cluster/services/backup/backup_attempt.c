@@ -82,7 +82,6 @@ static int attempt_send(struct backup_work *w)
     return rc < 0 ? rc : attempt_read_catalog(w);
 }
 
-/* After a failed backup, unused objects stay for the next attempt unless room was made. */
 static void attempt_prune(struct backup_work *w, bool has_failed)
 {
     const uint64_t age_us = BACKUP_PLAN_SECOND_US * ATTEMPT_DAY_S * w->schedule->keep_days;
@@ -94,7 +93,7 @@ static void attempt_prune(struct backup_work *w, bool has_failed)
     backup_work_report(w, BACKUP_WORK_RETENTION, 0, 0);
     int rc = repository_prune_backups(&w->repository, &w->catalog, &policy);
     (void)attempt_step(0);
-    if (rc > 0 || (rc == 0 && !has_failed))
+    if (rc >= 0)
         rc = repository_prune_objects(&w->repository, &w->catalog, w->index);
     if (has_failed)
         w->target = before; /* with the backup's own error */

@@ -136,8 +136,8 @@ int repository_prune_objects(struct repository *r, const struct repository_catal
                              FILE *index)
 {
     CLEANUP(filter_done) struct filter used = {.bits = mem_zeroed(FILTER_BITS / 8, 1)};
-    int rc = 0;
     entropy_fill(used.salt, sizeof(used.salt));
+    int rc = repository_index_walk(r, index, prune_mark_entry, &used);
     for (size_t i = 0; rc == 0 && i < catalog->count; i++)
         rc = prune_mark(r, catalog->backups[i], index, &used);
     if (rc == 0)

@@ -23,6 +23,7 @@ int repository_prune_backups(struct repository *r, struct repository_catalog *ca
 
 /* Deletes unused objects and partial files. Deletes nothing if a summary or an index cannot be
  * read. The used objects are held in a Bloom filter of 16 MiB with a random salt, so among
- * millions a few unused ones stay until the next time. index: a temporary file to use. */
+ * millions a few unused ones stay until the next time. index: a temporary file to use. The
+ * objects that it lists now, those of an unfinished backup, stay too. */
 int repository_prune_objects(struct repository *r, const struct repository_catalog *catalog,
                              FILE *index);

@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
@@ -20,7 +21,7 @@
 enum {
     SFTP_FINGERPRINT_SIZE = 50, /* the prefix and 43 digits of Base64 */
     SFTP_CONNECT_S = 20,
-    SFTP_STALL_S = 120,
+    SFTP_STALL_MS = 120000, /* libcurl's own limit covers only the data of a transfer */
     SFTP_BUFFER_SIZE = 512 << 10,
     SFTP_LINE_MAX = 4096,
     SFTP_FULL_SIZE = 4 << 20, /* with fewer bytes free, a failed write counts as "full" */
@@ -50,6 +51,9 @@ struct sftp {
 
 /* One transfer's callbacks. */
 struct sftp_stream {
+    const struct target *target;
+    uint64_t active_ms; /* the server has been silent since then */
+    bool is_stalled;
     target_source_fn source;
     target_sink_fn sink;
     void *arg;
@@ -122,6 +126,7 @@ static size_t sftp_read(char *buffer, size_t one, size_t room, void *arg)
     (void)one;
     if (stream->pending.size == 0)
         stream->rc = stream->source(&stream->pending, stream->arg);
+    stream->active_ms = monoclock_ms();
     if (stream->rc < 0)
         return CURL_READFUNC_ABORT;
     const struct span next = span_first(stream->pending, room);
@@ -138,14 +143,19 @@ static size_t sftp_write(char *bytes, size_t one, size_t size, void *arg)
     (void)one;
     if (stream->sink && stream->rc == 0)
         stream->rc = stream->sink(span_of(bytes, size), stream->arg);
+    stream->active_ms = monoclock_ms();
     return stream->rc < 0 ? CURL_WRITEFUNC_ERROR : size;
 }
 
 static int sftp_poll(void *arg, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
 {
-    const struct target *t = arg;
+    struct sftp_stream *stream = arg;
     (void)a, (void)b, (void)c, (void)d;
-    return t->config.is_cancelled && t->config.is_cancelled(t->config.arg);
+    if (!stream)
+        return 0;
+    const struct target_config *config = &stream->target->config;
+    stream->is_stalled = monoclock_ms() - stream->active_ms > SFTP_STALL_MS;
+    return stream->is_stalled || (config->is_cancelled && config->is_cancelled(config->arg));
 }
 
 static int sftp_fail(struct target *t, CURLcode code, const char *verb, const char *path)
@@ -203,9 +213,16 @@ static CURLcode sftp_perform(struct target *t, const char *path, const char *com
     (void)s->curl.easy_setopt(s->easy, CURLOPT_WRITEDATA, stream);
     /* A command's output arrives as headers. */
     (void)s->curl.easy_setopt(s->easy, CURLOPT_HEADERDATA, command ? stream : NULL);
+    (void)s->curl.easy_setopt(s->easy, CURLOPT_XFERINFODATA, stream);
+    stream->target = t;
+    stream->active_ms = monoclock_ms();
     const CURLcode code = s->curl.easy_perform(s->easy);
+    (void)s->curl.easy_setopt(s->easy, CURLOPT_XFERINFODATA, NULL); /* closing polls too */
     s->curl.slist_free_all(commands);
-    return code;
+    if (!stream->is_stalled)
+        return code;
+    s->error[0] = '\0';
+    return CURLE_OPERATION_TIMEDOUT;
 }
 
 /* Adds a path as a command's argument. target_parse() has refused quotes and backslashes. */
@@ -427,8 +444,6 @@ int target_sftp_open(struct target *t)
     (void)curl.easy_setopt(easy, CURLOPT_ERRORBUFFER, s->error);
     (void)curl.easy_setopt(easy, CURLOPT_CONNECTTIMEOUT, (long)SFTP_CONNECT_S);
     (void)curl.easy_setopt(easy, CURLOPT_TCP_KEEPALIVE, 1L);
-    (void)curl.easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
-    (void)curl.easy_setopt(easy, CURLOPT_LOW_SPEED_TIME, (long)SFTP_STALL_S);
     (void)curl.easy_setopt(easy, CURLOPT_BUFFERSIZE, (long)SFTP_BUFFER_SIZE);
     (void)curl.easy_setopt(easy, CURLOPT_UPLOAD_BUFFERSIZE, (long)SFTP_BUFFER_SIZE);
     (void)curl.easy_setopt(easy, CURLOPT_FTP_CREATE_MISSING_DIRS, (long)CURLFTP_CREATE_DIR);
@@ -437,7 +452,6 @@ int target_sftp_open(struct target *t)
     (void)curl.easy_setopt(easy, CURLOPT_READFUNCTION, sftp_read);
     (void)curl.easy_setopt(easy, CURLOPT_WRITEFUNCTION, sftp_write);
     (void)curl.easy_setopt(easy, CURLOPT_XFERINFOFUNCTION, sftp_poll);
-    (void)curl.easy_setopt(easy, CURLOPT_XFERINFODATA, t);
     (void)curl.easy_setopt(easy, CURLOPT_NOPROGRESS, 0L);
     return sftp_set_credentials(t, s);
 }

@@ -57,7 +57,7 @@ function details({ run, lastBackup, lastVerification }: Schedule) {
   if (run) return run.node && t("{0}, {1} % on {2}; {3} sent", translate(run.phase), run.percent, run.node, formatSize(run.sentSize));
   return (
     <>
-      {lastBackup && <div>{lastBackup.error || lastBackup.warning} <span class="muted">{lastBackup.hint}</span></div>}
+      {lastBackup && <div>{lastBackup.error || lastBackup.warning}<div class="muted">{lastBackup.hint}</div></div>}
       {lastVerification && <div>{t("Last verification: {0}", lastVerification.error || translate("passed"))}</div>}
     </>
   );
