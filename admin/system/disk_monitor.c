@@ -2,6 +2,7 @@
 #include "admin/system/disk_monitor.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
 
@@ -98,10 +99,26 @@ static void disk_ticked(struct wheel_timer *timer, void *arg)
               loop_now_ms(m->services->loop) + (m->save_ms ? DISK_MEASURE_MS : DISK_WAIT_MS));
 }
 
+/* The archive's indexes are about a quarter of the store, and are rewritten whole. */
+static void disk_check_room(struct check_report *check)
+{
+    struct replica_status status;
+
+    replica_status(check->services->replica, &status);
+    const uint64_t needed = status.free_space_min + status.store_size / 3;
+    const bool is_short = status.disk_free < needed;
+    check_report_add(check, "disk.compaction", is_short ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+                     is_short ? "enlarge the file system of data_dir" : NULL,
+                     "compacting the archive needs up to %" PRIu64
+                     " MiB of free space, and %" PRIu64 " MiB are free",
+                     needed >> 20, status.disk_free >> 20);
+}
+
 static void disk_check(struct check_report *check)
 {
     struct disk_monitor *m = services_module_state(check->services, &disk_monitor_module);
 
+    disk_check_room(check);
     disk_measure(m);
     if (m->history.count <= DISK_FORECAST_DAYS_MIN)
         check_report_add(check, "disk.forecast", CHECK_REPORT_PASS, NULL,

@@ -14,7 +14,9 @@ enum {
     READ_CACHE_SHARE = 16, /* the cache grows by 1/16 of the table files' size */
     READ_CACHE_OTHER_MAX = 16 << 20,
     OPEN_FILES_MAX = 1024,
-    COMPACTION_THREADS = 2,  /* the second works only while the first is busy for long */
+    /* Three indexes of the archive may each take hours. A database uses more than one thread
+     * only while files pile up, and leaves one for the other database. */
+    COMPACTION_THREADS = 6,
     WAL_SIZE_MAX = 64 << 20, /* total WAL size that forces a flush of idle families */
     /* Sync incrementally. Otherwise the next sync of the Raft log, which shares the file
      * system's journal, waits for all dirty bytes. */
@@ -28,7 +30,7 @@ enum {
 };
 
 #define MEMTABLE_FILTER_SHARE 0.01 /* of its size; most lookups are for keys in the files */
-#define SIZE_PROPERTY "rocksdb.live-sst-files-size"
+#define SIZE_PROPERTY         "rocksdb.live-sst-files-size"
 
 /* Nice values of RocksDB's threads, which all databases of the process share, so that they do
  * not delay client requests. Flushes must not starve under full CPU load, because applying
@@ -123,7 +125,7 @@ static int rocks_make_options(const struct rocks_config *config, struct rocks *r
     rocksdb_options_set_db_write_buffer_size(o, config->db_write_buffer_size);
     rocksdb_options_set_max_open_files(o, OPEN_FILES_MAX);
     rocksdb_options_set_max_background_flushes(o, 1);
-    rocksdb_options_set_max_background_compactions(o, COMPACTION_THREADS);
+    rocksdb_options_set_max_background_compactions(o, COMPACTION_THREADS - 1);
     rocksdb_options_set_max_total_wal_size(o, WAL_SIZE_MAX);
     rocksdb_options_set_max_log_file_size(o, INFO_LOG_SIZE_MAX);
     rocksdb_options_set_keep_log_file_num(o, INFO_LOGS_KEPT);

@@ -145,14 +145,19 @@ bool compaction_plan_messages(struct compaction_plan_file *files, size_t count,
            plan_merge(files, count, ret_plan);
 }
 
-bool compaction_plan_is_index_due(const struct compaction_plan_file *files, size_t count)
+bool compaction_plan_is_index_due(const struct compaction_plan_file *files, size_t count,
+                                  uint64_t room)
 {
-    uint64_t rows = 0, deletions = 0;
+    uint64_t rows = 0, deletions = 0, size = 0;
+    bool has_uncompressed = false;
     for (size_t i = 0; i < count; i++) {
-        if (files[i].is_uncompressed)
-            return true;
+        has_uncompressed |= files[i].is_uncompressed;
         rows += plan_live_rows(&files[i]);
         deletions += files[i].deletions;
+        size += files[i].is_uncompressed ? files[i].size / 2 : files[i].size;
     }
-    return deletions >= DELETIONS_MIN && deletions * DELETED_SHARE > rows;
+    const double kept = deletions < rows ? 1 - (double)deletions / (double)rows : 0;
+    if ((double)size * kept > (double)room)
+        return false;
+    return has_uncompressed || (deletions >= DELETIONS_MIN && deletions * DELETED_SHARE > rows);
 }

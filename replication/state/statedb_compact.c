@@ -6,6 +6,7 @@
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "replication/log/freespace.h"
 #include "replication/state/compaction_plan.h"
 #include "replication/state/statedb_core.h"
 
@@ -21,15 +22,17 @@ struct statedb_compact {
     struct pool *pool;
     struct wheel_timer timer;
     struct metric *uncompressed;
-    struct compact_job *job; /* in progress, or NULL */
+    struct statedb_disk *base; /* of the job in progress, which is its reader; or NULL */
+    struct compact_job *job;
+    bool is_cancelled;
 };
 
 struct compact_job {
     struct pool_job job;             /* must be first */
     struct statedb_compact *compact; /* NULL after the close */
-    struct statedb_disk *base;       /* the job is one of its readers */
+    struct statedb_disk *base;
     uint64_t uncompressed_size;
-    bool has_compacted, is_cancelled;
+    bool has_compacted, is_discarded;
 };
 
 /* ---- On the pool's thread ---------------------------------------------------------------- */
@@ -98,6 +101,15 @@ static void compact_range(const struct statedb_disk *base, enum keyspace_cf cf,
     rocksdb_compactoptions_destroy(options);
 }
 
+/* The free disk space above the reserve. */
+static uint64_t compact_room(const struct statedb_disk *base)
+{
+    struct freespace space = {0};
+    (void)freespace_read(base->path, &space);
+    const uint64_t reserve = freespace_default_min(space.size);
+    return space.free > reserve ? space.free - reserve : 0;
+}
+
 static void compact_work(struct pool_job *self)
 {
     struct compact_job *job = (struct compact_job *)self;
@@ -105,6 +117,7 @@ static void compact_work(struct pool_job *self)
     const uint64_t converted_from = compact_converted_from(job->base, live);
     struct compaction_plan_file *files =
         mem_zeroed((size_t)rocksdb_livefiles_count(live) + 1, sizeof(*files));
+    const uint64_t room = compact_room(job->base);
     struct compaction_plan plan = {0};
     enum keyspace_cf chosen = KEYSPACE_CF_COUNT;
 
@@ -119,7 +132,7 @@ static void compact_work(struct pool_job *self)
             continue;
         plan = (struct compaction_plan){0};
         if (layout == ROCKS_ASCENDING ? compaction_plan_messages(files, count, &plan)
-                                      : compaction_plan_is_index_due(files, count))
+                                      : compaction_plan_is_index_due(files, count, room))
             chosen = cf;
     }
     atomic_cell_set(&job->base->rocks.is_converted, job->uncompressed_size == 0);
@@ -139,17 +152,18 @@ static void compact_wait(struct statedb_compact *c, uint64_t ms)
 
 static void compact_release(struct statedb_compact *c)
 {
-    reader_count_leave(&c->job->base->readers);
-    c->job->compact = NULL;
-    c->job = NULL;
+    reader_count_leave(&c->base->readers);
+    c->base = NULL;
 }
 
+/* May run on the pool's thread, so statedb_compact_close() frees the job. */
 static void compact_discarded(struct message *self)
 {
     struct compact_job *job = (struct compact_job *)self;
     if (job->compact)
-        compact_release(job->compact);
-    free(job);
+        job->is_discarded = true;
+    else
+        free(job);
 }
 
 static void compact_returned(struct message *self, void *owner)
@@ -159,15 +173,16 @@ static void compact_returned(struct message *self, void *owner)
     if (job->compact) {
         metric_set(job->compact->uncompressed, (double)job->uncompressed_size);
         compact_wait(job->compact, job->has_compacted ? COMPACT_NEXT_MS : COMPACT_LOOK_MS);
+        compact_release(job->compact);
     }
-    compact_discarded(self);
+    free(self);
 }
 
-static void compact_cancel(struct compact_job *job)
+static void compact_cancel(struct statedb_compact *c)
 {
-    if (!job->is_cancelled)
-        rocksdb_disable_manual_compaction(job->base->rocks.db);
-    job->is_cancelled = true;
+    if (c->base && !c->is_cancelled)
+        rocksdb_disable_manual_compaction(c->base->rocks.db);
+    c->is_cancelled = true;
 }
 
 static void compact_looked(struct wheel_timer *timer, void *arg)
@@ -175,19 +190,23 @@ static void compact_looked(struct wheel_timer *timer, void *arg)
     struct statedb_compact *c = arg;
     (void)timer;
     compact_wait(c, COMPACT_LOOK_MS);
-    if (c->job && c->job->base != c->statedb->base) /* replaced by a snapshot */
-        compact_cancel(c->job);
-    if (c->job)
+    if (c->base && c->base != c->statedb->base) /* replaced by a snapshot */
+        compact_cancel(c);
+    if (c->base)
         return;
+    c->base = statedb_core_enter(c->statedb);
+    c->is_cancelled = false;
     c->job = mem_zeroed(1, sizeof(*c->job));
     *c->job = (struct compact_job){
         .job = {.done = {.deliver = compact_returned, .discard = compact_discarded},
                 .work = compact_work,
                 .home = c->home},
         .compact = c,
-        .base = statedb_core_enter(c->statedb)};
-    if (pool_submit(c->pool, &c->job->job) < 0)
-        compact_discarded(&c->job->job.done);
+        .base = c->base};
+    if (pool_submit(c->pool, &c->job->job) < 0) {
+        compact_release(c);
+        free(c->job);
+    }
 }
 
 int statedb_compact_open(struct statedb *statedb, struct loop *home,
@@ -213,10 +232,13 @@ void statedb_compact_close(struct statedb_compact *c)
     if (!c)
         return;
     wheel_cancel(loop_wheel(c->home), &c->timer);
-    if (c->job)
-        compact_cancel(c->job);
+    compact_cancel(c);
     pool_free(c->pool);
-    if (c->job) /* its reply is still queued */
+    if (c->base) {
         compact_release(c);
+        c->job->compact = NULL;
+        if (c->job->is_discarded) /* otherwise its reply is still queued */
+            free(c->job);
+    }
     free(c);
 }

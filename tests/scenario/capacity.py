@@ -158,6 +158,7 @@ def the_disk_forecast_uses_the_stored_history():
     expect(15 < days < 25, days)
     checked = node.ctl("check", "disk", may_fail=True)
     expect(checked.returncode == 4 and "the disk is full in" in checked.stdout, checked.stdout)
+    expect("disk.compaction" in node.ctl("check", "disk", "-o", "json", may_fail=True).stdout)
 
 
 if __name__ == "__main__":

@@ -167,8 +167,8 @@ void apply_archive_add_room(struct apply *a, struct span room)
 }
 
 /* Removes a message from the user's conversation index. A row shared by both sides becomes the
- * contact's own. */
-static void archive_part(struct apply *a, struct span user, struct span with, uint64_t index)
+ * contact's own. Returns whether it was shared. */
+static bool archive_part(struct apply *a, struct span user, struct span with, uint64_t index)
 {
     keyspace_archive_both(&a->key, a->group, user, with, index);
     if (apply_has(a, KEYSPACE_ARCHIVE_BOTH)) {
@@ -177,10 +177,11 @@ static void archive_part(struct apply *a, struct span user, struct span with, ui
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's row */
         keyspace_archive_with(&a->key, a->group, with, user, index);
         apply_put_number(a, KEYSPACE_ARCHIVE_WITH, stamp_us);
-        return;
+        return true;
     }
     keyspace_archive_with(&a->key, a->group, user, with, index);
     apply_delete(a, KEYSPACE_ARCHIVE_WITH);
+    return false;
 }
 
 static bool archive_has_with(struct apply *a, struct span whose, struct span with)
@@ -207,8 +208,11 @@ void apply_archive_remove(struct apply *a, struct span user, struct span with, u
     apply_delete(a, KEYSPACE_ARCHIVE);
     if (with.size == 0) /* a room's archive has no conversation index */
         return;
-    archive_part(a, user, with, index);
-    if (archive_has_with(a, user, with))
+    /* Look first where the row was. The other family may have only tombstones to pass over. */
+    const bool was_shared = archive_part(a, user, with, index);
+    keyspace_pair(&a->key, a->group, user, with);
+    if ((!was_shared && apply_has_prefix(a, KEYSPACE_ARCHIVE_WITH)) ||
+        archive_has_with(a, user, with))
         return;
     keyspace_mention(&a->key, a->group, with, KEYSPACE_MENTION_ARCHIVE, user);
     apply_delete(a, KEYSPACE_MENTIONS);

@@ -94,7 +94,8 @@ static void plan_case_holds(void **state)
                                           .deletions = f->deletions,
                                           .level = f->level,
                                           .is_uncompressed = f->is_uncompressed};
-    assert_int_equal(compaction_plan_is_index_due(files, count), t->is_index_due);
+    assert_int_equal(compaction_plan_is_index_due(files, count, 300 << 20), t->is_index_due);
+    assert_false(compaction_plan_is_index_due(files, count, 100 << 20));
     assert_int_equal(compaction_plan_messages(files, count, &plan), t->want != NULL);
     if (t->want)
         assert_true(span_equal(plan.first, span_of(t->want, 1)) &&

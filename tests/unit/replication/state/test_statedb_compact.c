@@ -20,6 +20,7 @@ struct large_store {
     char path[96];
     struct loop *loop;
     struct statedb *db;
+    bool is_stopped;
 };
 
 static void large_open(struct large_store *s)
@@ -41,8 +42,10 @@ static int large_setup(void **state)
 static int large_teardown(void **state)
 {
     struct large_store *s = *state;
-    loop_stop(s->loop);
-    loop_run(s->loop);
+    if (!s->is_stopped) {
+        loop_stop(s->loop);
+        loop_run(s->loop);
+    }
     loop_free(s->loop);
     statedb_close(s->db);
     tempdir_remove(&s->dir);
@@ -158,12 +161,31 @@ static void expired_rows_leave_the_disk(void **state)
     large_assert_rows(s, ROWS / 2);
 }
 
+/* A node closes its loops first, so the job may be discarded on the compaction's thread. */
+static void closing_cancels_a_compaction(void **state)
+{
+    struct large_store *s = *state;
+    struct statedb_compact *c = NULL;
+    large_change(s, ROWS, false);
+    assert_int_equal(statedb_compact_open(s->db, s->loop, &c), 0);
+    while (reader_count_are_gone(&s->db->base->readers))
+        (void)uv_run(loop_uv(s->loop), UV_RUN_NOWAIT);
+    loop_stop(s->loop);
+    loop_run(s->loop);
+    s->is_stopped = true;
+    statedb_compact_close(c);
+    assert_true(reader_count_are_gone(&s->db->base->readers));
+    large_assert_rows(s, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(files_of_an_earlier_release_are_compressed, large_setup,
                                         large_teardown),
         cmocka_unit_test_setup_teardown(expired_rows_leave_the_disk, large_setup,
+                                        large_teardown),
+        cmocka_unit_test_setup_teardown(closing_cancels_a_compaction, large_setup,
                                         large_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
