@@ -121,7 +121,7 @@ static void pull_measure(struct checkpointpull *p, size_t size)
 /* One request is open at a time, so a distant source needs larger chunks to reach the rate. */
 static uint32_t pull_chunk_size(const struct checkpointpull *p)
 {
-    const uint64_t ms = p->trip_ms > 2 * PULL_CHUNK_MS ? p->trip_ms : PULL_CHUNK_MS;
+    const uint64_t ms = p->trip_ms / 2 > PULL_CHUNK_MS ? p->trip_ms : PULL_CHUNK_MS;
     const uint64_t size = p->rate / 1000 * ms;
     if (size < PULL_CHUNK_MIN)
         return PULL_CHUNK_MIN;

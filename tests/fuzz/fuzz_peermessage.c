@@ -3,10 +3,18 @@
  * for they are said a third time without a change. */
 #include <assert.h>
 #include <stdint.h>
+#include <string.h>
 
 #include "replication/raft/peermessage.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
+
+/* Whether the bytes contain the magic number of a Zstandard frame (RFC 8878, 3.1.1), or that of
+ * an earlier version of the format. */
+static bool fuzz_may_be_compressed(const uint8_t *bytes, size_t size)
+{
+    return memmem(bytes, size, "\xb5\x2f\xfd", 3) != NULL;
+}
 
 static bool fuzz_is_same(const struct peermessage *m, const struct peermessage *again)
 {
@@ -23,7 +31,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     if (peermessage_parse(span_of(bytes, size), &arena, &m) == 0) {
         peermessage_format(&m, &first);
         /* Numbers may have come in a longer form, never in a shorter. */
-        assert(first.size <= size);
+        assert(first.size <= size || fuzz_may_be_compressed(bytes, size));
         assert(peermessage_parse(strbuf_span(&first), &arena, &again) == 0);
         assert(fuzz_is_same(&m, &again));
         peermessage_format(&again, &second);

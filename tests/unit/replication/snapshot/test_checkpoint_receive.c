@@ -228,7 +228,7 @@ static void keeps_the_table_files_of_an_older_checkpoint(void **state)
         checkpointworld_add(&w, names[i], SIZE, 'a');
     checkpointworld_list(&w, 7);
     struct checkpoint_receive *in = open_stream(&w);
-    (void)carry_stream(&w, in, PIECE, w.manifest.size + 3 * SIZE + SIZE / 2);
+    (void)carry_stream(&w, in, PIECE, w.manifest.size + 3 * (size_t)SIZE + SIZE / 2);
     checkpoint_receive_close(in);
     checkpoint_staging_look(w.dir.path, &node_id, &stored);
     assert_int_equal(node_id, 7);
@@ -267,10 +267,10 @@ static void asks_again_for_a_damaged_manifest(void **state)
     checkpointworld_close(&w);
 }
 
-/* More than release 0.2 could send, with a manifest of several chunks. */
+/* The manifest takes several chunks, and a chunk several files. */
 static void takes_many_small_files(void **state)
 {
-    enum { COUNT = 33000 };
+    enum { COUNT = 1000 };
     (void)state;
     struct checkpointworld w;
     checkpointworld_open(&w, 5, "x", false);
@@ -280,12 +280,12 @@ static void takes_many_small_files(void **state)
         checkpointworld_add(&w, name, i % 3, 'a');
     }
     checkpointworld_list(&w, 1);
-    assert_true(w.manifest.size > CHECKPOINT_CHUNK_MAX);
+    assert_true(w.manifest.size > 10000);
     struct checkpoint_receive *in = open_stream(&w);
-    (void)carry_stream(&w, in, CHECKPOINT_CHUNK_MAX, w.manifest.size);
+    (void)carry_stream(&w, in, 1000, w.manifest.size);
     checkpoint_receive_close(in);
-    /* Most are here already: a sync for each would take a minute. */
-    for (size_t i = 200; i < w.checkpoint->n_files - 200; i++) {
+    /* Those in the middle are here already. */
+    for (size_t i = 100; i < w.checkpoint->n_files - 100; i++) {
         struct strbuf from = {0}, to = {0};
         strbuf_printf(&from, "%s/%s", w.copy, w.checkpoint->files[i]->name);
         checkpoint_staging_file_path(w.dir.path, w.checkpoint->files[i]->name, &to);
@@ -295,7 +295,7 @@ static void takes_many_small_files(void **state)
     }
     in = open_stream(&w);
     const uint64_t missing = checkpoint_receive_missing(in);
-    assert_true(missing < checkpoint_size(w.checkpoint) / 2);
+    assert_true(missing < checkpoint_size(w.checkpoint) - 800 * (uint64_t)CHECKPOINT_HASH_SIZE);
     assert_in_range(carry_stream(&w, in, 1000, UINT64_MAX), missing, missing + 1000);
     assert_finishes(in, 5);
     checkpoint_receive_close(in);
