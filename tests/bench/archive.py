@@ -44,7 +44,7 @@ def ratio(name, value, other, unit, limit):
     target(name, value / other, limit, f"{value:.4g} against {other:.4g} {unit}")
 
 
-def filled(options, side, times=1):
+def filled(options, side, times=1, limits=""):
     """One node with so many times --messages. Each store is written once. Beyond --messages,
     clients send in bursts and without stream management, which takes half the time."""
     build = options.build
@@ -59,7 +59,7 @@ def filled(options, side, times=1):
         with filled(options, side) as site:
             site.fill((times - 1) * options.messages, sm="off", window=4 * options.users)
             site.save(saved)
-    return contextlib.closing(Site(options, build, saved))
+    return contextlib.closing(Site(options, build, saved, limits))
 
 
 def part_size(options):
@@ -92,16 +92,19 @@ def undisturbed(name, nodes):
            f"{busy['p99_ms']:.1f} against {quiet['p99_ms']:.1f} ms, for {took:.0f} s")
 
 
-def measure_joins(site):
+def join_under_load(site, condition=""):
     first = site.nodes[0]
     with site.writing(JOIN_RATE, [first]):
         begun = time.monotonic()
         second = site.add()
         took = time.monotonic() - begun
-    target(f"copies for a join at {JOIN_RATE} messages a second",
+    target(f"copies for a join at {JOIN_RATE} messages a second{condition}",
            metric(second, "snapshots_received_total"), 1,
            f"{metric(second, 'snapshot_received_bytes_total') / 1e6:.0f} MB in {took:.0f} s")
-    with undisturbed("a copy", [first, second]):
+
+
+def measure_copies(site):
+    with undisturbed("a copy", site.living()):
         third = site.add()
     site.wait_well()
     copied = metric(third, "snapshot_received_bytes_total")
@@ -158,8 +161,11 @@ def measure_retention(site):
 
 
 def part_cluster(options):
+    with filled(options, CURRENT, limits="  log_entries: 1000\n") as site:
+        join_under_load(site, ", with log_entries: 1000")
     with filled(options, CURRENT) as site:
-        measure_joins(site)
+        join_under_load(site)
+        measure_copies(site)
         measure_backups(site)
         measure_retention(site)
 

@@ -26,7 +26,7 @@ RSM = "http://jabber.org/protocol/rsm"
 class Site(Nodes):
     """Begins with one node. options: those of archive.py. saved: a folder of save()."""
 
-    def __init__(self, options, build, saved=None):
+    def __init__(self, options, build, saved=None, limits=""):
         self.sizes = options
         self.messages, self.periods, self.costs = (
             json.loads((saved / "figures.json").read_text()) if saved else (0, [], None))
@@ -36,7 +36,7 @@ class Site(Nodes):
                                     ca=nodes.nodes[0].pki / "ca.pem")
             return Load(place, machine.CORES)
         super().__init__(1, make_load, options.users, kept=saved and saved / "data",
-                         limits="  log_entries: 1000\n", build=build)
+                         limits=limits, build=build)
         if not saved:
             self.nodes[0].add_users(*bystanders.USERS)
             self.write(1)
