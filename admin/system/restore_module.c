@@ -5,6 +5,7 @@
 
 #include "admin/system/admin_restore.h"
 #include "admin/system/restore_credentials.h"
+#include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/config/node_config.h"
@@ -143,11 +144,20 @@ static const char *restore_egress_policy(enum egress_kind kind, void *replica)
     return restore_record_refusal(replica_view(replica), kind);
 }
 
+static double restore_is_standby(void *arg)
+{
+    (void)arg;
+    return egress_refusal(EGRESS_ACT) && !egress_refusal(EGRESS_LOOKUP);
+}
+
 /* The threads that contact other systems start after this, and end before restore_free(). */
 static void *restore_open(struct services_context *services)
 {
     if (services->node->role == NODE_CONFIG_FULL) /* a witness has no objects or services */
         egress_set_policy(restore_egress_policy, services->replica);
+    (void)metric_gauge_fn("restore_standby",
+                          "1 while a restored cluster is on standby or checking.",
+                          restore_is_standby, NULL);
     return restore_watch_open(services);
 }
 

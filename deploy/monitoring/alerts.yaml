@@ -93,6 +93,11 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.job }} cannot reach a cluster of its ILS network."}
+      - alert: PresencedRestoreOnStandby
+        expr: max by (job) (presenced_restore_standby) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.job }} is on standby: no peering, push or backups."}
       - alert: PresencedBackupOverdue
         expr: max by (job) (presenced_backup_overdue_schedules) > 0
         for: 10m

@@ -263,3 +263,14 @@ tests:
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
             exp_annotations: {summary: "A backup or its verification failed in presenced."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_restore_standby{job="presenced",instance="a"}', values: 1x90}
+      - {series: 'presenced_restore_standby{job="presenced-other",instance="b"}', values: 0x90}
+    alert_rule_test:
+      - {alertname: PresencedRestoreOnStandby, eval_time: 0m}
+      - alertname: PresencedRestoreOnStandby
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: critical}
+            exp_annotations: {summary: "presenced is on standby: no peering, push or backups."}

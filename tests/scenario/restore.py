@@ -125,8 +125,11 @@ def a_copy_waits_until_the_original_is_stopped(site):
     says(copy.ctl("cluster", "takeover", may_fail=True), REFUSED, "node n1 of the original")
 
     alice = signed_in(copy, "alice")
+    alice.send(f"<presence to='{bare('pat')}' type='subscribe'/>")
     alice.message(bare("pat"), "from the copy")
-    wait_for("queued message", lambda: peers_of(copy)["p1"].get("queueDepth"))
+    wait_for("queued message", lambda: int(peers_of(copy)["p1"].get("queueDepth", 0)) > 1)
+    metrics = admin_call(copy, "/metrics", token=token["token"]).text
+    expect("presenced_restore_standby 1" in metrics, "the standby is not reported")
     p1.add_users("late")
     expect_untouched(n1, p1, copy)  # with later positions than that message's
     n1.kill()
@@ -135,6 +138,10 @@ def a_copy_waits_until_the_original_is_stopped(site):
     bounce = alice.until(lambda e: e.get("type") == "error", LIMIT_S)
     expect(condition(bounce) == "remote-server-timeout", condition(bounce))
     alice.leave()
+    pat = signed_in(p1, "pat", has_presence=False)
+    pat.send("<presence/>")
+    pat.until(lambda e: e.get("type") == "subscribe" and e.get("from") == bare("alice"), LIMIT_S)
+    pat.leave()
     chat(copy, p1, ("alice", "late"))
 
     site.node("n1").join(copy)
@@ -337,13 +344,17 @@ class Tripwire:
 def add_outside_systems(site, n1):
     """Returns the tripwires by name."""
     ports = {"ldap": 1636, "idp": 8443, "push": 8443, "calendar": 8443, "dns": 5353}
-    ports.update({"udp": 5060, "tcp": 5060})
+    ports.update({"udp": 5060, "tcp": 5060, "sftp": 2222})
     wires = {name: Tripwire(site, port) for name, port in ports.items()}
     n1.add_users("pia")
     n1.ctl("ldap", "add", "corp", "--server", f"ldaps://{wires['ldap'].address}",
            "--search-base", "dc=test")  # fmt: skip
     n1.ctl("idp", "add", "corp", "--issuer", f"https://{wires['idp'].address}", "--client-id", "x")
     n1.ctl("sso", "update", "--provider", "corp")
+    (n1.folder / "secret").write_text("secret\n")
+    n1.ctl("backupschedule", "add", "remote", "--target", f"sftp://x@{wires['sftp'].address}/x",
+           "--passphrase-file", n1.folder / "secret", "--sftp-password-file", n1.folder / "secret",
+           "--interval-seconds", 1)  # fmt: skip
     n1.ctl("setting", "set", "dns.servers", wires["dns"].address)
     n1.ctl("setting", "set", "federation.enabled", "true")
     for transport in ("udp", "tcp"):
@@ -376,6 +387,7 @@ def use_every_feature(node):
     alice = signed_in(node, "alice")
     for to in (bare("pat"), bare("pia"), "someone@other.test"):
         alice.message(to, "hello")
+    node.ctl("backup", "run", "--no-wait", may_fail=True)
     for command in (("ldap", "sync", "corp"), ("telephony", "sync", "t1"), ("check",)):
         node.ctl(*command, may_fail=True)
     return alice

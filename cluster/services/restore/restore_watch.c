@@ -136,6 +136,7 @@ static void watch_sync(struct restore_watch *w)
     change.step = STORE__PEER_CHANGE__STEP__SYNC;
     change.peer_id = w->peers[w->peer_count - 1].id;
     change.position = w->peers[w->peer_count - 1].used;
+    change.previous = w->peers[w->peer_count - 1].delivered;
     watch_propose(w, &command, watch_synced);
 }
 

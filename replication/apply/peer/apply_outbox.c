@@ -231,6 +231,30 @@ const Peering__Item *apply_outbox_take(struct apply *a, uint64_t peer, uint64_t 
     return row->item;
 }
 
+void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64_t used)
+{
+    const Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
+    const uint64_t last = queue && queue->max > 0 ? queue->last : 0;
+    bool has_moved = false;
+
+    for (size_t count = OUTBOX_STEP; count == OUTBOX_STEP;) {
+        const struct apply_list rows = outbox_list(a, peer, after, last, OUTBOX_STEP);
+        count = rows.count;
+        for (size_t i = 0; i < count; i++) {
+            const Store__PeerOutboxRow *row =
+                apply_unpack(a, &store__peer_outbox_row__descriptor, rows.rows[i].value);
+            if (!row || (row->item->position > used && !has_moved))
+                return;
+            after = row->item->position;
+            if (row->item->body_case != PEERING__ITEM__BODY_SUBSCRIPTION)
+                continue;
+            apply_outbox_add_unlimited(a, peer, row->item->subscription);
+            (void)apply_outbox_take(a, peer, after);
+            has_moved = true;
+        }
+    }
+}
+
 /* Removes the messages up to a position, or all items. Stops after the first bounce. Returns
  * whether more may be left. */
 static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *queue,

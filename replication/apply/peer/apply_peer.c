@@ -227,6 +227,8 @@ static void peer_step_sync(struct apply *a, Store__PeerRow *row, const Store__Pe
         queue->last = c->position;
         apply_outbox_queue_put(a, row->id, queue);
     }
+    if (c->position > c->previous && read_node_has_level(a->view, 2))
+        apply_outbox_requeue(a, row->id, c->previous, c->position);
     page.wants_sync = true;
     (void)apply_outbox_add(a, row->id, &page);
     row->synced_us = 0;
