@@ -8,6 +8,7 @@ import os
 import pathlib
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -434,6 +435,30 @@ def an_interrupted_backup_sends_nothing_twice():
 
 
 @case
+def a_silent_target_fails_the_run():
+    with blank() as node, socket.create_server((node.address, 2222)):
+        node.environment["PRESENCED_FAULTS"] = "backup.stall_early=1+0"
+        node.start().ctl("backupschedule", "add", "silent", "--target",
+                         f"sftp://x@{node.address}:2222/x", *PASSPHRASE, "--sftp-password-file",
+                         PASSPHRASE[1])
+        fails(node, ("backup", "run"), "the target does not respond")
+        fails(node, ("check", "backup"), "does not respond", code=DEGRADED)
+
+
+@case
+def a_schedule_that_is_added_again_waits_for_its_writer():
+    runner, other = cluster().followers()
+    add_uploads(3_000_000)
+    slow = ("--preferred-node", runner.name, "--megabytes-per-second", 1)
+    with schedule("again", *slow) as target:
+        other.ctl("backup", "run", "--no-wait")
+        wait_for("the claim", lambda: status(other)["run"]["node"], 30)
+    with schedule("again", "--preferred-node", other.name, target=target):
+        (backup,) = wait_for("the backup", lambda: listed(other), 60)
+        expect(backup["node"] == runner.name, backup)
+
+
+@case
 def a_restored_cluster_leaves_the_originals_backups_alone():
     node = cluster().nodes[0]
     with schedule("shared", "--keep-count", 1) as target, blank() as fresh:
@@ -441,6 +466,10 @@ def a_restored_cluster_leaves_the_originals_backups_alone():
         before = objects(target)
         restore(fresh, target)
         fails(fresh, ("backup", "run"), "standby")
+        fresh.ctl("backupschedule", "update", "shared", "--enabled", "true",
+                  "--interval-seconds", 1)
+        wait_for("an overdue backup", lambda: metric(fresh, "backup_overdue_schedules") == 1)
+        fresh.ctl("backupschedule", "update", "shared", "--enabled", "false")
         fresh.ctl("cluster", "takeover", "--force")
         expect(not listed(fresh) and not status(fresh).get("run"), "it has the original's state")
         take(fresh)

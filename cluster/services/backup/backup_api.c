@@ -43,7 +43,8 @@ void backup_api_status(struct rpc_call *call, const ProtobufCMessage *request)
         s->enabled = schedules[i]->enabled;
         s->next_us = may_run ? backup_plan_next_us(schedules[i], state, now_us) : 0;
         s->last_success_us = state->success_us;
-        s->is_overdue = may_run && backup_plan_is_overdue(schedules[i], state, now_us);
+        s->is_overdue = !egress_refusal(EGRESS_LOOKUP) &&
+                        backup_plan_is_overdue(schedules[i], state, now_us);
         s->run = state->run;
         s->last_backup = state->last_backup;
         s->last_verification = state->last_verification;

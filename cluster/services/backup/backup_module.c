@@ -42,6 +42,9 @@ backup_failure(const Presenced__Admin__V1__BackupState *state)
     return NULL;
 }
 
+/* Only an isolated copy refuses lookups, and expects no backups. A cluster on standby may be in
+ * production, so its backups become overdue. */
+
 /* ---- The check --------------------------------------------------------------------------- */
 
 static void backup_check_one(struct check_report *report,
@@ -74,7 +77,7 @@ static void backup_check(struct check_report *report)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct statedb_view *view = replica_view(report->services->replica);
-    const char *refusal = egress_refusal(EGRESS_ACT);
+    const char *refusal = egress_refusal(EGRESS_LOOKUP);
     Presenced__Admin__V1__BackupSchedule **schedules = NULL;
     const size_t count = refusal ? 0 : backup_state_schedules(view, &arena, &schedules);
     size_t checked = 0;
@@ -100,7 +103,7 @@ static void backup_publish(const struct backup_service *b)
     const struct statedb_view *view = replica_view(b->services->replica);
     Presenced__Admin__V1__BackupSchedule **schedules = NULL;
     const size_t count =
-        egress_refusal(EGRESS_ACT) ? 0 : backup_state_schedules(view, &arena, &schedules);
+        egress_refusal(EGRESS_LOOKUP) ? 0 : backup_state_schedules(view, &arena, &schedules);
     const uint64_t now_us = wallclock_us();
     uint64_t age_us = 0;
     unsigned enabled = 0, overdue = 0, failed = 0;

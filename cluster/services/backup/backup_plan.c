@@ -67,5 +67,7 @@ uint64_t backup_plan_wait_ms(const Presenced__Admin__V1__BackupSchedule *schedul
             is_counted = is_counted || order[k] == order[i];
         ahead += !is_counted;
     }
-    return ahead * schedule->takeover_seconds * 1000;
+    const uint32_t granted = state->run ? state->run->takeover_seconds : 0;
+    return ahead * 1000 *
+           (granted > schedule->takeover_seconds ? granted : schedule->takeover_seconds);
 }

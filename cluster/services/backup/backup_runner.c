@@ -2,6 +2,7 @@
 #include "cluster/services/backup/backup_runner.h"
 
 #include "base/net/egress.h"
+#include "base/sys/faults.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -16,7 +17,7 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-enum { RUNNER_RENEW_MS = 1000 /* at most */ };
+enum { RUNNER_RENEW_MS = 1000 /* at most */, RUNNER_STALL_MS = 300000 };
 
 /* This node's part in one schedule. */
 struct runner_slot {
@@ -109,6 +110,7 @@ static void runner_start(struct runner_slot *slot)
     presenced__admin__v1__backup_summary__init(&w->summary);
     w->summary.name = v.state->run->backup;
     atomic_cell_set(&w->lease_ms, slot->lease_ms);
+    atomic_cell_set(&w->active_ms, monoclock_ms());
     log_info("backup: run started", LOG_STR("schedule", slot->name),
              LOG_STR("backup", w->summary.name),
              LOG_BOOL("verification", v.state->run->is_verification));
@@ -145,7 +147,8 @@ static void runner_propose(struct runner_slot *slot, const struct runner_view *v
     slot->is_proposing = true;
     slot->is_claiming = runner_is_claimed_here(v);
     slot->proposed_ms = monoclock_ms();
-    slot->lease_ms = slot->proposed_ms + v->schedule->takeover_seconds * UINT64_C(500);
+    if (slot->is_claiming)
+        slot->lease_ms = slot->proposed_ms + v->state->run->takeover_seconds * UINT64_C(500);
     services_propose_for(slot->runner->services, object_batch_command(&batch), runner_proposed,
                          slot);
 }
@@ -195,6 +198,27 @@ static void runner_end(struct runner_slot *slot, const struct runner_view *v)
     runner_propose(slot, v, w->has_catalog ? &w->catalog : NULL);
 }
 
+static bool runner_is_stalled(const struct backup_work *w)
+{
+    const uint64_t limit_ms =
+        FAULT("backup.stall_early") ? 3 * RUNNER_RENEW_MS : RUNNER_STALL_MS;
+    return atomic_cell_get(&w->active_ms) + limit_ms < monoclock_ms();
+}
+
+/* A call on a hard NFS mount may never return. The slot stays busy until it does, so the next
+ * run goes to another node. */
+static void runner_abandon(struct runner_slot *slot, const struct runner_view *v)
+{
+    Presenced__Admin__V1__BackupRun *run = v->state->run;
+    atomic_cell_set(&slot->work->is_cancelled, true);
+    run->error = runner_text(v, "the target does not respond");
+    run->hint = runner_text(v, "check the mount or the server");
+    log_warn("backup: run failed", LOG_STR("schedule", slot->name),
+             LOG_STR("backup", run->backup), LOG_STR("reason", run->error));
+    backup_state_end(v->schedule, v->state);
+    runner_propose(slot, v, NULL);
+}
+
 /* ---- Polling ----------------------------------------------------------------------------- */
 
 static void runner_supervise(struct runner_slot *slot, const struct runner_view *v)
@@ -214,8 +238,10 @@ static void runner_supervise(struct runner_slot *slot, const struct runner_view 
         runner_free_work(STEAL(slot->work));
     } else if (is_ours && v->is_ready && w->has_returned) {
         runner_end(slot, v);
+    } else if (is_ours && v->is_ready && runner_is_stalled(w)) {
+        runner_abandon(slot, v);
     } else if (is_ours && v->is_ready) {
-        const uint64_t pause_ms = v->schedule->takeover_seconds * UINT64_C(125);
+        const uint64_t pause_ms = v->state->run->takeover_seconds * UINT64_C(125);
         if (monoclock_ms() - slot->proposed_ms <
             (pause_ms < RUNNER_RENEW_MS ? pause_ms : RUNNER_RENEW_MS))
             return;
@@ -245,6 +271,7 @@ static void runner_claim(struct runner_slot *slot, const struct runner_view *v)
         backup_state_end(v->schedule, v->state);
     } else {
         run->node_id = v->self;
+        run->takeover_seconds = v->schedule->takeover_seconds;
         run->node = runner_text(v, slot->runner->services->node->name);
         run->phase = runner_text(v, "starting");
         run->percent = 0;
@@ -264,7 +291,7 @@ static void runner_consider(struct runner_slot *slot, const struct runner_view *
         slot->seen_version = v->state->version;
         slot->seen_ms = now_ms;
     }
-    if (may_act && !v->is_stored)
+    if (v->is_ready && !v->is_stored && !egress_refusal(EGRESS_LOOKUP))
         runner_propose(slot, v, NULL);
     else if (is_waiting &&
              now_ms - slot->seen_ms >=

@@ -59,6 +59,10 @@ backup_state_read(const struct statedb_view *view,
     state->version = rc == 1 ? stored->version : 0;
     state->run_count = rc == 1 ? stored->run_count : 0;
     state->location = location;
+    /* After a change of the target, the others wait for a node whose attempt may still run. */
+    if (rc == 1 && stored->run &&
+        strcmp(backup_state_folder(stored), backup_state_folder(state)) == 0)
+        state->node_id = stored->run->node_id;
     state->created_us = state->started_us = wallclock_us();
     return state;
 }

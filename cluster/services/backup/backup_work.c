@@ -22,6 +22,7 @@ static bool work_is_cancelled(void *arg)
 int backup_work_sleep(struct backup_work *w, uint64_t ms)
 {
     while (!work_is_cancelled(w)) {
+        atomic_cell_set(&w->active_ms, monoclock_ms());
         if (ms == 0)
             return 0;
         const unsigned step = ms < WORK_POLL_MS ? (unsigned)ms : WORK_POLL_MS;

@@ -37,6 +37,7 @@ struct backup_work {
     struct atomic_cell phase; /* enum backup_work_phase */
     struct atomic_cell percent;
     struct atomic_cell sent_size;
+    struct atomic_cell active_ms; /* monoclock; when it was last not blocked */
 
     /* Results. */
     int rc;

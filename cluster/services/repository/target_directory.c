@@ -151,12 +151,27 @@ static int directory_list(struct target *t, const char *path, target_entry_fn ea
     return rc;
 }
 
+/* Never replaces a file. NFS lacks the flag, and some file systems also lack links. */
+static int directory_move(const char *from, const char *to)
+{
+    const int rc = renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE);
+    if (rc == 0 || errno != EINVAL)
+        return rc;
+    if (link(from, to) == 0)
+        return unlink(from);
+    if (access(to, F_OK) < 0)
+        return rename(from, to);
+    errno = EEXIST;
+    return -1;
+}
+
 static int directory_rename(struct target *t, const char *from, const char *to)
 {
     char old_path[PATH_MAX], new_path[PATH_MAX];
     directory_path(t, from, old_path);
     directory_path(t, to, new_path);
-    const int rc = rename(old_path, new_path) == 0 ? directory_sync_parent(new_path) : -errno;
+    const int rc =
+        directory_move(old_path, new_path) == 0 ? directory_sync_parent(new_path) : -errno;
     return rc < 0 ? directory_fail(t, "rename", old_path, -rc) : 0;
 }
 

@@ -91,6 +91,10 @@ static void who_waits_how_long(void **unused)
         state.node_id = rows[i].last;
         if (backup_plan_wait_ms(&s, &state, rows[i].preferred, 1) != rows[i].turns * 300000)
             fail_msg("%s", rows[i].name);
+        run.takeover_seconds = 900; /* the schedule's value was lowered after the claim */
+        if (state.run)
+            assert_int_equal(backup_plan_wait_ms(&s, &state, rows[i].preferred, 1),
+                             rows[i].turns * 900000);
     }
 }
 

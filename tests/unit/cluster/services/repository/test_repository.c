@@ -125,6 +125,7 @@ static void files_have_the_predicted_size_and_only_their_own_name(void **unused)
         CLEANUP(strbuf_done) struct strbuf back = {0};
         CLEANUP(repository_listing_done) struct repository_listing listing = {0};
         assert_int_equal(repository_put_bytes(&repo, "f/a", span_of(bytes, sizes[i])), 0);
+        assert_int_equal(repository_put_bytes(&repo, "f/a", SPAN("replaced")), ERR_STORAGE);
         assert_int_equal(repository_get(&repo, "f/a", collect, &back), 0);
         assert_true(span_equal(strbuf_span(&back), span_of(bytes, sizes[i])));
         assert_int_equal(repository_list(&repo, "f", &listing), 0);
