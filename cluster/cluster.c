@@ -471,6 +471,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     c->view.self = config->node_id;
     c->pull = (struct checkpointpull){
         .loop = c->loop, .links = &c->links, .replica = replica, .group = &c->group};
+    c->pull.is_witness = config->is_witness;
     checkpointpull_init(&c->pull);
     livelink_open(&c->live, c->loop, &c->links, config->node_id);
     rc = cert_renewal_open(&c->identity, &c->self, replica, c->links, why);

@@ -11,6 +11,7 @@
 #include "replication/snapshot/checkpoint.h"
 #include "replication/snapshot/checkpoint_reader.h"
 #include "replication/state/statedb_dir.h"
+#include "replication/state/statedb_disk.h"
 #include "replication/state/statewriter.h"
 
 enum {
@@ -32,6 +33,7 @@ struct checkpoint_source_files {
     struct checkpoint_source *source;
     enum checkpoint_source_stage stage;
     bool is_hashed, is_private; /* is_private: see copy_to */
+    bool is_for_witness;
     uint64_t index, node_id;
     struct strbuf path;
     struct message *waiting; /* requests that wait for the manifest */
@@ -170,8 +172,10 @@ static int make_manifest(struct checkpoint_source_files *f)
 {
     Store__Checkpoint *about =
         store__checkpoint__unpack(NULL, f->manifest.size, (const uint8_t *)f->manifest.data);
-    const int rc =
-        about ? checkpoint_list(f->path.data, about, f->node_id, &f->manifest) : ERR_STORAGE;
+    int rc = f->is_for_witness ? statedb_disk_reduce_files(f->path.data) : 0;
+    if (rc == 0)
+        rc = about ? checkpoint_list(f->path.data, about, f->node_id, &f->manifest)
+                   : ERR_STORAGE;
     checkpoint_free(about);
     return rc < 0 ? rc : checkpoint_parse(strbuf_span(&f->manifest), &f->checkpoint);
 }
@@ -295,6 +299,7 @@ static struct checkpoint_source_files *add_files(struct checkpoint_source *d,
     f->source = d;
     f->node_id = d->config.node_id;
     f->is_hashed = q->form == CHECKPOINT_SOURCE_HASHED;
+    f->is_for_witness = q->is_for_witness;
     f->is_private = q->copy_to != NULL;
     f->timer = (struct wheel_timer){.expired = files_looked, .arg = f};
     if (q->copy_to)
@@ -319,7 +324,7 @@ static struct checkpoint_source_files *find_usable(const struct checkpoint_sourc
     for (size_t i = 0; i < CHECKPOINT_SOURCE_COUNT_MAX && !q->copy_to; i++) {
         struct checkpoint_source_files *f = d->all[i];
         if (f && f->stage != CHECKPOINT_SOURCE_UNUSED && !f->is_private &&
-            f->is_hashed == is_hashed &&
+            f->is_hashed == is_hashed && f->is_for_witness == q->is_for_witness &&
             (f->stage == CHECKPOINT_SOURCE_WAITING ||
              f->index >= (is_hashed ? q->index : applied)))
             return f;

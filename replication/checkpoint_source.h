@@ -49,6 +49,7 @@ struct checkpoint_source_request {
     uint64_t id;    /* 0: requests a checkpoint; else a chunk of the one with that id */
     uint64_t index; /* checkpoint: lowest acceptable log index */
     enum checkpoint_source_form form;
+    bool is_for_witness; /* checkpoint: only what a witness keeps */
     /* Checkpoint: if not NULL, a new directory to make it in, which then belongs to the caller.
      * The answer is a manifest without files. */
     const char *copy_to;

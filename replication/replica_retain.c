@@ -60,5 +60,7 @@ void replica_retain(struct replica *r, uint64_t index)
 
 bool replica_retain_is_smaller(const struct replica *r, uint64_t index)
 {
-    return raftdb_size_from(r->raftdb, index + 1) < statedb_size(r->statedb);
+    /* A witness has no snapshot to give, so its log is all that it can send. */
+    return r->config.is_witness ||
+           raftdb_size_from(r->raftdb, index + 1) < statedb_size(r->statedb);
 }

@@ -3,7 +3,8 @@
 #include "replication/raft/peermessage.h"
 #include "replication/replicator_core.h"
 
-enum { PEER_TIMEOUT_MS = 500 }; /* retry timeout of ReadIndex and term requests */
+enum { PEER_TIMEOUT_MS = 500 };       /* retry timeout of ReadIndex and term requests */
+enum { PEER_UNAPPLIED_MAX = 200000 }; /* committed entries; a start loads them all */
 
 static void peer_send(struct replicator *r, uint64_t to, const struct peermessage *m)
 {
@@ -155,6 +156,10 @@ uint64_t replicator_peer_wake_ms(const struct replicator *r)
 
 static void peer_consensus(struct replicator *r, uint64_t from, struct consensus_message *m)
 {
+    /* The leader sends them again, as after a lost message. */
+    if (m->type == CONSENSUS_APPEND && m->entry_count > 0 &&
+        consensus_commit(r->consensus) > r->run.applied + PEER_UNAPPLIED_MAX)
+        return;
     m->from = from;
     m->to = r->config->node_id;
     const struct consensus_event event = {

@@ -295,6 +295,7 @@ static void pull_ask(struct checkpointpull *p)
         Link__CheckpointRequest request = LINK__CHECKPOINT_REQUEST__INIT;
         request.index = p->index;
         request.accepts_reference = true;
+        request.is_witness = p->is_witness;
         links_call(*p->links, p->source, CHECKPOINTSERVICE_OPEN, &request.base,
                    CHECKPOINTPULL_OPEN_MS, pull_offered, p);
     }

@@ -36,6 +36,7 @@ struct checkpointpull {
     struct links *const *links; /* points to NULL once closed */
     struct replica *replica;
     const struct replica_group *group; /* other possible sources */
+    bool is_witness;
 
     bool is_active;
     uint64_t index;  /* the minimum log index needed */
@@ -63,7 +64,7 @@ struct checkpointpull {
     struct metric *received_bytes, *received_count, *remaining_bytes, *remaining_seconds;
 };
 
-/* The caller fills in the first four fields and zeroes the rest. */
+/* The caller fills in the first five fields and zeroes the rest. */
 void checkpointpull_init(struct checkpointpull *p);
 
 /* Starts fetching a snapshot at this index or later, unless a fetch is running. */

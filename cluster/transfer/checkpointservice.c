@@ -76,6 +76,7 @@ void checkpointservice_open(struct rpc_call *call, const ProtobufCMessage *reque
 {
     const Link__CheckpointRequest *asked = (const Link__CheckpointRequest *)request;
     const struct checkpoint_source_request what = {.index = asked->index,
+                                                   .is_for_witness = asked->is_witness,
                                                    .form = asked->accepts_reference
                                                                ? CHECKPOINT_SOURCE_REFERENCE
                                                                : CHECKPOINT_SOURCE_HASHED};

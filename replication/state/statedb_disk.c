@@ -18,6 +18,11 @@ static const enum rocks_layout layouts[FAMILY_COUNT] = {
     [KEYSPACE_ARCHIVE_WITH + 1] = ROCKS_SCATTERED,
 };
 
+static const bool is_kept_by_witness[KEYSPACE_CF_COUNT] = {[KEYSPACE_CLUSTER] = true,
+                                                           [KEYSPACE_SETTINGS] = true,
+                                                           [KEYSPACE_PROPOSERS] = true,
+                                                           [KEYSPACE_PROPOSALS] = true};
+
 enum rocks_layout statedb_disk_layout(enum keyspace_cf cf)
 {
     return layouts[cf + 1];
@@ -116,14 +121,10 @@ int statedb_disk_reduce(struct statedb_disk *base)
 {
     /* Sorts after all keys, because they start with a group id. */
     static const char behind_all[] = "\xff\xff\xff\xff\xff";
-    static const bool is_kept[KEYSPACE_CF_COUNT] = {[KEYSPACE_CLUSTER] = true,
-                                                    [KEYSPACE_SETTINGS] = true,
-                                                    [KEYSPACE_PROPOSERS] = true,
-                                                    [KEYSPACE_PROPOSALS] = true};
     char *error = NULL;
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++) {
-        if (is_kept[cf])
+        if (is_kept_by_witness[cf])
             continue;
         rocksdb_writebatch_delete_range_cf(batch,
                                            statedb_disk_family(base, (enum keyspace_cf)cf), "",
@@ -135,6 +136,24 @@ int statedb_disk_reduce(struct statedb_disk *base)
     if (!error) /* sync, or a power cut would restore the rows permanently */
         rocksdb_flush_wal(base->rocks.db, 1, &error);
     return rocks_error(error, NULL);
+}
+
+/* Drops the other families. The next open creates them empty. */
+int statedb_disk_reduce_files(const char *path)
+{
+    const char *kept[FAMILY_COUNT] = {"default"}, *dropped[FAMILY_COUNT] = {0};
+    size_t kept_count = 1, dropped_count = 0;
+    for (enum keyspace_cf cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
+        *(is_kept_by_witness[cf] ? &kept[kept_count++] : &dropped[dropped_count++]) =
+            keyspace_name(cf);
+    const struct rocks_config config = {.path = path,
+                                        .families = kept,
+                                        .family_count = kept_count,
+                                        .retired = dropped,
+                                        .write_buffer_size = WRITE_BUFFER_SIZE};
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    CLEANUP(rocks_close) struct rocks rocks = {0};
+    return rocks_open(&config, &rocks, &why) < 0 ? ERR_STORAGE : 0;
 }
 
 void statedb_disk_close(struct statedb_disk *base)

@@ -36,6 +36,9 @@ int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **r
  * the database is in use. */
 int statedb_disk_reduce(struct statedb_disk *base);
 
+/* The same for a checkpoint that is not open: removes the files of that data. */
+int statedb_disk_reduce_files(const char *path);
+
 enum rocks_layout statedb_disk_layout(enum keyspace_cf cf);
 
 /* Call after the last reader has left. NULL is fine. */

@@ -119,6 +119,25 @@ def a_join_under_load_takes_one_copy():
         expect_messages(node, ("alice", SMALL_COUNT))
 
 
+@case
+def a_witness_copies_no_messages_and_keeps_the_log():
+    """It leads a full node that missed entries, after the other full node has failed."""
+    with contextlib.closing(Cluster(2, extra=LIMITS)) as made:
+        first, second = made.nodes
+        fill(first, 2)
+        witness = made.add("w1", role="witness")
+        made.wait_well()
+        expect(metric(witness, "snapshots_received_total") == 1, witness.tail())
+        expect(metric(witness, "snapshot_received_bytes_total") < MIB // 2, witness.tail())
+        second.kill()
+        Writer(first, "bob", 10 * SMALL_COUNT).finish(300)
+        first.kill()
+        second.start()
+        wait_for("the missed entries", lambda: second.ctl(
+            "user", "list", "--consistent", may_fail=True).returncode == 0, 60)
+        expect_messages(second, ("alice", SMALL_COUNT), ("bob", 10 * SMALL_COUNT))
+
+
 class Copy:
     """A running copy whose received bytes are counted across restarts of the receiver."""
 

@@ -112,6 +112,12 @@ void rocksdb_options_set_max_background_flushes(rocksdb_options_t *options, int 
     (void)options, (void)value;
 }
 
+void rocksdb_options_set_memtable_prefix_bloom_size_ratio(rocksdb_options_t *options,
+                                                          double ratio)
+{
+    (void)options, (void)ratio;
+}
+
 void rocksdb_options_set_max_log_file_size(rocksdb_options_t *options, size_t value)
 {
     (void)options, (void)value;
