@@ -13,5 +13,6 @@ struct statedb_compact;
 int statedb_compact_open(struct statedb *statedb, struct loop *home,
                          struct statedb_compact **ret_compact);
 
-/* Cancels a running compaction and joins the thread. NULL is fine. */
+/* Cancels a running compaction and joins the thread. The database allows no further one until
+ * it is opened again. NULL is fine. */
 void statedb_compact_close(struct statedb_compact *c);

@@ -153,9 +153,11 @@ static void files_of_an_earlier_release_are_compressed(void **state)
 
 static void expired_rows_leave_the_disk(void **state)
 {
-    const struct large_store *s = *state;
+    struct large_store *s = *state;
     large_change(s, ROWS, false);
     large_compact_until(s, ROWS);
+    statedb_close(s->db);
+    large_open(s);
     large_change(s, ROWS / 2, true);
     large_compact_until(s, ROWS / 2);
     large_assert_rows(s, ROWS / 2);
