@@ -128,9 +128,10 @@ static uint64_t database_count_users(const struct statedb_view *view)
 {
     struct database_census census = {0};
     for (uint64_t due = 0; census.count == due; due += DATABASE_USERS_STEP) {
-        CLEANUP(mem_release) char *after = mem_text(census.last.data, census.last.size);
+        char *after = mem_text(census.last.data, census.last.size);
         (void)read_users(view, due ? span_of(after, census.last.size) : SPAN_NONE,
                          DATABASE_USERS_STEP, database_count_user, &census);
+        free(after);
     }
     strbuf_done(&census.last);
     return census.count;

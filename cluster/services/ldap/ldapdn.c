@@ -68,7 +68,7 @@ void ldapdn_path(const char *dn, const char *base, struct strbuf *out)
 {
     CLEANUP(ldapdn_done) struct ldapdn parts = ldapdn_parse(dn);
     CLEANUP(ldapdn_done) struct ldapdn outer = ldapdn_parse(base);
-    if (parts.count < 2)
+    if (!parts.rdns || parts.count < 2)
         return;
     for (size_t i = parts.count > outer.count + 1 ? parts.count - outer.count - 1 : 1; i > 0;
          i--) {

@@ -70,9 +70,9 @@ int target_name_size(const char *location)
 /* Copies without cutting a character in two. */
 static void target_copy_text(char *to, size_t room, const char *text)
 {
-    const struct span cut = utf8_cut(span_text(text), room - 1);
-    memmove(to, cut.ptr, cut.size);
-    to[cut.size] = '\0';
+    const size_t size = utf8_cut(span_text(text), room - 1).size;
+    memmove(to, text, size);
+    to[size] = '\0';
 }
 
 int target_fail(struct target *t, int rc, const char *hint, const char *format, ...)
@@ -80,6 +80,7 @@ int target_fail(struct target *t, int rc, const char *hint, const char *format, 
     char text[2 * TARGET_ERROR_SIZE]; /* the former error may be an argument */
     va_list arguments;
     va_start(arguments, format);
+    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): the line above does it */
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     target_copy_text(t->error, sizeof(t->error), text);
