@@ -8,8 +8,6 @@ list(REMOVE_ITEM sim_sources ${life_sources})
 add_library(sim OBJECT ${sim_sources})
 target_compile_options(sim PRIVATE ${our_warnings})
 target_link_libraries(sim PUBLIC base)
-target_link_options(sim INTERFACE LINKER:--wrap=statedb_compact_open
-                    LINKER:--wrap=statedb_compact_close LINKER:--gc-sections)
 
 function(add_sim_test name layer)
     add_executable(${name} ${ARGN})

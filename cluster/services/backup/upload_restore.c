@@ -35,7 +35,7 @@ static int upload_restore_begin(struct upload_restore *u, struct span bytes)
         label.size > INT64_MAX)
         return ERR_INVALID;
     filestore_remove_all(u->data_dir, id); /* what an interrupted restore has left */
-    memcpy(u->id, id.ptr, sizeof(u->id));
+    memcpy(u->id, u->chunk->id, sizeof(u->id));
     u->offset = FILESTORE_LABEL_SIZE;
     u->size = FILESTORE_LABEL_SIZE + label.size;
     return filestore_create(u->data_dir, id, &label, &u->draft);
