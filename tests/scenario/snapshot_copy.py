@@ -122,9 +122,11 @@ def a_join_under_load_takes_one_copy():
 @case
 def a_witness_copies_no_messages_and_keeps_the_log():
     """It leads a full node that missed entries, after the other full node has failed."""
-    with contextlib.closing(Cluster(2, extra=LIMITS)) as made:
-        first, second = made.nodes
+    with contextlib.closing(Cluster(1, extra=LIMITS)) as made:
+        first = made.nodes[0]
         fill(first, 2)
+        second = made.add()
+        expect(metric(second, "snapshots_received_total") == 1, "the log was not compacted")
         witness = made.add("w1", role="witness")
         made.wait_well()
         expect(metric(witness, "snapshots_received_total") == 1, witness.tail())
