@@ -209,7 +209,7 @@ int checkpoint_receive_open(const char *data_dir, struct span manifest, uint64_t
     in->free_min = free_min;
     in->digest = EVP_MD_CTX_new();
     if (!in->digest)
-        return ERR_STORAGE;
+        abort(); /* out of memory */
     if (checkpoint_parse_reference(manifest, &in->reference)) {
         checkpoint_staging_manifest(data_dir, &in->manifest); /* it may be here already */
         rc = open_collected(in);

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 
 enum {
@@ -80,18 +79,17 @@ static void plan_spread_deletions(const struct compaction_plan_file *files, size
 static bool plan_deletion(const struct compaction_plan_file *files, size_t count,
                           struct compaction_plan *ret_plan)
 {
-    CLEANUP(mem_release) double *deleted = mem_zeroed(count + 1, sizeof(double));
+    double *deleted = mem_zeroed(count + 1, sizeof(double));
     for (size_t i = 0; i < count; i++)
         if (files[i].deletions >= DELETIONS_MIN)
             plan_spread_deletions(files, count, &files[i], deleted);
-    for (size_t i = 0; i < count; i++) {
-        if (deleted[i] * DELETED_SHARE > (double)plan_live_rows(&files[i])) {
-            *ret_plan =
-                (struct compaction_plan){.first = files[i].first, .last = files[i].last};
-            return true;
-        }
-    }
-    return false;
+    size_t at = 0;
+    while (at < count && deleted[at] * DELETED_SHARE <= (double)plan_live_rows(&files[at]))
+        at++;
+    free(deleted);
+    if (at < count)
+        *ret_plan = (struct compaction_plan){.first = files[at].first, .last = files[at].last};
+    return at < count;
 }
 
 /* Bytes of the files that a compaction of these keys would read. */

@@ -22,6 +22,12 @@ static bool fuzz_is_same(const struct peermessage *m, const struct peermessage *
            (m->kind != PEERMESSAGE_CONSENSUS || m->consensus.type == again->consensus.type);
 }
 
+/* Numbers may have come in a longer form, never in a shorter. */
+static void fuzz_check_size(size_t written, const uint8_t *bytes, size_t size)
+{
+    assert(written <= size || fuzz_may_be_compressed(bytes, size));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct arena arena = {0};
@@ -30,8 +36,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 
     if (peermessage_parse(span_of(bytes, size), &arena, &m) == 0) {
         peermessage_format(&m, &first);
-        /* Numbers may have come in a longer form, never in a shorter. */
-        assert(first.size <= size || fuzz_may_be_compressed(bytes, size));
+        fuzz_check_size(first.size, bytes, size);
         assert(peermessage_parse(strbuf_span(&first), &arena, &again) == 0);
         assert(fuzz_is_same(&m, &again));
         peermessage_format(&again, &second);

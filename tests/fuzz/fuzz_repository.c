@@ -14,15 +14,19 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
-static void read_texts(const char *text)
+static void read_location(const char *text)
 {
     struct target_location location;
-    uint8_t id[REPOSITORY_ID_SIZE];
-    uint32_t seconds = 0;
     if (!target_parse(text, &location)) {
         assert(!strpbrk(text, "\"\\\r\n"));
         assert(location.is_sftp == (location.user.size > 0 && location.server.size > 0));
     }
+}
+
+static void read_texts(const char *text)
+{
+    uint8_t id[REPOSITORY_ID_SIZE];
+    uint32_t seconds = 0;
     assert(!backup_plan_parse_time(text, &seconds) || seconds < 86400);
     assert(repository_catalog_time(text) == 0 || !strchr(text, '/'));
     assert(!repository_parse_id(text, id) || strlen(text) >= 2 * sizeof(id));
@@ -66,10 +70,12 @@ static void read_file(struct span bytes)
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
-    CLEANUP(mem_release) char *text = mem_text(bytes, size);
+    char *text = mem_text(bytes, size);
     struct span name;
     uint64_t file_size = 0;
+    read_location(text);
     read_texts(text);
+    free(text);
     target_sftp_parse_entry(span_of(bytes, size), &name, &file_size);
     assert(span_index(name, ' ') == name.size);
     read_entry(span_of(bytes, size));

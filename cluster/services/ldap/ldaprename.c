@@ -139,9 +139,9 @@ bool ldaprename_note_user(struct ldapsync *s, const Presenced__Admin__V1__EndUse
         address = change_new_address(s, user, entry);
     else if (rival && !change_may_be_relinked(s, user, rival))
         address = change_spare_address(user, "left", &s->run->scratch);
-    if (!address ||
-        (strcmp(address, user->address) == 0 &&
-         (!rivals[0] || strcasecmp(user->name, entry->values[LDAPSCHEMA_USER_ID]) == 0)))
+    if (!address || (strcmp(address, user->address) == 0 &&
+                     (!entry || !rivals[0] ||
+                      strcasecmp(user->name, entry->values[LDAPSCHEMA_USER_ID]) == 0)))
         return false;
     struct ldaprename_change *change = arena_zeroed(&s->arena, sizeof(*change));
     *change =

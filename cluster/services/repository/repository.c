@@ -147,6 +147,7 @@ int repository_list(struct repository *r, const char *path, struct repository_li
         rc = r->target->ops->list(r->target, repository_path(r, path, full), listing_add_name,
                                   &job);
     if (listing->count > 0)
+        /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): the listing was zeroed and refilled */
         qsort(listing->names, listing->count, sizeof(*listing->names), listing_compare);
     return rc == ERR_NOT_FOUND && listing->count == 0 ? 0 : rc;
 }

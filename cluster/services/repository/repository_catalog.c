@@ -50,7 +50,7 @@ static int catalog_read_one(struct repository *r, const char *name,
     if (rc < 0 && rc != ERR_CORRUPT && rc != ERR_FOREIGN)
         return rc;
     Presenced__Admin__V1__BackupSummary *summary = (void *)message;
-    if (rc < 0) {
+    if (rc < 0 || !summary) {
         summary = arena_zeroed(&catalog->arena, sizeof(*summary));
         presenced__admin__v1__backup_summary__init(summary);
         summary->taken_us = repository_catalog_time(name);
