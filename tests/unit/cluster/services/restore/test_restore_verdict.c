@@ -62,7 +62,7 @@ static const struct {
     {"it returns", STATE(PROVISIONAL), NODE(RUNS), LINK(DOWN), .to = STATE(STANDBY)},
     {"it returns to the peer", STATE(PROVISIONAL), NODE(SILENT), LINK(ALIVE),
      .to = STATE(STANDBY)},
-    {"a stranger has its address", STATE(PROVISIONAL), NODE(UNKNOWN), LINK(DOWN),
+    {"another cluster has its address", STATE(PROVISIONAL), NODE(UNKNOWN), LINK(DOWN),
      .to = STATE(PROVISIONAL)},
     {"away for a day", STATE(PROVISIONAL), NODE(SILENT), LINK(DOWN), .to = STATE(FINAL),
      .is_late = true},
