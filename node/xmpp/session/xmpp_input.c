@@ -248,7 +248,8 @@ static void intake_room(struct intake *in)
 
 /* ---- Dispatch ---------------------------------------------------------------------------- */
 
-/* RFC 6120, 8.1.2.1: `from` must be the client's own JID, or else the stream is closed. */
+/* RFC 6120, 8.1.2.1: the session's JID replaces `from`, so a stale resource does no harm.
+ * Another account's JID closes the stream. */
 static bool intake_is_from_us(const struct intake *in)
 {
     struct address from;
@@ -256,8 +257,7 @@ static bool intake_is_from_us(const struct intake *in)
         return true;
     if (address_parse_in(in->stanza.from, in->arena, &from) < 0)
         return false;
-    return span_equal(address_full(&from), span_text(in->xmpp->user)) ||
-           span_equal(address_full(&from), session_info_address(in->xmpp->session));
+    return span_equal(address_bare(&from), span_text(in->xmpp->user));
 }
 
 void xmpp_input_stanza(struct xmpp_session *f, struct arena *arena, struct xml_node *node)

@@ -43,6 +43,9 @@ static const struct intake_case delivered[] = {
     {"own bare address",
      "<message to='" BOB "' from='alice@" IMWORLD_DOMAIN "'><body>b</body></message>",
      "from='alice@" IMWORLD_DOMAIN "/x'", NULL},
+    {"a stale resource",
+     "<message to='" BOB "' from='alice@" IMWORLD_DOMAIN "/z'><body>b</body></message>",
+     "from='alice@" IMWORLD_DOMAIN "/x'", "/z'"},
     {"language of the stream", "<message to='" BOB "'><body>b</body></message>",
      "xml:lang='en'", NULL},
     {"its own language", "<message to='" BOB "' xml:lang='de'><body>b</body></message>",
@@ -159,8 +162,6 @@ static const struct {
     const char *name, *sent, *condition;
 } fatal[] = {
     {"another's name", "<message from='" BOB "' to='" BOB "'><body>b</body></message>",
-     "invalid-from"},
-    {"another resource", "<message from='alice@" IMWORLD_DOMAIN "/z' to='" BOB "'/>",
      "invalid-from"},
     {"no name", "<presence from='@'/>", "invalid-from"},
     {"no stanza", "<letter xmlns='jabber:client'/>", "unsupported-stanza-type"},
