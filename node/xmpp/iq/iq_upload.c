@@ -60,9 +60,8 @@ void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items)
 
 /* ---- Slots ------------------------------------------------------------------------------ */
 
-/* Appends the base URL of uploaded files, without a trailing slash. */
-static void upload_base(const struct upload_config *place,
-                        const struct cluster_settings *settings, struct strbuf *out)
+void iq_upload_base(const struct upload_config *place, const struct cluster_settings *settings,
+                    struct strbuf *out)
 {
     struct span url = span_text(settings->upload_url);
     while (url.size && url.ptr[url.size - 1] == '/')
@@ -125,7 +124,7 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
                                          monoclock_wall_us() / 1000000 + IQ_UPLOAD_SLOT_S,
                                      .size = request->size,
                                      .type = request->type};
-    upload_base(iq->xmpp->uploads, settings, &put);
+    iq_upload_base(iq->xmpp->uploads, settings, &put);
     upload_slot_path(slot.id, request->name, &put);
     strbuf_add_byte(&put, '?');
     upload_slot_query(&slot, key, &put);

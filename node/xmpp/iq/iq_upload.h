@@ -8,6 +8,9 @@
 
 #include "base/util/span.h"
 
+struct cluster_settings;
+struct strbuf;
+struct upload_config;
 struct xml_node;
 struct xmpp_session;
 struct xmpp_iq;
@@ -20,3 +23,7 @@ void iq_upload_handle(struct xmpp_iq *iq);
 
 /* Adds the service to the domain's disco#items. */
 void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items);
+
+/* Appends the base URL of this cluster's files, without a trailing slash. Any thread. */
+void iq_upload_base(const struct upload_config *place, const struct cluster_settings *settings,
+                    struct strbuf *out);
