@@ -8,7 +8,7 @@
 static int push_run_devices(struct cli_command *command)
 {
     static const char *const headers[] = {"RESOURCE", "APP OR SERVICE", "REGISTERED",
-                                          "LAST PUSH"};
+                                          "LAST PUSH", "LAST ERROR"};
     Presenced__Admin__V1__PushDevicesRequest request =
         PRESENCED__ADMIN__V1__PUSH_DEVICES_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
@@ -31,7 +31,8 @@ static int push_run_devices(struct cli_command *command)
         const char *cells[] = {device->resource, device->app[0] ? device->app : device->service,
                                cli_output_time(registered, device->registered_us),
                                device->pushed_us ? cli_output_time(pushed, device->pushed_us)
-                                                 : "never"};
+                                                 : "never",
+                               device->last_error};
         cli_output_row(table, cells);
     }
     cli_output_print(table);

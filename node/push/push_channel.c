@@ -15,7 +15,7 @@
 enum {
     PUSH_CHANNEL_BACKOFF_MIN_MS = 1000,
     PUSH_CHANNEL_BACKOFF_MAX_MS = 5 * 60 * 1000,
-    PUSH_CHANNEL_WAIT_MAX_S = 3600, /* of a Retry-After header */
+    PUSH_CHANNEL_FAILURES_MS = 60 * 1000, /* failures further apart are unrelated */
 };
 
 uint64_t push_channel_next_backoff(uint64_t backoff_ms)
@@ -77,18 +77,37 @@ static void push_channel_back_off(struct push_channel *c, uint32_t wait_s)
         c->blocked_ms = now_ms + asked_ms;
 }
 
-void push_channel_note(struct push_channel *c, const struct push_provider_result *result,
-                       uint64_t sent_ms)
+/* Counts a device's failure. Returns whether the cause appears to be the app's. */
+static bool push_channel_count_failure(struct push_channel *c)
 {
-    if (result->verdict == PUSH_PROVIDER_RENEW_BEARER && sent_ms >= c->bearer_ms)
+    const uint64_t now_ms = im_worker_now_ms(c->worker);
+
+    if (now_ms - c->failed_ms > PUSH_CHANNEL_FAILURES_MS + c->backoff_ms)
+        c->failure_count = 0;
+    c->failed_ms = now_ms;
+    return ++c->failure_count >= PUSH_CHANNEL_FAILURES_MAX;
+}
+
+void push_channel_note(struct push_channel *c, const struct push_provider_result *result,
+                       uint64_t sent_ms, bool was_healthy)
+{
+    const enum push_provider_verdict verdict = result->verdict;
+    bool is_of_app =
+        verdict == PUSH_PROVIDER_RETRY_APP || verdict == PUSH_PROVIDER_RENEW_BEARER;
+
+    if (verdict == PUSH_PROVIDER_RENEW_BEARER && sent_ms >= c->bearer_ms)
         c->expires_ms = 0;
-    if (result->verdict == PUSH_PROVIDER_RETRY_APP ||
-        result->verdict == PUSH_PROVIDER_RENEW_BEARER)
+    c->is_client_stale = c->is_client_stale || is_of_app;
+    if (verdict == PUSH_PROVIDER_RETRY && was_healthy)
+        is_of_app = push_channel_count_failure(c);
+    if (is_of_app)
         push_channel_back_off(c, result->wait_s);
-    else
+    if (verdict <= PUSH_PROVIDER_REFUSED) {
         c->backoff_ms = 0;
-    if (result->verdict != PUSH_PROVIDER_DEAD_TOKEN &&
-        result->verdict != PUSH_PROVIDER_RETRY_DEVICE)
+        c->failure_count = 0;
+    }
+    if (is_of_app || (verdict != PUSH_PROVIDER_DEAD_TOKEN &&
+                      verdict != PUSH_PROVIDER_RETRY_DEVICE && !result->is_over_quota))
         push_channel_report(c, result->error);
 }
 
@@ -114,7 +133,7 @@ static void push_channel_logged_in(const struct webclient_response *response, vo
     if (result.bearer)
         push_channel_keep_bearer(c, result.bearer, (uint64_t)result.valid_s * USED_MS_PER_S);
     else
-        push_channel_note(c, &result, 0);
+        push_channel_note(c, &result, 0, true);
     c->changed(c);
 }
 
@@ -122,7 +141,18 @@ static void push_channel_unblocked(struct wheel_timer *timer, void *arg)
 {
     struct push_channel *c = arg;
     (void)timer;
+    if (c->is_client_stale && c->requests == 0 && !c->is_logging_in) {
+        webclient_free(STEAL(c->client));
+        c->is_client_stale = false;
+    }
     c->changed(c);
+}
+
+static void push_channel_wake_at(struct push_channel *c, uint64_t due_ms)
+{
+    c->timer.expired = push_channel_unblocked;
+    c->timer.arg = c;
+    wheel_set(loop_wheel(c->worker->loop), &c->timer, due_ms);
 }
 
 static void push_channel_log_in(struct push_channel *c,
@@ -150,18 +180,24 @@ const char *push_channel_acquire(struct push_channel *c,
 
     if (c->is_logging_in || c->requests >= PUSH_CHANNEL_REQUESTS_MAX)
         return NULL;
-    if (c->version != app->version)
+    if (c->version != app->version) {
         c->expires_ms = c->blocked_ms = c->backoff_ms = 0;
+        c->is_client_stale = c->client != NULL;
+    }
     c->version = app->version;
+    if (c->is_client_stale) { /* a client cannot be freed inside its callback */
+        push_channel_wake_at(c, c->requests ? now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS : now_ms);
+        return NULL;
+    }
+    if (!c->client) {
+        c->client = webclient_new(c->worker->loop);
+        webclient_limit_connections(c->client, PUSH_CHANNEL_CONNECTIONS_MAX);
+    }
     if (now_ms >= c->blocked_ms && now_ms >= c->expires_ms)
         push_channel_log_in(c, app);
-    if (now_ms < c->blocked_ms) { /* poll every second, in case the app is changed */
-        c->timer.expired = push_channel_unblocked;
-        c->timer.arg = c;
-        wheel_set(loop_wheel(c->worker->loop), &c->timer,
-                  c->blocked_ms < now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS
-                      ? c->blocked_ms
-                      : now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS);
-    }
+    if (now_ms < c->blocked_ms) /* poll every second, in case the app is changed */
+        push_channel_wake_at(c, c->blocked_ms < now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS
+                                    ? c->blocked_ms
+                                    : now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS);
     return now_ms >= c->blocked_ms && now_ms < c->expires_ms ? c->bearer.data : NULL;
 }

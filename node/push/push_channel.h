@@ -2,6 +2,11 @@
 /* One worker's connection to the provider of one app: its bearer token, its back-off and its
  * reported status.
  *
+ * Each app has its own HTTP client, because APNs ties a connection to the team, key and topics
+ * of its first request. The client is replaced when the app changes or its token is refused.
+ *
+ * A failure that may concern one device pauses the app only when several devices fail in a row.
+ *
  * Threads: that worker. */
 #pragma once
 
@@ -12,9 +17,14 @@
 struct im_worker;
 struct push_target;
 
-enum { PUSH_CHANNEL_REQUESTS_MAX = 100 };
+enum {
+    PUSH_CHANNEL_REQUESTS_MAX = 100,
+    PUSH_CHANNEL_CONNECTIONS_MAX = 4,
+    PUSH_CHANNEL_FAILURES_MAX = 3,  /* devices that fail in a row before the app is paused */
+    PUSH_CHANNEL_WAIT_MAX_S = 3600, /* of a Retry-After header */
+};
 
-/* Initialize worker, client and changed; zero the rest. */
+/* Initialize worker, name and changed; zero the rest. */
 struct push_channel {
     struct im_worker *worker;
     struct webclient *client;
@@ -26,17 +36,21 @@ struct push_channel {
     struct strbuf bearer;
     uint64_t bearer_ms, expires_ms;
     uint64_t blocked_ms, backoff_ms;
+    unsigned failure_count; /* devices that have failed since the last success */
+    uint64_t failed_ms;     /* the last of them */
     struct wheel_timer timer;
     bool is_logging_in, is_reporting;
+    bool is_client_stale; /* it is replaced once its requests have ended */
 };
 
 /* The bearer token if a request may be sent now. Otherwise NULL, and changed() follows. */
 const char *push_channel_acquire(struct push_channel *channel,
                                  const Presenced__Admin__V1__PushApp *app);
 
-/* Updates the channel's state from the response to a request that was sent at sent_ms. */
+/* Updates the channel's state from the response to a request that was sent at sent_ms.
+ * was_healthy: the device's own history does not explain a failure. */
 void push_channel_note(struct push_channel *channel, const struct push_provider_result *result,
-                       uint64_t sent_ms);
+                       uint64_t sent_ms, bool was_healthy);
 
 /* The delay after one more failure: from 1 second, doubling up to 5 minutes. */
 uint64_t push_channel_next_backoff(uint64_t backoff_ms);

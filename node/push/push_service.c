@@ -10,21 +10,20 @@
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/push/push_device.h"
 #include "node/im/core/im_worker.h"
-#include "node/im/core/live_session.h"
-#include "node/im/core/user.h"
 #include "node/im/remote/remote_command.h"
-#include "node/peering/peering_item.h"
 #include "node/push/push_channel.h"
+#include "node/push/push_select.h"
 #include "node/xmpp/iq/iq_push.h"
-#include "proto/xmpp/core/xmpp_ns.h"
-#include "replication/read/read.h"
-#include "replication/replica.h"
 
 enum { NOTIFY_TEXT_MAX = 500, NOTIFY_SENDER_MAX = 256 }; /* bytes; payloads may have 4,096 */
 
+/* A device that was notified within this time may have used up its own quota. */
+enum { NOTIFY_BUSY_US = 60 * 1000 * 1000 };
+
 struct notify_entry {
-    uint64_t index, queued_ms;
-    char *sender, *text; /* NULL: not included */
+    struct push_select_notice notice;
+    char *sender;
+    char *text; /* NULL: not included */
 };
 
 /* A device with queued notifications. The first one is being sent, or is next. */
@@ -37,12 +36,13 @@ struct push_target {
     size_t count;
     uint64_t last_index, sent_ms, backoff_ms;
     bool is_apns;
+    bool is_busy;    /* see NOTIFY_BUSY_US */
+    bool is_waiting; /* the timer runs until the first notification is due */
     struct wheel_timer timer;
 };
 
 struct push_service {
     struct im_worker *worker;
-    struct webclient *client;
     struct hashmap targets, channels; /* by the names of registrations and apps */
     struct arena arena;               /* holds the settings */
     const Presenced__Admin__V1__PushSettings *settings;
@@ -112,7 +112,7 @@ static void notify_finish(struct push_target *t, enum push_provider_verdict verd
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct push_service *s = t->service;
     Presenced__Admin__V1__PushDevice *device = notify_device(t, &arena);
-    const uint64_t index = t->entries[0].index;
+    const uint64_t index = t->entries[0].notice.index;
 
     metric_add(verdict == PUSH_PROVIDER_SENT ? s->sent : s->failed, 1);
     notify_drop(t, 0);
@@ -132,28 +132,74 @@ static void notify_finish(struct push_target *t, enum push_provider_verdict verd
     remote_command_propose(s->worker, object_batch_command(&batch), notify_recorded, t);
 }
 
-/* Drops expired and already sent notifications. Returns the registration, or NULL after freeing
- * the target. */
+static bool notify_is_call(const struct notify_entry *entry)
+{
+    return entry->notice.kind == PUSH_CONTENT_CALL;
+}
+
+static bool notify_is_withdrawn(const struct push_target *t, const struct notify_entry *entry)
+{
+    return push_select_is_withdrawn(t->service->worker, im_bare(span_text(t->name)),
+                                    span_text(entry->sender), &entry->notice);
+}
+
+/* Drops expired, withdrawn and already sent notifications. Returns the registration if the
+ * first one is due. Otherwise returns NULL, after setting the timer or freeing the target. */
 static Presenced__Admin__V1__PushDevice *notify_prepare(struct push_target *t,
                                                         struct arena *arena)
 {
     struct push_service *s = t->service;
+    const uint64_t now_ms = im_worker_now_ms(s->worker);
     Presenced__Admin__V1__PushDevice *device = notify_is_on(s) ? notify_device(t, arena) : NULL;
 
-    while (device && t->count) {
-        const bool is_expired =
-            im_worker_now_ms(s->worker) - t->entries[0].queued_ms > PUSH_SERVICE_EXPIRY_MS;
-        if (!is_expired && t->entries[0].index > device->pushed_index)
+    for (; device && t->count; notify_drop(t, 0)) {
+        const struct notify_entry *entry = &t->entries[0];
+        if (entry->notice.index <= device->pushed_index || notify_is_withdrawn(t, entry))
+            continue;
+        if (now_ms < entry->notice.due_ms) {
+            t->is_waiting = true;
+            wheel_set(loop_wheel(s->worker->loop), &t->timer, entry->notice.due_ms);
+            return NULL;
+        }
+        if (now_ms - entry->notice.due_ms <=
+            (notify_is_call(entry) ? PUSH_SERVICE_CALL_TTL_S * 1000 : PUSH_SERVICE_EXPIRY_MS))
             return device;
-        metric_add(s->failed, is_expired);
-        notify_drop(t, 0);
+        metric_add(s->failed, 1);
     }
     (void)hashmap_remove(&s->targets, span_text(t->name));
     notify_free_target(t);
     return NULL;
 }
 
+/* NULL: not included. */
+static const char *notify_sender(const struct push_service *s, const struct notify_entry *entry,
+                                 struct arena *arena)
+{
+    return s->settings->include_sender
+               ? arena_text(arena, utf8_cut(span_text(entry->sender), NOTIFY_SENDER_MAX))
+               : NULL;
+}
+
+static const char *notify_alert(const struct push_service *s, const struct notify_entry *entry)
+{
+    return notify_is_call(entry) ? s->settings->call_text : s->settings->alert_text;
+}
+
 /* ---- APNs and FCM ----------------------------------------------------------------------- */
+
+/* Returns the device's own delay before a retry. The channel may add that of the app. */
+static uint64_t notify_back_off(struct push_target *t,
+                                const struct push_provider_result *result)
+{
+    const uint64_t asked_ms =
+        (result->wait_s < PUSH_CHANNEL_WAIT_MAX_S ? result->wait_s : PUSH_CHANNEL_WAIT_MAX_S) *
+        1000ULL;
+
+    if (result->verdict != PUSH_PROVIDER_RETRY && result->verdict != PUSH_PROVIDER_RETRY_DEVICE)
+        return 0;
+    t->backoff_ms = push_channel_next_backoff(t->backoff_ms);
+    return asked_ms > t->backoff_ms ? asked_ms : t->backoff_ms;
+}
 
 static void notify_responded(const struct webclient_response *response, void *arg)
 {
@@ -167,16 +213,14 @@ static void notify_responded(const struct webclient_response *response, void *ar
         return;
     const struct push_provider_result result =
         push_provider_read_response(t->is_apns, response, &arena);
-    push_channel_note(channel, &result, t->sent_ms);
+    push_channel_note(channel, &result, t->sent_ms,
+                      t->backoff_ms == 0 && !(result.is_over_quota && t->is_busy));
     if (result.verdict <= PUSH_PROVIDER_REFUSED) {
         notify_finish(t, result.verdict);
     } else {
         metric_add(s->retried, 1);
-        t->backoff_ms = result.verdict == PUSH_PROVIDER_RETRY_DEVICE
-                            ? push_channel_next_backoff(t->backoff_ms)
-                            : 0;
         wheel_set(loop_wheel(s->worker->loop), &t->timer,
-                  im_worker_now_ms(s->worker) + t->backoff_ms);
+                  im_worker_now_ms(s->worker) + notify_back_off(t, &result));
     }
     channel->changed(channel);
 }
@@ -193,18 +237,23 @@ static void notify_request(struct push_target *t, const Presenced__Admin__V1__Pu
         notify_finish(t, PUSH_PROVIDER_DEAD_TOKEN);
         return;
     }
-    const struct push_provider_message message = {.token = device->token,
-                                                  .index = t->entries[0].index,
-                                                  .sender = t->entries[0].sender,
-                                                  .text = t->entries[0].text,
-                                                  .alert_text = s->settings->alert_text,
-                                                  .now_s = wallclock_us() / 1000000};
+    const struct notify_entry *entry = &t->entries[0];
+    const struct push_provider_message message = {
+        .token = device->token,
+        .index = entry->notice.index,
+        .type = push_content_name(entry->notice.kind),
+        .sender = notify_sender(s, entry, arena),
+        .text = entry->text,
+        .alert_text = notify_alert(s, entry),
+        .ttl_s = notify_is_call(entry) ? PUSH_SERVICE_CALL_TTL_S : PUSH_SERVICE_TTL_S,
+        .now_s = wallclock_us() / 1000000};
     const struct webclient_request request =
         push_provider_request(app, bearer, &message, arena);
     t->is_apns = push_provider_is_apns(app);
+    t->is_busy = device->pushed_us + NOTIFY_BUSY_US > wallclock_us();
     t->sent_ms = im_worker_now_ms(s->worker);
     t->channel->requests++;
-    webclient_send(s->client, &request, notify_responded, t);
+    webclient_send(t->channel->client, &request, notify_responded, t);
 }
 
 static void notify_run_channel(struct push_channel *c)
@@ -228,12 +277,9 @@ static struct push_channel *notify_channel(struct push_service *s, const char *a
 {
     struct push_channel *c = hashmap_find(&s->channels, span_text(app));
 
-    if (!s->client)
-        s->client = webclient_new(s->worker->loop);
     if (!c) {
         c = mem_zeroed(1, sizeof(*c));
-        *c = (struct push_channel){
-            .worker = s->worker, .client = s->client, .changed = notify_run_channel};
+        *c = (struct push_channel){.worker = s->worker, .changed = notify_run_channel};
         strbuf_add_text(&c->name, app);
         (void)hashmap_set(&s->channels, span_text(app), c);
     }
@@ -256,8 +302,8 @@ static void notify_advance(struct push_target *t)
         notify_run_channel(c);
     } else if (device && push_device_permits(s->settings, span_text(device->service))) {
         const struct notify_entry *entry = &t->entries[0];
-        iq_push_publish(s->worker, device, entry->sender,
-                        entry->text ? entry->text : s->settings->alert_text);
+        iq_push_publish(s->worker, device, notify_sender(s, entry, &arena),
+                        entry->text ? entry->text : notify_alert(s, entry));
         notify_finish(t, PUSH_PROVIDER_SENT);
     } else if (device) {
         notify_finish(t, PUSH_PROVIDER_REFUSED);
@@ -266,94 +312,66 @@ static void notify_advance(struct push_target *t)
 
 static void notify_due(struct wheel_timer *timer, void *arg)
 {
+    struct push_target *t = arg;
     (void)timer;
-    notify_advance(arg);
+    t->is_waiting = false;
+    notify_advance(t);
 }
 
-static char *notify_copy(bool is_included, struct span text, size_t max)
+/* Makes room for a notification. A busy room takes one place, so that it displaces no chat. The
+ * first notification stays, because it may be in flight. */
+static void notify_make_room(struct push_target *t, enum push_content_kind kind)
 {
-    const struct span cut = utf8_cut(text, max);
-    return is_included && text.size ? mem_text(cut.ptr, cut.size) : NULL;
+    for (size_t at = 1; kind == PUSH_CONTENT_ROOM && at < t->count; at++)
+        if (t->entries[at].notice.kind == PUSH_CONTENT_ROOM)
+            notify_drop(t, at);
+    if (t->count < PUSH_SERVICE_WAITING_MAX)
+        return;
+    metric_add(t->service->failed, !t->is_waiting && !notify_is_withdrawn(t, &t->entries[1]));
+    notify_drop(t, 1);
 }
 
-static void notify_queue(struct push_service *s, const char *name, uint64_t index,
+static void notify_queue(void *arg, const char *name, const struct push_select_notice *notice,
                          struct span sender, struct span text)
 {
+    struct push_service *s = arg;
     struct push_target *t = hashmap_find(&s->targets, span_text(name));
-    const bool is_new = !t;
+    const struct span shown = utf8_cut(text, NOTIFY_TEXT_MAX);
 
-    if (is_new && hashmap_count(&s->targets) >= PUSH_SERVICE_TARGETS_MAX) {
+    if (!t && hashmap_count(&s->targets) >= PUSH_SERVICE_TARGETS_MAX) {
         metric_add(s->failed, 1);
         return;
     }
-    if (is_new) {
+    if (!t) {
         t = mem_zeroed(1, sizeof(*t));
         t->service = s;
         t->name = mem_text(name, strlen(name));
         t->timer = (struct wheel_timer){.expired = notify_due, .arg = t};
+        t->is_waiting = true;
         (void)hashmap_set(&s->targets, span_text(name), t);
     }
-    if (index <= t->last_index)
+    if (notice->index <= t->last_index)
         return;
-    if (t->count == PUSH_SERVICE_WAITING_MAX) {
-        metric_add(s->failed, 1);
-        notify_drop(t, 1);
-    }
-    t->last_index = index;
+    notify_make_room(t, notice->kind);
+    t->last_index = notice->index;
     t->entries[t->count++] = (struct notify_entry){
-        .index = index,
-        .queued_ms = im_worker_now_ms(s->worker),
-        .sender = notify_copy(s->settings->include_sender, sender, NOTIFY_SENDER_MAX),
-        .text = notify_copy(s->settings->include_text, text, NOTIFY_TEXT_MAX)};
-    if (is_new) /* defer: this runs inside the change feed */
-        wheel_set(loop_wheel(s->worker->loop), &t->timer, im_worker_now_ms(s->worker));
+        .notice = *notice,
+        .sender = mem_text(sender.ptr, sender.size),
+        .text =
+            s->settings->include_text && shown.size ? mem_text(shown.ptr, shown.size) : NULL};
+    for (size_t at = 0; at < t->count; at++) /* a call does not wait behind a message */
+        if (t->entries[at].notice.due_ms > notice->due_ms)
+            t->entries[at].notice.due_ms = notice->due_ms;
+    if (t->is_waiting) /* also if it is due: this runs inside the change feed */
+        wheel_set(loop_wheel(s->worker->loop), &t->timer, t->entries[0].notice.due_ms);
 }
 
-/* Returns false for a message without anything to read, such as a receipt. */
-static bool notify_read_text(const Store__MessageRow *message, struct arena *arena,
-                             struct span *ret_text)
+static void notify_event(void *arg, const struct push_trigger_event *event)
 {
-    const struct xml_node *content = peering_item_parse(message->body, arena);
-    const struct xml_node *body =
-        content ? xml_node_child(content, "body", XMPP_NS_CLIENT) : NULL;
-    const bool is_encrypted = content && xml_node_child(content, "encrypted", NULL);
-
-    *ret_text = body && !is_encrypted ? xml_node_text(body, arena) : SPAN_NONE;
-    return body || is_encrypted;
-}
-
-static bool notify_is_connected(struct im_worker *w, struct span user, const char *resource)
-{
-    const struct user *u = user_find(w, user);
-    const struct live_session *l = u ? user_live(u, span_text(resource)) : NULL;
-    return l && l->has_client;
-}
-
-static void notify_message(void *arg, struct span user, uint64_t index, bool is_unacknowledged)
-{
-    CLEANUP(arena_done) struct arena arena = {0};
     struct push_service *s = arg;
-    Store__MessageRow *message = NULL;
-    Store__UserRow *account = NULL;
-    struct span text;
 
-    if (!notify_is_on(s))
-        return;
-    const struct push_device_list list = push_device_list(notify_view(s), user, &arena);
-    if (list.count && read_message(notify_view(s), index, &message) == 1 &&
-        read_user(notify_view(s), user, &account) == 1 && !account->is_disabled &&
-        !account->is_im_disabled && !span_equal(im_bare(span_text(message->from)), user) &&
-        notify_read_text(message, &arena, &text)) {
-        for (size_t i = 0; i < list.count; i++) {
-            const Presenced__Admin__V1__PushDevice *device = list.devices[i];
-            if (index > device->pushed_index &&
-                device->user_created_us == account->created_us &&
-                (is_unacknowledged || !notify_is_connected(s->worker, user, device->resource)))
-                notify_queue(s, device->name, index, im_bare(span_text(message->from)), text);
-        }
-    }
-    store__message_row__free_unpacked(message, NULL);
-    store__user_row__free_unpacked(account, NULL);
+    if (notify_is_on(s))
+        push_select_devices(s->worker, s->settings, event, notify_queue, s);
 }
 
 /* ---- The service ------------------------------------------------------------------------ */
@@ -370,7 +388,7 @@ struct push_service *push_service_open(struct im *im, unsigned worker_index)
     s->retried = metric_counter("push_notifications_total", help, "outcome", "retried");
     s->removed = metric_counter("push_registrations_removed_total",
                                 "Push registrations that their provider called invalid.");
-    push_trigger_attach(&w->unreached, notify_message, s);
+    push_trigger_attach(&w->unreached, notify_event, s);
     return s;
 }
 
@@ -381,11 +399,13 @@ void push_service_close(struct push_service *s)
 
     s->is_closed = true;
     push_trigger_attach(&s->worker->unreached, NULL, NULL);
-    webclient_free(STEAL(s->client));
     for (size_t at = 0; hashmap_next(&s->targets, &at, NULL, &value);)
         wheel_cancel(wheel, &((struct push_target *)value)->timer);
-    for (size_t at = 0; hashmap_next(&s->channels, &at, NULL, &value);)
-        wheel_cancel(wheel, &((struct push_channel *)value)->timer);
+    for (size_t at = 0; hashmap_next(&s->channels, &at, NULL, &value);) {
+        struct push_channel *c = value;
+        webclient_free(STEAL(c->client));
+        wheel_cancel(wheel, &c->timer);
+    }
 }
 
 void push_service_free(struct push_service *s)

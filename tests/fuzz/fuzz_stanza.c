@@ -11,6 +11,7 @@
 #include "proto/xmpp/im/csi.h"
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/im/presence_stanza.h"
+#include "proto/xmpp/im/push_content.h"
 #include "proto/xmpp/im/roster_stanza.h"
 #include "proto/xmpp/stream/sm_stanza.h"
 
@@ -73,6 +74,8 @@ static void check_stanza(struct arena *arena, struct xml_node *n)
         message_class_of(&s, &class);
         assert(!class.is_carbon_received || class.is_carbon_sent);
         assert(!class.is_private || !class.is_carbon_sent);
+        (void)push_content_name(push_content_of(s.node, arena).kind);
+        (void)push_content_mentions(s.node, SPAN("a@b"), SPAN("a"), arena);
         break;
     case STANZA_PRESENCE:
         (void)presence_stanza_parse(&s, arena, &presence);

@@ -13,16 +13,19 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from jwcrypto import jwk
-from occupant import form
+from occupant import MUC, administrate, create, entered, form, hear, say, told
 from people import chat, condition
 from provisioning import ctl_json, findings
-from push_providers import KEY_ID, TEAM, TOPIC, Providers, fcm_error
+from push_providers import FCM_PER_MINUTE, KEY_ID, TEAM, TOPIC, Providers, fcm_error
 from server import DOMAIN, PASSWORD, Cluster
+from sip_site import metric
 from wire import Wire, show, signed_in
 
 PUSH, SERVICE, LIMIT_S = "urn:xmpp:push:0", f"push.{DOMAIN}", 60
 ERRORS = "urn:ietf:params:xml:ns:xmpp-stanzas"
 COMPONENTS = "listeners:\n  component:\n    address: {}\n"
+CALL = "<propose xmlns='urn:xmpp:jingle-message:0' id='1'/><store xmlns='urn:xmpp:hints'/>"
+RETRIED = 'push_notifications_total{outcome="retried"}'
 SECRET = "a secret of the service"
 clusters = []
 
@@ -33,8 +36,8 @@ def add_app(node, name, key, *options, may_fail=False):
     return node.ctl(*arguments, may_fail=may_fail)
 
 
-def apns_options(node, providers):
-    ids = ("--key-id", KEY_ID, "--team-id", TEAM, "--topic", TOPIC)
+def apns_options(node, providers, team=TEAM, key_id=KEY_ID):
+    ids = ("--key-id", key_id, "--team-id", team, "--topic", TOPIC)
     return "--type", "apns", *ids, *provider_options(node, providers)
 
 
@@ -94,6 +97,14 @@ class Phone:
         wait_for(f"{count} pushes", lambda: len(accepted.get(self.token, [])) >= count, LIMIT_S)
         return accepted[self.token]
 
+    def types(self, count):
+        return [push["type"] for push in self.pushes(count)]
+
+    def acknowledge(self):
+        """Confirms all that has arrived."""
+        self.wire.send(f"<a xmlns='urn:xmpp:sm:3' h='{self.wire.received}'/>")
+        self.wire.ask("<ping xmlns='urn:xmpp:ping'/>")
+
 
 def write(phone, text="secret words"):
     signed_in(phone.node, "sender").message(phone.bare, text)
@@ -149,6 +160,155 @@ def each_message_is_pushed_once_without_its_text():
         expect([p["stanza_id"] for p in pushes] == ids(phone), pushes)
         expect("secret" not in str(pushes) and "sender" not in str(pushes), pushes)
         expect(phone.token not in str(phone.devices()), phone.devices())
+
+
+@case
+def calls_invitations_and_requests_wake_a_device():
+    phone = Phone(app="android")
+    phone.wire.cut()
+    sender = signed_in(phone.node, "sender")
+    room = create(sender)
+    chat(sender, phone.bare, CALL)
+    phone.pushes(1)
+    expect(world()[1].ttls[phone.token] == 60, world()[1].ttls)
+    chat(sender, phone.bare, CALL.replace("propose", "retract"))
+    chat(sender, phone.bare, f"<x xmlns='jabber:x:conference' jid='{room}'/>")
+    sender.send(
+        f"<message to='{room}'><x xmlns='{MUC}#user'><invite to='{phone.bare}'/></x></message>"
+    )
+    phone.pushes(3)
+    chat(sender, phone.bare, "<openpgp xmlns='urn:xmpp:openpgp:0'>AA==</openpgp>")
+    sender.send(f"<presence type='subscribe' to='{phone.bare}'/>")
+    types = phone.types(5)
+    expect(types == ["call", "invitation", "invitation", "message", "request"], types)
+
+
+@case
+def each_device_is_decided_alone():
+    """The desktop acknowledges everything, and the phone only the first message."""
+    phone = Phone(app="ios")
+    desktop, sender = signed_in(phone.node, phone.name, "desk"), signed_in(phone.node, "sender")
+    desktop.enable()
+    sender.message(phone.bare, "for both")
+    phone.wire.wait_message("for both")
+    phone.acknowledge()
+    sender.message(desktop.jid, "for the desktop")
+    sender.message(phone.bare, "unread on the phone")
+    desktop.wait_message("unread on the phone")
+    desktop.send(f"<a xmlns='urn:xmpp:sm:3' h='{desktop.received}'/>")
+    expect([p["stanza_id"] for p in phone.pushes(1)] == ids(phone)[2:], phone.pushes(1))
+    phone.node.ctl("setting", "set", "inbox.unreached_after", "10m")
+    try:
+        chat(sender, phone.bare, CALL)
+        expect(phone.pushes(2)[1]["aps"]["alert"] == {"body": "Incoming call"}, phone.pushes(2))
+    finally:
+        phone.node.ctl("setting", "set", "inbox.unreached_after", "1s")
+
+
+@case
+def rooms_wake_a_device_also_after_its_session():
+    phone = Phone(app="ios")
+    owner = signed_in(phone.node, "sender")
+    before, after, left, banned = (create(owner) for _ in range(4))
+    entered(phone.wire, before, "Pat")
+    phone.node.ctl("push", "forget", phone.name)
+    expect(enable(phone.wire, phone.token, app="ios") == "iq result")
+    for room in (after, left, banned):
+        entered(phone.wire, room, "Pat")
+    say(phone.wire, after, "my own")
+    phone.wire.send(f"<presence type='unavailable' to='{left}/Pat'/>")
+    told(phone.wire, left, "Pat", "unavailable")
+    say(owner, before, "unread")
+    phone.pushes(1)
+    chat(owner, f"{after}/Pat", "<body>in private</body>")
+    expect(phone.types(2) == ["room", "message"], phone.types(2))
+    phone.wire.leave()
+    told(owner, banned, "Pat", "unavailable")
+    administrate(owner, banned, f"affiliation='outcast' jid='{phone.bare}'")
+    for room in (left, banned):
+        say(owner, room, "Pat is not here")
+    say(owner, after, "for a sleeping member")
+    phone.pushes(3)
+    phone.node.ctl("push", "update", "--rooms", "mentions", "--include-sender", "true")
+    try:
+        say(owner, before, "Patience")
+        say(owner, before, "pat, wake up")
+        expect(phone.types(4)[2:] == ["room", "mention"], phone.types(4))
+        expect(phone.pushes(4)[3]["aps"]["alert"]["title"] == f"{before}/Owner")
+    finally:
+        phone.node.ctl("push", "update", "--rooms", "all", "--include-sender", "false")
+    wire = signed_in(phone.node, phone.name, "phone")  # it joins no room this time
+    expect(enable(wire, phone.token, app="ios") == "iq result")
+    wire.leave()
+    say(owner, before, "Pat has gone")
+    hear(owner, before, "Pat has gone")
+    chat(owner, phone.bare, CALL)
+    expect(phone.types(5)[4:] == ["call"], phone.types(5))
+
+
+@case
+def one_device_in_trouble_delays_no_other():
+    providers = world()[1]
+    busy, broken, other = (Phone(app="android") for _ in range(3))
+    for phone in (busy, broken, other):
+        phone.wire.leave()
+    sender = signed_in(busy.node, "sender")
+    sender.message(busy.bare, "first")
+    busy.pushes(1)
+    providers.attempts[busy.token] *= FCM_PER_MINUTE
+    providers.scripts[broken.token] = [(503, None, {"retry-after": "600"})]
+    for phone in (busy, broken):
+        sender.message(phone.bare, "refused")
+    wait_for("attempts", lambda: len(providers.attempts[busy.token]) > FCM_PER_MINUTE, LIMIT_S)
+    wait_for("attempts", lambda: not providers.scripts[broken.token], LIMIT_S)
+    for phone in (busy, broken):  # the same user, and so the same worker
+        wire = signed_in(phone.node, phone.name, "tablet")
+        phone.token = uuid.uuid4().hex
+        expect(enable(wire, phone.token, app="android") == "iq result")
+        wire.leave()
+    for phone in (busy, broken, other):
+        sender.message(phone.bare, "accepted")
+        wait_for("push", lambda phone=phone: phone.token in providers.accepted, 30)
+
+
+@case
+def an_app_pauses_when_several_devices_fail():
+    providers, phone = world()[1], Phone(app="ios")
+    failing = [phone.token, uuid.uuid4().hex, uuid.uuid4().hex]
+    for token in failing:
+        expect(enable(phone.wire, token, app="ios") == "iq result")
+        providers.scripts[token] = [(503, {"reason": "ServiceUnavailable"}, {})]
+    sender, retried = signed_in(phone.node, "sender"), metric(phone.node, RETRIED)
+    chat(sender, phone.bare, CALL)
+    wait_for("failures", lambda: metric(phone.node, RETRIED) >= retried + 3, LIMIT_S)
+    phone.token = uuid.uuid4().hex
+    expect(enable(phone.wire, phone.token, app="ios") == "iq result")
+    chat(sender, phone.bare, CALL)
+    phone.pushes(1)
+    failed = max(providers.attempts[token][0] for token in failing)
+    expect(providers.attempts[phone.token][0] - failed >= 0.9, providers.attempts[phone.token])
+
+
+@case
+def each_apns_key_has_its_own_connection():
+    node, providers = world()
+    key = providers.add_apns_key("OTHERTEAM1", "OTHERKEY01")
+    add_app(node, "other", key, *apns_options(node, providers, "OTHERTEAM1", "OTHERKEY01"))
+    phone, tokens = Phone(app="ios"), [uuid.uuid4().hex for _ in range(9)]
+    for token in tokens:
+        expect(enable(phone.wire, token, app="other") == "iq result")
+    phone.wire.leave()
+    for count in (1, 2):
+        connections = providers.connections
+        write(phone)
+        for token in tokens:
+            phone.token = token
+            phone.pushes(count)
+        expect(providers.connections - connections <= 5, providers.connections - connections)
+        (node.folder / "key").write_text(providers.add_apns_key("OTHERTEAM1", f"NEWKEY000{count}"))
+        change = ("--key-file", node.folder / "key", "--key-id", f"NEWKEY000{count}")
+        node.ctl("push-app", "update", "other", *change)
+    expect(not providers.violations, providers.violations)
 
 
 @case
@@ -241,10 +401,12 @@ class Service(Wire):
         self.send(f"<iq type='get' id='up' from='{SERVICE}' to='{DOMAIN}'>{ping}</iq>")
         self.next()
 
-    def refuse(self, request, kind, name):
+    def reply(self, request, kind, name):
+        """An error of that type and condition, or without a name a result."""
+        error = f"<error type='{kind}'><{name} xmlns='{ERRORS}'/></error>" if name else ""
         self.send(
-            f"<iq type='error' id='{request.get('id')}' from='{SERVICE}' to='{DOMAIN}'>"
-            f"<error type='{kind}'><{name} xmlns='{ERRORS}'/></error></iq>"
+            f"<iq type='{'error' if name else 'result'}' id='{request.get('id')}' "
+            f"from='{SERVICE}' to='{DOMAIN}'>{error}</iq>"
         )
 
 
@@ -253,13 +415,21 @@ def a_push_service_gets_a_summary_and_can_end_the_registration():
     node = world()[0]
     service, phone = Service(node), Phone(service=SERVICE, secret="a &amp; b")
     phone.wire.leave()
-    for kind, name in (("wait", "resource-constraint"), ("cancel", "item-not-found")):
+    for kind, name, shown in (
+        ("wait", "resource-constraint", None),
+        ("cancel", "bad-request", "bad-request"),
+        ("cancel", "policy-violation", "bad-request"),
+        ("result", None, ""),
+        ("cancel", "item-not-found", None),
+    ):
         write(phone)
         request = service.next(LIMIT_S)
         text = show(request)
         expect(request.get("from") == DOMAIN and f'node="{phone.token}"' in text, text)
         expect("a &amp; b" in text and "secret words" not in text and phone.name not in text, text)
-        service.refuse(request, kind, name)
+        service.reply(request, kind, name)
+        if shown is not None:
+            wait_for("error", lambda s=shown: phone.devices()[0].get("lastError", "") == s, LIMIT_S)
     wait_for("removal", lambda: not phone.devices(), LIMIT_S)
     node.ctl("push", "update", "--service", "push.other.test")
     expect(enable(signed_in(node, "sender"), "n", SERVICE) == "not-allowed")

@@ -14,11 +14,15 @@ import uuid
 import h2.config
 import h2.connection
 import h2.events
+import h2.settings
 from jwcrypto import jwk, jws
 from server import free_address, make_certificate
 
 TEAM, KEY_ID, TOPIC, PROJECT = "TEAM123456", "KEY1234567", "test.im.app", "im-test"
 PAYLOAD_MAX = 4096
+FCM_PER_MINUTE = 240  # for one device
+APNS_TOKEN_MIN_S = 20 * 60  # between two provider tokens on one connection
+STREAMS = h2.settings.SettingCodes.MAX_CONCURRENT_STREAMS
 
 
 def verified(token, key, algorithm):
@@ -36,10 +40,37 @@ def fcm_error(status, code):
     return status, {"error": {"code": status, "details": [detail]}}, {}
 
 
+class Connection:
+    """APNs allows one stream until the first valid request, which ties the connection to its
+    team and key."""
+
+    def __init__(self):
+        config = h2.config.H2Configuration(client_side=False, header_encoding="utf-8")
+        self.h2, self.requests = h2.connection.H2Connection(config), {}
+        self.signer = self.bearer = self.bearer_time = None
+        self.h2.initiate_connection()
+        self.h2.update_settings({STREAMS: 1})
+
+    def allow_streams(self):
+        if self.h2.local_settings.max_concurrent_streams != 1000:
+            self.h2.update_settings({STREAMS: 1000})
+
+    def take_bearer(self, signer, bearer):
+        """The status and reason with which APNs refuses a valid token here, or None."""
+        if self.signer not in (None, signer):
+            return 403, "UnrelatedKeyIdInToken"
+        if bearer != self.bearer:
+            if self.bearer and time.monotonic() - self.bearer_time < APNS_TOKEN_MIN_S:
+                return 429, "TooManyProviderTokenUpdates"
+            self.signer, self.bearer, self.bearer_time = signer, bearer, time.monotonic()
+        return None
+
+
 class Providers:
     """.accepted and .attempts map a device token to its payloads and to the times of its requests.
 
-    .scripts maps one to the answers for its next requests: (status, body, headers)."""
+    .scripts maps one to the answers for its next requests: (status, body, headers).
+    .apns_keys maps (team, key ID) to a signing key. .connections counts the connections."""
 
     def __init__(self, pki):
         address = free_address()
@@ -51,12 +82,19 @@ class Providers:
         self.url = f"https://{address}:{self.listener.getsockname()[1]}"
         self.apns_key = jwk.JWK.generate(kty="EC", crv="P-256")
         self.fcm_key = jwk.JWK.generate(kty="RSA", size=2048)
+        self.apns_keys, self.connections = {(TEAM, KEY_ID): self.apns_key}, 0
+        self.ttls = {}
         self.accepted, self.attempts, self.scripts = {}, {}, {}
         self.access_tokens, self.violations = set(), []
         threading.Thread(target=self.accept, daemon=True).start()
 
     def apns_key_file(self):
         return self.apns_key.export_to_pem(private_key=True, password=None).decode()
+
+    def add_apns_key(self, team, key_id):
+        """Returns the new key's file."""
+        key = self.apns_keys[team, key_id] = jwk.JWK.generate(kty="EC", crv="P-256")
+        return key.export_to_pem(private_key=True, password=None).decode()
 
     def fcm_key_file(self):
         account = {
@@ -73,33 +111,37 @@ class Providers:
         with contextlib.suppress(OSError):
             while True:
                 client, _ = self.listener.accept()
+                self.connections += 1
                 threading.Thread(target=self.serve, args=(client,), daemon=True).start()
 
     def serve(self, client):
-        config = h2.config.H2Configuration(client_side=False, header_encoding="utf-8")
-        connection, requests = h2.connection.H2Connection(config), {}
+        connection = Connection()
         with contextlib.suppress(OSError), self.context.wrap_socket(client, True) as tls:
-            connection.initiate_connection()
-            tls.sendall(connection.data_to_send())
+            tls.sendall(connection.h2.data_to_send())
             while data := tls.recv(65536):
-                for event in connection.receive_data(data):
-                    self.take(connection, requests, event)
-                tls.sendall(connection.data_to_send())
+                for event in connection.h2.receive_data(data):
+                    self.take(connection, event)
+                tls.sendall(connection.h2.data_to_send())
 
-    def take(self, connection, requests, event):
+    def take(self, connection, event):
+        requests, framing = connection.requests, connection.h2
         if isinstance(event, h2.events.RequestReceived):
             requests[event.stream_id] = dict(event.headers), bytearray()
         elif isinstance(event, h2.events.DataReceived):
             requests[event.stream_id][1].extend(event.data)
-            connection.acknowledge_received_data(event.flow_controlled_length, event.stream_id)
+            framing.acknowledge_received_data(event.flow_controlled_length, event.stream_id)
         elif isinstance(event, h2.events.StreamEnded):
             headers, body = requests.pop(event.stream_id)
-            path = headers[":path"]
-            handle = self.token if path == "/token" else self.fcm if "/v1/" in path else self.apns
-            status, answer, extra = handle(headers, bytes(body))
-            connection.send_headers(event.stream_id, [(":status", str(status)), *extra.items()])
+            if headers[":path"].startswith("/3/"):
+                status, answer, extra = self.apns(connection, headers, bytes(body))
+            else:
+                handle = self.token if headers[":path"] == "/token" else self.fcm
+                status, answer, extra = handle(headers, bytes(body))
+            if status != 403:
+                connection.allow_streams()
+            framing.send_headers(event.stream_id, [(":status", str(status)), *extra.items()])
             text = json.dumps(answer).encode() if answer else b""
-            connection.send_data(event.stream_id, text, end_stream=True)
+            framing.send_data(event.stream_id, text, end_stream=True)
 
     def deliver(self, token, payload, answer):
         self.attempts.setdefault(token, []).append(time.monotonic())
@@ -108,11 +150,17 @@ class Providers:
         self.accepted.setdefault(token, []).append(payload)
         return 200, answer, {}
 
-    def apns(self, headers, body):
+    def apns(self, connection, headers, body):
         scheme, _, bearer = headers.get("authorization", "").partition(" ")
-        header, claims = verified(bearer, self.apns_key, "ES256") or ({}, {})
-        if scheme.lower() != "bearer" or (header.get("kid"), claims.get("iss")) != (KEY_ID, TEAM):
+        for signer, key in list(self.apns_keys.items()):
+            header, claims = verified(bearer, key, "ES256") or ({}, {})
+            if scheme.lower() == "bearer" and (claims.get("iss"), header.get("kid")) == signer:
+                break
+        else:
             return 403, {"reason": "InvalidProviderToken"}, {}
+        if refusal := connection.take_bearer(signer, bearer):
+            self.violations.append(refusal[1])
+            return refusal[0], {"reason": refusal[1]}, {}
         path = re.fullmatch("/3/device/([0-9a-f]+)", headers[":path"])
         for is_broken, status, reason in (
             (abs(time.time() - claims["iat"]) > 3600, 403, "ExpiredProviderToken"),
@@ -128,6 +176,7 @@ class Providers:
             if is_broken:
                 self.violations.append(reason)
                 return status, {"reason": reason}, {}
+        self.ttls[path[1]] = int(headers.get("apns-expiration", "0")) - time.time()
         return self.deliver(path[1], json.loads(body), None)
 
     def token(self, headers, body):
@@ -158,4 +207,9 @@ class Providers:
         ):
             self.violations.append(message)
             return fcm_error(400, "INVALID_ARGUMENT")
-        return self.deliver(message["token"], data, {"name": f"projects/{PROJECT}/messages/1"})
+        token, minute_ago = message["token"], time.monotonic() - 60
+        if sum(at > minute_ago for at in self.attempts.get(token, [])) >= FCM_PER_MINUTE:
+            self.attempts[token].append(time.monotonic())
+            return fcm_error(429, "QUOTA_EXCEEDED")
+        self.ttls[token] = int(message["android"]["ttl"][:-1])
+        return self.deliver(token, data, {"name": f"projects/{PROJECT}/messages/1"})

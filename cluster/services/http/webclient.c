@@ -300,6 +300,11 @@ struct webclient *webclient_new(struct loop *loop)
     return client;
 }
 
+void webclient_limit_connections(struct webclient *client, unsigned count)
+{
+    (void)curl_multi_setopt(client->multi, CURLMOPT_MAX_HOST_CONNECTIONS, (long)count);
+}
+
 void webclient_free(struct webclient *client)
 {
     if (!client)

@@ -60,6 +60,9 @@ typedef void (*webclient_done_fn)(const struct webclient_response *response, voi
 
 struct webclient *webclient_new(struct loop *loop);
 
+/* Limits the connections to each host. Further requests wait for one of them. */
+void webclient_limit_connections(struct webclient *client, unsigned count);
+
 /* Ends open requests with WEBCLIENT_CANCELLED; their callbacks must not send new ones. Not from
  * inside a callback. The loop has to run once more to close sockets. NULL is allowed. */
 void webclient_free(struct webclient *client);

@@ -16,6 +16,8 @@
 _Static_assert((int)KINDS_PUSH_DEVICE == (int)READ_OBJECT_PUSH_DEVICE,
                "the applier knows the kind");
 
+#define REGISTRATION_DAY_US UINT64_C(86400000000)
+
 enum { REGISTRATION_HASH_SIZE = 12 };
 
 const Presenced__Admin__V1__PushSettings *push_device_settings(const struct statedb_view *view,
@@ -25,10 +27,12 @@ const Presenced__Admin__V1__PushSettings *push_device_settings(const struct stat
         PRESENCED__ADMIN__V1__PUSH_SETTINGS__INIT;
     Presenced__Admin__V1__PushSettings *settings = NULL;
 
-    return object_store_read(view, &kinds_push_settings, SPAN(OBJECT_SINGLETON_NAME), arena,
-                             &settings) == 1
-               ? settings
-               : &off;
+    if (object_store_read(view, &kinds_push_settings, SPAN(OBJECT_SINGLETON_NAME), arena,
+                          &settings) != 1)
+        return &off;
+    if (!settings->call_text[0]) /* also in settings that an earlier release stored */
+        settings->call_text = settings->alert_text;
+    return settings;
 }
 
 bool push_device_permits(const Presenced__Admin__V1__PushSettings *settings,
@@ -40,9 +44,14 @@ bool push_device_permits(const Presenced__Admin__V1__PushSettings *settings,
     return settings->n_services == 0;
 }
 
-static uint64_t registration_expiry_us(const Presenced__Admin__V1__PushDevice *device)
+uint64_t push_device_expiry_us(const Presenced__Admin__V1__PushDevice *device)
 {
-    return device->registered_us + PUSH_DEVICE_LIFETIME_DAYS * UINT64_C(86400000000);
+    return device->registered_us + PUSH_DEVICE_LIFETIME_DAYS * REGISTRATION_DAY_US;
+}
+
+bool push_device_is_refused(uint64_t since_us, uint64_t now_us)
+{
+    return now_us >= since_us + PUSH_DEVICE_REFUSED_DAYS * REGISTRATION_DAY_US;
 }
 
 struct registration_walk {
@@ -62,7 +71,7 @@ static bool registration_keep(const void *object, void *arg)
                                 .user = walk->user,
                                 .stamp.credentials_index = device->credentials_index};
 
-    if (registration_expiry_us(device) < wallclock_us() ||
+    if (push_device_expiry_us(device) < wallclock_us() ||
         (device->credentials_index && grant_check(walk->view, &grant) > GRANT_VALID))
         return true;
     rpc_message_pack(object, &packed);
@@ -104,7 +113,7 @@ void push_device_stage(struct object_batch *batch,
                        Store__ObjectOp__Mode mode)
 {
     object_batch_put(batch, &kinds_push_device, device, mode)->row->expires_us =
-        registration_expiry_us(device);
+        push_device_expiry_us(device);
 }
 
 void push_device_stage_removal(struct object_batch *batch,

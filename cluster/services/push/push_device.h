@@ -11,7 +11,11 @@
 
 struct statedb_view;
 
-enum { PUSH_DEVICE_COUNT_MAX = 10, PUSH_DEVICE_LIFETIME_DAYS = 180 };
+enum {
+    PUSH_DEVICE_COUNT_MAX = 10,
+    PUSH_DEVICE_LIFETIME_DAYS = 180,
+    PUSH_DEVICE_REFUSED_DAYS = 3
+};
 
 struct push_device_list {
     Presenced__Admin__V1__PushDevice *devices[PUSH_DEVICE_COUNT_MAX];
@@ -25,6 +29,11 @@ const Presenced__Admin__V1__PushSettings *push_device_settings(const struct stat
 /* Whether the settings permit an XEP-0357 service. */
 bool push_device_permits(const Presenced__Admin__V1__PushSettings *settings,
                          struct span service);
+
+uint64_t push_device_expiry_us(const Presenced__Admin__V1__PushDevice *device);
+
+/* Whether a registration ends because its service has answered only errors since since_us. */
+bool push_device_is_refused(uint64_t since_us, uint64_t now_us);
 
 /* The user's registrations that have not expired, and whose grant (grant.h) has not ended. */
 struct push_device_list push_device_list(const struct statedb_view *view, struct span user,

@@ -58,6 +58,11 @@ static Presenced__Admin__V1__PushDeviceList *push_find_devices(struct rpc_call *
     *found = push_device_list(replica_view(services_context_of(call)->replica), span_text(user),
                               &call->arena);
     for (size_t i = 0; i < found->count; i++) {
+        Presenced__Admin__V1__PushAppStatus *status = NULL;
+        if (object_store_read(replica_view(services_context_of(call)->replica),
+                              &kinds_push_status, span_text(found->devices[i]->handle),
+                              &call->arena, &status) == 1)
+            found->devices[i]->last_error = status->error;
         object_value_clear(found->devices[i], "token");
         object_value_clear(found->devices[i], "options");
         object_value_clear(found->devices[i], "handle");

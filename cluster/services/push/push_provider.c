@@ -17,7 +17,6 @@ enum {
     PROVIDER_TIMEOUT_MS = 15000,
     PROVIDER_RESPONSE_MAX = 64 << 10,
     PROVIDER_REASON_MAX = 200,
-    PROVIDER_TTL_S = 86400,
     PROVIDER_ASSERTION_S = 3600,
     PROVIDER_FCM_QUOTA_WAIT_S = 60, /* without a Retry-After header */
     PROVIDER_APNS_TOKEN_MAX = 200,
@@ -174,20 +173,19 @@ struct webclient_request push_provider_request(const Presenced__Admin__V1__PushA
         headers[3] = "apns-push-type: alert";
         headers[4] = "apns-priority: 10";
         headers[5] = provider_format(arena, "apns-collapse-id: %s", id);
-        headers[6] =
-            provider_format(arena, "apns-expiration: %" PRIu64, m->now_s + PROVIDER_TTL_S);
-        payload = json_pack("{s:{s:{s:s*,s:s},s:s,s:i},s:s}", "aps", "alert", "title",
+        headers[6] = provider_format(arena, "apns-expiration: %" PRIu64, m->now_s + m->ttl_s);
+        payload = json_pack("{s:{s:{s:s*,s:s},s:s,s:i},s:s,s:s}", "aps", "alert", "title",
                             m->sender, "body", m->text ? m->text : m->alert_text, "sound",
-                            "default", "mutable-content", 1, "stanza_id", id);
+                            "default", "mutable-content", 1, "stanza_id", id, "type", m->type);
     } else {
         CLEANUP(provider_release) json_t *account = json_loads(app->key, 0, NULL);
         request.url = provider_format(arena, "%s/v1/projects/%s/messages:send",
                                       app->url[0] ? app->url : "https://fcm.googleapis.com",
                                       provider_text(account, "project_id"));
-        payload =
-            json_pack("{s:{s:s,s:{s:s,s:s*,s:s*},s:{s:s,s:s}}}", "message", "token", m->token,
-                      "data", "stanza_id", id, "sender", m->sender, "text", m->text, "android",
-                      "priority", "HIGH", "ttl", provider_format(arena, "%ds", PROVIDER_TTL_S));
+        payload = json_pack("{s:{s:s,s:{s:s,s:s,s:s*,s:s*},s:{s:s,s:s}}}", "message", "token",
+                            m->token, "data", "stanza_id", id, "type", m->type, "sender",
+                            m->sender, "text", m->text, "android", "priority", "HIGH", "ttl",
+                            provider_format(arena, "%" PRIu32 "s", m->ttl_s));
     }
     char *body = json_dumps(payload, JSON_COMPACT);
     request.headers = headers;
@@ -273,6 +271,7 @@ push_provider_read_response(bool is_apns, const struct webclient_response *respo
         {true, 403, "ExpiredProviderToken", PUSH_PROVIDER_RENEW_BEARER},
         {true, 403, NULL, PUSH_PROVIDER_RETRY_APP},
         {true, 429, "TooManyRequests", PUSH_PROVIDER_RETRY_DEVICE},
+        {true, 429, "TooManyProviderTokenUpdates", PUSH_PROVIDER_RETRY_APP},
         {false, 404, "UNREGISTERED", PUSH_PROVIDER_DEAD_TOKEN},
         {false, 400, "BAD_TOKEN", PUSH_PROVIDER_DEAD_TOKEN},
         {false, 401, "THIRD_PARTY_AUTH_ERROR", PUSH_PROVIDER_REFUSED},
@@ -286,8 +285,9 @@ push_provider_read_response(bool is_apns, const struct webclient_response *respo
     if (status == 200)
         return (struct push_provider_result){.verdict = PUSH_PROVIDER_SENT, .error = ""};
     struct push_provider_result result = provider_failure(response, reason, arena);
-    if (status && status < 500 && status != 429)
-        result.verdict = PUSH_PROVIDER_REFUSED;
+    result.is_over_quota = status == 429;
+    result.verdict =
+        status && status < 500 && status != 429 ? PUSH_PROVIDER_REFUSED : PUSH_PROVIDER_RETRY;
     if (!is_apns && status == 429 && result.wait_s == 0)
         result.wait_s = PROVIDER_FCM_QUOTA_WAIT_S;
     for (size_t i = sizeof(rules) / sizeof(rules[0]); i-- > 0;) /* the first match wins */

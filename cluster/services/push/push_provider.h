@@ -13,8 +13,10 @@ enum { PUSH_PROVIDER_APNS_TOKEN_S = 40 * 60 };
 struct push_provider_message {
     const char *token; /* of the device */
     uint64_t index;
+    const char *type;          /* push_content_name() */
     const char *sender, *text; /* NULL: not included */
     const char *alert_text;
+    uint32_t ttl_s; /* how long the provider keeps it for a device that is offline */
     uint64_t now_s;
 };
 
@@ -23,13 +25,15 @@ enum push_provider_verdict {
     PUSH_PROVIDER_DEAD_TOKEN,
     PUSH_PROVIDER_REFUSED,      /* permanent; do not retry */
     PUSH_PROVIDER_RETRY_DEVICE, /* retry later for this device */
-    PUSH_PROVIDER_RETRY_APP,    /* retry later for all devices */
+    PUSH_PROVIDER_RETRY,        /* the same; the cause may or may not concern other devices */
+    PUSH_PROVIDER_RETRY_APP,    /* retry later for all devices, on a new connection */
     PUSH_PROVIDER_RENEW_BEARER,
 };
 
 struct push_provider_result {
     enum push_provider_verdict verdict;
     uint32_t wait_s;    /* minimum delay before a retry */
+    bool is_over_quota; /* of the device or of the app */
     const char *error;  /* for the administrator */
     const char *bearer; /* obtained by a login */
     uint32_t valid_s;

@@ -18,18 +18,22 @@ static uint64_t push_trigger_slot_ms(const struct push_trigger *u)
     return ms ? ms : 1;
 }
 
-static bool push_trigger_is_ours(const struct push_trigger *u, struct span user,
+static bool push_trigger_is_ours(const struct push_trigger *u, const Store__FeedRow *row,
                                  const Store__MessageRow *message)
 {
-    return message && message->class_ == STORE__MESSAGE_CLASS__KEEP &&
-           im_worker_of(u->worker->im, user) == u->worker;
-}
+    struct span user = SPAN_NONE;
 
-static void push_trigger_notify(const struct push_trigger *u, uint64_t index, struct span user,
-                                bool is_unacknowledged)
-{
-    if (u->notify)
-        u->notify(u->arg, user, index, is_unacknowledged);
+    if (row->kind == STORE__FEED_ROW__KIND__ROOM_MESSAGE)
+        return message != NULL;
+    if ((row->kind == STORE__FEED_ROW__KIND__MESSAGE && message) ||
+        (row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION &&
+         row->subscription == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK))
+        user = span_text(row->user);
+    else if (row->kind == STORE__FEED_ROW__KIND__ROOM_OCCUPANT && row->room &&
+             row->room->occupant)
+        user = im_bare(span_text(row->room->occupant->address));
+    return user.size && im_worker_of(u->worker->im, user) == u->worker &&
+           im_is_local(u->worker->im, user);
 }
 
 /* age: in slots. */
@@ -46,13 +50,25 @@ static void push_trigger_put(struct push_trigger *u, uint64_t index, struct span
     strbuf_add_byte(slot, '\0');
 }
 
-void push_trigger_stored(struct push_trigger *u, uint64_t index, struct span user,
-                         const Store__MessageRow *message)
+static void push_trigger_handle(struct push_trigger *u, const struct push_trigger_event *event)
 {
-    if (!u->is_leading || !push_trigger_is_ours(u, user, message))
-        return;
-    push_trigger_put(u, index, user, 0);
-    push_trigger_notify(u, index, user, false);
+    const uint64_t age = event->age_ms / push_trigger_slot_ms(u);
+
+    if (event->row->kind == STORE__FEED_ROW__KIND__MESSAGE &&
+        event->message->class_ == STORE__MESSAGE_CLASS__KEEP &&
+        event->age_ms < u->worker->settings.unreached_ms + PUSH_TRIGGER_GAP_MS)
+        push_trigger_put(u, event->index, span_text(event->row->user),
+                         age < PUSH_TRIGGER_SLOTS ? age : PUSH_TRIGGER_SLOTS);
+    if (u->notify)
+        u->notify(u->arg, event);
+}
+
+void push_trigger_row(struct push_trigger *u, uint64_t index, const Store__FeedRow *row,
+                      const Store__MessageRow *message)
+{
+    if (u->is_leading && push_trigger_is_ours(u, row, message))
+        push_trigger_handle(
+            u, &(struct push_trigger_event){.index = index, .row = row, .message = message});
 }
 
 static void push_trigger_look(const struct push_trigger *u, uint64_t index, struct span user)
@@ -62,7 +78,6 @@ static void push_trigger_look(const struct push_trigger *u, uint64_t index, stru
     metric_add(u->count, 1);
     log_debug("im: no client has acknowledged a message", LOG_SPAN("user", user),
               LOG_U64("message", index));
-    push_trigger_notify(u, index, user, true);
 }
 
 static void push_trigger_look_at_all(const struct push_trigger *u, const struct strbuf *slot)
@@ -86,23 +101,15 @@ static bool push_trigger_take_row(uint64_t index, const Store__FeedRow *row,
 {
     struct push_trigger *u = arg;
     const uint64_t now_us = wallclock_us();
-    const uint64_t delay_ms = u->worker->settings.unreached_ms;
+    struct push_trigger_event event = {.index = index, .row = row, .message = message};
 
     if (index > u->worker->feed.position)
         return false;
-    const struct span user = span_text(row->user);
-    if (row->kind != STORE__FEED_ROW__KIND__MESSAGE || !push_trigger_is_ours(u, user, message))
-        return true;
-    const uint64_t age_ms =
-        now_us > message->stamp_us ? (now_us - message->stamp_us) / 1000 : 0;
-    const uint64_t age = age_ms / push_trigger_slot_ms(u);
-    if (age_ms < delay_ms + PUSH_TRIGGER_GAP_MS)
-        push_trigger_put(u, index, user, age < PUSH_TRIGGER_SLOTS ? age : PUSH_TRIGGER_SLOTS);
-    /* A device that is disconnected now may have received an older message itself. */
-    if (age_ms < delay_ms + PUSH_TRIGGER_REPEAT_MS &&
-        (age_ms < PUSH_TRIGGER_GAP_MS ||
-         read_inbox_has(im_view(u->worker->im), user, index) == 1))
-        push_trigger_notify(u, index, user, age_ms >= delay_ms);
+    if (message && now_us > message->stamp_us)
+        event.age_ms = (now_us - message->stamp_us) / 1000;
+    if (push_trigger_is_ours(u, row, message) &&
+        event.age_ms < u->worker->settings.unreached_ms + PUSH_TRIGGER_REPEAT_MS)
+        push_trigger_handle(u, &event);
     return true;
 }
 

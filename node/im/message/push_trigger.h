@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Trigger for push notifications: detects messages that no client has acknowledged some time
- * after their commit, because the user is offline, disconnected or on a sleeping device. A
- * metric counts them, and the push service is notified (node/push/push_service.h).
+/* Trigger for push notifications. Passes the rows of the change feed that may wake a device to
+ * the push service (node/push/push_service.h). Also counts the archived messages that no client
+ * has acknowledged some time after their commit: when one is due, it looks for the inbox row,
+ * which is deleted on acknowledgement.
  *
- * Only the leader checks, so each message is checked once per cluster. When a message is due,
- * it looks for the inbox row, which is deleted on acknowledgement. A new leader counts the
- * messages due in the last PUSH_TRIGGER_GAP_MS, and notifies the push service of those due in
- * the last PUSH_TRIGGER_REPEAT_MS.
+ * Only the leader does this, so each row is handled once per cluster. A new leader counts the
+ * messages due in the last PUSH_TRIGGER_GAP_MS, and repeats the rows due in the last
+ * PUSH_TRIGGER_REPEAT_MS.
  *
  * Cost: a few bytes of memory and one read per message. Each worker checks its own users.
  *
@@ -32,10 +32,15 @@ enum {
     PUSH_TRIGGER_SIZE_MAX = 16 << 20, /* bytes per slot: 500,000 messages */
 };
 
-/* Called when a message is stored, and again if it is still unacknowledged when due. A new
- * leader may repeat either call. */
-typedef void (*push_trigger_fn)(void *arg, struct span user, uint64_t index,
-                                bool is_unacknowledged);
+/* A message or subscription request for a user of this worker, a room event of such a user, or
+ * a message in any room. Borrowed for the call. */
+struct push_trigger_event {
+    uint64_t index;
+    const Store__FeedRow *row;
+    const Store__MessageRow *message; /* of a MESSAGE or ROOM_MESSAGE row */
+    uint64_t age_ms;                  /* of a message that a new leader repeats; else 0 */
+};
+typedef void (*push_trigger_fn)(void *arg, const struct push_trigger_event *event);
 
 struct push_trigger {
     struct im_worker *worker;
@@ -56,6 +61,6 @@ void push_trigger_close(struct push_trigger *u);
 /* NULL detaches. */
 void push_trigger_attach(struct push_trigger *u, push_trigger_fn notify, void *arg);
 
-/* Handles a user's new message from the change feed. */
-void push_trigger_stored(struct push_trigger *u, uint64_t index, struct span user,
-                         const Store__MessageRow *message);
+/* Call for each row of the change feed. message may be NULL. */
+void push_trigger_row(struct push_trigger *u, uint64_t index, const Store__FeedRow *row,
+                      const Store__MessageRow *message);

@@ -272,6 +272,7 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
         walk->last = index;
     }
     walk->count++;
+    push_trigger_row(&w->unreached, index, row, message);
     if (row->kind == STORE__FEED_ROW__KIND__SETTING) {
         feed_load_settings(w);
         return true;
@@ -299,9 +300,7 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
         remote_domain_row(w, index, row, message);
         return true;
     }
-    if (row->kind == STORE__FEED_ROW__KIND__MESSAGE)
-        push_trigger_stored(&w->unreached, index, span_text(row->user), message);
-    else
+    if (row->kind != STORE__FEED_ROW__KIND__MESSAGE)
         presentity_feed_row(w, row);
     struct user *u = user_find(w, span_text(row->user));
     if (u)

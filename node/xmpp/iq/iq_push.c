@@ -10,6 +10,7 @@
 #include "cluster/services/object/object_store.h"
 #include "cluster/services/push/push_device.h"
 #include "cluster/services/push/push_provider.h"
+#include "cluster/services/push/push_room.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/remote/remote_command.h"
@@ -124,6 +125,8 @@ static void enable_store(const struct xmpp_iq *iq, Presenced__Admin__V1__PushDev
     const Presenced__Admin__V1__PushDevice *oldest = NULL, *same = NULL;
     unsigned char random[ENABLE_HANDLE_SIZE];
     char digits[2 * ENABLE_HANDLE_SIZE];
+    const struct span session_id = session_info_id(iq->xmpp->session);
+    Store__SessionRow *session = NULL;
     Store__UserRow *user = NULL;
 
     entropy_fill(random, sizeof(random));
@@ -138,6 +141,10 @@ static void enable_store(const struct xmpp_iq *iq, Presenced__Admin__V1__PushDev
         device->credentials_index = user->credentials_index;
     }
     store__user_row__free_unpacked(user, NULL);
+    if (read_session(xmpp_iq_view(iq), session_id, &session) == 1) {
+        device->bind_index = session->bind_index;
+        store__session_row__free_unpacked(session, NULL);
+    }
     for (size_t i = 0; i < known.count; i++) {
         if (strcmp(known.devices[i]->name, device->name) == 0)
             same = known.devices[i];
@@ -149,6 +156,7 @@ static void enable_store(const struct xmpp_iq *iq, Presenced__Admin__V1__PushDev
     else if (oldest && known.count == PUSH_DEVICE_COUNT_MAX)
         push_device_stage_removal(&batch, oldest);
     push_device_stage(&batch, device, OBJECT_BATCH_PUT);
+    push_room_stage_entered(&batch, xmpp_iq_view(iq), session_id, device);
     enable_commit(iq, &batch);
 }
 
@@ -245,26 +253,65 @@ static void enable_forgotten(int rc, const Store__Result *result, void *arg)
                    1);
 }
 
+static void enable_noted(int rc, const Store__Result *result, void *arg)
+{
+    (void)rc, (void)result, (void)arg;
+}
+
+static bool enable_is_temporary(const struct xml_node *error)
+{
+    const enum stanza_error_condition condition = stanza_error_parse(error);
+    return span_is(xml_node_attr(error, "type"), "wait") ||
+           condition == STANZA_ERROR_INTERNAL_SERVER_ERROR ||
+           condition == STANZA_ERROR_SERVICE_UNAVAILABLE ||
+           condition == STANZA_ERROR_REMOTE_SERVER_NOT_FOUND ||
+           condition == STANZA_ERROR_REMOTE_SERVER_TIMEOUT;
+}
+
+/* Services also use lasting conditions for a passing failure of Apple or Google, so only an
+ * unknown node ends the registration at once. */
+static bool enable_is_over(const struct xml_node *error,
+                           const Presenced__Admin__V1__PushAppStatus *failing)
+{
+    const enum stanza_error_condition condition = stanza_error_parse(error);
+    return condition == STANZA_ERROR_ITEM_NOT_FOUND || condition == STANZA_ERROR_GONE ||
+           (failing && push_device_is_refused(failing->since_us, wallclock_us()));
+}
+
 void iq_push_answered(struct im_worker *w, const struct stanza *answer, struct span from)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const struct xml_node *error = xml_node_child(answer->node, "error", XMPP_NS_CLIENT);
+    const struct statedb_view *view = im_view(im_worker_im(w));
+    const struct xml_node *error = answer->type == STANZA_ERROR
+                                       ? xml_node_child(answer->node, "error", XMPP_NS_CLIENT)
+                                       : NULL;
+    Presenced__Admin__V1__PushAppStatus status = PRESENCED__ADMIN__V1__PUSH_APP_STATUS__INIT;
+    Presenced__Admin__V1__PushAppStatus *failing = NULL;
     Presenced__Admin__V1__PushDevice *device = NULL;
 
-    if (answer->type != STANZA_ERROR || !error ||
-        span_is(xml_node_attr(error, "type"), "wait") ||
-        answer->id.size != 2 * (size_t)ENABLE_HANDLE_SIZE)
-        return;
-    const enum stanza_error_condition condition = stanza_error_parse(error);
-    if (condition == STANZA_ERROR_INTERNAL_SERVER_ERROR ||
-        condition == STANZA_ERROR_SERVICE_UNAVAILABLE ||
-        condition == STANZA_ERROR_REMOTE_SERVER_NOT_FOUND ||
-        condition == STANZA_ERROR_REMOTE_SERVER_TIMEOUT ||
-        object_store_find(im_view(im_worker_im(w)), &kinds_push_device, "handle", answer->id,
-                          &arena, &device) != 1 ||
+    if ((error && enable_is_temporary(error)) ||
+        answer->id.size != 2 * (size_t)ENABLE_HANDLE_SIZE ||
+        object_store_find(view, &kinds_push_device, "handle", answer->id, &arena, &device) !=
+            1 ||
         !span_is(from, device->service))
         return;
-    push_device_stage_removal(&batch, device);
-    remote_command_propose(w, object_batch_command(&batch), enable_forgotten, NULL);
+    if (object_store_read(view, &kinds_push_status, answer->id, &arena, &failing) != 1)
+        failing = NULL;
+    const bool is_over = error && enable_is_over(error, failing);
+    if (is_over)
+        push_device_stage_removal(&batch, device);
+    if (failing && (is_over || !error))
+        object_batch_delete(&batch, &kinds_push_status, answer->id)->is_required = false;
+    if (!failing && !is_over && error) {
+        status.name = device->handle;
+        status.error =
+            arena_text(&arena, span_text(stanza_error_name(stanza_error_parse(error))));
+        status.since_us = wallclock_us();
+        object_batch_put(&batch, &kinds_push_status, &status, OBJECT_BATCH_CREATE)
+            ->row->expires_us = push_device_expiry_us(device);
+    }
+    if (batch.count)
+        remote_command_propose(w, object_batch_command(&batch),
+                               is_over ? enable_forgotten : enable_noted, NULL);
 }

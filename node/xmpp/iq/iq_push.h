@@ -21,5 +21,6 @@ void iq_push_publish(struct im_worker *w, const Presenced__Admin__V1__PushDevice
                      const char *sender, const char *text);
 
 /* Handles an IQ result or error that was sent to the server. from: the verified sender. A
- * permanent error from a push service removes its registration. */
+ * registration is removed when its push service does not know the node, or has answered only
+ * errors for PUSH_DEVICE_REFUSED_DAYS. */
 void iq_push_answered(struct im_worker *w, const struct stanza *answer, struct span from);

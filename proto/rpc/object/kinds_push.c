@@ -7,6 +7,9 @@ static const struct object_field push_settings_fields[] = {
     {"include_text", "Whether it has the first 500 bytes of the message.", .fallback = "false"},
     {"alert_text", "What it shows in place of the message.", .flags = OBJECT_REQUIRED,
      .fallback = "New message"},
+    {"call_text", "What it shows for a call.", .fallback = "Incoming call"},
+    {"rooms", "Which messages of rooms are notified.", .choices = "all|mentions|none",
+     .fallback = "all"},
     {"services", "The only domains of XEP-0357 push services; by default any.",
      .format = OBJECT_FORMAT_DOMAIN, .count_max = 64, .option = "service"},
 };
@@ -65,7 +68,14 @@ const struct object_kind kinds_push_status = {
     .type = &presenced__admin__v1__push_app_status__descriptor,
 };
 
+const struct object_kind kinds_push_room = {
+    .id = KINDS_PUSH_ROOM,
+    .title = "room of a push registration",
+    .type = &presenced__admin__v1__push_room__descriptor,
+};
+
 static const struct object_kind *const push_kinds[] = {&kinds_push_settings, &kinds_push_app,
-                                                       &kinds_push_device, &kinds_push_status};
+                                                       &kinds_push_device, &kinds_push_status,
+                                                       &kinds_push_room};
 
 const struct object_kind_table kinds_push_table = OBJECT_KINDS(push_kinds);

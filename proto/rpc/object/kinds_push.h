@@ -10,11 +10,13 @@ enum {
     KINDS_PUSH_APP = 201,
     KINDS_PUSH_DEVICE = 202, /* READ_OBJECT_PUSH_DEVICE */
     KINDS_PUSH_STATUS = 203,
+    KINDS_PUSH_ROOM = 204,
 };
 
 extern const struct object_kind kinds_push_settings;
 extern const struct object_kind kinds_push_app;
 extern const struct object_kind kinds_push_device;
 extern const struct object_kind kinds_push_status;
+extern const struct object_kind kinds_push_room;
 
 extern const struct object_kind_table kinds_push_table;

@@ -1,0 +1,333 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/push/push_select.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/push/push_device.h"
+#include "cluster/services/push/push_room.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live_session.h"
+#include "node/im/core/user.h"
+#include "node/im/remote/remote_command.h"
+#include "node/peering/peering_item.h"
+#include "replication/read/read.h"
+#include "replication/read/read_room.h"
+
+/* The work on one row. */
+struct select_job {
+    struct im_worker *worker;
+    const struct statedb_view *view;
+    const Presenced__Admin__V1__PushSettings *settings;
+    const struct push_trigger_event *event;
+    push_select_fn each;
+    void *arg;
+    struct arena arena;
+    struct object_batch batch;      /* changes to the devices' rooms */
+    const struct xml_node *payload; /* of the message; NULL until a device needs it */
+    struct push_content content;
+    struct span sender;
+    Store__RoomRow *room;
+};
+
+/* The registrations of a user of this worker who may use IM. */
+static struct push_device_list select_list(const struct select_job *job, struct span user,
+                                           struct arena *arena)
+{
+    struct push_device_list kept = {0};
+    const struct push_device_list all = push_device_list(job->view, user, arena);
+    Store__UserRow *account = NULL;
+
+    if (all.count == 0 || read_user(job->view, user, &account) != 1)
+        return kept;
+    for (size_t i = 0; i < all.count && !account->is_disabled && !account->is_im_disabled; i++)
+        if (all.devices[i]->user_created_us == account->created_us)
+            kept.devices[kept.count++] = all.devices[i];
+    store__user_row__free_unpacked(account, NULL);
+    return kept;
+}
+
+static const struct live_session *select_session(const struct select_job *job, struct span user,
+                                                 struct span resource)
+{
+    const struct user *u = user_find(job->worker, user);
+    return u && resource.size ? user_live(u, resource) : NULL;
+}
+
+/* Parses the message once. Returns false if it wakes nobody. */
+static bool select_read_message(struct select_job *job)
+{
+    const Store__MessageRow *message = job->event->message;
+
+    if (job->payload)
+        return job->content.kind != PUSH_CONTENT_NONE;
+    if (packet_kind_of(message->kind) > PACKET_GROUPCHAT || message->refusal[0])
+        return false;
+    job->payload = peering_item_parse(message->body, &job->arena);
+    if (job->payload)
+        job->content = push_content_of(job->payload, &job->arena);
+    return job->content.kind != PUSH_CONTENT_NONE;
+}
+
+/* The kind of a message to all occupants for one of them. The server cannot find a mention in
+ * an encrypted message, so that is always notified. */
+static enum push_content_kind select_room_kind(struct select_job *job, struct span user,
+                                               struct span nick)
+{
+    const struct span which = span_text(job->settings->rooms);
+
+    if (span_is(which, "none"))
+        return PUSH_CONTENT_NONE;
+    if (push_content_mentions(job->payload, user, nick, &job->arena))
+        return PUSH_CONTENT_MENTION;
+    return span_is(which, "mentions") && !job->content.is_encrypted ? PUSH_CONTENT_NONE
+                                                                    : PUSH_CONTENT_ROOM;
+}
+
+/* l: the device's session, or NULL. */
+static void select_notify(const struct select_job *job,
+                          const Presenced__Admin__V1__PushDevice *device,
+                          const struct live_session *l, struct push_select_notice notice)
+{
+    const uint64_t delay_ms = job->worker->settings.unreached_ms, age_ms = job->event->age_ms;
+
+    notice.index = job->event->index;
+    if (notice.kind == PUSH_CONTENT_NONE || notice.index <= device->pushed_index)
+        return;
+    notice.due_ms = im_worker_now_ms(job->worker);
+    if (l && l->has_client && notice.kind != PUSH_CONTENT_CALL && age_ms < delay_ms)
+        notice.due_ms += delay_ms - age_ms;
+    notice.has_session = l != NULL;
+    if (l)
+        memcpy(notice.session_id, l->id, SESSION_ID_SIZE);
+    job->each(job->arg, device->name, &notice, job->sender, job->content.text);
+}
+
+/* ---- Messages and requests to a user ---------------------------------------------------- */
+
+/* Whether the session is sent the message or a carbon of it (delivery.h). */
+static bool select_is_recipient(const struct select_job *job, const struct live_session *l)
+{
+    const Store__MessageRow *message = job->event->message;
+    const struct live_session *addressed =
+        select_session(job, l->bare, im_resource(span_text(message->to)));
+
+    return (addressed ? addressed == l : live_session_takes_messages(l)) ||
+           (l->has_carbons && !message->is_private);
+}
+
+static void select_for_message(struct select_job *job, struct span user)
+{
+    const Store__MessageRow *message = job->event->message;
+    const struct span from = span_text(message->from), to = span_text(message->to);
+    const struct push_device_list list = select_list(job, user, &job->arena);
+    /* A room of another server addresses each occupant. Its nick is not known here. */
+    const bool is_of_room = packet_kind_of(message->kind) == PACKET_GROUPCHAT;
+
+    if (list.count == 0 || span_equal(im_bare(from), user) || !select_read_message(job))
+        return;
+    job->sender = is_of_room ? from : im_bare(from);
+    for (size_t i = 0; i < list.count; i++) {
+        const struct span resource = span_text(list.devices[i]->resource);
+        const struct live_session *l = select_session(job, user, resource);
+        struct push_select_notice notice = {.kind = job->content.kind};
+        if (is_of_room && !span_equal(im_resource(to), resource))
+            continue;
+        if (is_of_room)
+            notice.kind = select_room_kind(job, user, span_first(user, span_index(user, '@')));
+        /* Without a session, the device may have received an older message before it left. */
+        notice.follows_inbox = l ? l->has_client && !select_is_recipient(job, l)
+                                 : job->event->age_ms >= PUSH_TRIGGER_GAP_MS;
+        select_notify(job, list.devices[i], l, notice);
+    }
+}
+
+static void select_for_request(struct select_job *job, struct span user)
+{
+    const struct push_device_list list = select_list(job, user, &job->arena);
+
+    job->sender = span_text(job->event->row->contact);
+    for (size_t i = 0; i < list.count; i++)
+        select_notify(job, list.devices[i],
+                      select_session(job, user, span_text(list.devices[i]->resource)),
+                      (struct push_select_notice){.kind = PUSH_CONTENT_REQUEST});
+}
+
+/* ---- Rooms ------------------------------------------------------------------------------ */
+
+static Store__RoomAffiliation select_affiliation(const struct select_job *job, struct span user)
+{
+    Store__RoomMemberRow *member = NULL;
+
+    if (read_room_member(job->view, span_text(job->event->row->user), user, &member) != 1)
+        return STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
+    const Store__RoomAffiliation affiliation = member->affiliation;
+    store__room_member_row__free_unpacked(member, NULL);
+    return affiliation;
+}
+
+/* occupant: NULL if the device sleeps; it can then only fetch what the room archives. */
+static enum push_content_kind select_kind_in_room(struct select_job *job, struct span user,
+                                                  struct span nick,
+                                                  const Store__RoomOccupantRow *occupant)
+{
+    const Store__MessageRow *message = job->event->message;
+    const Store__RoomMessage *said = message->room;
+    const struct span to_nick = im_resource(span_text(message->to));
+    const bool is_archived = message->class_ == STORE__MESSAGE_CLASS__KEEP &&
+                             !(job->room->config && job->room->config->is_passing);
+
+    if (span_equal(im_bare(span_text(message->from)), user) || said->only_role ||
+        (occupant ? span_is(nick, said->nick) : !is_archived))
+        return PUSH_CONTENT_NONE;
+    if (!said->only_user[0])
+        return select_room_kind(job, user, nick);
+    return occupant && span_is(user, said->only_user) &&
+                   (span_is_none(to_nick) || span_equal(to_nick, nick))
+               ? job->content.kind
+               : PUSH_CONTENT_NONE;
+}
+
+/* Returns false if the device no longer belongs to the room. */
+static bool select_in_room(struct select_job *job, const Presenced__Admin__V1__PushRoom *joined,
+                           const Presenced__Admin__V1__PushDevice *device)
+{
+    const struct span user = im_bare(span_text(device->name));
+    const struct live_session *l = select_session(job, user, span_text(device->resource));
+    Store__RoomOccupantRow *occupant = NULL;
+
+    if (l)
+        (void)read_room_occupant(job->view, span_text(job->event->row->user),
+                                 span_of(l->id, SESSION_ID_SIZE), &occupant);
+    const enum push_room_access access =
+        push_room_access(joined, device, job->room, occupant != NULL,
+                         occupant ? occupant->affiliation : select_affiliation(job, user));
+    const struct span nick = span_text(occupant ? occupant->nick : joined->nick);
+    /* A device that is connected, but has not joined again yet, is awake. */
+    if (access != PUSH_ROOM_STALE && joined->entered_index < job->event->index &&
+        (occupant || !l || !l->has_client))
+        select_notify(job, device, l,
+                      (struct push_select_notice){
+                          .kind = select_kind_in_room(job, user, nick, occupant)});
+    if (occupant)
+        store__room_occupant_row__free_unpacked(occupant, NULL);
+    return access != PUSH_ROOM_STALE;
+}
+
+/* Reads the room and parses the message once. Returns false if it wakes nobody. */
+static bool select_read_room(struct select_job *job)
+{
+    CLEANUP(strbuf_done) struct strbuf sender = {0};
+    const char *room = job->event->row->user, *nick = job->event->message->room->nick;
+
+    if (job->room)
+        return true;
+    if (!select_read_message(job) || read_room(job->view, span_text(room), &job->room) != 1)
+        return false;
+    strbuf_printf(&sender, "%s%s%s", room, nick[0] ? "/" : "", nick);
+    job->sender = arena_copy(&job->arena, strbuf_span(&sender));
+    return true;
+}
+
+static bool select_for_joined(const void *object, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct select_job *job = arg;
+    const Presenced__Admin__V1__PushRoom *joined = object;
+    const struct span name = span_text(joined->device), user = im_bare(name);
+    bool is_current = false;
+
+    if (im_worker_of(job->worker->im, user) != job->worker)
+        return true;
+    if (!select_read_room(job))
+        return false;
+    const struct push_device_list list = select_list(job, user, &arena);
+    for (size_t i = 0; i < list.count; i++)
+        if (span_is(name, list.devices[i]->name))
+            is_current = select_in_room(job, joined, list.devices[i]);
+    if (!is_current && !object_batch_is_full(&job->batch))
+        push_room_stage_removal(&job->batch, span_text(job->event->row->user), name,
+                                joined->version);
+    return true;
+}
+
+/* The end of a session changes nothing. A user who is removed from the room leaves it with all
+ * devices. */
+static void select_follow_occupant(struct select_job *job, const Store__RoomEvent *event)
+{
+    const struct span room = span_text(job->event->row->user);
+    const struct span address = span_text(event->occupant->address);
+    const bool joins = event->cause == STORE__ROOM_EVENT__CAUSE__ENTERED ||
+                       event->cause == STORE__ROOM_EVENT__CAUSE__RENAMED;
+    const bool leaves = event->cause == STORE__ROOM_EVENT__CAUSE__LEFT;
+    const bool is_removed = event->cause >= STORE__ROOM_EVENT__CAUSE__KICKED;
+
+    if (!joins && !leaves && !is_removed)
+        return;
+    const struct push_device_list list = select_list(job, im_bare(address), &job->arena);
+    for (size_t i = 0; i < list.count; i++) {
+        const bool is_own = span_is(im_resource(address), list.devices[i]->resource);
+        if (is_own && joins)
+            push_room_stage(&job->batch, job->view, room, list.devices[i], event->occupant);
+        else if (is_removed || (is_own && leaves))
+            push_room_stage_removal(&job->batch, room, span_text(list.devices[i]->name), 0);
+    }
+}
+
+/* ---- Interface -------------------------------------------------------------------------- */
+
+/* A lost change leaves a stale object, or a room without notifications until the next join. */
+static void select_proposed(int rc, const Store__Result *result, void *arg)
+{
+    (void)rc, (void)result, (void)arg;
+}
+
+void push_select_devices(struct im_worker *w,
+                         const Presenced__Admin__V1__PushSettings *settings,
+                         const struct push_trigger_event *event, push_select_fn each, void *arg)
+{
+    const Store__FeedRow *row = event->row;
+    struct select_job job = {.worker = w,
+                             .view = im_view(w->im),
+                             .settings = settings,
+                             .event = event,
+                             .each = each,
+                             .arg = arg};
+
+    if (row->kind == STORE__FEED_ROW__KIND__MESSAGE)
+        select_for_message(&job, span_text(row->user));
+    else if (row->kind == STORE__FEED_ROW__KIND__SUBSCRIPTION)
+        select_for_request(&job, span_text(row->user));
+    else if (row->kind == STORE__FEED_ROW__KIND__ROOM_MESSAGE)
+        push_room_each(job.view, span_text(row->user), select_for_joined, &job);
+    else
+        select_follow_occupant(&job, row->room);
+    if (job.batch.count)
+        remote_command_propose(w, object_batch_command(&job.batch), select_proposed, NULL);
+    if (job.room)
+        store__room_row__free_unpacked(job.room, NULL);
+    object_batch_done(&job.batch);
+    arena_done(&job.arena);
+}
+
+bool push_select_is_withdrawn(const struct im_worker *w, struct span user, struct span sender,
+                              const struct push_select_notice *notice)
+{
+    const struct statedb_view *view = im_view(w->im);
+    Store__RosterRow *contact = NULL;
+    Store__SessionRow *session = NULL;
+
+    if (notice->kind == PUSH_CONTENT_REQUEST) {
+        if (read_roster_item(view, user, sender, &contact) != 1)
+            return true;
+        const bool is_answered = !contact->is_pending_in;
+        store__roster_row__free_unpacked(contact, NULL);
+        return is_answered;
+    }
+    if (notice->follows_inbox && read_inbox_has(view, user, notice->index) == 0)
+        return true;
+    if (!notice->has_session ||
+        read_session(view, span_of(notice->session_id, SESSION_ID_SIZE), &session) != 1)
+        return false;
+    const bool is_acknowledged = session->position >= notice->index;
+    store__session_row__free_unpacked(session, NULL);
+    return is_acknowledged;
+}
