@@ -231,6 +231,20 @@ const Peering__Item *apply_outbox_take(struct apply *a, uint64_t peer, uint64_t 
     return row->item;
 }
 
+static void outbox_move_to_end(struct apply *a, uint64_t peer, const struct apply_found *found,
+                               const Store__PeerOutboxRow *row)
+{
+    Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
+
+    if (!queue)
+        return;
+    apply_delete_key(a, KEYSPACE_MENTIONS, found->key);
+    queue->count--;
+    queue->size -= found->value.size;
+    apply_outbox_queue_put(a, peer, queue);
+    (void)outbox_append(a, peer, row->item, row->message, false);
+}
+
 void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64_t used)
 {
     const Store__PeerQueueRow *queue = apply_outbox_queue(a, peer);
@@ -246,10 +260,9 @@ void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64
             if (!row || (row->item->position > used && !has_moved))
                 return;
             after = row->item->position;
-            if (row->item->body_case != PEERING__ITEM__BODY_SUBSCRIPTION)
+            if (after <= used && outbox_sent_message(row->item))
                 continue;
-            apply_outbox_add_unlimited(a, peer, row->item->subscription);
-            (void)apply_outbox_take(a, peer, after);
+            outbox_move_to_end(a, peer, &rows.rows[i], row);
             has_moved = true;
         }
     }

@@ -46,8 +46,9 @@ void apply_outbox_bounce(struct apply *a, uint64_t peer, const Store__MessagePut
  * entry; Result.number counts it, and has_more asks for another step. */
 void apply_outbox_trim(struct apply *a, const Store__PeerChange *c);
 
-/* If a subscription lies above `after` and up to `used`, where the peer would drop it, moves it
- * and all later ones to the end of the queue. One entry does that, so their order stays. */
+/* Moves the items above `after` and up to `used`, which the peer would drop, to the end of the
+ * queue, and all later items with them. One entry does that, so their order stays. Users'
+ * messages up to `used` stay, and bounce when they expire. */
 void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64_t used);
 
 /* Removes one item and returns it; NULL if it does not exist. */

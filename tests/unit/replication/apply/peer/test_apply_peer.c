@@ -199,6 +199,38 @@ static void a_user_moves_with_waiting_messages(void **state)
     assert_int_equal(waiting(&west, STORE_BOB), 1);
 }
 
+/* East is a restored cluster, and west has used its positions for the original's items. */
+static void items_queued_on_standby_arrive_after_a_takeover(void **state)
+{
+    Store__PeerChange move = STORE_PEER_STEP(MOVE, PEER), sync = STORE_PEER_STEP(SYNC, PEER),
+                      trim = STORE_PEER_STEP(TRIM, PEER);
+    Peering__DirectoryPage page = PEERING__DIRECTORY_PAGE__INIT;
+    Peering__Item original = PEERING__ITEM__INIT;
+    (void)state;
+
+    sync.previous = trim.position =
+        read_peer_queue(store_view(&west), PEER, &west.arena)->received;
+    move.name = store_text(&east, STORE_BOB);
+    assert_int_equal(store_peer_apply(&east, move).outcome, DONE);
+    (void)write_to_grace();
+    original.body_case = PEERING__ITEM__BODY_DIRECTORY;
+    original.directory = &page;
+    const struct queued before = queued(&east);
+    original.position = before.items[before.count - 1]->position;
+    assert_int_equal(store_peer_receive(&west, PEER, &original, 0).outcome, DONE);
+    (void)write_to_grace();
+
+    sync.position = trim.expire_before_us = original.position;
+    (void)store_peer_apply(&east, sync);
+    while (store_peer_apply(&east, trim).has_more)
+        continue;
+    exchange_all();
+    assert_int_equal(home(&east, STORE_BOB), PEER);
+    assert_int_equal(waiting(&east, STORE_ALICE), 1); /* the bounce of the first message */
+    assert_int_equal(waiting(&west, GRACE), 1);
+    assert_int_equal(queued(&east).count, 0);
+}
+
 static void a_room_is_announced_and_mirrored(void **state)
 {
     Peering__RoomRequest enter = PEERING__ROOM_REQUEST__INIT;
@@ -385,6 +417,7 @@ int main(void)
         TEST(a_full_queue_and_expiry_bounce),
         TEST(removing_a_peer_bounces_its_queue),
         TEST(a_user_moves_with_waiting_messages),
+        TEST(items_queued_on_standby_arrive_after_a_takeover),
         TEST(a_room_is_announced_and_mirrored),
         TEST(a_peer_follows_a_rename),
         TEST(a_removed_user_of_a_peer_leaves_no_grants),
