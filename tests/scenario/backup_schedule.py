@@ -43,12 +43,12 @@ WRONG = ("--passphrase-file", secret("wrong", "wrong horse"))
 
 
 @contextlib.contextmanager
-def schedule(name, *options, target=None):
+def schedule(name, *options, target=None, passphrase=PASSPHRASE):
     """A schedule that runs only on request, unless the options enable it. Yields its target."""
     if not target:
         target = folder / name
         target.mkdir()
-    cluster().nodes[0].ctl("backupschedule", "add", name, "--target", target, *PASSPHRASE,
+    cluster().nodes[0].ctl("backupschedule", "add", name, "--target", target, *passphrase,
                            "--enabled", "false", *options)
     cluster()  # every node knows it
     try:
@@ -456,6 +456,20 @@ def a_schedule_that_is_added_again_waits_for_its_writer():
     with schedule("again", "--preferred-node", other.name, target=target):
         (backup,) = wait_for("the backup", lambda: listed(other), 60)
         expect(backup["node"] == runner.name, backup)
+
+
+@case
+def a_schedule_that_is_removed_during_a_run_leaves_no_key():
+    node = cluster().nodes[0]
+    with schedule("keyless", "--takeover-seconds", 10, "--preferred-node", node.name) as target:
+        take(node)
+        add_uploads(3_000_000)
+        node.ctl("backupschedule", "update", "keyless", "--megabytes-per-second", 1)
+        node.ctl("backup", "run", "--no-wait")
+        wait_for("the claim", lambda: status(node)["run"]["node"], 30)
+    with schedule("keyless", target=target, passphrase=WRONG):
+        wait_for("the resumed run", lambda: not status(node).get("run"), 60)
+        fails(node, ("backup", "run"), "wrong passphrase")
 
 
 @case

@@ -66,24 +66,27 @@ static void rules_note_node(struct object_edit *edit, const char *name)
         store__node_row__free_unpacked(row, NULL);
 }
 
-/* The backups in the target stay. So does a state with a claimed run: a new schedule of this
- * name must wait for that node's lease. */
+/* The backups in the target stay. So does a state with a claimed run, but without its key: a
+ * new schedule of this name must wait for that node's lease. */
 static bool rules_remove(struct object_edit *edit)
 {
     const struct span name = span_text(*object_value_name(edit->former));
-    const bool is_staged = object_edit_put(edit);
     Presenced__Admin__V1__BackupState *state = NULL;
-    if (is_staged &&
-        object_store_read(edit->view, &kinds_backup_state, name, edit->arena, &state) == 1 &&
-        !(state->run && state->run->node_id)) {
+    if (!object_edit_put(edit))
+        return false;
+    object_batch_delete(edit->batch, &kinds_backup_catalog, name)->is_required = false;
+    if (object_store_read(edit->view, &kinds_backup_state, name, edit->arena, &state) != 1)
+        return true;
+    if (state->run && state->run->node_id) {
+        state->key.len = 0;
+        state->version = 0; /* the node may renew its lease meanwhile */
+        (void)object_batch_put(edit->batch, &kinds_backup_state, state, OBJECT_BATCH_PUT);
+    } else {
         Store__ObjectOp *op = object_batch_delete(edit->batch, &kinds_backup_state, name);
         op->expected_version = state->version;
         op->is_required = false;
     }
-    if (is_staged) {
-        object_batch_delete(edit->batch, &kinds_backup_catalog, name)->is_required = false;
-    }
-    return is_staged;
+    return true;
 }
 
 bool backup_rules_stage(struct object_edit *edit)
