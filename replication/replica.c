@@ -42,6 +42,8 @@ static void fill_defaults(struct replica_config *c)
         c->in_flight_size_max = 64 << 20;
     if (!c->flush_size)
         c->flush_size = 16 << 20;
+    if (!c->unapplied_max)
+        c->unapplied_max = 200000;
     if (!c->keep_entries)
         c->keep_entries = 100000;
     if (!c->compact_after)

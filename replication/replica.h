@@ -54,6 +54,7 @@ struct replica_config {
     uint64_t keep_entries;         /* kept in the log after a compaction: 100,000 */
     uint64_t compact_after;        /* extra entries that start a compaction: keep_entries / 2 */
     uint64_t flush_size;           /* unflushed bytes that start a flush: 16 MiB */
+    uint64_t unapplied_max;        /* committed entries; a start loads them all: 200,000 */
     uint32_t election_timeout_ms;  /* 500 */
     uint32_t heartbeat_timeout_ms; /* 100 */
     uint64_t (*now_us)(void);      /* clock for entry timestamps: wallclock_us() */

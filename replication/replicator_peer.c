@@ -3,8 +3,7 @@
 #include "replication/raft/peermessage.h"
 #include "replication/replicator_core.h"
 
-enum { PEER_TIMEOUT_MS = 500 };       /* retry timeout of ReadIndex and term requests */
-enum { PEER_UNAPPLIED_MAX = 200000 }; /* committed entries; a start loads them all */
+enum { PEER_TIMEOUT_MS = 500 }; /* retry timeout of ReadIndex and term requests */
 
 static void peer_send(struct replicator *r, uint64_t to, const struct peermessage *m)
 {
@@ -158,7 +157,7 @@ static void peer_consensus(struct replicator *r, uint64_t from, struct consensus
 {
     /* The leader sends them again, as after a lost message. */
     if (m->type == CONSENSUS_APPEND && m->entry_count > 0 &&
-        consensus_commit(r->consensus) > r->run.applied + PEER_UNAPPLIED_MAX)
+        consensus_commit(r->consensus) > r->run.applied + r->config->unapplied_max)
         return;
     m->from = from;
     m->to = r->config->node_id;

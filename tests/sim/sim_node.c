@@ -298,6 +298,7 @@ int sim_node_start(struct sim_node *n, struct strbuf *why)
                                 .in_flight_max = 1024,
                                 .in_flight_size_max = 1 << 20,
                                 .flush_size = n->config.flush_size,
+                                .unapplied_max = 200000,
                                 .keep_entries = n->config.keep_entries,
                                 .compact_after = n->config.compact_after,
                                 .election_timeout_ms = n->config.is_witness ? 1000 : 500,

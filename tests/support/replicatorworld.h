@@ -38,7 +38,7 @@ struct node {
     struct logwriter_request *writes[WRITES_MAX];
     size_t write_count;
     struct statedb_flush *flush;
-    bool is_turn_asked, is_cut_off, is_full, is_stuck, is_closed;
+    bool is_turn_asked, is_cut_off, is_full, is_stuck, is_flush_stuck, is_closed;
     uint64_t wake_ms;
     uint64_t wanted_index; /* of a state; 0: none */
     size_t wake_count;     /* ticks that happened */
@@ -225,6 +225,7 @@ static inline void node_start(struct world *w, uint64_t id, bool is_founder, uin
                                         .in_flight_max = 20000,
                                         .in_flight_size_max = 64 << 20,
                                         .flush_size = 64 << 20,
+                                        .unapplied_max = 200000,
                                         .keep_entries = 100000,
                                         .compact_after = 100000,
                                         .election_timeout_ms = 500,
@@ -292,7 +293,7 @@ static inline bool node_step(struct node *n)
         replicator_turn(n->replicator);
     } else if (n->write_count > 0 && !n->is_stuck) {
         node_write(n);
-    } else if (n->flush) {
+    } else if (n->flush && !n->is_flush_stuck) {
         node_end_flush(n);
     } else if (n->wake_ms <= n->world->now_ms && !n->is_closed) {
         n->wake_ms = UINT64_MAX;

@@ -119,6 +119,26 @@ static void closing_writes_the_deferred_entries(void **state)
     world_free(w);
 }
 
+static void a_follower_that_cannot_apply_stops_taking_entries(void **state)
+{
+    (void)state;
+    const uint64_t batch = 50;
+    struct world *w = world_new(3);
+    struct node *n = deferred_follower(w);
+    n->config.flush_size = 1;
+    n->config.unapplied_max = batch;
+    n->is_flush_stuck = true;
+    for (int i = 0; i < CALLS; i++)
+        propose_many(w, leader_of(w), batch);
+    assert_in_range(last_of(n) - applied_by(n), batch, 3 * batch);
+    assert_true(last_of(leader_of(w)) > last_of(n) + 10 * batch);
+    n->is_flush_stuck = false;
+    world_pass(w, 3000);
+    assert_int_equal(applied_by(n), last_of(leader_of(w)));
+    assert_int_equal(n->wanted_index, 0);
+    world_free(w);
+}
+
 /* ---- Group commit ----------------------------------------------------------------------- */
 
 static void propose_marks(struct node *n, struct call *call)
@@ -218,6 +238,7 @@ int main(void)
         cmocka_unit_test(the_state_is_not_flushed_ahead_of_the_log),
         cmocka_unit_test(a_crash_loses_deferred_entries_only_locally),
         cmocka_unit_test(closing_writes_the_deferred_entries),
+        cmocka_unit_test(a_follower_that_cannot_apply_stops_taking_entries),
         cmocka_unit_test(entries_wait_only_while_many_users_chat),
         cmocka_unit_test(a_patient_proposal_goes_with_the_next),
     };
