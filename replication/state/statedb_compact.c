@@ -31,7 +31,7 @@ struct compact_job {
     struct pool_job job;             /* must be first */
     struct statedb_compact *compact; /* NULL after the close */
     struct statedb_disk *base;
-    uint64_t uncompressed_size;
+    struct metric *uncompressed;
     bool has_compacted, is_discarded;
 };
 
@@ -118,6 +118,7 @@ static void compact_work(struct pool_job *self)
     struct compaction_plan_file *files =
         mem_zeroed((size_t)rocksdb_livefiles_count(live) + 1, sizeof(*files));
     const uint64_t room = compact_room(job->base);
+    uint64_t uncompressed_size = 0;
     struct compaction_plan plan = {0};
     enum keyspace_cf chosen = KEYSPACE_CF_COUNT;
 
@@ -127,7 +128,7 @@ static void compact_work(struct pool_job *self)
             continue;
         const size_t count = compact_list(live, cf, converted_from, files);
         for (size_t i = 0; i < count; i++)
-            job->uncompressed_size += files[i].is_uncompressed ? files[i].size : 0;
+            uncompressed_size += files[i].is_uncompressed ? files[i].size : 0;
         if (chosen != KEYSPACE_CF_COUNT)
             continue;
         plan = (struct compaction_plan){0};
@@ -135,7 +136,8 @@ static void compact_work(struct pool_job *self)
                                       : compaction_plan_is_index_due(files, count, room))
             chosen = cf;
     }
-    atomic_cell_set(&job->base->rocks.is_converted, job->uncompressed_size == 0);
+    atomic_cell_set(&job->base->rocks.is_converted, uncompressed_size == 0);
+    metric_set(job->uncompressed, (double)uncompressed_size);
     job->has_compacted = chosen != KEYSPACE_CF_COUNT;
     if (job->has_compacted)
         compact_range(job->base, chosen, &plan);
@@ -171,7 +173,6 @@ static void compact_returned(struct message *self, void *owner)
     const struct compact_job *job = (const struct compact_job *)self;
     (void)owner;
     if (job->compact) {
-        metric_set(job->compact->uncompressed, (double)job->uncompressed_size);
         compact_wait(job->compact, job->has_compacted ? COMPACT_NEXT_MS : COMPACT_LOOK_MS);
         compact_release(job->compact);
     }
@@ -202,7 +203,8 @@ static void compact_looked(struct wheel_timer *timer, void *arg)
                 .work = compact_work,
                 .home = c->home},
         .compact = c,
-        .base = c->base};
+        .base = c->base,
+        .uncompressed = c->uncompressed};
     if (pool_submit(c->pool, &c->job->job) < 0) {
         compact_release(c);
         free(c->job);

@@ -163,6 +163,28 @@ static void expired_rows_leave_the_disk(void **state)
     large_assert_rows(s, ROWS / 2);
 }
 
+/* RocksDB checks the age of its files whenever a family or its options change. */
+static void a_few_erased_rows_leave_the_disk_when_their_file_is_old(void **state)
+{
+    struct large_store *s = *state;
+    const uint64_t erased = 10, deadline_ms = monoclock_ms() + DEADLINE_MS;
+    large_change(s, ROWS, false);
+    statedb_close(s->db);
+    large_open(s);
+    large_compact_until(s, ROWS);
+    statedb_close(s->db);
+    large_open(s);
+    large_change(s, erased, true);
+    assert_int_equal(large_stored_rows(s), ROWS + erased);
+    while (large_stored_rows(s) != ROWS - erased) {
+        large_set_option(s, "ttl", "1");
+        large_set_option(s, "periodic_compaction_seconds", "1");
+        assert_true(monoclock_ms() < deadline_ms);
+        uv_sleep(5 * TICK_MS);
+    }
+    large_assert_rows(s, erased);
+}
+
 /* A node closes its loops first, so the job may be discarded on the compaction's thread. */
 static void closing_cancels_a_compaction(void **state)
 {
@@ -187,6 +209,8 @@ int main(void)
                                         large_teardown),
         cmocka_unit_test_setup_teardown(expired_rows_leave_the_disk, large_setup,
                                         large_teardown),
+        cmocka_unit_test_setup_teardown(a_few_erased_rows_leave_the_disk_when_their_file_is_old,
+                                        large_setup, large_teardown),
         cmocka_unit_test_setup_teardown(closing_cancels_a_compaction, large_setup,
                                         large_teardown),
     };
