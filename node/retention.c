@@ -29,6 +29,7 @@ struct retention {
     struct metric *running;
     struct strbuf user; /* the current user; empty: the default policy */
     uint64_t proposed_ms;
+    uint64_t began_us; /* of the round; messages that expire later wait for the next one */
     bool has_more;     /* the current archive needs another step */
     bool is_under_way; /* a round is in progress */
     bool is_proposed;
@@ -147,7 +148,9 @@ static void retention_due(struct wheel_timer *timer, void *arg)
     bool is_there = rc == 0 && status.is_leader;
     if (is_there && r->is_under_way && !r->has_more)
         is_there = retention_next(r);
-    const uint64_t now_us = r->config.now_us();
+    if (!r->is_under_way)
+        r->began_us = r->config.now_us();
+    const uint64_t now_us = r->began_us;
     uint64_t days = 0;
     unsigned passed = 0;
     while (is_there && passed < RETENTION_STEP_USERS &&
