@@ -40,6 +40,8 @@ void rowcache_forget_rows(struct rowcache *c, const struct rowtable *t)
 {
     for (size_t family = 0; family < KEYSPACE_CF_COUNT; family++) {
         const struct rowtable_order *o = &t->order[family];
+        for (size_t i = 0; c->has_family[family] && i < o->count; i++)
+            rowcache_prefetch(c, (enum keyspace_cf)family, o->rows[i]->hash);
         for (size_t i = 0; c->has_family[family] && i < o->count; i++) {
             forget_row(&c->young, o->rows[i]);
             forget_row(&c->old, o->rows[i]);

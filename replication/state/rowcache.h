@@ -20,6 +20,15 @@ void rowcache_done(struct rowcache *c);
 const struct rowtable_row *rowcache_find(struct rowcache *c, enum keyspace_cf family,
                                          struct span key, uint64_t hash);
 
+static inline void rowcache_prefetch(const struct rowcache *c, enum keyspace_cf family,
+                                     uint64_t hash)
+{
+    if (!c->has_family[family])
+        return;
+    rowtable_prefetch(&c->young, hash);
+    rowtable_prefetch(&c->old, hash);
+}
+
 /* Invalidates the keys that are in the table. */
 void rowcache_forget_rows(struct rowcache *c, const struct rowtable *t);
 

@@ -156,6 +156,10 @@ static int get_through_batch(const struct statedb_view *view, enum keyspace_cf c
 {
     struct statedb *db = view->db;
     const uint64_t hash = rowtable_hash(cf, key);
+    /* Each table costs a miss of the CPU's cache. These let the misses overlap. */
+    rowtable_prefetch(&db->rows, hash);
+    rowtable_prefetch(&db->sealed, hash);
+    rowcache_prefetch(&db->cache, cf, hash);
     const struct rowtable_row *row = rowtable_find(&view->batch->rows, cf, key, hash);
     if (!row)
         row = rowtable_find(&db->rows, cf, key, hash);
@@ -245,10 +249,18 @@ struct deleted_range_set *statedb_batch_deleted(struct statedb_batch *b)
     return &b->deleted;
 }
 
+static void batch_set(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
+                      struct rowtable_value *value, bool is_new)
+{
+    const uint64_t hash = rowtable_hash(cf, key);
+    rowtable_prefetch(&b->db->rows, hash); /* for the commit */
+    rowtable_put(&b->rows, cf, key, hash, value, is_new);
+}
+
 static void batch_put(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
                       struct span value, bool is_new)
 {
-    rowtable_put(&b->rows, cf, key, rowtable_hash(cf, key), rowtable_value_new(value), is_new);
+    batch_set(b, cf, key, rowtable_value_new(value), is_new);
     deleted_range_fill(&b->deleted, cf, key);
     b->hash = hash_bytes(hash_bytes(hash_number(b->hash, (uint64_t)cf << 1), key), value);
     if (FAULT("statedb.put")) /* simulates a bit flip in memory */
@@ -270,7 +282,7 @@ void statedb_put_new(struct statedb_batch *b, enum keyspace_cf cf, struct span k
 
 void statedb_delete(struct statedb_batch *b, enum keyspace_cf cf, struct span key)
 {
-    rowtable_put(&b->rows, cf, key, rowtable_hash(cf, key), NULL, false);
+    batch_set(b, cf, key, NULL, false);
     b->hash = hash_bytes(hash_number(b->hash, (uint64_t)cf << 1 | 1), key);
     b->size += key.size;
 }

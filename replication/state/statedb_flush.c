@@ -10,7 +10,7 @@
 #include "base/util/mem.h"
 #include "replication/state/statedb_core.h"
 
-enum { KEY_GROUP_SIZE = 4 };
+enum { KEY_GROUP_SIZE = 4, FLUSH_AHEAD = 8 /* prefetch distance, in rows */ };
 
 struct flush_row {
     uint64_t start; /* first key bytes after the group; decides most comparisons */
@@ -68,6 +68,14 @@ struct statedb_flush *statedb_flush_begin(struct statedb *db)
     return db->applied.index == db->flushed.index ? NULL : statedb_flush_hold(db);
 }
 
+static uint64_t key_start(const struct rowtable_row *row)
+{
+    uint64_t start = 0;
+    const struct span key = span_from(rowtable_key(row), KEY_GROUP_SIZE);
+    memcpy(&start, key.ptr, key.size < sizeof(start) ? key.size : sizeof(start));
+    return be64toh(start);
+}
+
 /* Takes the lock because a scan may sort the rows concurrently. Their contents do not
  * change. */
 static void take_rows(struct statedb_flush *f)
@@ -84,18 +92,14 @@ static void take_rows(struct statedb_flush *f)
     rwlock_leave(&f->db->lock);
 
     size_t kept = 0;
-    for (size_t i = 0; i < f->count; i++)
-        if (!f->rows[i].row->is_dropped)
-            f->rows[kept++] = f->rows[i];
+    for (size_t i = 0; i < f->count; i++) {
+        const struct rowtable_row *row = f->rows[i].row;
+        if (i + FLUSH_AHEAD < f->count)
+            __builtin_prefetch(f->rows[i + FLUSH_AHEAD].row);
+        if (!row->is_dropped)
+            f->rows[kept++] = (struct flush_row){key_start(row), row};
+    }
     f->count = kept;
-}
-
-static uint64_t key_start(const struct rowtable_row *row)
-{
-    uint64_t start = 0;
-    const struct span key = span_from(rowtable_key(row), KEY_GROUP_SIZE);
-    memcpy(&start, key.ptr, key.size < sizeof(start) ? key.size : sizeof(start));
-    return be64toh(start);
 }
 
 static int compare_flush_rows(const void *a, const void *b)
@@ -110,8 +114,6 @@ static int compare_flush_rows(const void *a, const void *b)
  * The rows are already grouped by family. */
 static void sort_rows(struct statedb_flush *f)
 {
-    for (size_t i = 0; i < f->count; i++)
-        f->rows[i].start = key_start(f->rows[i].row);
     for (size_t from = 0, to = 0; from < f->count; from = to) {
         while (to < f->count && f->rows[to].row->family == f->rows[from].row->family)
             to++;
@@ -148,6 +150,10 @@ void statedb_flush_write(struct statedb_flush *f)
     for (size_t i = 0; i < f->count; i++) {
         const struct rowtable_row *row = f->rows[i].row;
         const struct rowtable_value *value = row->value;
+        if (i + FLUSH_AHEAD < f->count) {
+            __builtin_prefetch(f->rows[i + FLUSH_AHEAD].row);
+            __builtin_prefetch(f->rows[i + FLUSH_AHEAD / 2].row->value);
+        }
         rocksdb_column_family_handle_t *family =
             statedb_disk_family(f->db->base, (enum keyspace_cf)row->family);
         if (value) {
