@@ -202,8 +202,11 @@ def part_upgrade(options):
 def at_rest(site):
     site.settle()
     restart_s = min(site.restart_s() for _ in range(3))
+    os.sync()  # only written pages can be evicted
     page_ms, page_cpu_ms = site.pages()
+    disk_ms, disk_cpu_ms = site.pages(is_cached=False)
     return {"an archive page": (page_ms, "ms"), "its CPU": (page_cpu_ms, "ms"),
+            "a page from the disk": (disk_ms, "ms"), "that page's CPU": (disk_cpu_ms, "ms"),
             "a restart": (restart_s, "s"), "memory": (site.pss_kb() / 1024, "MiB")}
 
 

@@ -2,6 +2,7 @@
 """A cluster with a large archive, for archive.py."""
 import contextlib
 import json
+import os
 import random
 import shutil
 import statistics
@@ -122,12 +123,17 @@ class Site(Nodes):
             wire.leave()
         return archives
 
-    def pages(self):
-        """The median time and the mean CPU time, in ms, of a page of 50 from a random time on."""
+    def pages(self, is_cached=True):
+        """The median time and the mean CPU time, in ms, of a page of 50 from a random time on.
+        The store's files are either all in the page cache, or leave it before each page."""
         chance, times = random.Random(1), []
         wires = [self.log_in(number) for number in chance.sample(range(self.sizes.users), 100)]
+        if is_cached:
+            cache_files(self.nodes[0])
         cpu = self.cpu_us()
         for wire in wires * 10:
+            if not is_cached:
+                evict_files(self.nodes[0])
             first, last = chance.choice(self.periods)
             start = datetime.fromtimestamp(chance.uniform(first, first + 0.8 * (last - first)), UTC)
             begun = time.monotonic()
@@ -153,6 +159,19 @@ def page_size(wire, start):
 
 def table_files(node):
     return list((node.folder / "data").glob("statedb*/*.sst"))
+
+
+def cache_files(node):
+    for path in table_files(node):
+        with path.open("rb") as file:
+            while file.read(1 << 20):
+                pass
+
+
+def evict_files(node):
+    for path in table_files(node):
+        with path.open("rb") as file:
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def store_size(node):
