@@ -15,7 +15,7 @@
 enum {
     RETENTION_ROUND_MS = 3600000, /* between rounds */
     RETENTION_STEP_MS = 50,       /* between steps that only skip users */
-    RETENTION_STEP_ROWS = 32,     /* messages per step; users' commands wait behind it */
+    RETENTION_STEP_ROWS = 4,      /* messages per step; users' commands wait behind it */
     RETENTION_STEP_USERS = 100,   /* users without expired messages that one step skips */
 };
 #define RETENTION_DAY_US (UINT64_C(86400) * 1000000)

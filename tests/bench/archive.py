@@ -140,6 +140,9 @@ def measure_backups(site):
 
 def measure_retention(site):
     """A clock that is almost a day ahead expires the first third of the messages."""
+    def has_ended():
+        time.sleep(2)  # each query costs a TLS handshake
+        return not metric(leader, "archive_retention_running")
     first, last = site.periods[0]
     for node in site.nodes:
         expect(node.stop() == 0, node.tail())
@@ -155,7 +158,7 @@ def measure_retention(site):
     time.sleep(40)  # the first round begins a minute after the start
     with undisturbed("retention", site.nodes):
         wait_for("a round", lambda: metric(leader, "archive_retention_running"), 60)
-        wait_for("its end", lambda: not metric(leader, "archive_retention_running"), LIMIT_S)
+        wait_for("its end", has_ended, LIMIT_S)
     site.settle()
     ratio("disk after a third has expired", store_size(node) / 1e6, before / 1e6, "MB", 0.8)
 

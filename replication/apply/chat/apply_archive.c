@@ -200,7 +200,10 @@ bool apply_archive_holds(struct apply *a, struct span user, uint64_t index)
            apply_policy_holds(a, apply_address_now(a, user, index));
 }
 
-void apply_archive_remove(struct apply *a, struct span user, struct span with, uint64_t index)
+/* *shares_more: the two are known to share other messages, which saves the scans of the index
+ * when the second side of a message is removed. */
+static void archive_remove(struct apply *a, struct span user, struct span with, uint64_t index,
+                           bool *shares_more)
 {
     keyspace_user_number(&a->key, a->group, user, index);
     if (!apply_has(a, KEYSPACE_ARCHIVE))
@@ -211,11 +214,21 @@ void apply_archive_remove(struct apply *a, struct span user, struct span with, u
     /* Look first where the row was. The other family may have only tombstones to pass over. */
     const bool was_shared = archive_part(a, user, with, index);
     keyspace_pair(&a->key, a->group, user, with);
-    if ((!was_shared && apply_has_prefix(a, KEYSPACE_ARCHIVE_WITH)) ||
-        archive_has_with(a, user, with))
+    if (!was_shared && (*shares_more || apply_has_prefix(a, KEYSPACE_ARCHIVE_WITH)))
+        return;
+    keyspace_both(&a->key, a->group, user, with);
+    *shares_more = apply_has_prefix(a, KEYSPACE_ARCHIVE_BOTH);
+    keyspace_pair(&a->key, a->group, user, with);
+    if (*shares_more || (was_shared && apply_has_prefix(a, KEYSPACE_ARCHIVE_WITH)))
         return;
     keyspace_mention(&a->key, a->group, with, KEYSPACE_MENTION_ARCHIVE, user);
     apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+void apply_archive_remove(struct apply *a, struct span user, struct span with, uint64_t index)
+{
+    bool shares_more = false;
+    archive_remove(a, user, with, index, &shares_more);
 }
 
 /* Erases the messages whose keys begin with a->key. */
@@ -306,10 +319,11 @@ static void archive_trim_message(struct apply *a, const Store__MessageRow *m, ui
     }
     const Store__ArchiveRow *rows[2] = {archive_row(a, sides[0], index),
                                         archive_row(a, sides[1], index)};
+    bool shares_more = false;
 
     for (int i = 0; i < 2; i++)
         if (rows[i])
-            apply_archive_remove(a, sides[i], span_text(rows[i]->with), index);
+            archive_remove(a, sides[i], span_text(rows[i]->with), index, &shares_more);
     for (int i = 0; i < 2; i++)
         if (rows[i])
             archive_left(a, sides[i], index, rows[i]->is_sent);
