@@ -148,8 +148,9 @@ static void retention_due(struct wheel_timer *timer, void *arg)
     bool is_there = rc == 0 && status.is_leader;
     if (is_there && r->is_under_way && !r->has_more)
         is_there = retention_next(r);
-    if (!r->is_under_way)
-        r->began_us = r->config.now_us();
+    const uint64_t clock_us = r->config.now_us();
+    if (!r->is_under_way || clock_us < r->began_us) /* a wrong clock may have been corrected */
+        r->began_us = clock_us;
     const uint64_t now_us = r->began_us;
     uint64_t days = 0;
     unsigned passed = 0;

@@ -17,6 +17,15 @@ static uint64_t in_a_hundred_days(void)
     return monoclock_wall_us() + 100 * DAY_US;
 }
 
+static unsigned turn_count;
+static uint64_t later_days; /* from the second turn on; 0: still 100 */
+
+static uint64_t count_turn(void)
+{
+    return turn_count++ > 0 && later_days ? monoclock_wall_us() + later_days * DAY_US
+                                          : in_a_hundred_days();
+}
+
 static void note_closed(void *arg)
 {
     (void)arg;
@@ -65,7 +74,7 @@ static uint64_t archived_count(const char *user)
 static void run_a_round(uint64_t want_count, uint64_t want_of_bob)
 {
     const struct retention_config config = {
-        .loop = world.loops[0], .replica = world.replica, .now_us = in_a_hundred_days};
+        .loop = world.loops[0], .replica = world.replica, .now_us = count_turn};
     struct retention *retention = retention_open(&config);
     const uint64_t until_ms = monoclock_ms() + 300;
 
@@ -84,14 +93,18 @@ struct retention_case {
     int policy;          /* of bob */
     uint32_t policy_days;
     uint64_t want_of_bob;
+    uint64_t later_days;
 };
 
 static const struct retention_case retention_cases[] = {
-    {"for ever", "0", MESSAGES, STANDARD, 0, MESSAGES},
-    {"not old enough", "101", MESSAGES, STANDARD, 0, MESSAGES},
-    {"too old", "99", 0, STANDARD, 0, 0},
-    {"too old, but for one", "99", 0, STORE__ARCHIVE_POLICY__KIND__HOLD, 0, MESSAGES},
-    {"too old for one", "0", MESSAGES, STORE__ARCHIVE_POLICY__KIND__DAYS, 99, 0},
+    {"for ever", "0", MESSAGES, STANDARD, 0, MESSAGES, 0},
+    {"not old enough", "101", MESSAGES, STANDARD, 0, MESSAGES, 0},
+    {"too old", "99", 0, STANDARD, 0, 0, 0},
+    {"too old, but for one", "99", 0, STORE__ARCHIVE_POLICY__KIND__HOLD, 0, MESSAGES, 0},
+    {"too old for one", "0", MESSAGES, STORE__ARCHIVE_POLICY__KIND__DAYS, 99, 0, 0},
+    {"expires during the round", "99", 0, STORE__ARCHIVE_POLICY__KIND__DAYS, 150, MESSAGES,
+     200},
+    {"the clock is set back", "99", MESSAGES - 4, STANDARD, 0, MESSAGES - 4, 1},
 };
 
 static void retention_case_holds(void **state)
@@ -105,6 +118,8 @@ static void retention_case_holds(void **state)
         imclient_say(alice, "bob@" IMWORLD_DOMAIN, "old news");
     IMWORLD_UNTIL(&world, archived_count("alice@" IMWORLD_DOMAIN) == MESSAGES);
     set_days(t->days);
+    turn_count = 0;
+    later_days = t->later_days;
     if (t->policy)
         set_policy(t->policy, t->policy_days);
     run_a_round(t->want_count, t->want_of_bob);
@@ -113,14 +128,6 @@ static void retention_case_holds(void **state)
     imworld_remove(&world);
     imclient_free(alice);
     free(alice);
-}
-
-static unsigned turn_count;
-
-static uint64_t count_turn(void)
-{
-    turn_count++;
-    return in_a_hundred_days();
 }
 
 /* The loop serves others between them. */
@@ -132,6 +139,7 @@ static void many_with_a_policy_take_several_turns(void **state)
     Store__ArchivePolicySet set = STORE__ARCHIVE_POLICY_SET__INIT;
     Store__Command command = STORE__COMMAND__INIT;
     (void)state;
+    later_days = turn_count = 0;
     imworld_make(&world);
     for (int i = 0; i < MANY; i++) {
         (void)snprintf(names[i], sizeof(names[i]), "u%d@" IMWORLD_DOMAIN, i);
