@@ -187,7 +187,7 @@ def calls_invitations_and_requests_wake_a_device():
 def each_device_is_decided_alone():
     """The desktop acknowledges everything, and the phone only the first message."""
     phone = Phone(app="ios")
-    desktop, sender = signed_in(phone.node, phone.name, "desk"), signed_in(phone.node, "sender")
+    desktop, sender = signed_in(phone.node, phone.name, "pc"), signed_in(phone.node, "sender")
     desktop.enable()
     sender.message(phone.bare, "for both")
     phone.wire.wait_message("for both")
