@@ -134,7 +134,9 @@ def a_copy_waits_until_the_original_is_stopped(site):
     expect_untouched(n1, p1, copy)  # with later positions than that message's
     n1.kill()
     expect(state_of(copy) == "standby", "it has taken over by itself")
-    says(copy.ctl("cluster", "takeover"), OK, "final")
+    wait_for("takeover, which is refused until p1 has lost its link",
+             lambda: copy.ctl("cluster", "takeover", may_fail=True).returncode == OK, LIMIT_S)
+    expect(state_of(copy) == "final", state_of(copy))
     bounce = alice.until(lambda e: e.get("type") == "error", LIMIT_S)
     expect(condition(bounce) == "remote-server-timeout", condition(bounce))
     alice.leave()
