@@ -20,6 +20,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
 {
     struct im_worker *w = im->workers[index];
     const unsigned count = w->im->config.worker_count;
+    temporary_presence_open(w);
     feed_load_settings(w);
     drain_open(&w->drain, w);
     feed_load_nodes(w);
@@ -122,6 +123,8 @@ void im_lifecycle_close_worker(struct im *im, unsigned index, void (*closed)(voi
     w->is_closing = true;
     feed_close(&w->feed);
     publication_close(w);
+    temporary_presence_close(w);
+    presentity_close(w);
     orphans_close(&w->orphans);
     degraded_mode_close(&w->outage);
     push_trigger_close(&w->unreached);

@@ -84,7 +84,8 @@ bool peering_outbound_presence(struct peering_outbound *o, const struct presence
     const struct presence *last = o->first ? o->last->presence : NULL;
     const bool is_same = last && last->kind == p->kind && last->stamp_us == p->stamp_us &&
                          span_equal(last->from, p->from) && span_equal(last->id, p->id) &&
-                         span_equal(last->body, p->body) && last->reason == p->reason;
+                         span_equal(last->body, p->body) && last->reason == p->reason &&
+                         last->temporary == p->temporary;
 
     if (presence_is_subscription(p)) /* subscription changes use the durable queue */
         return true;
@@ -162,7 +163,8 @@ static void outbound_make_presence(const struct outbound_transient *t, Peering__
     out->id = outbound_text(arena, p->id);
     out->lang = outbound_text(arena, p->lang);
     out->stamp_us = p->stamp_us;
-    out->reason = outbound_text(arena, span_text(p->reason));
+    out->reason = outbound_text(
+        arena, span_text(p->temporary ? presence_temporary_name(p->temporary) : p->reason));
     item->body_case = PEERING__ITEM__BODY_PRESENCE;
     item->presence = out;
 }

@@ -91,6 +91,9 @@ struct cluster_settings {
     uint32_t roster_max;                 /* contacts per user */
     bool roster_auto_accept;             /* approve subscription requests automatically */
     bool shows_offline_phone;            /* show the phones of users who are signed out */
+    bool has_temporary_presence;         /* presence.temporary */
+    uint32_t temporary_max;
+    uint64_t temporary_lifetime_ms;
     uint64_t admin_session_ms, audit_retention_ms;
     uint32_t block_max;                         /* blocked JIDs per user */
     uint32_t inbox_max;                         /* waiting messages per user */

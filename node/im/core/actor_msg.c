@@ -29,6 +29,10 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
         remote_domain_take(w, user, n);
         return;
     }
+    if (n->presence && n->presence->temporary) {
+        presentity_take_temporary(w, n->presence);
+        return;
+    }
     switch (n->kind) {
     case ACTOR_MSG_PACKET:
         delivery_live(w, user, n->packet, n->after_index);

@@ -21,6 +21,8 @@ void im_settings_init(struct im_settings *ret_settings)
                                          .reach = 5000,
                                          .work_ms = 250,
                                          .roster_max = 2000,
+                                         .temporary_max = 200,
+                                         .temporary_ms = 86400000,
                                          .blocked_max = 1000,
                                          .inbox_max = 10000,
                                          .spool_size_max = 256 << 20,

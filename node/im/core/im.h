@@ -55,6 +55,9 @@ struct im_settings {
     uint32_t rooms_made_max;    /* existing rooms created by one user: 100 */
     uint32_t occupants_max;     /* per room: 1,000 */
     uint32_t rooms_entered_max; /* per session: 200 */
+    bool has_temporary;         /* temporary presence subscriptions: false */
+    uint32_t temporary_max;     /* per user: 200 */
+    uint32_t temporary_ms;      /* their lifetime: 86,400,000 */
     uint32_t history_max;       /* history messages sent on join: 50 */
 };
 /* Sets the defaults listed above. */

@@ -18,6 +18,7 @@
 #include "node/im/message/trace.h"
 #include "node/im/presence/presentity.h"
 #include "node/im/presence/publication.h"
+#include "node/im/presence/temporary_presence.h"
 #include "node/im/room/room_catchup.h"
 #include "node/im/session/drain.h"
 #include "node/im/session/orphans.h"
@@ -76,6 +77,8 @@ struct im_worker {
     struct trace trace;
     struct publication_store publications;
     struct presentity_queue presentities;
+    struct presentity_leases leases;
+    struct temporary_presence temporary;
     struct hub_link *hubs;
     bool is_open, is_closing, is_closed, is_evict_asked;
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdlib.h>
 
+#include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 
@@ -25,8 +26,37 @@ static void live_session_forget_directed(struct live_session *l)
     hashmap_done(&l->directed);
 }
 
+struct live_session_watch *live_session_watch(struct live_session *l, struct span presentity)
+{
+    struct live_session_watch *watch = hashmap_find(&l->watched, presentity);
+    if (!watch) {
+        watch = mem_zeroed(1, sizeof(*watch));
+        (void)hashmap_set(&l->watched, presentity, watch);
+    }
+    return watch;
+}
+
+void live_session_free_watch(struct live_session_watch *watch)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&watch->shown, &position, NULL, &value);)
+        free(value);
+    hashmap_done(&watch->shown);
+    free(watch);
+}
+
+void live_session_forget_watched(struct live_session *l)
+{
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&l->watched, &position, NULL, &value);)
+        live_session_free_watch(value);
+    hashmap_done(&l->watched);
+    l->watched = (struct hashmap){0};
+}
+
 void live_session_done(struct live_session *l)
 {
+    live_session_forget_watched(l);
     live_session_forget_directed(l);
     presence_unref(l->shown);
     l->shown = NULL;
@@ -108,6 +138,7 @@ void live_session_fill_presence(const struct presence *p, Live__Presence *ret)
     ret->lang = packet_borrowed(p->lang);
     ret->body = (ProtobufCBinaryData){p->body.size, (uint8_t *)packet_borrowed(p->body)};
     ret->stamp_us = p->stamp_us;
+    ret->temporary = (uint32_t)p->temporary;
 }
 
 static ProtobufCBinaryData live_session_id(const struct live_session *l)
@@ -131,11 +162,30 @@ static void live_session_pack_note(const struct live_session *l, Live__Note *not
     live_session_pack_for(l->bare, note, out);
 }
 
+static void live_session_fill_watched(const struct live_session *l, Live__Session *m,
+                                      struct arena *arena)
+{
+    const size_t count = hashmap_count(&l->watched);
+    struct span presentity;
+    void *value = NULL;
+
+    if (count == 0)
+        return;
+    m->watched = (char **)arena_zeroed(arena, count * sizeof(*m->watched));
+    m->watched_until_us = arena_zeroed(arena, count * sizeof(*m->watched_until_us));
+    for (size_t position = 0; hashmap_next(&l->watched, &position, &presentity, &value);) {
+        m->watched[m->n_watched++] = arena_text(arena, presentity);
+        m->watched_until_us[m->n_watched_until_us++] =
+            ((const struct live_session_watch *)value)->expires_us;
+    }
+}
+
 void live_session_pack(const struct live_session *l, const struct presence *left,
                        struct live_session_after after, struct strbuf *out)
 {
     CLEANUP(mem_release)
     char **directed = (char **)mem_zeroed(hashmap_count(&l->directed) + 1, sizeof(*directed));
+    CLEANUP(arena_done) struct arena arena = {0};
     Live__Session m = LIVE__SESSION__INIT;
     Live__Presence shown;
     void *value = NULL;
@@ -154,6 +204,7 @@ void live_session_pack(const struct live_session *l, const struct presence *left
     for (size_t position = 0; hashmap_next(&l->directed, &position, NULL, &value);)
         directed[m.n_directed++] = value;
     m.directed = directed;
+    live_session_fill_watched(l, &m, &arena);
     m.is_receiver = l->is_receiver;
     m.has_carbons = l->has_carbons;
     m.wants_roster = l->wants_roster;
@@ -286,14 +337,19 @@ void live_session_take(struct live_session *l, const Live__Session *m)
     l->event_count = 0;
     for (size_t i = 0; i < m->n_events && i < m->n_event_seqs; i++)
         live_session_add_event(l, m->events[i], m->event_seqs[i]);
+    live_session_forget_watched(l);
+    for (size_t i = 0; i < m->n_watched && i < m->n_watched_until_us; i++)
+        live_session_watch(l, span_text(m->watched[i]))->expires_us = m->watched_until_us[i];
 }
 
 struct presence *live_session_presence(const Live__Presence *m)
 {
-    if (!m || m->kind >= PRESENCE_KINDS || m->priority < SCHAR_MIN || m->priority > SCHAR_MAX)
+    if (!m || m->kind >= PRESENCE_KINDS || m->priority < SCHAR_MIN || m->priority > SCHAR_MAX ||
+        m->temporary > PRESENCE_TEMPORARY_END)
         return NULL;
     const struct presence fields = {
         .kind = (enum presence_kind)m->kind,
+        .temporary = (enum presence_temporary)m->temporary,
         .priority = m->priority,
         .from = span_text(m->from),
         .to = packet_optional(m->to),

@@ -34,6 +34,7 @@ struct live_session {
     struct presence *shown;       /* presence that contacts see, or NULL */
     uint64_t presence_n;          /* n of the stanza that set it */
     struct hashmap directed;      /* set of allocated JIDs that got directed presence */
+    struct hashmap watched;       /* bare JID to struct live_session_watch */
     uint64_t changed_ms;          /* local loop time when `shown` changed */
     uint64_t lost_ms;             /* local loop time of the disconnect; 0: never */
     uint64_t spool_previous;      /* of a mirror: the last spooled message sent to it */
@@ -46,6 +47,20 @@ struct live_session {
     struct live_session_event *events; /* array of LIVE_SESSION_EVENTS_MAX, or NULL */
     size_t event_count;
 };
+
+/* A temporary presence subscription (temporary_presence.h). A mirror has only its expiry. */
+struct live_session_watch {
+    uint64_t expires_us;  /* wall clock */
+    uint64_t probed_ms;   /* loop time of the last probe */
+    struct hashmap shown; /* the resources that the client has, by full JID; allocated values */
+    bool is_started;      /* on this node */
+    bool is_probing;      /* the last probe has no answer yet */
+    bool owes_state;      /* the client has asked, so it also gets what has not changed */
+};
+/* Finds or adds the subscription. */
+struct live_session_watch *live_session_watch(struct live_session *l, struct span presentity);
+void live_session_free_watch(struct live_session_watch *watch);
+void live_session_forget_watched(struct live_session *l);
 
 /* A PEP event sent to the client: its FeedRow.item_number and its stanza's sequence number. */
 struct live_session_event {

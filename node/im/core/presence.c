@@ -51,6 +51,24 @@ void presence_unref(struct presence *p)
         free(p);
 }
 
+static const char *const presence_temporary_names[] = {[PRESENCE_ORDINARY] = "",
+                                                       [PRESENCE_TEMPORARY] = "temporary",
+                                                       [PRESENCE_TEMPORARY_END] =
+                                                           "temporary-end"};
+
+const char *presence_temporary_name(enum presence_temporary temporary)
+{
+    return presence_temporary_names[temporary];
+}
+
+enum presence_temporary presence_temporary_of(const char *name)
+{
+    for (enum presence_temporary t = PRESENCE_TEMPORARY; t <= PRESENCE_TEMPORARY_END; t++)
+        if (strcmp(name, presence_temporary_names[t]) == 0)
+            return t;
+    return PRESENCE_ORDINARY;
+}
+
 struct presence *presence_of_row(const Store__FeedRow *row, struct span to)
 {
     static const enum presence_kind kinds[] = {

@@ -24,9 +24,17 @@ enum presence_kind {
 };
 enum { PRESENCE_KINDS = PRESENCE_PROBE + 1 };
 
+/* Traffic of a temporary subscription (temporary_presence.h). A client cannot set it. */
+enum presence_temporary {
+    PRESENCE_ORDINARY,
+    PRESENCE_TEMPORARY,     /* a probe subscribes; other presence is a resource's state */
+    PRESENCE_TEMPORARY_END, /* a probe unsubscribes; other presence ends a list of resources */
+};
+
 struct presence {
     uint32_t ref_count;
     enum presence_kind kind;
+    enum presence_temporary temporary;
     int priority;     /* -128..127; AVAILABLE only */
     struct span from; /* full JID; bare for subscription kinds */
     struct span to;   /* SPAN_NONE: broadcast */
@@ -43,6 +51,10 @@ void presence_unref(struct presence *p); /* accepts NULL */
 
 /* The stanza of a SUBSCRIPTION feed row, or NULL if it has none. */
 struct presence *presence_of_row(const Store__FeedRow *row, struct span to);
+
+/* The name on a link to a peer cluster, and the inverse. "" is ordinary presence. */
+const char *presence_temporary_name(enum presence_temporary temporary);
+enum presence_temporary presence_temporary_of(const char *name);
 
 static inline bool presence_is_subscription(const struct presence *p)
 {

@@ -8,10 +8,9 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
-#include "node/im/core/user.h"
 #include "node/im/hub/hub_send.h"
 #include "node/im/hub/im_hub_core.h"
-#include "replication/read/read.h"
+#include "node/im/presence/presentity.h"
 
 /* A sweep visits every watcher, so account changes are batched. */
 enum { WATCHER_SWEEP_MS = 200, WATCHER_REQUEST_AGAIN_MS = 3000 };
@@ -72,38 +71,12 @@ static void watcher_each(struct im_hub *hub, struct span presentity,
 
 /* ---- Authorization ---------------------------------------------------------------------- */
 
-/* The permission according to the store. Also REJECTED if the subscriber has not sent a request
- * yet. */
-static enum watcher_permission watcher_read_permission(const struct watcher *w)
-{
-    const struct im *im = w->group->hub->im;
-    const struct span presentity = watcher_presentity(w);
-    Store__RosterRow *row = NULL;
-    if (!user_is_enabled(im, presentity))
-        return WATCHER_NO_USER;
-    if (w->subscriber.size == 0 || span_equal(w->subscriber, presentity))
-        return WATCHER_ACTIVE;
-    if (im_is_local(im, w->subscriber) && !user_is_enabled(im, w->subscriber))
-        return WATCHER_NO_USER;
-    if (read_is_blocked(im_view(im), presentity, w->subscriber) != 0 ||
-        read_is_blocked(im_view(im), w->subscriber, presentity) != 0)
-        return WATCHER_BLOCKED;
-    if (w->is_approved)
-        return WATCHER_ACTIVE;
-    if (read_roster_item(im_view(im), presentity, w->subscriber, &row) < 1)
-        return WATCHER_REJECTED;
-    const bool is_from = row->is_from, is_pending = row->is_pending_in;
-    store__roster_row__free_unpacked(row, NULL);
-    if (is_from)
-        return WATCHER_ACTIVE;
-    return is_pending ? WATCHER_PENDING : WATCHER_REJECTED;
-}
-
 static unsigned watcher_authorize(struct watcher *w)
 {
     const enum watcher_permission former = w->permission;
     const struct presence_state *seen = watcher_state(w);
-    w->permission = watcher_read_permission(w);
+    w->permission = presentity_permission(w->group->hub->im, watcher_presentity(w),
+                                          w->subscriber, w->is_approved);
     w->is_asking = w->is_asking && w->permission == WATCHER_REJECTED;
     if (w->is_asking)
         w->permission = WATCHER_PENDING;

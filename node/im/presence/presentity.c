@@ -4,14 +4,207 @@
 #include "base/event/loop.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 #include "node/im/core/user.h"
 #include "node/im/hub/hub_link.h"
 #include "node/im/presence/availability.h"
 #include "proto/presence/stanza_payload.h"
+#include "replication/read/read.h"
 
 enum { PRESENTITY_SESSIONS_MAX = COMPOSITION_INPUTS_MAX - PUBLICATION_PER_USER_MAX };
+
+/* ---- Authorization ---------------------------------------------------------------------- */
+
+enum watcher_permission presentity_permission(const struct im *im, struct span presentity,
+                                              struct span subscriber, bool is_approved)
+{
+    Store__RosterRow *row = NULL;
+    if (!user_is_enabled(im, presentity))
+        return WATCHER_NO_USER;
+    if (subscriber.size == 0 || span_equal(subscriber, presentity))
+        return WATCHER_ACTIVE;
+    if (im_is_local(im, subscriber) && !user_is_enabled(im, subscriber))
+        return WATCHER_NO_USER;
+    if (read_is_blocked(im_view(im), presentity, subscriber) != 0 ||
+        read_is_blocked(im_view(im), subscriber, presentity) != 0)
+        return WATCHER_BLOCKED;
+    if (is_approved)
+        return WATCHER_ACTIVE;
+    if (read_roster_item(im_view(im), presentity, subscriber, &row) < 1)
+        return WATCHER_REJECTED;
+    const bool is_from = row->is_from, is_pending = row->is_pending_in;
+    store__roster_row__free_unpacked(row, NULL);
+    if (is_from)
+        return WATCHER_ACTIVE;
+    return is_pending ? WATCHER_PENDING : WATCHER_REJECTED;
+}
+
+/* A temporary watcher sends no subscription request, so a pre-approval counts as it is. */
+static bool presentity_admits(const struct im_worker *w, struct span user, struct span watcher)
+{
+    bool is_approved = w->settings.has_auto_accept;
+    Store__RosterRow *row = NULL;
+
+    if (!is_approved && read_roster_item(im_view(w->im), user, im_bare(watcher), &row) == 1) {
+        is_approved = row->is_approved;
+        store__roster_row__free_unpacked(row, NULL);
+    }
+    return w->settings.has_temporary &&
+           presentity_permission(w->im, user, im_bare(watcher), is_approved) ==
+               WATCHER_ACTIVE &&
+           read_is_blocked(im_view(w->im), user, watcher) == 0;
+}
+
+/* ---- Temporary watchers ----------------------------------------------------------------- */
+
+/* Sets of full JIDs: those that have probed since the last sweep, and in the period before. */
+struct presentity_watchers {
+    struct hashmap fresh, old;
+};
+
+/* watchers: NUL-terminated full JIDs. */
+static void presentity_send(struct im_worker *w, struct presence fields, struct span watchers)
+{
+    fields.id = SPAN_NONE;
+    for (size_t at = 0; at < watchers.size; at += fields.to.size + 1) {
+        struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
+        fields.to = span_text(watchers.ptr + at);
+        actor_msg_add_user(n, im_bare(fields.to));
+        n->presence = presence_new(&fields);
+        actor_msg_send(w, n);
+    }
+}
+
+static void presentity_send_resource(struct im_worker *w, const struct live_session *l,
+                                     struct span watchers)
+{
+    if (!l || !l->shown || l->is_hidden)
+        return;
+    struct presence fields = *l->shown;
+    fields.temporary = PRESENCE_TEMPORARY;
+    presentity_send(w, fields, watchers);
+}
+
+/* Sends one resource to all watchers before the next, so that it crosses a link to a peer
+ * once. watchers: NUL-terminated full JIDs. */
+static void presentity_send_list(struct im_worker *w, struct span user, struct span watchers)
+{
+    CLEANUP(strbuf_done) struct strbuf admitted = {0};
+    const struct user *u = user_find(w, user);
+
+    for (size_t at = 0; u && at < watchers.size; at += strlen(watchers.ptr + at) + 1) {
+        const struct span watcher = span_text(watchers.ptr + at);
+        if (presentity_admits(w, user, watcher))
+            strbuf_add(&admitted, span_of(watcher.ptr, watcher.size + 1));
+    }
+    if (u)
+        presentity_send_resource(w, u->published, strbuf_span(&admitted));
+    for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next)
+        presentity_send_resource(w, l, strbuf_span(&admitted));
+    presentity_send(w,
+                    (struct presence){.kind = PRESENCE_UNAVAILABLE,
+                                      .temporary = PRESENCE_TEMPORARY_END,
+                                      .from = user},
+                    watchers);
+}
+
+static void presentity_notify_temporary(struct im_worker *w, struct span user)
+{
+    CLEANUP(strbuf_done) struct strbuf all = {0};
+    const struct presentity_watchers *watchers = hashmap_find(&w->leases.users, user);
+    struct span watcher;
+
+    for (int i = 0; watchers && i < 2; i++)
+        for (size_t at = 0;
+             hashmap_next(i ? &watchers->old : &watchers->fresh, &at, &watcher, NULL);) {
+            strbuf_add(&all, watcher);
+            strbuf_add_byte(&all, '\0');
+        }
+    if (all.size)
+        presentity_send_list(w, user, strbuf_span(&all));
+}
+
+/* Ends the leases that were not renewed, or all. */
+static void presentity_expire(struct presentity_leases *leases, bool is_all)
+{
+    struct hashmap all = leases->users;
+    struct span user;
+    void *value = NULL;
+
+    leases->users = (struct hashmap){0};
+    leases->count = 0;
+    for (size_t at = 0; hashmap_next(&all, &at, &user, &value);) {
+        struct presentity_watchers *watchers = value;
+        hashmap_done(&watchers->old);
+        *watchers = (struct presentity_watchers){.old = watchers->fresh};
+        if (is_all || hashmap_count(&watchers->old) == 0) {
+            hashmap_done(&watchers->old);
+            free(watchers);
+        } else {
+            leases->count += hashmap_count(&watchers->old);
+            (void)hashmap_set(&leases->users, user, watchers);
+        }
+    }
+    hashmap_done(&all);
+}
+
+static void presentity_sweep(struct wheel_timer *t, void *arg)
+{
+    struct im_worker *w = arg;
+
+    presentity_expire(&w->leases, false);
+    if (w->leases.count)
+        wheel_set(loop_wheel(w->loop), t, im_worker_now_ms(w) + PRESENTITY_LEASE_MS);
+}
+
+static void presentity_lease(struct im_worker *w, struct span user, struct span watcher)
+{
+    struct presentity_leases *leases = &w->leases;
+    struct presentity_watchers *watchers = hashmap_find(&leases->users, user);
+
+    if (!watchers) {
+        watchers = mem_zeroed(1, sizeof(*watchers));
+        (void)hashmap_set(&leases->users, user, watchers);
+    }
+    (void)hashmap_set(&watchers->fresh, watcher, watchers);
+    leases->count++;
+    if (wheel_is_set(&leases->sweep))
+        return;
+    leases->sweep = (struct wheel_timer){.expired = presentity_sweep, .arg = w};
+    wheel_set(loop_wheel(w->loop), &leases->sweep, im_worker_now_ms(w) + PRESENTITY_LEASE_MS);
+}
+
+void presentity_take_temporary(struct im_worker *w, struct presence *p)
+{
+    const struct span user = im_bare(p->to);
+
+    if (w->is_closing)
+        return;
+    if (p->kind != PRESENCE_PROBE) {
+        w->temporary.receive(w, p);
+        return;
+    }
+    struct presentity_watchers *watchers = hashmap_find(&w->leases.users, user);
+    if (watchers &&
+        (hashmap_remove(&watchers->fresh, p->from) || hashmap_remove(&watchers->old, p->from)))
+        w->leases.count--;
+    if (p->temporary == PRESENCE_TEMPORARY_END)
+        return;
+    if (w->settings.has_temporary && w->leases.count < PRESENTITY_LEASES_MAX &&
+        user_is_enabled(w->im, user))
+        presentity_lease(w, user, p->from);
+    presentity_send_list(w, user, span_of(p->from.ptr, p->from.size + 1));
+}
+
+void presentity_close(struct im_worker *w)
+{
+    wheel_cancel(loop_wheel(w->loop), &w->leases.sweep);
+    presentity_expire(&w->leases, true);
+}
+
+/* ---- Composition ------------------------------------------------------------------------ */
 
 struct presentity_session {
     struct presence_state state;
@@ -76,6 +269,7 @@ static void presentity_compose(struct im_worker *w, struct span user)
         hub_link_composed(w, user, &c);
     presence_state_unref(c.state);
     presence_state_unref(c.published);
+    presentity_notify_temporary(w, user);
 }
 
 static void presentity_turn(struct message *m, void *owner)
@@ -104,8 +298,8 @@ static void presentity_turn_discard(struct message *m)
 void presentity_changed(struct im_worker *w, struct span user)
 {
     struct presentity_queue *q = &w->presentities;
-    if (w->is_closing ||
-        (!hashmap_find(&w->publications.users, user) && !hub_link_wants(w, user)))
+    if (w->is_closing || (!hashmap_find(&w->publications.users, user) &&
+                          !hub_link_wants(w, user) && !hashmap_find(&w->leases.users, user)))
         return;
     if (q->users.size == 0) {
         q->turn =
@@ -125,6 +319,7 @@ void presentity_all_changed(struct im_worker *w)
     for (size_t position = 0; hashmap_next(&w->publications.users, &position, &user, NULL);)
         if (!user_find(w, user))
             presentity_changed(w, user);
+    w->temporary.refresh(w, SPAN_NONE);
 }
 
 void presentity_feed_row(struct im_worker *w, const Store__FeedRow *row)
@@ -134,6 +329,12 @@ void presentity_feed_row(struct im_worker *w, const Store__FeedRow *row)
                             row->kind == STORE__FEED_ROW__KIND__USER_REMOVED;
     if (is_account)
         publication_check_user(w, user);
+    if (row->kind == STORE__FEED_ROW__KIND__BLOCK)
+        w->temporary.refresh(w, user);
+    if ((is_account || row->kind == STORE__FEED_ROW__KIND__BLOCK ||
+         row->kind == STORE__FEED_ROW__KIND__ROSTER) &&
+        hashmap_find(&w->leases.users, user))
+        presentity_changed(w, user);
     if (is_account || row->kind == STORE__FEED_ROW__KIND__BLOCK) {
         hub_link_reauthorize(w, user, SPAN_NONE);
     } else if (row->kind == STORE__FEED_ROW__KIND__ROSTER ||

@@ -3,6 +3,10 @@
  * and passes it on. XMPP contacts see the publications as one more resource, whose negative
  * priority keeps messages away from it. Hubs get the composed state of the users they watch.
  *
+ * A temporary watcher (temporary_presence.h) holds a lease, which its probes renew. It gets the
+ * list of all available resources after each probe and each change; the list is empty unless
+ * presentity_permission() admits it.
+ *
  * Every node composes for its own watchers. A user without publications and watchers costs one
  * lookup.
  *
@@ -13,11 +17,16 @@
 #include <stdint.h>
 
 #include "base/event/mailbox.h"
+#include "base/event/wheel.h"
+#include "base/util/hashmap.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "node/im/hub/watcher.h"
 #include "presenced/store/v1/store.pb-c.h"
 
+struct im;
 struct im_worker;
+struct presence;
 
 #define PRESENTITY_RESOURCE "published" /* no session can bind it */
 
@@ -27,9 +36,30 @@ struct presentity_queue {
     struct message turn;
 };
 
+enum {
+    PRESENTITY_LEASE_MS = 90000,     /* a lease lasts between this and twice this */
+    PRESENTITY_LEASES_MAX = 1000000, /* per worker; further probes are only answered */
+};
+
+/* The temporary watchers of a worker's users. Zeroed is ready. */
+struct presentity_leases {
+    struct hashmap users; /* bare JID to its watchers */
+    size_t count;
+    struct wheel_timer sweep;
+};
+
+/* What the store permits a subscriber (bare JID; empty: a trusted watcher). is_approved: it
+ * needs no roster entry. Also REJECTED if it has not sent a request yet. Any thread. */
+enum watcher_permission presentity_permission(const struct im *im, struct span presentity,
+                                              struct span subscriber, bool is_approved);
+
+/* Handles temporary presence, or a temporary probe, to a user of this worker. */
+void presentity_take_temporary(struct im_worker *w, struct presence *p);
+void presentity_close(struct im_worker *w);
+
 /* Schedules composition, so intermediate states of one iteration are never shown. */
 void presentity_changed(struct im_worker *w, struct span user);
-/* The same for all users with a session or a publication. */
+/* The same for all users with a session or a publication, after a setting has changed. */
 void presentity_all_changed(struct im_worker *w);
 
 /* Call for each row of the change feed. */

@@ -46,11 +46,13 @@ static struct session *feed_session(const struct im_worker *w, const Store__Feed
 void feed_load_settings(struct im_worker *w)
 {
     const struct im_config *config = &w->im->config;
-    const bool showed_offline_phone = w->settings.shows_offline_phone;
+    const struct im_settings former = w->settings;
     im_settings_init(&w->settings);
     if (config->load_settings)
         config->load_settings(&w->settings, config->arg);
-    if (w->settings.shows_offline_phone != showed_offline_phone)
+    if (w->settings.shows_offline_phone != former.shows_offline_phone ||
+        w->settings.has_temporary != former.has_temporary ||
+        w->settings.has_auto_accept != former.has_auto_accept)
         presentity_all_changed(w);
 }
 

@@ -156,6 +156,7 @@ void session_mirror_keep(struct session *s, bool is_replaced)
     live_session_set_address(l, s->live.bare, s->live.resource);
     s->live.shown = NULL;
     s->live.directed = (struct hashmap){0};
+    l->watched = (struct hashmap){0}; /* the next owner reports them */
     s->live.events = NULL;
     s->live.event_count = 0;
     session_mirror_add(w, s->user, l);

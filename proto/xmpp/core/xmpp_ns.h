@@ -33,6 +33,7 @@
 #define XMPP_NS_PUBSUB           "http://jabber.org/protocol/pubsub"   /* XEP-0060 */
 #define XMPP_NS_PUBSUB_OWNER     "http://jabber.org/protocol/pubsub#owner"
 #define XMPP_NS_PUBSUB_ERRORS    "http://jabber.org/protocol/pubsub#errors"
+#define XMPP_NS_TEMP_PRESENCE    "http://webex.com/connect/temp-presence"
 #define XMPP_NS_PUBSUB_EVENT     "http://jabber.org/protocol/pubsub#event" /* XEP-0060 */
 #define XMPP_NS_REGISTER         "jabber:iq:register"                      /* XEP-0077 */
 #define XMPP_NS_REGISTER_FEATURE "http://jabber.org/features/iq-register"
