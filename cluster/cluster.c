@@ -435,7 +435,8 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     replica_status(replica, &status);
     member_cache_open(&c->book, config->data_dir, status.last_index);
     c->files = (struct fileservice){
-        .pulls = {.loop = c->loop, .links = &c->links, .data_dir = config->data_dir},
+        .pulls = {.loop = c->loop, .read = fileservice_read_node, .data_dir = config->data_dir},
+        .links = &c->links,
         .view = &c->view};
     c->service = (struct link_context){
         .loop = c->loop, .replica = replica, .files = &c->files, .kind = config->kind};

@@ -32,6 +32,7 @@
 #include "node/peering/peering_service.h"
 #include "node/push/push_service.h"
 #include "node/xmpp/component.h"
+#include "node/xmpp/core/upload_config.h"
 #include "replication/replica.h"
 
 /* One configured port of this worker. */
@@ -43,6 +44,7 @@ struct worker_port {
 
 struct worker {
     struct worker_config config;
+    struct upload_config uploads; /* config.uploads, with the way to peer clusters */
     struct credentials_context *credentials;
     struct fast_token *tokens;
     struct c2s_service *c2s;
@@ -310,7 +312,8 @@ static void worker_opened(void *arg)
     int rc = im_lifecycle_open_worker(w->config.im, w->config.index);
     if (rc == 0 && node->kind == NODE_CONFIG_CENTRAL) {
         w->push = push_service_open(w->config.im, w->config.index);
-        w->peering = peering_service_open(w->config.im, w->config.index, node);
+        w->peering =
+            peering_service_open(w->config.im, w->config.index, node, w->config.uploads);
         w->federation = federation_service_open(w->config.im, w->config.index, node, &settings);
     }
     const struct node_config_listener *const wheres[C2S_LISTENER_COUNT + 1] = {
@@ -327,10 +330,22 @@ static void worker_opened(void *arg)
     w->config.opened(w, rc, why, w->config.arg);
 }
 
+static void worker_ask_peers(struct message *ask, void *owner)
+{
+    const struct worker *w = owner;
+    peering_service_ask(w ? w->peering : NULL, (struct upload_peers_ask *)ask);
+}
+
 int worker_start(const struct worker_config *config, struct worker **ret_worker)
 {
     struct worker *w = mem_zeroed(1, sizeof(*w));
     w->config = *config;
+    if (config->uploads) {
+        w->uploads = *config->uploads;
+        w->uploads.peers_loop = peering_service_listener_loop(config->im);
+        w->uploads.ask_peers = worker_ask_peers;
+        w->config.uploads = &w->uploads;
+    }
     loop_set_owner(config->loop, w);
     loop_call_send(config->loop, worker_opened, w);
     const int rc = loop_start(config->loop);

@@ -9,7 +9,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/link/links.h"
 #include "cluster/transfer/fileservice.h"
 #include "cluster/transfer/filestore.h"
 #include "presenced/link/v1/link.pb-c.h"
@@ -37,7 +36,8 @@ struct filepull {
     struct filestore_draft draft;
     uint64_t offset;
     struct strbuf piece;
-    int rc; /* of the last disk write */
+    int rc;         /* of the last disk write */
+    bool is_unsure; /* a source did not answer */
 };
 
 static void filepull_ask(struct filepull *p);
@@ -134,6 +134,7 @@ static void filepull_got(const struct nodecall_answer *answer, void *arg)
     if (answer->status != RPC_STATUS_NOT_FOUND)
         log_debug("files: cannot fetch a file from a node",
                   LOG_U64("peer", p->sources[p->source_at]), LOG_SPAN("why", answer->message));
+    p->is_unsure |= filepull_is_unanswered(answer->status);
     p->source_at++;
     (void)uv_queue_work(loop_uv(p->shared->loop), &p->work, filepull_drop, filepull_dropped);
 }
@@ -142,15 +143,14 @@ static void filepull_ask(struct filepull *p)
 {
     Link__FileRequest request = LINK__FILE_REQUEST__INIT;
     char id[FILESTORE_ID_SIZE + 1] = "";
-    if (p->source_at == p->source_count || !*p->shared->links) {
-        filepull_end(p, ERR_NOT_FOUND);
+    if (p->source_at == p->source_count) {
+        filepull_end(p, p->is_unsure ? ERR_CLOSED : ERR_NOT_FOUND);
         return;
     }
     memcpy(id, p->id, sizeof(p->id));
     request.id = id;
     request.offset = p->offset;
-    links_call(*p->shared->links, p->sources[p->source_at], FILESERVICE_READ, &request.base,
-               FILEPULL_PIECE_MS, filepull_got, p);
+    p->shared->read(p->shared, p->sources[p->source_at], &request.base, filepull_got, p);
 }
 
 /* ---- Starting a transfer ----------------------------------------------------------------- */

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Fetches an uploaded file from another node into local storage (filestore.h), in chunks.
- * Concurrent requests for one file share the transfer.
+/* Fetches an uploaded file from another node or a peer cluster into local storage
+ * (filestore.h), in chunks. Concurrent requests for one file share the transfer.
  *
- * Threads: the cluster thread. */
+ * Threads: the loop of the shared context. */
 #pragma once
 
 #include <stddef.h>
 #include <stdint.h>
 
 #include "base/util/span.h"
+#include "cluster/link/nodecall.h"
 
 struct filepull;
-struct links;
 struct loop;
 
 enum {
@@ -24,13 +24,23 @@ enum {
 /* Shared context; its pointers are borrowed for its lifetime. */
 struct filepull_shared {
     struct loop *loop;
-    struct links *const *links; /* points to NULL once closed */
+    /* Sends a FileRequest to a source. done gets a FilePiece or an error, exactly once. */
+    void (*read)(struct filepull_shared *shared, uint64_t source,
+                 const ProtobufCMessage *request, nodecall_done_fn done, void *arg);
     const char *data_dir;
     struct filepull *first;
     size_t count;
 };
 
-/* rc 0: the file is here; ERR_NOT_FOUND: no source has it; or a disk error. */
+/* Whether a source that failed in this way may have the file nevertheless. */
+static inline bool filepull_is_unanswered(enum rpc_status status)
+{
+    return status == RPC_STATUS_UNAVAILABLE || status == RPC_STATUS_DEADLINE_EXCEEDED ||
+           status == RPC_STATUS_RESOURCE_EXHAUSTED;
+}
+
+/* rc 0: the file is here; ERR_NOT_FOUND: no source has it; ERR_CLOSED: none of those that
+ * answered has it; or a disk error. */
 typedef void (*filepull_done_fn)(int rc, void *arg);
 
 /* Tries the sources in order. done is called once, never synchronously. ERR_FULL: too many

@@ -48,7 +48,7 @@ static void fileremote_refused(struct message *self)
 static void fileremote_arrived(struct message *self, void *owner)
 {
     struct remote_call *c = (struct remote_call *)self;
-    struct links *links = *c->service->pulls.links;
+    struct links *links = *c->service->links;
     (void)owner;
     if (links)
         links_call(links, c->node, c->path, c->request, FILEREMOTE_MS, fileremote_answered, c);

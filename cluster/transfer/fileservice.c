@@ -42,11 +42,11 @@ static size_t fileservice_nodes(const struct fileservice *service, struct span i
 {
     const struct nodeview *view = service->view;
     size_t count = 0;
-    for (size_t i = 0; i < view->row_count && *service->pulls.links; i++) {
+    for (size_t i = 0; i < view->row_count && *service->links; i++) {
         const Store__NodeRow *row = view->rows[i];
         if (row->node_id != view->self && row->role != STORE__NODE_ROLE__NODE_WITNESS &&
             !row->is_removed && count < FILEPULL_SOURCES_MAX &&
-            links_is_up(*service->pulls.links, row->node_id))
+            links_is_up(*service->links, row->node_id))
             ret_nodes[count++] = row->node_id;
     }
     fileservice_order(id, ret_nodes, count);
@@ -71,12 +71,26 @@ int fileservice_label(const Link__FileLabel *m, struct filestore_label *ret_labe
     const size_t size = strlen(m->type);
     if (m->size == 0 || size >= sizeof(label.type))
         return ERR_PROTOCOL;
+    for (size_t i = 0; i < size; i++) /* it becomes an HTTP header */
+        if (m->type[i] < ' ' || m->type[i] > '~')
+            return ERR_PROTOCOL;
     memcpy(label.type, m->type, size);
     *ret_label = label;
     return 0;
 }
 
 /* ---- Local requests ---------------------------------------------------------------------- */
+
+void fileservice_read_node(struct filepull_shared *shared, uint64_t node,
+                           const ProtobufCMessage *request, nodecall_done_fn done, void *arg)
+{
+    struct links *links = *((struct fileservice *)shared)->links;
+
+    if (links)
+        links_call(links, node, FILESERVICE_READ, request, FILEPULL_PIECE_MS, done, arg);
+    else
+        done(&(struct nodecall_answer){.status = RPC_STATUS_UNAVAILABLE}, arg);
+}
 
 static void ask_returned(struct message *self, void *owner)
 {
@@ -123,7 +137,7 @@ static void ask_shared(const struct nodecall_answer *answer, void *arg)
 
 static void ask_share(struct fileservice_ask *ask)
 {
-    struct links *links = *ask->service->pulls.links;
+    struct links *links = *ask->service->links;
     char id[FILESTORE_ID_SIZE + 1] = "";
     if (!links || ask->node_at == ask->node_count) {
         ask_answer(ask, ERR_NOT_FOUND);

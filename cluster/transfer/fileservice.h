@@ -20,6 +20,7 @@
 #include "cluster/transfer/filestore.h"
 #include "presenced/link/v1/link.pb-c.h"
 
+struct links;
 struct nodeview;
 struct rpc_call;
 
@@ -30,7 +31,8 @@ struct rpc_call;
 enum { FILESERVICE_COPY_MS = 15000 }; /* timeout of a copy, which may still finish */
 
 struct fileservice {
-    struct filepull_shared pulls;
+    struct filepull_shared pulls; /* must be first; its read is fileservice_read_node() */
+    struct links *const *links;   /* points to NULL once closed */
     const struct nodeview *view;
 };
 
@@ -57,6 +59,9 @@ struct fileservice_ask {
 };
 
 void fileservice_ask(struct fileservice *service, struct fileservice_ask *ask);
+
+void fileservice_read_node(struct filepull_shared *shared, uint64_t node,
+                           const ProtobufCMessage *request, nodecall_done_fn done, void *arg);
 
 /* Handlers for other nodes' requests (link_methods.h). */
 void fileservice_read(struct rpc_call *call, const ProtobufCMessage *request);

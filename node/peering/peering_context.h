@@ -15,6 +15,7 @@ struct im;
 struct loop;
 struct metric;
 struct node_config;
+struct peering_uploads;
 struct statedb_view;
 struct tlsctx;
 
@@ -31,6 +32,7 @@ struct peering_context {
     struct im_worker *worker;
     const struct statedb_view *view;
     const struct node_config *node;
+    struct peering_uploads *uploads; /* NULL: no file upload, or not the listener's worker */
     uint64_t node_id;
     uint64_t outage_ms, expiry_ms; /* the settings peering.* */
     uint32_t queue_max;

@@ -15,6 +15,8 @@
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_inbound.h"
+#include "node/peering/peering_uploads.h"
+#include "presenced/peering/v1/files.pb-c.h"
 #include "presenced/peering/v1/link_state.pb-c.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -34,6 +36,15 @@ struct peering_conn {
     struct rpc_conn rpc; /* must stay first; caller.node_id is the peer, or 0 */
     bool is_delivering;
 };
+
+/* Unauthenticated connections count as those of one peer. Connections with a Deliver stream are
+ * counted apart, so that others never displace the link. */
+static bool peering_conn_is_same_peer(const struct rpc_conn *other, const struct rpc_conn *c)
+{
+    return other->caller.node_id == c->caller.node_id &&
+           ((const struct peering_conn *)other)->is_delivering ==
+               ((const struct peering_conn *)c)->is_delivering;
+}
 
 /* ---- Methods ---------------------------------------------------------------------------- */
 
@@ -143,6 +154,7 @@ static void peering_handle_deliver(struct rpc_call *call, const ProtobufCMessage
         return;
     }
     c->is_delivering = true;
+    rpc_conn_limit(&c->rpc, PEERING_SERVER_PER_PEER_MAX, peering_conn_is_same_peer);
     call->host_data = c; /* the call ends before its connection does */
     peering_inbound_open(peering_context_of(call), call, call->caller.node_id);
 }
@@ -170,7 +182,34 @@ static void peering_handle_link_state(struct rpc_call *call, const ProtobufCMess
     rpc_call_finish(call, &answer.base);
 }
 
+static void peering_handle_upload(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    struct peering_uploads *uploads = peering_context_of(call)->uploads;
+
+    if (!peering_is_from_peer(call))
+        return;
+    if (uploads)
+        peering_uploads_handle(uploads, call, request);
+    else
+        rpc_call_fail(call, RPC_STATUS_UNIMPLEMENTED, NULL, "that node has no file upload");
+}
+
 static const struct rpc_method peering_methods[] = {
+    {.path = PEERING_UPLOADS_READ,
+     .in = &link__file_request__descriptor,
+     .out = &link__file_piece__descriptor,
+     .role = RPC_ROLE_ANYONE,
+     .handle = peering_handle_upload},
+    {.path = PEERING_UPLOADS_CHECK_SLOT,
+     .in = &peering__upload_slot__descriptor,
+     .out = &peering__upload_slot_checked__descriptor,
+     .role = RPC_ROLE_ANYONE,
+     .handle = peering_handle_upload},
+    {.path = PEERING_UPLOADS_COPY,
+     .in = &link__file_label__descriptor,
+     .out = &link__file_copied__descriptor,
+     .role = RPC_ROLE_ANYONE,
+     .handle = peering_handle_upload},
     {.path = PEER_INFO_LINK_STATE,
      .in = &peering__link_state_request__descriptor,
      .out = &peering__link_state__descriptor,
@@ -220,12 +259,6 @@ static void peering_call_ended(struct rpc_call *call, enum rpc_status status, vo
 static struct peering_context *peering_conn_context(const struct rpc_conn *c)
 {
     return ((const struct peering_server *)c->list->server)->context;
-}
-
-/* Unauthenticated connections count as those of one peer. */
-static bool peering_conn_is_same_peer(const struct rpc_conn *other, const struct rpc_conn *c)
-{
-    return other->caller.node_id == c->caller.node_id;
 }
 
 /* TLS has checked the certificate against the CAs of all peers. */

@@ -14,7 +14,7 @@ struct peering_server;
 enum {
     /* Unauthenticated connections; the oldest is closed. */
     PEERING_SERVER_UNAUTHENTICATED_MAX = 64,
-    PEERING_SERVER_PER_PEER_MAX = 8, /* likewise; each carries one Deliver stream */
+    PEERING_SERVER_PER_PEER_MAX = 8, /* likewise, with a Deliver stream and without one */
     PEERING_SERVER_SILENT_MS = 30000,
 };
 

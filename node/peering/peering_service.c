@@ -16,6 +16,7 @@
 #include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_link.h"
 #include "node/peering/peering_server.h"
+#include "node/peering/peering_uploads.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -25,6 +26,7 @@ enum { SERVICE_TICK_MS = 200, SERVICE_SLOW_TICKS = 5 };
 struct peering_service {
     struct peering_context context;
     struct peering_server *server;
+    struct peering_uploads uploads;
     struct {
         uint64_t peer;
         struct peering_link *link;
@@ -233,7 +235,8 @@ static void service_ticked(struct wheel_timer *timer, void *arg)
 }
 
 struct peering_service *peering_service_open(struct im *im, unsigned worker_index,
-                                             const struct node_config *node)
+                                             const struct node_config *node,
+                                             const struct upload_config *uploads)
 {
     static const char help[] = "Items exchanged with peer clusters.";
     struct peering_service *s = mem_zeroed(1, sizeof(*s));
@@ -254,10 +257,27 @@ struct peering_service *peering_service_open(struct im *im, unsigned worker_inde
             metric_counter("peer_messages_expired_total",
                            "Messages for peer clusters that bounced after peering.expiry."),
         .holds = 1};
-    s->is_listener = worker_index + 1 == im->config.worker_count;
+    s->is_listener = s->context.loop == peering_service_listener_loop(im);
+    if (s->is_listener && uploads) {
+        peering_uploads_init(&s->uploads, &s->context, uploads);
+        s->context.uploads = &s->uploads;
+    }
     s->tick = (struct wheel_timer){.expired = service_ticked, .arg = s};
     service_ticked(&s->tick, s);
     return s;
+}
+
+struct loop *peering_service_listener_loop(const struct im *im)
+{
+    return im->loops[im->config.worker_count - 1];
+}
+
+void peering_service_ask(struct peering_service *s, struct upload_peers_ask *ask)
+{
+    if (s && s->context.uploads)
+        peering_uploads_ask(s->context.uploads, ask);
+    else
+        upload_peers_answer(ask, ERR_NOT_FOUND);
 }
 
 void peering_service_close(struct peering_service *s, void (*closed)(void *arg), void *arg)
@@ -268,6 +288,7 @@ void peering_service_close(struct peering_service *s, void (*closed)(void *arg),
     wheel_cancel(loop_wheel(s->context.loop), &s->tick);
     service_run_links(s, &(struct read_peer_list){.count = 0});
     peering_server_close(s->server);
+    peering_calls_close(&s->uploads.calls);
     peering_context_release(&s->context);
 }
 

@@ -12,12 +12,21 @@
 #pragma once
 
 struct im;
+struct loop;
 struct node_config;
 struct peering_service;
+struct upload_config;
+struct upload_peers_ask;
 
-/* Call after the worker's part of the IM core has opened. */
+/* Call after the worker's part of the IM core has opened. uploads may be NULL. */
 struct peering_service *peering_service_open(struct im *im, unsigned worker_index,
-                                             const struct node_config *node);
+                                             const struct node_config *node,
+                                             const struct upload_config *uploads);
+
+/* The loop of the worker that listens. Any thread. */
+struct loop *peering_service_listener_loop(const struct im *im);
+/* Carries out a request of upload_peers.h; call it on that loop. s may be NULL. */
+void peering_service_ask(struct peering_service *s, struct upload_peers_ask *ask);
 
 /* Call before that part closes. closed() may be called synchronously. */
 void peering_service_close(struct peering_service *s, void (*closed)(void *arg), void *arg);

@@ -13,10 +13,12 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import epas
 import tokens
+import uploads
 from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, Writer, says
 from identity_provider import Login, OidcProvider, SamlProvider, encrypt_rsa_1_5, expect_refusal
 from jobs import document, ended
+from peers import peer, wait_state
 from provisioning import findings
 from released import FIRST, PREVIOUS, released_build
 from server import DOMAIN, PASSWORD, Cluster, Server
@@ -198,6 +200,27 @@ def shared_names_are_reported_and_can_be_repaired():
         node.ctl("user", "update", "desk", "--mail", "")
         node.ctl("user", "update", re.findall(r"\{.*?\}", refused.stderr)[1], "--name", "temp")
         says(node.ctl("check", "users", may_fail=True), OK)
+
+
+@case
+def a_peer_of_the_previous_release_keeps_its_files():
+    """Its links work at the other cluster as soon as it is upgraded."""
+    with contextlib.closing(Server(name="east")) as east, \
+            contextlib.closing(Server(name="west", pki=east.pki)) as west:
+        new, west.build = west.build, released_build(PREVIOUS)
+        for node, name in ((east, "alice"), (west, "grace")):
+            node.start().add_users(name)
+        peer(east, west)
+        files = {uploads.upload(node, signed_in(node, name), name.encode()): name.encode()
+                 for node, name in ((east, "alice"), (west, "grace"))}
+        expect(uploads.transfer(east, "GET", list(files)[1])[0] == 404)
+        expect(west.stop() == 0, west.tail())
+        expect(uploads.transfer(east, "GET", list(files)[1])[0] == 503)
+        west.build = new
+        west.start()
+        wait_state(east, "west", "up")
+        for node in (east, west):
+            uploads.expect_downloads(node, files)
 
 
 @case

@@ -23,13 +23,18 @@ def transfer(node, method, url, body=None):
     return answer.status, content
 
 
-def upload(node, wire, data):
-    """Returns the URL for downloads."""
+def slot(wire, data):
+    """Returns the URLs for PUT and GET."""
     domain = wire.jid.split("/")[0].split("@")[1]
     answer = wire.ask(f"<request xmlns='{NS}' filename='a.txt' size='{len(data)}' "
                       "content-type='text/plain'/>", to=f"upload.{domain}")
     expect(answer.get("type") == "result", show(answer))
-    put, get = [answer.find(f".//{{{NS}}}{one}").get("url") for one in ("put", "get")]
+    return [answer.find(f".//{{{NS}}}{one}").get("url") for one in ("put", "get")]
+
+
+def upload(node, wire, data):
+    """Returns the URL for downloads."""
+    put, get = slot(wire, data)
     status, content = transfer(node, "PUT", put, data)
     expect(status == 201, status, content)
     return get

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Upload configuration: where this node stores files and how clients reach them. Shared by slot
- * requests (iq_upload.h) and the HTTPS handlers (upload_put.h, upload_get.h). Immutable; owned
- * by the node's worker set. Threads: any. */
+ * requests (iq_upload.h) and the HTTPS handlers (upload_put.h, upload_get.h). Immutable; each
+ * worker has a copy. Threads: any. */
 #pragma once
 
 #include <stdint.h>
@@ -9,6 +9,8 @@
 #include "base/util/span.h"
 
 struct fileservice;
+struct loop;
+struct message;
 struct replica;
 
 struct upload_config {
@@ -18,6 +20,9 @@ struct upload_config {
     uint64_t node_id;                /* this node */
     struct replica *replica;         /* settings, and the secret that signs slots */
     struct fileservice *fileservice; /* access to other nodes; NULL on a standalone node */
+    /* Where requests for peer clusters are delivered (upload_peers.h); NULL: nowhere. */
+    struct loop *peers_loop;
+    void (*ask_peers)(struct message *ask, void *owner);
 };
 
 /* Prefixed to the domain, this gives the service's JID and its HTTPS host. */

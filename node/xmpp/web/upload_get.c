@@ -16,6 +16,7 @@
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/web/c2s_web.h"
+#include "node/xmpp/web/upload_peers.h"
 #include "node/xmpp/web/upload_reply.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http_range.h"
@@ -24,10 +25,12 @@
  *
  *     begin -> open -> opened -> head -> read -> sent -> drained -> read -> ... -> end
  *
- * A file that is missing on this node is fetched from another, then opened again. */
+ * A file that is missing on this node is fetched from another, or else from a peer cluster, and
+ * then opened again. */
 struct upload_get {
     uv_work_t work; /* must stay first */
     struct fileservice_ask ask;
+    struct upload_peers_ask peers;
     struct c2s *c; /* NULL: the connection has closed */
     struct c2s_service *service;
     struct loop *loop;
@@ -39,7 +42,7 @@ struct upload_get {
     uint64_t from, left; /* offset and size of the bytes still to send */
     struct strbuf piece;
     struct wheel_timer patience;
-    bool is_working, is_fetched, is_read;
+    bool is_working, is_fetched, is_fetched_from_peers, is_read;
     bool is_unsure; /* the fetch from other nodes failed, so the file may exist */
     int rc;
 };
@@ -180,6 +183,35 @@ static void get_fetched(struct fileservice_ask *ask, void *owner)
     (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);
 }
 
+static void get_fetched_from_peers(struct upload_peers_ask *ask)
+{
+    struct upload_get *g =
+        (struct upload_get *)((char *)ask - offsetof(struct upload_get, peers));
+    g->is_unsure |= ask->rc < 0 && ask->rc != ERR_NOT_FOUND;
+    (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);
+}
+
+/* Returns false if there is no further place to look. */
+static bool get_fetch(struct upload_get *g)
+{
+    if (g->place->fileservice && !g->is_fetched) {
+        g->is_fetched = true;
+        g->ask = (struct fileservice_ask){
+            .home = g->loop, .op = FILESERVICE_FETCH, .answered = get_fetched};
+        memcpy(g->ask.id, g->id, sizeof(g->id));
+        fileservice_ask(g->place->fileservice, &g->ask);
+        return true;
+    }
+    g->peers = (struct upload_peers_ask){
+        .home = g->loop, .op = UPLOAD_PEERS_FETCH, .answered = get_fetched_from_peers};
+    if (g->is_fetched_from_peers || !upload_peers_find(g->place, &g->peers))
+        return false;
+    g->is_fetched_from_peers = true;
+    memcpy(g->peers.id, g->id, sizeof(g->id));
+    upload_peers_ask(g->place, &g->peers);
+    return true;
+}
+
 static void get_opened(uv_work_t *work, int status)
 {
     struct upload_get *g = (struct upload_get *)work;
@@ -188,14 +220,8 @@ static void get_opened(uv_work_t *work, int status)
         get_free(g);
         return;
     }
-    if (g->rc == ERR_NOT_FOUND && g->place->fileservice && !g->is_fetched) {
-        g->is_fetched = true;
-        g->ask = (struct fileservice_ask){
-            .home = g->loop, .op = FILESERVICE_FETCH, .answered = get_fetched};
-        memcpy(g->ask.id, g->id, sizeof(g->id));
-        fileservice_ask(g->place->fileservice, &g->ask);
+    if (g->rc == ERR_NOT_FOUND && get_fetch(g))
         return;
-    }
     g->is_working = false;
     if (g->rc < 0) {
         const int http = g->is_unsure ? 503 : g->rc == ERR_NOT_FOUND ? 404 : 500;

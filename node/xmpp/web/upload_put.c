@@ -9,6 +9,7 @@
 #include "base/net/bytestream.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
+#include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
@@ -17,21 +18,27 @@
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/web/c2s_web.h"
+#include "node/xmpp/web/upload_peers.h"
 #include "node/xmpp/web/upload_reply.h"
 #include "proto/auth/upload_slot.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
 #define UPLOAD_PUT_TYPE "application/octet-stream" /* default content type */
+#define UPLOAD_PUT_BAD_SLOT                                                                    \
+    "The slot is invalid or expired, or does not match this length and type.\n"
 
 /* An upload in progress:
  *
  *     begin -> write <-> wrote -> finish (file complete) -> share -> 201
  *
- * After a failure or a disconnect, put_drop() deletes the file. */
+ * A peer cluster checks its own slot before the first write, and gets the file before the
+ * share. After a failure or a disconnect, put_drop() deletes the file. */
 struct upload_put {
     uv_work_t work; /* must stay first */
     struct fileservice_ask ask;
+    struct upload_peers_ask peers; /* count is 0 for a slot of this cluster */
+    struct arena arena;
     struct c2s *c; /* NULL: the connection has closed */
     struct c2s_service *service;
     struct loop *loop;
@@ -52,6 +59,7 @@ struct upload_put {
 static void put_free(struct upload_put *p)
 {
     wheel_cancel(loop_wheel(p->loop), &p->pace);
+    arena_done(&p->arena);
     strbuf_done(&p->waiting);
     strbuf_done(&p->writing);
     free(p);
@@ -67,11 +75,14 @@ static void put_answer(struct upload_put *p)
     } answers[] = {{0, 201, ""},
                    {ERR_EXISTS, 409, "This slot has already been used.\n"},
                    {ERR_NO_SPACE, 507, "Not enough storage space for the file.\n"},
+                   {ERR_INVALID, 403, UPLOAD_PUT_BAD_SLOT},
+                   {ERR_CLOSED, 503, "The cluster that issued the slot may be unreachable.\n"},
                    {ERR_STORAGE, 500, "The file could not be stored.\n"}};
+    const size_t last = sizeof(answers) / sizeof(answers[0]) - 1;
     size_t i = 0;
-    while (i < 3 && answers[i].rc != p->rc)
+    while (i < last && answers[i].rc != p->rc)
         i++;
-    if (i == 3)
+    if (i == last)
         log_error("upload: a file could not be stored", LOG_RC(p->rc));
     struct c2s *c = p->c;
     struct http_exchange *x = p->x;
@@ -134,6 +145,35 @@ static void put_share(struct upload_put *p)
     fileservice_ask(p->place->fileservice, &p->ask);
 }
 
+static struct upload_put *put_of_peers(struct upload_peers_ask *ask)
+{
+    return (struct upload_put *)((char *)ask - offsetof(struct upload_put, peers));
+}
+
+static void put_copied(struct upload_peers_ask *ask)
+{
+    struct upload_put *p = put_of_peers(ask);
+    if (ask->rc == ERR_EXISTS) { /* the slot was already used in that cluster */
+        p->rc = ERR_EXISTS;
+        put_drop(p);
+        return;
+    }
+    if (ask->rc < 0)
+        log_warn("upload: the file was not copied to the peer that issued its slot");
+    put_share(p);
+}
+
+static void put_copy(struct upload_put *p)
+{
+    if (p->peers.count == 0) {
+        put_share(p);
+        return;
+    }
+    p->peers.op = UPLOAD_PEERS_COPY;
+    p->peers.answered = put_copied;
+    upload_peers_ask(p->place, &p->peers);
+}
+
 /* ---- Writing to disk --------------------------------------------------------------------- */
 
 static void put_write(uv_work_t *work)
@@ -174,7 +214,7 @@ static void put_next(struct upload_put *p)
     if (p->is_finished && p->is_whole) {
         p->is_working = true;
         wheel_cancel(loop_wheel(p->loop), &p->pace);
-        put_share(p);
+        put_copy(p);
         return;
     }
     if (p->waiting.size == 0)
@@ -221,9 +261,7 @@ static void put_pace(struct wheel_timer *timer, void *arg)
     wheel_set(loop_wheel(p->loop), timer, loop_now_ms(p->loop) + UPLOAD_PUT_PACE_MS);
 }
 
-/* Whether the URL is a valid slot for this file, signed with the current or the previous
- * key. */
-static bool put_is_allowed(const struct upload_config *place, struct span query,
+bool upload_put_is_allowed(const struct upload_config *place, struct span query,
                            struct upload_slot *slot)
 {
     Store__TicketKeyRow *row = NULL;
@@ -272,22 +310,54 @@ static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
     return p;
 }
 
+static void put_checked(struct upload_peers_ask *ask)
+{
+    struct upload_put *p = put_of_peers(ask);
+    p->is_working = false;
+    p->rc = ask->rc == ERR_NOT_FOUND ? ERR_INVALID : ask->rc;
+    if (p->rc < 0 || !p->c)
+        put_drop(p);
+    else
+        put_next(p);
+}
+
+/* Meanwhile the body is buffered, and the client paused, as while the disk is busy. */
+static void put_check_at_peers(struct upload_put *p, const struct upload_peers_ask *found,
+                               struct span type, struct span query)
+{
+    p->peers = *found;
+    p->peers.home = p->loop;
+    p->peers.op = UPLOAD_PEERS_CHECK_SLOT;
+    p->peers.label = p->label;
+    p->peers.type = arena_copy(&p->arena, type);
+    p->peers.query = arena_copy(&p->arena, query);
+    p->peers.answered = put_checked;
+    memcpy(p->peers.id, p->id, sizeof(p->id));
+    p->is_working = true;
+    upload_peers_ask(p->place, &p->peers);
+}
+
 struct upload_put *upload_put_begin(struct c2s *c, struct http_exchange *x)
 {
+    const struct upload_config *place = c->service->config.uploads;
     const struct httpmsg *m = &x->request;
     struct upload_slot slot = {.type = httpmsg_find(m, "content-type")};
+    struct upload_peers_ask peers = {.count = 0};
     if (span_is_none(slot.type))
         slot.type = SPAN(UPLOAD_PUT_TYPE);
-    if (decimal_u64(httpmsg_find(m, "content-length"), &slot.size) < 0)
+    if (decimal_u64(httpmsg_find(m, "content-length"), &slot.size) < 0) {
         upload_reply(x, 411, SPAN("Content-Length is required.\n"));
-    else if (upload_slot_parse(m->path, &slot.id) < 0 ||
-             !put_is_allowed(c->service->config.uploads, m->query, &slot))
-        upload_reply(
-            x, 403,
-            SPAN("The slot is invalid or expired, or does not match this length and type.\n"));
-    else if (c2s_web_file_count(c->service, 1) < 0)
+    } else if (upload_slot_parse(m->path, &slot.id) < 0 || m->query.size == 0 ||
+               (!upload_put_is_allowed(place, m->query, &slot) &&
+                !upload_peers_find(place, &peers))) {
+        upload_reply(x, 403, SPAN(UPLOAD_PUT_BAD_SLOT));
+    } else if (c2s_web_file_count(c->service, 1) < 0) {
         upload_reply(x, 503, SPAN("Too many transfers are in progress.\n"));
-    else
-        return put_new(c, x, &slot);
+    } else {
+        struct upload_put *p = put_new(c, x, &slot);
+        if (peers.count > 0)
+            put_check_at_peers(p, &peers, slot.type, m->query);
+        return p;
+    }
     return NULL;
 }

@@ -9,9 +9,11 @@
 #include <stdbool.h>
 
 #include "base/util/span.h"
+#include "proto/auth/upload_slot.h"
 
 struct c2s;
 struct http_exchange;
+struct upload_config;
 struct upload_put;
 
 enum {
@@ -27,3 +29,8 @@ struct upload_put *upload_put_begin(struct c2s *c, struct http_exchange *x);
 void upload_put_received(struct upload_put *p, struct span bytes);
 /* The connection is gone. The upload cleans up after itself and deletes the partial file. */
 void upload_put_cancel(struct upload_put *p);
+
+/* Whether the query is valid for this slot, signed with this cluster's current or previous key.
+ * Any thread. */
+bool upload_put_is_allowed(const struct upload_config *place, struct span query,
+                           struct upload_slot *slot);

@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/peering/peering_uploads.h"
+
+#include <unistd.h>
+#include <uv.h>
+
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/transfer/fileservice.h"
+#include "node/xmpp/web/upload_put.h"
+#include "presenced/peering/v1/files.pb-c.h"
+#include "proto/rpc/rpc_call.h"
+
+enum { UPLOADS_CHECK_MS = 5000 };
+
+static void uploads_read_peer(struct filepull_shared *shared, uint64_t peer,
+                              const ProtobufCMessage *request, nodecall_done_fn done, void *arg)
+{
+    peering_calls_start(&((struct peering_uploads *)shared)->calls, peer, PEERING_UPLOADS_READ,
+                        request, FILEPULL_PIECE_MS, done, arg);
+}
+
+void peering_uploads_init(struct peering_uploads *uploads, struct peering_context *context,
+                          const struct upload_config *place)
+{
+    *uploads = (struct peering_uploads){.pulls = {.loop = context->loop,
+                                                  .read = uploads_read_peer,
+                                                  .data_dir = place->data_dir},
+                                        .calls = {.context = context},
+                                        .place = place};
+}
+
+/* ---- This node's requests --------------------------------------------------------------- */
+
+static void uploads_answer(int rc, void *arg)
+{
+    struct upload_peers_ask *ask = arg;
+    const struct peering_uploads *uploads = ask->service;
+
+    upload_peers_answer(ask, rc);
+    peering_context_release(uploads->calls.context);
+}
+
+static void uploads_check_next(struct upload_peers_ask *ask);
+
+static void uploads_checked(const struct nodecall_answer *answer, void *arg)
+{
+    struct upload_peers_ask *ask = arg;
+
+    if (answer->status == RPC_STATUS_OK) {
+        uploads_answer(0, ask);
+        return;
+    }
+    if (filepull_is_unanswered(answer->status))
+        ask->rc = ERR_CLOSED;
+    if (++ask->at == ask->count)
+        uploads_answer(ask->rc, ask);
+    else
+        uploads_check_next(ask);
+}
+
+static void uploads_check_next(struct upload_peers_ask *ask)
+{
+    struct peering_uploads *uploads = ask->service;
+    Peering__UploadSlot slot = PEERING__UPLOAD_SLOT__INIT;
+    char id[FILESTORE_ID_SIZE + 1] = "";
+
+    memcpy(id, ask->id, sizeof(ask->id));
+    slot.id = id;
+    slot.size = ask->label.size;
+    slot.type = (ProtobufCBinaryData){ask->type.size, (uint8_t *)(uintptr_t)ask->type.ptr};
+    slot.query = (ProtobufCBinaryData){ask->query.size, (uint8_t *)(uintptr_t)ask->query.ptr};
+    peering_calls_start(&uploads->calls, ask->peers[ask->at], PEERING_UPLOADS_CHECK_SLOT,
+                        &slot.base, UPLOADS_CHECK_MS, uploads_checked, ask);
+}
+
+static void uploads_copied(const struct nodecall_answer *answer, void *arg)
+{
+    uploads_answer(answer->status == RPC_STATUS_OK               ? 0
+                   : answer->status == RPC_STATUS_ALREADY_EXISTS ? ERR_EXISTS
+                                                                 : ERR_CLOSED,
+                   arg);
+}
+
+void peering_uploads_ask(struct peering_uploads *uploads, struct upload_peers_ask *ask)
+{
+    char id[FILESTORE_ID_SIZE + 1] = "";
+
+    if (uploads->calls.context->is_closing) {
+        upload_peers_answer(ask, ERR_CLOSED);
+        return;
+    }
+    memcpy(id, ask->id, sizeof(ask->id));
+    ask->service = uploads;
+    ask->rc = ERR_NOT_FOUND;
+    peering_context_hold(uploads->calls.context);
+    if (ask->op == UPLOAD_PEERS_CHECK_SLOT) {
+        uploads_check_next(ask);
+    } else if (ask->op == UPLOAD_PEERS_COPY) {
+        const Link__FileLabel label = fileservice_pack_label(id, &ask->label);
+        peering_calls_start(&uploads->calls, ask->peers[ask->at], PEERING_UPLOADS_COPY,
+                            &label.base, FILESERVICE_COPY_MS, uploads_copied, ask);
+    } else {
+        const int rc = filepull_start(&uploads->pulls, span_text(id), ask->peers, ask->count,
+                                      uploads_answer, ask);
+        if (rc < 0)
+            uploads_answer(rc, ask);
+    }
+}
+
+/* ---- Calls of peers --------------------------------------------------------------------- */
+
+/* Where a job has looked for the file. */
+enum uploads_place { UPLOADS_THIS_NODE, UPLOADS_THIS_CLUSTER, UPLOADS_CALLER };
+
+/* A call of Read or Copy. It opens the file again after each fetch. */
+struct uploads_job {
+    uv_work_t work; /* must stay first */
+    struct fileservice_ask ask;
+    struct peering_uploads *uploads;
+    struct rpc_call *call;
+    char id[FILESTORE_ID_SIZE + 1];
+    uint64_t offset;
+    struct filestore_label label, wanted;
+    struct strbuf piece;
+    enum uploads_place looked;
+    bool is_copy;
+    int rc, fetch_rc;
+};
+
+static void uploads_end(struct uploads_job *job, int rc)
+{
+    const Link__FileCopied copied = LINK__FILE_COPIED__INIT;
+    Link__FileLabel label = fileservice_pack_label(job->id, &job->label);
+    Link__FilePiece piece = LINK__FILE_PIECE__INIT;
+
+    piece.label = &label;
+    piece.data = (ProtobufCBinaryData){job->piece.size, (uint8_t *)job->piece.data};
+    job->uploads->job_count--;
+    if (rc < 0)
+        rpc_call_fail(job->call, rpc_status_of_err(rc), NULL, "the file is not available: %s",
+                      err_name(rc));
+    else
+        rpc_call_finish(job->call, job->is_copy ? &copied.base : &piece.base);
+    strbuf_done(&job->piece);
+    free(job);
+}
+
+static void uploads_open(uv_work_t *work)
+{
+    struct uploads_job *job = (struct uploads_job *)work;
+    int fd = -1;
+
+    job->rc =
+        filestore_open(job->uploads->place->data_dir, span_text(job->id), &job->label, &fd);
+    if (job->rc < 0)
+        return;
+    if (!job->is_copy && job->offset < job->label.size) {
+        const long size =
+            filestore_read(fd, job->offset, strbuf_reserve(&job->piece, FILEPULL_PIECE_SIZE),
+                           FILEPULL_PIECE_SIZE);
+        job->piece.size = size > 0 ? (size_t)size : 0;
+        job->rc = size < 0 ? (int)size : 0;
+    }
+    (void)close(fd);
+}
+
+static void uploads_opened(uv_work_t *work, int status);
+
+static void uploads_fetched(int rc, void *arg)
+{
+    struct uploads_job *job = arg;
+
+    job->fetch_rc = rc;
+    (void)uv_queue_work(loop_uv(job->uploads->pulls.loop), &job->work, uploads_open,
+                        uploads_opened);
+}
+
+static void uploads_cluster_answered(struct fileservice_ask *ask, void *owner)
+{
+    struct uploads_job *job =
+        (struct uploads_job *)((char *)ask - offsetof(struct uploads_job, ask));
+    (void)owner;
+
+    if (ask->op == FILESERVICE_FETCH)
+        uploads_fetched(ask->rc, job);
+    else
+        uploads_end(job, ask->rc == ERR_EXISTS ? ERR_EXISTS : 0);
+}
+
+static void uploads_ask_cluster(struct uploads_job *job, enum fileservice_op op)
+{
+    job->ask = (struct fileservice_ask){.home = job->uploads->pulls.loop,
+                                        .op = op,
+                                        .label = job->label,
+                                        .answered = uploads_cluster_answered};
+    memcpy(job->ask.id, job->id, FILESTORE_ID_SIZE);
+    fileservice_ask(job->uploads->place->fileservice, &job->ask);
+}
+
+static void uploads_look_further(struct uploads_job *job)
+{
+    struct peering_uploads *uploads = job->uploads;
+    const uint64_t caller = job->call->caller.node_id;
+    int rc = job->fetch_rc < 0 ? job->fetch_rc : ERR_NOT_FOUND;
+
+    if (job->looked == UPLOADS_THIS_NODE && uploads->place->fileservice) {
+        job->looked = UPLOADS_THIS_CLUSTER;
+        uploads_ask_cluster(job, FILESERVICE_FETCH);
+        return;
+    }
+    if (job->looked != UPLOADS_CALLER && job->is_copy) {
+        job->looked = UPLOADS_CALLER;
+        rc = filepull_start(&uploads->pulls, span_text(job->id), &caller, 1, uploads_fetched,
+                            job);
+    }
+    if (rc < 0)
+        uploads_end(job, rc);
+}
+
+static void uploads_opened(uv_work_t *work, int status)
+{
+    struct uploads_job *job = (struct uploads_job *)work;
+    (void)status;
+
+    if (job->rc == ERR_NOT_FOUND)
+        uploads_look_further(job);
+    else if (job->rc == 0 && job->is_copy && !filestore_is_same(&job->label, &job->wanted))
+        uploads_end(job, ERR_EXISTS);
+    else if (job->rc == 0 && job->is_copy && job->uploads->place->fileservice)
+        uploads_ask_cluster(job, FILESERVICE_SHARE);
+    else
+        uploads_end(job, job->rc);
+}
+
+static void uploads_check_slot(const struct peering_uploads *uploads, struct rpc_call *call,
+                               const Peering__UploadSlot *asked)
+{
+    const Peering__UploadSlotChecked checked = PEERING__UPLOAD_SLOT_CHECKED__INIT;
+    struct upload_slot slot = {.id = span_text(asked->id),
+                               .size = asked->size,
+                               .type = span_of(asked->type.data, asked->type.len)};
+
+    if (upload_put_is_allowed(uploads->place, span_of(asked->query.data, asked->query.len),
+                              &slot))
+        rpc_call_finish(call, &checked.base);
+    else
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,
+                      "the slot is not this cluster's, or has expired");
+}
+
+void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *call,
+                            const ProtobufCMessage *request)
+{
+    if (request->descriptor == &peering__upload_slot__descriptor) {
+        uploads_check_slot(uploads, call, (const Peering__UploadSlot *)request);
+        return;
+    }
+    struct uploads_job job = {.uploads = uploads,
+                              .call = call,
+                              .is_copy = request->descriptor == &link__file_label__descriptor};
+    const Link__FileLabel *label = job.is_copy ? (const Link__FileLabel *)request : NULL;
+    const Link__FileRequest *read = job.is_copy ? NULL : (const Link__FileRequest *)request;
+    const char *id = label ? label->id : read->id;
+
+    if (!filestore_is_id(span_text(id)) ||
+        (label && fileservice_label(label, &job.wanted) < 0)) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "the file's id or label is invalid");
+    } else if (uploads->job_count == PEERING_UPLOADS_JOBS_MAX) {
+        rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, NULL, "too many transfers");
+    } else {
+        struct uploads_job *started = mem_zeroed(1, sizeof(*started));
+        memcpy(job.id, id, FILESTORE_ID_SIZE);
+        job.offset = read ? read->offset : 0;
+        *started = job;
+        uploads->job_count++;
+        uploads_fetched(0, started);
+    }
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/web/upload_peers.h"
+
+#include "base/event/loop.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "replication/replica.h"
+
+static bool peers_serves(const Store__PeerRow *row, const char *domain)
+{
+    for (size_t i = 0; i < row->cluster->n_domains; i++)
+        if (strcmp(row->cluster->domains[i], domain) == 0)
+            return !row->is_removing;
+    return false;
+}
+
+bool upload_peers_find(const struct upload_config *place, struct upload_peers_ask *ask)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct read_peer_list all = read_peer_all(replica_view(place->replica), &arena);
+
+    ask->count = ask->at = 0;
+    for (size_t i = 0; place->peers_loop && i < all.count; i++)
+        if (peers_serves(all.rows[i], place->domain))
+            ask->peers[ask->count++] = all.rows[i]->id;
+    return ask->count > 0;
+}
+
+static void peers_returned(struct message *m, void *owner)
+{
+    struct upload_peers_ask *ask = (struct upload_peers_ask *)m;
+    (void)owner;
+    ask->answered(ask);
+}
+
+static void peers_lost(struct message *m)
+{
+    (void)m; /* embedded in the requester, whose loop has stopped */
+}
+
+void upload_peers_answer(struct upload_peers_ask *ask, int rc)
+{
+    ask->rc = rc;
+    ask->message = (struct message){.deliver = peers_returned, .discard = peers_lost};
+    loop_reply(ask->home, &ask->message);
+}
+
+static void peers_refused(struct message *m)
+{
+    upload_peers_answer((struct upload_peers_ask *)m, ERR_CLOSED);
+}
+
+void upload_peers_ask(const struct upload_config *place, struct upload_peers_ask *ask)
+{
+    ask->message = (struct message){.deliver = place->ask_peers, .discard = peers_refused};
+    loop_reply(place->peers_loop, &ask->message);
+}

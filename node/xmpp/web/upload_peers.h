@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Peer clusters that share this cluster's domain also share the host name in upload URLs, so a
+ * request may arrive at any of them. These are the requests that the HTTPS handlers then make;
+ * node/peering/peering_uploads.h carries them out.
+ *
+ * Threads: any loop. */
+#pragma once
+
+#include "base/event/mailbox.h"
+#include "base/util/strbuf.h"
+#include "cluster/transfer/filestore.h"
+#include "node/xmpp/core/upload_config.h"
+#include "replication/read/read_peer.h"
+
+enum upload_peers_op {
+    UPLOAD_PEERS_FETCH,      /* get a local copy of the file */
+    UPLOAD_PEERS_CHECK_SLOT, /* find the peer that issued the slot */
+    UPLOAD_PEERS_COPY,       /* give that peer the file; ERR_EXISTS: it has another one */
+};
+
+/* A request. Embed it and fill in the first group of fields. */
+struct upload_peers_ask {
+    struct message message; /* must stay first; in use until answered() */
+    struct loop *home;
+    enum upload_peers_op op;
+    char id[FILESTORE_ID_SIZE];
+    struct filestore_label label; /* COPY; CHECK_SLOT needs only its size */
+    struct span type, query;      /* CHECK_SLOT: of the PUT; borrowed until answered() */
+    void (*answered)(struct upload_peers_ask *ask); /* on home, once */
+
+    /* The peers to ask, from upload_peers_find(). After CHECK_SLOT, the issuer is peers[at]. */
+    uint64_t peers[READ_PEER_COUNT_MAX];
+    size_t count, at;
+    int rc; /* ERR_NOT_FOUND: no peer knows it. Otherwise an error means that one may. */
+    void *service;
+};
+
+/* Fills in the peers. Returns false if there is none to ask. */
+bool upload_peers_find(const struct upload_config *place, struct upload_peers_ask *ask);
+
+void upload_peers_ask(const struct upload_config *place, struct upload_peers_ask *ask);
+
+/* Ends a request, from any thread. */
+void upload_peers_answer(struct upload_peers_ask *ask, int rc);
