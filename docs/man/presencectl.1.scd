@@ -196,7 +196,8 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 	Set a user's affiliation, for example to give a room a new owner. An outcast is banned.
 
 *room destroy* _ROOM_ [--yes]
-	Remove all occupants, and delete the room and its archive.
+	Remove all occupants, and delete the room and its archive. For 31 days, the name of a
+	persistent room is then refused to joins with _gone_; *room add* can use it at once.
 
 # SETTINGS AND CHECKS
 

@@ -8,6 +8,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "node/im/core/packet.h"
+#include "node/im/message/delivery.h"
 #include "node/im/remote/remote_peer.h"
 #include "node/peering/peering_context.h"
 #include "node/peering/peering_stanza.h"
@@ -31,7 +32,7 @@ struct federation_op {
     size_t slot, size;
     uint64_t received_ms;
     enum receipt_state state;
-    bool is_durable;
+    bool is_durable, is_addressed;
 };
 
 static void receipt_advance(struct federation_inbox *inbox);
@@ -72,6 +73,22 @@ static void receipt_settle(struct federation_op *op)
     op->inbox->busy[op->slot]--;
 }
 
+static void receipt_refused(struct im_worker *w, const Peering__Item *item,
+                            const Store__Result *result)
+{
+    if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST &&
+        item->room_request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
+        peering_stanza_refuse_entry(w, item->room_request, result);
+    /* RFC 6121, 8.5.3.2.1. The room then removes an occupant whose leave was lost. */
+    if (item->body_case == PEERING__ITEM__BODY_STANZA &&
+        packet_kind_of(item->stanza->kind) == PACKET_GROUPCHAT &&
+        strcmp(result->reason, "no-such-session") == 0) {
+        struct packet *p = remote_peer_packet_of(item->stanza, 0);
+        delivery_bounce(w, p, "service-unavailable");
+        packet_unref(p);
+    }
+}
+
 static void receipt_answered(int rc, const Store__Result *result, void *arg)
 {
     struct federation_op *op = arg;
@@ -93,10 +110,8 @@ static void receipt_answered(int rc, const Store__Result *result, void *arg)
         log_warn("federation: dropped a stanza that could not be committed", LOG_RC(rc));
     if (rc == 0 && result->index > inbox->last_index)
         inbox->last_index = result->index;
-    if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__REFUSED &&
-        item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST &&
-        item->room_request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
-        peering_stanza_refuse_entry(c->worker, item->room_request, result);
+    if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__REFUSED)
+        receipt_refused(c->worker, item, result);
     receipt_advance(inbox);
     federation_inbox_flush(inbox);
     federation_context_release(c);
@@ -111,6 +126,7 @@ static void receipt_propose(struct federation_op *op)
 
     peering_context_limits(c->worker, op->item, secret, &limits);
     limits.is_approved = limits.may_create = false; /* only for local users */
+    limits.is_addressed = op->is_addressed;
     change.step = STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
     change.item = op->item;
     change.limits = &limits;
@@ -185,9 +201,10 @@ static void receipt_advance(struct federation_inbox *inbox)
 }
 
 void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
-                          struct span sender, bool is_durable)
+                          struct span sender, enum federation_inbox_class class)
 {
     CLEANUP(strbuf_done) struct strbuf packed = {0};
+    const bool is_durable = class != FEDERATION_INBOX_TRANSIENT;
 
     if (!is_durable && !inbox->first) {
         receipt_dispatch(inbox, item);
@@ -201,7 +218,8 @@ void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
         .slot = hashmap_hash(sender) % FEDERATION_INBOX_SLOTS,
         .size = packed.size,
         .received_ms = loop_now_ms(inbox->context->loop),
-        .is_durable = is_durable};
+        .is_durable = is_durable,
+        .is_addressed = class == FEDERATION_INBOX_ADDRESSED};
     if (!op->item)
         abort(); /* out of memory */
     *(inbox->first ? &inbox->last->next : &inbox->first) = op;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Passes stanzas from other servers on, in the order of each sender.
  *
- * Messages to store, subscriptions and room requests go through the Raft log. A transient
- * stanza waits until its sender's earlier ones are committed. A failed proposal is repeated
- * for federation.expiry, because the other server considers the stanza delivered.
+ * Messages to store, subscriptions, room requests and the traffic of other servers' rooms go
+ * through the Raft log. A transient stanza waits until its sender's earlier ones are committed.
+ * A failed proposal is repeated for federation.expiry, because the other server considers the
+ * stanza delivered.
  *
  * Threads: the service's worker. */
 #pragma once
@@ -35,9 +36,15 @@ struct federation_inbox {
     bool was_full;
 };
 
+enum federation_inbox_class {
+    FEDERATION_INBOX_TRANSIENT,
+    FEDERATION_INBOX_DURABLE,
+    FEDERATION_INBOX_ADDRESSED, /* durable, but only for the session with the full JID */
+};
+
 /* Copies the item. sender: the bare JID. */
 void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
-                          struct span sender, bool is_durable);
+                          struct span sender, enum federation_inbox_class class);
 
 /* Call after a batch of additions. */
 void federation_inbox_flush(struct federation_inbox *inbox);

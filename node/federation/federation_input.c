@@ -4,14 +4,17 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "node/federation/federation_pep.h"
 #include "node/federation/federation_room_input.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/presence.h"
+#include "node/im/remote/remote_presence.h"
 #include "node/im/room/rooms.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_render.h"
 #include "node/xmpp/iq/iq_push.h"
 #include "node/xmpp/iq/iq_router.h"
+#include "node/xmpp/pep/xmpp_caps.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/delay.h"
 #include "proto/xmpp/core/stanza_id.h"
@@ -20,9 +23,6 @@
 #include "proto/xmpp/im/csi.h"
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/im/presence_stanza.h"
-#include "replication/read/read_item.h"
-
-enum { FOREIGN_PEP_NODES_MAX = 64 }; /* PEP nodes whose last items are sent after a probe */
 
 char *federation_input_text(const struct federation_input *in, struct span text)
 {
@@ -103,8 +103,8 @@ void federation_input_refuse(const struct federation_input *in,
     actor_msg_send(iq.worker, n);
 }
 
-/* Handles a stanza to the server itself. Other domains may only use ping and service
- * discovery. */
+/* Handles a stanza to the server itself. Other domains may only use ping, service discovery,
+ * software version and entity time. */
 static void foreign_to_server(const struct federation_input *in)
 {
     const struct xml_node *payload =
@@ -113,6 +113,8 @@ static void foreign_to_server(const struct federation_input *in)
 
     if (payload && address_is_bare(&in->to) &&
         (xml_node_is(payload, "ping", XMPP_NS_PING) ||
+         xml_node_is(payload, "query", XMPP_NS_VERSION) ||
+         xml_node_is(payload, "time", XMPP_NS_TIME) ||
          xml_node_is(payload, "query", XMPP_NS_DISCO_INFO) ||
          xml_node_is(payload, "query", XMPP_NS_DISCO_ITEMS)))
         iq_router_handle(&iq);
@@ -124,7 +126,25 @@ static void foreign_to_server(const struct federation_input *in)
 
 /* ---- To a user -------------------------------------------------------------------------- */
 
-static void foreign_message_or_iq(const struct federation_input *in)
+/* Whether the stanza is traffic of a room on the other server, including the error for a
+ * message that the user sent there. A session that resumes on another node must not miss it. */
+static bool foreign_is_of_room(const struct federation_input *in)
+{
+    const struct stanza *s = &in->stanza;
+    const bool is_occupant = s->type == STANZA_AVAILABLE || s->type == STANZA_UNAVAILABLE;
+    const bool is_of_room =
+        s->kind == STANZA_MESSAGE
+            ? s->type == STANZA_GROUPCHAT || s->type == STANZA_ERROR
+            : s->kind == STANZA_PRESENCE && !address_is_bare(&in->from) &&
+                  (s->type == STANZA_ERROR ||
+                   (is_occupant && xml_node_child(s->node, "x", XMPP_NS_MUC_USER)));
+
+    return is_of_room && !address_is_bare(&in->to) &&
+           remote_presence_queues_rooms(in->context->im, s->from);
+}
+
+/* Passes on a message, an IQ, or the presence of a room's occupant. */
+static void foreign_stanza(const struct federation_input *in)
 {
     struct message_class class = {.kind = MESSAGE_CLASS_PASS};
     Peering__Item item = PEERING__ITEM__INIT;
@@ -146,7 +166,21 @@ static void foreign_message_or_iq(const struct federation_input *in)
     item.body_case = PEERING__ITEM__BODY_STANZA;
     item.stanza = &stanza;
     federation_inbox_add(in->inbox, &item, address_bare(&in->from),
-                         class.kind != MESSAGE_CLASS_PASS);
+                         foreign_is_of_room(in)             ? FEDERATION_INBOX_ADDRESSED
+                         : class.kind == MESSAGE_CLASS_PASS ? FEDERATION_INBOX_TRANSIENT
+                                                            : FEDERATION_INBOX_DURABLE);
+}
+
+/* Handles the answer to a capabilities request of federation_pep.h. Returns false for any other
+ * stanza. */
+static bool foreign_learn_caps(const struct federation_input *in)
+{
+    CLEANUP(strbuf_done) struct strbuf interests = {0};
+
+    return in->stanza.kind == STANZA_IQ && !stanza_may_answer(&in->stanza) &&
+           address_is_bare(&in->to) &&
+           federation_pep_follows(in->context, address_bare(&in->to), in->stanza.from) &&
+           xmpp_caps_learn(in->context->worker, in->arena, &in->stanza, &interests);
 }
 
 static void foreign_subscription(const struct federation_input *in)
@@ -165,40 +199,7 @@ static void foreign_subscription(const struct federation_input *in)
     subscription.body = federation_input_content(in, in->stanza.node);
     item.body_case = PEERING__ITEM__BODY_SUBSCRIPTION;
     item.subscription = &subscription;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), true);
-}
-
-struct foreign_nodes {
-    const struct federation_input *in;
-    char *names[FOREIGN_PEP_NODES_MAX];
-    size_t count;
-};
-
-static bool foreign_add_node(struct span node, const Store__ItemNodeRow *row, void *arg)
-{
-    struct foreign_nodes *nodes = arg;
-
-    if (row->options && row->options->last == STORE__ITEM_LAST__LAST_ON_PRESENCE)
-        nodes->names[nodes->count++] = federation_input_text(nodes->in, node);
-    return nodes->count < FOREIGN_PEP_NODES_MAX;
-}
-
-/* A probe means that a contact has come online (XEP-0163, 4.3.4). */
-static void foreign_ask_last_items(const struct federation_input *in)
-{
-    Peering__LastItemsRequest request = PEERING__LAST_ITEMS_REQUEST__INIT;
-    Peering__Item item = PEERING__ITEM__INIT;
-    struct foreign_nodes nodes = {.in = in};
-
-    (void)read_item_nodes(in->context->view, address_bare(&in->to), foreign_add_node, &nodes);
-    request.from = federation_input_text(in, in->stanza.from);
-    request.to = federation_input_text(in, address_bare(&in->to));
-    request.nodes = nodes.names;
-    request.n_nodes = nodes.count;
-    item.body_case = PEERING__ITEM__BODY_LAST_ITEMS;
-    item.last_items = &request;
-    if (nodes.count)
-        federation_inbox_add(in->inbox, &item, address_bare(&in->from), false);
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_DURABLE);
 }
 
 static void foreign_presence(const struct federation_input *in)
@@ -229,9 +230,11 @@ static void foreign_presence(const struct federation_input *in)
     presence.stamp_us = monoclock_wall_us();
     item.body_case = PEERING__ITEM__BODY_PRESENCE;
     item.presence = &presence;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), false);
-    if (in->stanza.type == STANZA_PROBE)
-        foreign_ask_last_items(in);
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_TRANSIENT);
+    /* XEP-0163, 4.3.4: without the contact's presence, only a probe shows a login. */
+    if (in->stanza.type == STANZA_PROBE &&
+        !federation_pep_follows(in->context, address_bare(&in->to), in->stanza.from))
+        federation_pep_send_last(in->context, address_bare(&in->to), in->stanza.from, false);
 }
 
 /* ---- Dispatch --------------------------------------------------------------------------- */
@@ -260,8 +263,10 @@ void federation_input_take(struct federation_input *in)
         federation_room_input_take(in);
     else if (span_is_none(in->to.local))
         foreign_to_server(in);
-    else if (in->stanza.kind != STANZA_PRESENCE)
-        foreign_message_or_iq(in);
+    else if (foreign_learn_caps(in))
+        return;
+    else if (in->stanza.kind != STANZA_PRESENCE || foreign_is_of_room(in))
+        foreign_stanza(in);
     else if (presence_stanza_is_subscription(in->stanza.type))
         foreign_subscription(in);
     else

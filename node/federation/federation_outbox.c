@@ -8,7 +8,9 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
+#include "node/im/message/delivery.h"
 #include "node/im/remote/remote_domain.h"
+#include "node/im/remote/remote_peer.h"
 #include "node/im/remote/remote_snapshot.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -36,6 +38,33 @@ struct sender_removal {
 
 /* ---- Removing items --------------------------------------------------------------------- */
 
+static bool sender_note_item(Peering__Item *item, size_t size, void *arg)
+{
+    (void)size;
+    *(const Peering__Item **)arg = item;
+    return false;
+}
+
+/* The log returns a failed item as a message error, so a failed room join is bounced from here.
+ * Returns whether the item is presence. */
+static bool sender_bounce_presence(struct federation_context *c, struct sender_failure failure)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Peering__Item *item = NULL;
+
+    read_peer_outbox(c->view, ROUTING_FEDERATION, failure.position - 1, &arena,
+                     sender_note_item, (void *)&item);
+    if (!item || item->position != failure.position ||
+        item->body_case != PEERING__ITEM__BODY_STANZA)
+        return false;
+    struct packet *p = remote_peer_packet_of(item->stanza, 0);
+    const bool is_presence = packet_is_presence(p);
+    if (p->kind == PACKET_AVAILABLE)
+        delivery_bounce(c->worker, p, packet_refusal(failure.error));
+    packet_unref(p);
+    return is_presence;
+}
+
 static void sender_finished(struct federation_route_owner *owner, uint64_t position,
                             const char *error)
 {
@@ -43,7 +72,7 @@ static void sender_finished(struct federation_route_owner *owner, uint64_t posit
     struct loop *loop = owner->context->loop;
     const struct sender_failure failure = {position, error};
 
-    if (error)
+    if (error && !sender_bounce_presence(owner->context, failure))
         strbuf_add(&o->failed, span_of(&failure, sizeof(failure)));
     else
         strbuf_add(&o->delivered, span_of(&position, sizeof(position)));
@@ -153,6 +182,11 @@ static bool sender_take_item(Peering__Item *item, size_t size, void *arg)
         federation_route_add_item(route, item);
     else
         sender_finished(&o->owner, item->position, error);
+    if (route && item->body_case == PEERING__ITEM__BODY_SUBSCRIPTION &&
+        item->subscription->kind ==
+            STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT) /* XEP-0163, 4.3.4 */
+        federation_pep_granted(&o->pep, span_text(item->subscription->from),
+                               span_text(item->subscription->to));
     return ++scan->count < SENDER_READ_MAX;
 }
 
@@ -197,7 +231,7 @@ static void sender_add_transient(struct federation_outbox *o, struct federation_
         federation_route_bounce(o->owner.context, stanza, error);
 }
 
-static void sender_packet(void *arg, const struct packet *p, const char *reason)
+static void sender_add_packet(void *arg, const struct packet *p, const char *reason)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
     const struct federation_pair pair = federation_render_packet(p, reason, &out);
@@ -206,6 +240,26 @@ static void sender_packet(void *arg, const struct packet *p, const char *reason)
     sender_add_transient(arg, pair,
                          &(struct federation_transient){.bytes = strbuf_span(&out),
                                                         .packet = is_awaited ? p : NULL});
+}
+
+static void sender_add_event(const struct packet *event, void *arg)
+{
+    sender_add_packet(arg, event, NULL);
+}
+
+static void sender_packet(void *arg, const struct packet *p, const char *reason)
+{
+    const struct federation_outbox *o = arg;
+
+    if (p->kind == PACKET_EVENT && !reason)
+        federation_pep_address(&o->pep, p, sender_add_event, arg);
+    else
+        sender_add_packet(arg, p, reason);
+}
+
+static void sender_received(void *arg, const Peering__Presence *presence)
+{
+    federation_pep_presence(&((struct federation_outbox *)arg)->pep, presence);
 }
 
 static void sender_presence(void *arg, const struct presence *p)
@@ -264,14 +318,15 @@ static void sender_report(struct federation_outbox *o, uint32_t queue_max, struc
 
 static void sender_start(struct federation_outbox *o)
 {
-    static const struct gate_frontend frontend = {.packet = sender_packet,
-                                                  .presence = sender_presence};
+    static const struct gate_frontend frontend = {
+        .packet = sender_packet, .presence = sender_presence, .received = sender_received};
     struct federation_context *c = o->owner.context;
     char key[IM_PEER_KEY_SIZE];
 
     if (wakeup_open(c->loop, sender_woken, o, &o->wakeup) < 0)
         return;
     replica_listen(im_replica(c->im), o->wakeup);
+    o->pep.context = c;
     o->owner.finished = sender_finished;
     o->owner.has_changed = true;
     o->flush = (struct wheel_timer){.expired = sender_flush, .arg = o};
@@ -308,6 +363,7 @@ void federation_outbox_tick(struct federation_outbox *o, bool is_slow_tick)
         federation_outbox_stop(o);
     else if (!o->gate)
         sender_start(o);
+    federation_pep_tick(&o->pep);
     if (is_slow_tick)
         sender_sweep(o, false);
     if (!o->is_reporting &&
@@ -332,6 +388,7 @@ void federation_outbox_stop(struct federation_outbox *o)
     remote_domain_close(STEAL(o->gate));
     replica_unlisten(im_replica(c->im), o->wakeup);
     wakeup_close(STEAL(o->wakeup));
+    federation_pep_done(&o->pep);
     sender_sweep(o, true);
     sender_flush(&o->flush, o);
     wheel_cancel(loop_wheel(c->loop), &o->flush);

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Sends to other servers. It runs on the Raft leader, reads the replicated queue, takes the
  * transient stanzas of all nodes, and distributes both to one route per pair of domains. A new
- * leader starts at the head of the queue and repeats the users' presence.
+ * leader starts at the head of the queue, repeats the users' presence and probes their
+ * contacts.
  *
  * Threads: the service's worker. */
 #pragma once
 
 #include "base/util/hashmap.h"
+#include "node/federation/federation_pep.h"
 #include "node/federation/federation_route.h"
 
 enum { FEDERATION_OUTBOX_ROUTES_MAX = 4096, FEDERATION_OUTBOX_REPORTED_MAX = 1000 };
@@ -20,6 +22,7 @@ struct federation_outbox {
     uint64_t position, read_at; /* the last item read, and the log index at that time */
     struct strbuf delivered;    /* positions that have not been proposed yet */
     struct strbuf failed;       /* the same with their errors */
+    struct federation_pep pep;
     struct wheel_timer flush;
     size_t proposals;
     bool is_reporting;

@@ -36,8 +36,8 @@ static struct span export_bytes(ProtobufCBinaryData bytes)
 
 /* ---- Transient stanzas ------------------------------------------------------------------ */
 
-/* Events are not filtered by the remote client's capabilities, so avatar image data is not
- * sent. */
+/* Not every event is filtered by a client's capabilities (federation_pep.h), and clients
+ * retrieve avatar image data (XEP-0084, 3.4), so it is not sent. */
 static bool export_is_wanted(const struct xml_node *message)
 {
     const struct xml_node *event = xml_node_child(message, NULL, NULL);
@@ -221,13 +221,23 @@ struct federation_pair federation_render_pair(const Peering__Item *item)
     return (struct federation_pair){SPAN(""), SPAN("")};
 }
 
+bool federation_render_is_for_room(const Peering__Item *item)
+{
+    if (item->body_case != PEERING__ITEM__BODY_STANZA)
+        return false;
+    const enum packet_kind kind = packet_kind_of(item->stanza->kind);
+    return kind == PACKET_GROUPCHAT || kind == PACKET_AVAILABLE || kind == PACKET_UNAVAILABLE;
+}
+
 static void export_message(const Peering__Item *item, struct strbuf *out)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct packet *p = remote_peer_packet_of(item->stanza, 0);
     struct xml_node *n = xmpp_render_plain(&arena, p, p->from);
 
-    if (item->position + EXPORT_LATE_US < monoclock_wall_us())
+    /* A room would show the stamp, and so the sender's domain, to all occupants. */
+    if (item->position + EXPORT_LATE_US < monoclock_wall_us() &&
+        !federation_render_is_for_room(item))
         delay_add(&arena, n, routing_domain(p->from), item->position);
     export_node(out, n);
     packet_unref(p);

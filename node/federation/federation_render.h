@@ -19,6 +19,8 @@ struct federation_pair {
 
 /* The domains of an item in the replicated queue. Empty: there is nothing to send. */
 struct federation_pair federation_render_pair(const Peering__Item *item);
+/* Whether it is a user's message or presence for a room of the other server. */
+bool federation_render_is_for_room(const Peering__Item *item);
 void federation_render_item(const struct statedb_view *view, const Peering__Item *item,
                             struct strbuf *out);
 

@@ -46,7 +46,7 @@ static void remote_occupant_submit(const struct federation_input *in,
     request->session_id = (ProtobufCBinaryData){id.size, (uint8_t *)(uintptr_t)id.ptr};
     item.body_case = PEERING__ITEM__BODY_ROOM_REQUEST;
     item.room_request = request;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), true);
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_DURABLE);
 }
 
 /* The payload without the elements that only the room may add. */
@@ -214,7 +214,7 @@ static void remote_occupant_pass(const struct federation_input *in, Peering__Sta
 
     item.body_case = PEERING__ITEM__BODY_STANZA;
     item.stanza = stanza;
-    federation_inbox_add(in->inbox, &item, address_bare(&in->from), false);
+    federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_TRANSIENT);
 }
 
 struct remote_occupant_account {

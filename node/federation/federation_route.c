@@ -30,6 +30,7 @@ struct federation_entry {
     uint64_t end; /* the route's `written` after this entry */
     struct packet *packet;
     struct presence *presence;
+    bool is_for_room; /* of a queued item */
     size_t size;
     char bytes[]; /* of a transient stanza */
 };
@@ -124,8 +125,8 @@ static void egress_append(struct federation_route *r, struct federation_entry *e
     r->unsent = r->unsent ? r->unsent : e;
 }
 
-/* Bounces entries while there is no stream: all of them, or only the transient ones whose
- * sender waits for a reply, such as requests and room joins. */
+/* Bounces entries while there is no stream: all of them, or only those whose sender waits for a
+ * reply: requests, room joins and room messages. */
 static void egress_fail(struct federation_route *r, const char *error, bool is_all)
 {
     struct federation_entry *next = STEAL(r->first);
@@ -133,7 +134,7 @@ static void egress_fail(struct federation_route *r, const char *error, bool is_a
     r->unsent = NULL;
     for (struct federation_entry *e = next; e; e = next) {
         next = e->next;
-        if (is_all || e->packet || e->presence)
+        if (is_all || e->packet || e->presence || e->is_for_room)
             egress_finish(r, e, error);
         else
             egress_append(r, e);
@@ -298,6 +299,7 @@ void federation_route_add_item(struct federation_route *r, const Peering__Item *
     }
     struct federation_entry *e = mem_zeroed(1, sizeof(*e));
     e->position = e->queued_us = item->position;
+    e->is_for_room = federation_render_is_for_room(item);
     egress_add(r, e);
     if (r->unsent == e && egress_may_write(r))
         egress_write_item(r, item);

@@ -120,7 +120,7 @@ static void remote_take_stanza(struct im_worker *w, const Peering__Stanza *stanz
 void peering_stanza_take(struct im_worker *w, const Peering__Item *item, uint64_t after_index)
 {
     if (item->body_case == PEERING__ITEM__BODY_LAST_ITEMS) {
-        pep_notify_answer_remote(w, item->last_items);
+        pep_notify_answer_remote(w, item->last_items, false);
         return;
     }
     const bool is_bounce = item->body_case == PEERING__ITEM__BODY_BOUNCE;
@@ -142,7 +142,8 @@ void peering_stanza_refuse_entry(struct im_worker *w, const Peering__RoomRequest
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
 
     xml_node_add_new(&arena, content, "x", XMPP_NS_MUC);
-    xml_node_add(content, stanza_error_node(&arena, muc_iq_condition(0, result), NULL));
+    xml_node_add(content, muc_iq_join_error(w, &arena, span_text(request->room),
+                                            muc_iq_condition(0, result)));
     xml_writer_children(&body, content, SPAN(XMPP_NS_CLIENT));
     strbuf_printf(&from, "%s/%s", request->room, request->nick);
     n->presence = presence_new(&(struct presence){.kind = PRESENCE_FAULT,

@@ -117,6 +117,6 @@ void turnserver_make_credentials(struct span secret, struct span user, uint64_t 
     base64_encode(&text, span_of(digest, digest_size));
     (void)snprintf(ret_credentials->password, sizeof(ret_credentials->password), "%s",
                    text.data);
-    ret_credentials->expires_us = expires_us;
+    ret_credentials->expires_us = expires_us - expires_us % 1000000; /* as in the name */
     strbuf_wipe(&text);
 }

@@ -4,6 +4,8 @@
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "replication/read/read_core.h"
+#include "replication/read/read_node.h"
+#include "replication/read/routing.h"
 
 struct read_room_caller {
     read_room_fn room;
@@ -15,12 +17,33 @@ struct read_room_caller {
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
 
-int read_room(const struct statedb_view *view, struct span room, Store__RoomRow **ret_row)
+static int read_room_row(const struct statedb_view *view, struct span room, bool is_tombstone,
+                         Store__RoomRow **ret_row)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__RoomRow *row = NULL;
 
     keyspace_room(&key, KEYSPACE_GROUP, KEYSPACE_ROOM, room);
-    return read_row(view, KEYSPACE_ROOMS, &key, &store__room_row__descriptor, ret_row);
+    const int rc = read_row(view, KEYSPACE_ROOMS, &key, &store__room_row__descriptor, &row);
+    if (rc != 1)
+        return rc;
+    if ((row->tombstone != NULL) != is_tombstone) {
+        store__room_row__free_unpacked(row, NULL);
+        return 0;
+    }
+    *ret_row = row;
+    return 1;
+}
+
+int read_room(const struct statedb_view *view, struct span room, Store__RoomRow **ret_row)
+{
+    return read_room_row(view, room, false, ret_row);
+}
+
+int read_room_tombstone(const struct statedb_view *view, struct span room,
+                        Store__RoomRow **ret_row)
+{
+    return read_room_row(view, room, true, ret_row);
 }
 
 int read_room_vcard(const struct statedb_view *view, struct span room,
@@ -38,6 +61,8 @@ static int read_room_found(struct span key, ProtobufCMessage *row, void *arg)
 
     if (c->left == 0)
         return 0;
+    if (((Store__RoomRow *)row)->tombstone)
+        return 1;
     c->left--;
     /* The name follows the row's type byte. */
     return c->room(span_from(keyspace_text_at(key, 0), 1), (Store__RoomRow *)row, c->arg);
@@ -68,6 +93,21 @@ int read_room_member(const struct statedb_view *view, struct span room, struct s
 
     keyspace_room_text(&key, KEYSPACE_GROUP, KEYSPACE_ROOM_MEMBER, room, address);
     return read_row(view, KEYSPACE_ROOMS, &key, &store__room_member_row__descriptor, ret_row);
+}
+
+Store__RoomAffiliation read_room_affiliation(const struct statedb_view *view, struct span room,
+                                             struct span user)
+{
+    Store__RoomMemberRow *row = NULL;
+    const bool is_own = read_room_member(view, room, user, &row) == 1;
+
+    if (!is_own && read_room_member(view, room, routing_domain(user), &row) != 1)
+        return STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
+    const Store__RoomAffiliation affiliation = row->affiliation;
+    store__room_member_row__free_unpacked(row, NULL);
+    return is_own || (read_room_is_for_domains(affiliation) && read_node_has_level(view, 2))
+               ? affiliation
+               : STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
 }
 
 static int read_room_member_found(struct span key, ProtobufCMessage *row, void *arg)

@@ -18,6 +18,9 @@ struct statedb_view;
 #define READ_ROOM_SERVICE "conference."
 
 int read_room(const struct statedb_view *view, struct span room, Store__RoomRow **ret_row);
+/* The row of a destroyed room whose name is still reserved. The other reads skip such rows. */
+int read_room_tombstone(const struct statedb_view *view, struct span room,
+                        Store__RoomRow **ret_row);
 int read_room_vcard(const struct statedb_view *view, struct span room,
                     Store__RoomVcard **ret_row);
 
@@ -26,9 +29,17 @@ typedef bool (*read_room_fn)(struct span room, const Store__RoomRow *row, void *
 int read_room_page(const struct statedb_view *view, struct span after, size_t max,
                    read_room_fn each, void *arg);
 
-/* A user without a row has no affiliation. address: bare. */
+/* address: a bare JID or a domain. */
 int read_room_member(const struct statedb_view *view, struct span room, struct span address,
                      Store__RoomMemberRow **ret_row);
+/* XEP-0045, 9.2: the user's own affiliation, or else that of the user's domain. */
+Store__RoomAffiliation read_room_affiliation(const struct statedb_view *view, struct span room,
+                                             struct span user);
+/* A domain can be banned or be a member, but has no privileges. */
+static inline bool read_room_is_for_domains(Store__RoomAffiliation affiliation)
+{
+    return affiliation <= STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
+}
 /* Members, admins, owners and outcasts, in the order of their addresses. */
 typedef bool (*read_room_member_fn)(struct span address, const Store__RoomMemberRow *row,
                                     void *arg);

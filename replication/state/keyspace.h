@@ -65,6 +65,7 @@
  *                 'n' room\0 nick\0                     RoomNickRow
  *                 's' session:16                        RoomSessionRow
  *                 'v' room\0                            RoomVcard
+ *                 't' until:u64 room                    empty: when a tombstone expires
  *   probes        'r' name\0                            a register's value
  *                 'c' name\0                            u64: a counter's sum
  *                 'l' name\0                            u64: a list's length
@@ -199,6 +200,7 @@ enum keyspace_room {
     KEYSPACE_ROOM_NICK = 'n',
     KEYSPACE_ROOM_SESSION = 's',
     KEYSPACE_ROOM_VCARD = 'v',
+    KEYSPACE_ROOM_TOMBSTONE = 't',
 };
 /* The key of a room's row, or the prefix of its other rows. With room SPAN_NONE, the prefix for
  * all rooms. */

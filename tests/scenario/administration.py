@@ -128,7 +128,7 @@ def life_of_an_account():
     expect(not can_sign_in(server(), new, "r"), "another password has enabled the user")
     done(run(wire, "reenable-user", accountjids=bare(new)))
     expect(can_sign_in(server(), new, "r"), "the user is still disabled")
-    done(run(wire, "delete-user", accountjids=[bare(new), bare(name)]))
+    done(run(wire, "delete-user", accountjids=[f"{bare(new)}/desk", bare(name)]))
     expect(not can_sign_in(server(), new, "r"), "the user is still there")
     refused(run(wire, "delete-user", accountjids=bare(new)), "there is no user")
     wire.leave()

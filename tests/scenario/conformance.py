@@ -238,6 +238,34 @@ def server_features_and_early_stream_management():
 
 
 @case
+def replies_for_the_account_come_from_it():
+    """Cisco's library CAXL drops a reply without `from`."""
+    (name,) = people("alice")
+    alice = online(name)
+    for payload, kind in (
+        ("<query xmlns='jabber:iq:roster'/>", "get"),
+        ("<query xmlns='jabber:iq:roster'><item jid='a@b'/></query>", "set"),
+        ("<query xmlns='jabber:iq:roster'><item jid='c@d' subscription='remove'/></query>", "set"),
+        ("<vCard xmlns='vcard-temp'/>", "get"),
+        ("<unknown xmlns='a:b'/>", "get"),
+        ("", "get"),
+    ):
+        answer = alice.ask(payload, kind)
+        expect(answer.get("from") == bare(name), payload, show(answer))
+
+
+@case
+def the_domain_lists_the_pep_features():
+    alice = online(*people("alice"))
+    query = "<query xmlns='http://jabber.org/protocol/disco#info'/>"
+    domain, account = (
+        {name for name in features(alice.ask(query, to=to)) if "/pubsub" in name}
+        for to in (DOMAIN, None)
+    )
+    expect(domain == account and "http://jabber.org/protocol/pubsub#access-whitelist" in domain)
+
+
+@case
 def room_forms_match_the_registry():
     """XEP-0045, 16.5."""
     owner = online(people("owner")[0])

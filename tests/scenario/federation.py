@@ -140,13 +140,16 @@ def users_see_each_other_chat_and_share_rooms():
         expect(request.get("from").startswith(room), show(request))
     services = other.ask("<query xmlns='http://jabber.org/protocol/disco#items'/>", to=DOMAIN)
     expect(f"conference.{DOMAIN}" in show(services), show(services))
+    version = other.ask("<query xmlns='jabber:iq:version'/>", to=DOMAIN)
+    expect([e.tag.partition("}")[2] for e in version[0]] == ["name", "version"], show(version))
+    expect("utc" in show(other.ask("<time xmlns='urn:xmpp:time'/>", to=DOMAIN)))
     search = other.ask("<query xmlns='jabber:iq:search'/>", to=DOMAIN)
     expect(condition(search) == "service-unavailable", show(search))
     expect(occupant.enter(other, occupant.new_room(), "Guest").error == "not-allowed")
     federated_cases.log_out(other, one, room)
 
     one.message(other.bare, text := word())
-    again = Client(theirs, other.bare.partition("@")[0])
+    again = Client(theirs, other.bare.partition("@")[0], features=WANTS_TUNE)
     again.expect_body(one.jid, text)
     presence_of(again, one.jid)
     again.until(lambda e: e.find(f".//{{{federated_cases.TUNE}}}title") is not None)
@@ -157,6 +160,29 @@ def users_see_each_other_chat_and_share_rooms():
     ours.wait_drained()
     expect(not findings(ours, "federation"), findings(ours, "federation"))
     expect(f"_xmpp-server._tcp.conference.{DOMAIN}." in ours.ctl("dns").stdout)
+
+
+@case
+def pep_follows_subscriptions_and_interests():
+    ours, theirs = world()
+    federated_cases.notify_by_interest(client(ours), client(theirs, features=WANTS_TUNE))
+    federated_cases.notify_without_presence(client(ours), client(theirs))
+
+
+@case
+def rooms_keep_the_order_and_know_domains():
+    ours, theirs = world()
+    owner = client(ours)
+    federated_cases.write_in_passing(owner, client(theirs))
+    federated_cases.ban_and_admit_a_domain(owner, client(theirs))
+
+
+@case
+def a_room_message_for_an_absent_resource_bounces():
+    ours, theirs = world()
+    one, other = client(ours), client(theirs)
+    chat(other, f"{one.bare}/absent", "<body>hello</body>", "groupchat", "lost")
+    expect(condition(other.until(lambda e: e.get("id") == "lost")) == "service-unavailable")
 
 
 @case

@@ -3,6 +3,7 @@
 """Two peered one-node clusters of one domain: set-up, directory, traffic, rooms, moves, outages."""
 
 import functools
+import os
 import pathlib
 import sys
 import uuid
@@ -13,6 +14,7 @@ import epas
 import events
 import occupant
 import sip_site
+import uploads
 from cases import case, expect, wait_for
 from peers import RelayedServer, add_peer, peer, peers_of, subscribe, wait_drained, wait_state
 from people import bare, bodies, chat, condition, fence, presence_of, presences, roster, state
@@ -265,6 +267,54 @@ def pep_items_and_events_cross():
         f"<pubsub xmlns='{PUBSUB}'><items node='{TUNE}'/></pubsub>", to=bare_of(grace)
     )
     expect('id="next"' in show(items), show(items))
+
+
+@case
+def a_non_contact_subscribes_to_an_open_node():
+    alice, grace = couple()
+    events.publish(grace, TUNE, "first", "open")
+    events.wish(alice, TUNE)
+    events.publish(alice, TUNE, "own")
+    events.event(alice, TUNE, "own")
+    request = f"<pubsub xmlns='{PUBSUB}'><subscribe node='{TUNE}' jid='{bare_of(alice)}'/></pubsub>"
+    expect('"subscribed"' in show(alice.ask(request, "set", bare_of(grace))))
+    events.publish(grace, TUNE, "next", "open")
+    events.event(alice, TUNE, "next")
+
+
+def has_file(node, url):
+    return any(node.folder.rglob(url.split("/")[-2]))
+
+
+@case
+def upload_urls_work_in_both_clusters():
+    east, west = pair()
+    alice, _ = couple()
+    data = os.urandom(1200000)  # three chunks
+    uploads.expect_downloads(west, {uploads.upload(east, alice, data): data})
+    put, get = uploads.slot(alice, data)
+    expect(uploads.transfer(west, "GET", get)[0] == 404)
+    for url, body in ((put, b"short"), (put[:-4] + "0000", b"short"), (get, b"short")):
+        expect(uploads.transfer(west, "PUT", url, body)[0] == 403, url)
+    expect(uploads.transfer(west, "PUT", put, data)[0] == 201)
+    expect(has_file(east, get), "the cluster that issued the slot lacks the file")
+    for node in (east, west):
+        uploads.expect_downloads(node, {get: data})
+    for first, second in ((east, west), (west, east)):
+        put, get = uploads.slot(alice, b"first")
+        expect(uploads.transfer(first, "PUT", put, b"first")[0] == 201)
+        expect(uploads.transfer(second, "PUT", put, b"other")[0] == 409)
+        uploads.expect_downloads(second, {get: b"first"})
+
+
+@case
+def a_destroyed_room_is_gone_for_peers():
+    alice, grace = couple()
+    room = occupant.create(alice, "Alice", persistentroom=1)
+    alice.ask(f"<query xmlns='{occupant.MUC}#owner'><destroy/></query>", "set", room)
+    pair()[0].ctl("peer", "sync", "west")
+    wait_drained(pair()[0])
+    expect(occupant.enter(grace, room, "Grace").error == "gone")
 
 
 @case

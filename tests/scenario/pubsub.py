@@ -215,6 +215,33 @@ def configuration():
 
 
 @case
+def options_take_effect_or_are_refused():
+    owner, other = (online(n) for n in people("owner", "other"))
+    node = create(owner, deliver_payloads=0, deliver_notifications=1, node_type="leaf")
+
+    def has_payload(item):
+        event = other.until(lambda e: e.find(f".//{EVENT}item[@id='{item}']") is not None)
+        return len(event.find(f".//{EVENT}item")) > 0
+
+    publish(owner, node, "last")
+    subscribe(other, node)
+    publish(owner, node, "next")
+    expect(not has_payload("last") and not has_payload("next"))
+    expect("urn:t" in show(ask(other, f"<items node='{node}'/>", "get")))
+    shown = manage(owner, f"<configure node='{node}'/>", "get")
+    expect(shown.findtext(f".//{DATA}field[@var='pubsub#deliver_payloads']/{DATA}value") == "0")
+    manage(owner, f"<configure node='{node}'>{options({'deliver_payloads': 1})}</configure>")
+    publish(owner, node, "whole")
+    expect(has_payload("whole"))
+    for values in ({"deliver_notifications": 0}, {"item_expire": 60}, {"node_type": "collection"}):
+        request = f"<configure node='{node}'>{options(values)}</configure>"
+        manage(owner, request, wanted="not-acceptable")
+    request = f"<create node='a'/><configure>{options({'publish_model': 'open'})}</configure>"
+    answer = owner.ask(f"<pubsub xmlns='{NS}'>{request}</pubsub>", "set")
+    expect(condition(answer) == "not-acceptable", show(answer))
+
+
+@case
 def discovery():
     owner, other = (online(n) for n in people("owner", "other"))
     expect(SERVICE in [i.get("jid") for i in disco(other, "items", to=DOMAIN)[0]], "not listed")

@@ -279,6 +279,27 @@ def between_two():
 
 
 @case
+def private_message_is_copied():
+    """The sender's other devices with the same nick get a carbon (XEP-0280, 6.1)."""
+    room, owner, guest = crowd("Owner", "Guest")
+    same, other, outside = (online(guest.jid.partition("@")[0]) for _ in range(3))
+    entered(same, room, "Guest")
+    entered(other, room, "Other")
+    for wire in (guest, same, other, outside):
+        done(wire.ask("<enable xmlns='urn:xmpp:carbons:2'/>", "set"))
+    guest.message(f"{room}/Owner", "hidden", extra="<private xmlns='urn:xmpp:carbons:2'/>")
+    guest.message(f"{room}/Nobody", "refused")
+    guest.message(f"{room}/Owner", "psst")
+    path = f"{{urn:xmpp:carbons:2}}sent/*/{CLIENT}message"
+    copy = same.until(lambda e: e.find(path) is not None).find(path)
+    expect((copy.get("from"), copy.get("to"), copy.findtext(CLIENT + "body"))
+           == (guest.jid, f"{room}/Owner", "psst") and copy.find(USER + "x") is not None, show(copy))
+    for wire in (guest, other, outside):
+        expect(not [e for e in sync(wire) if e.find(path) is not None], wire.jid, "has a carbon")
+    leave(owner, guest, same, other, outside)
+
+
+@case
 def still_inside():
     """A ping of one's own nick says whether one is in the room (XEP-0410)."""
     room, owner, guest = crowd("Owner", "Guest")
@@ -424,6 +445,22 @@ def options():
 
 
 @case
+def only_changes_are_announced():
+    """A form that changes nothing gives no status 104 (10.2.1), nor does a refused one."""
+    room, owner, guest = crowd("Owner", "Guest")
+    done(configure(owner, room))
+    done(configure(owner, room, presencebroadcast=["visitor", "moderator", "participant"]))
+    refused(configure(owner, room, presencebroadcast="moderator", roomname="No"), "not-acceptable")
+    say(owner, room, "fence")
+    expect(guest.until(lambda e: e.tag == CLIENT + "message").findtext(CLIENT + "body") == "fence")
+    done(configure(owner, room, roomname="Yes"))
+    expect(codes(guest.until(lambda e: e.tag == CLIENT + "message")) == [104])
+    done(administrate(owner, room, "nick='Guest' role='moderator'"))
+    refused(administrate(guest, room, "nick='Owner' role='participant'"), "not-allowed")
+    leave(owner, guest)
+
+
+@case
 def the_end():
     """A destroyed room puts out everybody and says where to go (10.9)."""
     room, owner, guest = crowd("Owner", "Guest", persistentroom="1")
@@ -435,6 +472,14 @@ def the_end():
     destroy = gone.find(f"{USER}x/{USER}destroy")
     expect(destroy is not None and destroy.get("jid") == f"other@{SERVICE}", show(gone))
     expect(destroy.findtext(USER + "reason") == "moved", show(gone))
+    for wire in (guest, owner):
+        wire.send(f"<presence to='{room.upper()}/Again'><x xmlns='{MUC}'/></presence>")
+        error = wire.until(lambda e: e.get("type") == "error").find(CLIENT + "error")
+        expect([(e.tag.partition("}")[2], e.text) for e in error]
+               == [("gone", f"xmpp:other@{SERVICE}?join"), ("text", "moved")], show(error))
+    expect(room not in server().ctl("room", "list").stdout, "the destroyed room is listed")
+    server().ctl("room", "add", room, owner.jid.partition("/")[0])
+    entered(guest, room, "Guest")
     leave(owner, guest)
 
 

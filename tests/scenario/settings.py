@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Settings of the cluster that the running node takes over without a restart."""
 import base64
+import datetime
 import hmac
 import itertools
 import pathlib
@@ -122,6 +123,8 @@ def services_for_calls():
                stun)
         until_s = int(turn["username"].partition(":")[0])
         expect(3000 < until_s - time.time() <= 3600, "good for", until_s - time.time(), "s")
+        expires = datetime.datetime.fromisoformat(turn["expires"].replace("Z", "+00:00"))
+        expect(expires.timestamp() == until_s, turn)
         proof = hmac.new(b"north wind", turn["username"].encode(), "sha1").digest()
         expect(turn["password"] == base64.b64encode(proof).decode(), turn)
         asked = services(f"<credentials xmlns='{ns}'><service type='turns' host='t.example'/>"

@@ -3,6 +3,7 @@
 
 import uuid
 
+import events
 import occupant
 from cases import expect
 from peers import subscribe
@@ -10,6 +11,7 @@ from people import chat, condition, presence_of, roster, state
 from wire import CLIENT, show
 
 TUNE = "http://jabber.org/protocol/tune"
+MOOD = "http://jabber.org/protocol/mood"
 PUBSUB = "http://jabber.org/protocol/pubsub"
 GIF = "R0lGODlhAQABAAAAACwAAAAAAQABAAACAkwBADs="
 WANTS_TUNE = (f"{TUNE}+notify",)
@@ -52,6 +54,52 @@ def publish_and_notify(publisher, contact):
         f"<pubsub xmlns='{PUBSUB}'><items node='{TUNE}'/></pubsub>", to=publisher.bare
     )
     expect(items.findtext(f".//{{{TUNE}}}title") == title, show(items))
+
+
+def items_of(wire, node):
+    """The IDs of the node's items that the client has passed over."""
+    path = f"{events.EVENT}event/{events.EVENT}items[@node='{node}']/{events.EVENT}item"
+    return [item.get("id") for e in wire.passed for item in e.iterfind(path)]
+
+
+def wait_item(wire, number):
+    return wire.until(lambda e: e.find(f".//{events.EVENT}item[@id='{number}']") is not None)
+
+
+def notify_by_interest(publisher, contact):
+    """The publisher is our user. The contact asked for tunes only, and has no subscription yet."""
+    for node in (MOOD, TUNE):
+        events.publish(publisher, node, last := word())
+    subscribe(publisher, contact)
+    expect(wait_item(contact, last).get("to") == contact.jid)
+    for node in (MOOD, TUNE):
+        events.publish(publisher, node, last := word())
+    wait_item(contact, last)
+    expect(not items_of(contact, MOOD), items_of(contact, MOOD))
+
+
+def notify_without_presence(publisher, reader):
+    """The publisher is our user, and the two are not contacts."""
+    node = f"urn:{word()}"
+    events.publish(publisher, node, "first", "open")
+    for verb, state_after in (("subscribe", "subscribed"), ("unsubscribe", "none")):
+        answer = reader.ask(
+            f"<pubsub xmlns='{PUBSUB}'><{verb} node='{node}' jid='{reader.bare}'/></pubsub>",
+            "set",
+            publisher.bare,
+        )
+        expect(f'subscription="{state_after}"' in show(answer), show(answer))
+        events.publish(publisher, node, verb, "open")
+        if verb == "subscribe":
+            wait_item(reader, verb)
+    events.publish(publisher, MOOD, last := word())
+    reader.send(f"<presence to='{publisher.bare}' type='subscribe'/>")
+    publisher.until(lambda e: e.get("type") == "subscribe" and e.get("from") == reader.bare)
+    publisher.send(f"<presence to='{reader.bare}' type='subscribed'/>")
+    wait_item(reader, last)
+    events.publish(publisher, MOOD, last := word())
+    wait_item(reader, last)
+    expect(items_of(reader, node) == ["unsubscribe"], "not only as the last item")
 
 
 def open_room(owner):
@@ -120,6 +168,40 @@ def share_room(owner, guest):
     guest.passed.clear()
     occupant.entered(guest, room, "Guest")
     return room
+
+
+def write_in_passing(owner, visitor):
+    """A script joins, writes and logs out without waiting. The room is on the owner's server."""
+    room, text = open_room(owner), word()
+    visitor.send(f"<presence to='{room}/Script'><x xmlns='{occupant.MUC}'/></presence>")
+    occupant.say(visitor, room, text)
+    visitor.leave()
+    hear(owner, room, "Script", text)
+    occupant.told(owner, room, "Script", "unavailable")
+
+
+def ban_and_admit_a_domain(owner, guest):
+    """The room is ours."""
+
+    def affiliate(jid, affiliation):
+        answer = occupant.administrate(owner, room, f"jid='{jid}' affiliation='{affiliation}'")
+        return condition(answer)
+
+    room = open_room(owner)
+    occupant.entered(guest, room, "Guest")
+    expect(affiliate(guest.domain, "outcast") == "iq result")
+    expect(301 in occupant.codes(occupant.told(guest, room, "Guest", "unavailable")))
+    guest.passed.clear()
+    expect(occupant.enter(guest, room, "Guest").error == "forbidden")
+    archive = guest.ask("<query xmlns='urn:xmpp:mam:2'/>", "set", room)
+    expect(condition(archive) == "forbidden", show(archive))
+    expect(affiliate(guest.domain, "admin") == "not-acceptable")
+    occupant.configure(owner, room, membersonly=1)
+    expect(affiliate(guest.domain, "member") == "iq result")
+    guest.passed.clear()
+    expect(occupant.item(occupant.entered(guest, room, "Guest").me)["affiliation"] == "member")
+    expect(affiliate(guest.domain, "none") == "iq result")
+    expect(321 in occupant.codes(occupant.told(guest, room, "Guest", "unavailable")))
 
 
 def log_out(leaver, contact, room):

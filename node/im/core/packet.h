@@ -34,8 +34,13 @@ enum packet_kind {
     /* Asks a peer cluster for last PEP items; never stored, and never sent to a client. The
      * body is the NUL-terminated names of the nodes. */
     PACKET_LAST_ITEMS = 12,
+    /* Presence to or from an occupant of a federated room. It is stored until it is delivered,
+     * so that it keeps its place among the room's messages. Level 2. */
+    PACKET_AVAILABLE = 13,
+    PACKET_UNAVAILABLE = 14,
+    PACKET_PRESENCE_FAULT = 15,
 };
-enum { PACKET_KINDS = 13 };
+enum { PACKET_KINDS = 16 };
 
 /* Storage class, which decides what happens if the recipient is offline (rules.md: M1). */
 enum packet_class {
@@ -128,6 +133,10 @@ static inline bool packet_is_request(const struct packet *p)
 static inline bool packet_is_message(const struct packet *p)
 {
     return p->kind <= PACKET_FAULT;
+}
+static inline bool packet_is_presence(const struct packet *p)
+{
+    return p->kind >= PACKET_AVAILABLE;
 }
 
 /* Maps a reason received from another node to the static string of frontend.h. Unknown reasons

@@ -29,6 +29,9 @@ static enum delivery_end delivery_no_recipient(const struct packet *p)
     case PACKET_ROOM:
     case PACKET_ANNOUNCEMENT:
     case PACKET_LAST_ITEMS:
+    case PACKET_AVAILABLE:
+    case PACKET_UNAVAILABLE:
+    case PACKET_PRESENCE_FAULT:
     case PACKET_REPLY:
     case PACKET_REPLY_FAULT:
         return DELIVERY_DROP;
@@ -253,6 +256,11 @@ void delivery_carbon_to(struct session *s, struct span sender_id, struct packet 
         session_output_packet(s, p, PACKET_WRAP_CARBON_SENT, true, false);
 }
 
+void delivery_carbon_live(struct im_worker *w, struct live_session *to, struct packet *p)
+{
+    (void)delivery_pass(w, to, p, PACKET_WRAP_CARBON_SENT, 0);
+}
+
 void delivery_carbons(struct user *u, struct span sender_id, struct packet *p)
 {
     if (!p->is_carbon_sent || p->is_private)
@@ -261,7 +269,7 @@ void delivery_carbons(struct user *u, struct span sender_id, struct packet *p)
         if (!l->has_carbons || span_equal(span_of(l->id, SESSION_ID_SIZE), sender_id))
             continue;
         if (p->index == 0)
-            (void)delivery_pass(u->worker, l, p, PACKET_WRAP_CARBON_SENT, 0);
+            delivery_carbon_live(u->worker, l, p);
         else if (l->session)
             session_output_packet(l->session, p, PACKET_WRAP_CARBON_SENT, false, false);
     }

@@ -13,6 +13,7 @@
 #include "node/im/core/packet.h"
 
 struct im_worker;
+struct live_session;
 struct session;
 struct user;
 
@@ -59,6 +60,8 @@ void delivery_carbon_to(struct session *s, struct span sender_id, struct packet 
 
 /* Sends carbons of a message from session sender_id to the user's other sessions. */
 void delivery_carbons(struct user *u, struct span sender_id, struct packet *p);
+/* Sends a transient `sent` carbon to one session on any node. */
+void delivery_carbon_live(struct im_worker *w, struct live_session *to, struct packet *p);
 
 /* Returns a delivery error to the sender. Errors and replies are dropped instead. */
 void delivery_bounce(struct im_worker *w, struct packet *p, const char *reason);

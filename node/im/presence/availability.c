@@ -56,7 +56,12 @@ static void availability_send(struct user *u, const struct live_session *l, stru
     n->presence = availability_made(l, p, is_directed ? to : SPAN_NONE);
     n->after_index = after_index > l->last_put ? after_index : l->last_put;
     n->is_directed = is_directed;
-    actor_msg_send(w, n);
+    /* An occupant leaves a remote room after its last message has been queued. */
+    if (l->session && n->presence->kind == PRESENCE_UNAVAILABLE &&
+        remote_presence_is_queued(w, to))
+        hold_queue_put(l->session, 0, n);
+    else
+        actor_msg_send(w, n);
 }
 
 struct availability_fan {
@@ -334,7 +339,7 @@ void availability_show_again(struct session *s, struct span body)
     live_send_update(s, 0, NULL);
 }
 
-void availability_direct(struct session *s, uint64_t n, struct presence *p)
+struct packet *availability_direct(struct session *s, uint64_t n, struct presence *p)
 {
     const struct span to = p->to;
     const bool is_there = im_realm(s->worker->im, to) != ROUTING_ELSEWHERE;
@@ -350,18 +355,23 @@ void availability_direct(struct session *s, uint64_t n, struct presence *p)
         if (!is_quiet)
             session_output_presence(s, made);
         presence_unref(made);
-        return;
+        return NULL;
     }
     const bool is_available = p->kind == PRESENCE_AVAILABLE;
     if (is_available && hashmap_count(&s->live.directed) >= LIVE_SESSION_DIRECTED_MAX)
-        return;
+        return NULL;
     live_session_direct(&s->live, to, is_available);
+    if (remote_presence_is_queued(s->worker, to)) {
+        live_send_directed(s, 0, p);
+        return remote_presence_packet(p);
+    }
     struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(msg, im_bare(to));
     msg->presence = availability_made(&s->live, p, to);
     msg->is_directed = true;
     live_send_directed(s, n, msg->presence);
     hold_queue_put(s, n, msg);
+    return NULL;
 }
 
 void availability_gone(struct user *u, struct live_session *l)
@@ -384,7 +394,8 @@ void availability_copied_directed(struct user *u, struct live_session *l,
                                   const struct presence *p)
 {
     live_session_direct(l, p->to, p->kind == PRESENCE_AVAILABLE);
-    availability_send(u, l, p->to, p, 0, true);
+    if (!remote_presence_is_queued(u->worker, p->to))
+        availability_send(u, l, p->to, p, 0, true);
 }
 
 /* ---- Receiving ------------------------------------------------------------------------ */
@@ -431,17 +442,6 @@ static void availability_answer_left(struct span address, void *arg)
     actor_msg_send(q->worker, n);
 }
 
-/* RFC 6121, 4.3.2: answers a probe from a remote entity that has no subscription with
- * `unsubscribed`, whether or not the user exists. */
-static void availability_reject_probe(struct im_worker *w, struct span user, struct span from)
-{
-    const struct presence no = {.kind = PRESENCE_DENY, .from = user, .to = im_bare(from)};
-    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
-    actor_msg_add_user(n, no.to);
-    n->presence = presence_new(&no);
-    actor_msg_send(w, n);
-}
-
 static void availability_note_left(struct span address, void *arg)
 {
     (void)address;
@@ -480,7 +480,7 @@ void availability_probed(struct im_worker *w, struct span user, struct span from
             recent_changes_each_left(&w->recent, user, since_ms, availability_answer_left,
                                      (void *)&q);
     } else if (is_remote && !may_see) {
-        availability_reject_probe(w, user, from);
+        remote_presence_reject_probe(w, user, from);
     }
     user_release(u);
 }

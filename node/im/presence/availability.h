@@ -16,6 +16,7 @@
 
 struct im_worker;
 struct live_session;
+struct packet;
 struct session;
 struct user;
 
@@ -23,7 +24,8 @@ struct user;
 void availability_set(struct session *s, uint64_t n, struct presence *p);
 /* Rebroadcasts the current presence with a new body; initiated by the server. */
 void availability_show_again(struct session *s, struct span body);
-void availability_direct(struct session *s, uint64_t n, struct presence *p);
+/* Returns NULL; or, for a federated full JID, the packet that the caller sends instead. */
+struct packet *availability_direct(struct session *s, uint64_t n, struct presence *p);
 
 /* Shows the user's publications as a resource (presentity.h). SPAN_NONE: there are none. */
 void availability_publish(struct user *u, struct span body);

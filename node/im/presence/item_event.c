@@ -5,6 +5,7 @@
 #include "base/util/strbuf.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "node/im/core/packet.h"
+#include "replication/apply/user/apply_item.h"
 #include "replication/read/read_item.h"
 
 /* Builds the key of owner, node and item. An event replaces a queued one with the same key. */
@@ -40,7 +41,15 @@ struct packet *item_event_new(const Store__FeedRow *row, uint64_t stamp_us)
                                        .stamp_us = stamp_us});
 }
 
-struct packet *item_event_of_change(const struct statedb_view *view, const Store__FeedRow *row)
+ProtobufCBinaryData item_event_payload(const Store__ItemOptions *options,
+                                       const Store__ItemRow *item)
+{
+    return options->fields & APPLY_ITEM_OMITS_PAYLOADS ? (ProtobufCBinaryData){0}
+                                                       : item->payload;
+}
+
+struct packet *item_event_of_change(const struct statedb_view *view, const Store__FeedRow *row,
+                                    const Store__ItemOptions *options)
 {
     Store__FeedRow event = *row;
     Store__ItemRow *item = NULL;
@@ -50,7 +59,7 @@ struct packet *item_event_of_change(const struct statedb_view *view, const Store
     if (read_item_at(view, span_text(row->user), span_text(row->contact), row->item_number,
                      &item) != 1)
         return NULL;
-    event.body = item->payload;
+    event.body = item_event_payload(options, item);
     struct packet *p = item_event_new(&event, item->stamp_us);
     store__item_row__free_unpacked(item, NULL);
     return p;

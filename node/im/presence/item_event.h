@@ -14,4 +14,9 @@ struct statedb_view;
 struct packet *item_event_new(const Store__FeedRow *row, uint64_t stamp_us);
 
 /* From an ITEM row of the change feed. NULL if the item is gone; a later row reports that. */
-struct packet *item_event_of_change(const struct statedb_view *view, const Store__FeedRow *row);
+struct packet *item_event_of_change(const struct statedb_view *view, const Store__FeedRow *row,
+                                    const Store__ItemOptions *options);
+
+/* The payload in a notification of a node with these options: the item's, or none. */
+ProtobufCBinaryData item_event_payload(const Store__ItemOptions *options,
+                                       const Store__ItemRow *item);

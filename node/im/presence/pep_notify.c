@@ -111,6 +111,11 @@ static bool pep_notify_has(struct span nodes, struct span node)
     return false;
 }
 
+bool pep_notify_is_wanted(struct span nodes, const struct packet *event)
+{
+    return pep_notify_has(nodes, pep_notify_node(event));
+}
+
 /* Whether `nodes` has a name that is not in `known`. */
 static bool pep_notify_has_new(struct span nodes, struct span known)
 {
@@ -172,8 +177,7 @@ static void pep_notify_offer(struct session *s, struct packet *p, bool is_delaye
         return;
     if (e->state == PEP_NOTIFY_ASKING)
         pep_notify_wait(e, p);
-    else if (e->state == PEP_NOTIFY_ON &&
-             pep_notify_has(strbuf_span(&e->interests), pep_notify_node(p)))
+    else if (e->state == PEP_NOTIFY_ON && pep_notify_is_wanted(strbuf_span(&e->interests), p))
         session_output_event(s, p, is_delayed);
 }
 
@@ -186,7 +190,14 @@ struct pep_notify_last {
     struct span known;  /* nodes whose last items it was already sent */
     bool is_subscribed; /* it has just subscribed to the owner */
     const char *node;
+    const Store__ItemOptions *options;
 };
+
+static bool pep_notify_sends_last(const Store__ItemOptions *options, bool is_subscribed)
+{
+    return options->last == STORE__ITEM_LAST__LAST_ON_PRESENCE ||
+           (options->last == STORE__ITEM_LAST__LAST_ON_SUBSCRIBE && is_subscribed);
+}
 
 static bool pep_notify_is_waiting(const struct pep_notify *e, const struct packet *p)
 {
@@ -197,6 +208,7 @@ static bool pep_notify_is_waiting(const struct pep_notify *e, const struct packe
 }
 
 static struct packet *pep_notify_packet_of_item(const char *owner, const char *node,
+                                                const Store__ItemOptions *options,
                                                 uint64_t number, const Store__ItemRow *item)
 {
     Store__FeedRow row = STORE__FEED_ROW__INIT;
@@ -207,7 +219,7 @@ static struct packet *pep_notify_packet_of_item(const char *owner, const char *n
     row.step = STORE__ITEM_STEP__KIND__PUBLISH;
     row.item = item->id;
     row.item_number = number;
-    row.body = item->payload;
+    row.body = item_event_payload(options, item);
     return item_event_new(&row, item->stamp_us);
 }
 
@@ -215,7 +227,8 @@ static bool pep_notify_last_item(uint64_t number, const Store__ItemRow *item, vo
 {
     const struct pep_notify_last *last = arg;
     struct session *s = last->session;
-    struct packet *p = pep_notify_packet_of_item(last->owner.ptr, last->node, number, item);
+    struct packet *p =
+        pep_notify_packet_of_item(last->owner.ptr, last->node, last->options, number, item);
 
     if (!pep_notify_is_waiting(&s->eventing, p))
         session_output_event(s, p, true);
@@ -228,9 +241,7 @@ static bool pep_notify_last_node(struct span node, const Store__ItemNodeRow *row
     struct pep_notify_last *last = arg;
     const struct session *s = last->session;
     const struct statedb_view *view = im_view(s->worker->im);
-    const bool is_meant =
-        row->options->last == STORE__ITEM_LAST__LAST_ON_PRESENCE ||
-        (row->options->last == STORE__ITEM_LAST__LAST_ON_SUBSCRIBE && last->is_subscribed);
+    const bool is_meant = pep_notify_sends_last(row->options, last->is_subscribed);
     const struct span shown = span_is(node, DIRECTORY_PROFILE_PHOTO_METADATA)
                                   ? SPAN(DIRECTORY_PROFILE_AVATAR_METADATA)
                                   : node;
@@ -241,6 +252,7 @@ static bool pep_notify_last_node(struct span node, const Store__ItemNodeRow *row
         return true;
     CLEANUP(mem_release) char *name = mem_text(node.ptr, node.size);
     last->node = name;
+    last->options = row->options;
     if (read_item_each(view, last->owner, node, pep_notify_last_item, last) < 0)
         log_error("im: PEP items cannot be read", LOG_SPAN("user", last->owner));
     return true;
@@ -332,7 +344,7 @@ static void pep_notify_replay_row(const Store__FeedRow *row, void *arg)
                          pep_notify_is_subscriber(options, s->live.bare);
     struct packet *p = is_told && pep_notify_may_get(view, owner, span_text(row->contact),
                                                      options, session_info_address(s))
-                           ? item_event_of_change(view, row)
+                           ? item_event_of_change(view, row, options)
                            : NULL;
     if (p)
         session_output_event(s, p, true);
@@ -494,10 +506,10 @@ void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRo
     pep_notify_frontends(w, row);
     if (!row->options && read_item_node(view, owner, span_text(row->contact), &node) != 1)
         return; /* the node was deleted; a later row reports that */
-    struct packet *p = item_event_of_change(view, row);
+    const Store__ItemOptions *options = row->options ? row->options : node->options;
+    struct packet *p = item_event_of_change(view, row, options);
     if (p)
-        pep_notify_send(w, owner, span_text(row->contact),
-                        row->options ? row->options : node->options, p, index);
+        pep_notify_send(w, owner, span_text(row->contact), options, p, index);
     packet_unref(p);
     if (node)
         store__item_node_row__free_unpacked(node, NULL);
@@ -542,13 +554,14 @@ struct pep_notify_reply {
     struct im_worker *worker;
     const Peering__LastItemsRequest *request;
     const char *node;
+    const Store__ItemOptions *options;
 };
 
 static bool pep_notify_reply_item(uint64_t number, const Store__ItemRow *item, void *arg)
 {
     const struct pep_notify_reply *reply = arg;
-    struct packet *event =
-        pep_notify_packet_of_item(reply->request->to, reply->node, number, item);
+    struct packet *event = pep_notify_packet_of_item(reply->request->to, reply->node,
+                                                     reply->options, number, item);
     struct packet fields = *event;
 
     fields.to = span_text(reply->request->from);
@@ -559,7 +572,8 @@ static bool pep_notify_reply_item(uint64_t number, const Store__ItemRow *item, v
     return false;
 }
 
-void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsRequest *request)
+void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsRequest *request,
+                              bool is_subscribed)
 {
     const struct statedb_view *view = im_view(w->im);
     const struct span owner = span_text(request->to);
@@ -567,15 +581,14 @@ void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsReque
     for (size_t i = 0; i < request->n_nodes; i++) {
         const struct span photo = directory_profile_photo_node(
             view, owner, span_text(request->nodes[i]), span_text(request->from));
-        struct pep_notify_reply reply = {w, request,
-                                         photo.size ? photo.ptr : request->nodes[i]};
+        const char *name = photo.size ? photo.ptr : request->nodes[i];
         Store__ItemNodeRow *node = NULL;
-        if (read_item_node(view, owner, span_text(reply.node), &node) == 1 &&
-            node->options->last == STORE__ITEM_LAST__LAST_ON_PRESENCE &&
-            pep_notify_may_get(view, owner, span_text(reply.node), node->options,
+        if (read_item_node(view, owner, span_text(name), &node) == 1 &&
+            pep_notify_sends_last(node->options, is_subscribed) &&
+            pep_notify_may_get(view, owner, span_text(name), node->options,
                                span_text(request->from)))
-            (void)read_item_each(view, owner, span_text(reply.node), pep_notify_reply_item,
-                                 &reply);
+            (void)read_item_each(view, owner, span_text(name), pep_notify_reply_item,
+                                 &(struct pep_notify_reply){w, request, name, node->options});
         store__item_node_row__free_unpacked(node, NULL);
     }
 }

@@ -59,6 +59,8 @@ void pep_notify_ask(struct session *s);
 /* Sets the client's interests. nodes: NUL-terminated node names; empty for none. */
 void pep_notify_set_interests(struct session *s, struct span nodes);
 bool pep_notify_has_interest(const struct session *s, struct span node);
+/* Whether such a list of interests names the event's node. */
+bool pep_notify_is_wanted(struct span nodes, const struct packet *event);
 /* The session resumes on this node. bind_index: the log entry that created it. since_ms: see
  * takeover_catch_up(). */
 void pep_notify_take_over(struct session *s, uint64_t bind_index, uint64_t since_ms);
@@ -72,9 +74,11 @@ void pep_notify_send_written(struct session *s);
 void pep_notify_changed(struct im_worker *w, uint64_t index, const Store__FeedRow *row);
 /* Delivers an event to a user who has access to it. */
 void pep_notify_received(struct im_worker *w, struct span user, struct packet *p);
-/* An event from a peer cluster for a bare or full JID; and a peer's request for last items. */
+/* An event from a peer cluster for a bare or full JID. */
 void pep_notify_remote(struct im_worker *w, struct span to, const Peering__Event *event);
-void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsRequest *request);
+/* Sends last items to a remote JID. is_subscribed: it has just subscribed to the owner. */
+void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsRequest *request,
+                              bool is_subscribed);
 /* The user has gained a subscription to the contact's presence. */
 void pep_notify_subscribed(struct user *u, struct span contact);
 

@@ -36,7 +36,7 @@ static void pubsub_notify_send(struct im_worker *w, const Store__FeedRow *row,
         if (!u || !u->sessions || user_blocks(u, span_text(row->user)))
             continue;
         if (!p)
-            p = item_event_of_change(im_view(w->im), row);
+            p = item_event_of_change(im_view(w->im), row, o);
         for (struct session *s = u->sessions; p && s; s = s->next)
             if ((!only || s == only) && pubsub_notify_is_first(o, i, s))
                 session_output_event(s, p, only != NULL);

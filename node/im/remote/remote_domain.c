@@ -315,6 +315,15 @@ void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span use
     presence_unref(probe);
 }
 
+void remote_domain_show(struct im_worker *w, uint64_t peer, const Peering__Presence *presence)
+{
+    char key[IM_PEER_KEY_SIZE];
+    const struct gate_place *place = hashmap_find(&w->gates, im_peer_key(peer, key));
+
+    if (place && place->here && place->here->frontend->received)
+        place->here->frontend->received(place->here->arg, presence);
+}
+
 /* ---- From other nodes ------------------------------------------------------------------- */
 
 /* Handles presence or a probe for a local user from another node's gate. */

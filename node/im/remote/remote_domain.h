@@ -24,6 +24,7 @@
 
 #include "base/util/span.h"
 #include "presenced/live/v1/live.pb-c.h"
+#include "presenced/peering/v1/peering.pb-c.h"
 
 struct gate;
 struct im;
@@ -45,6 +46,8 @@ struct gate_frontend {
     void (*presence)(void *arg, const struct presence *p);
     void (*window)(void *arg, bool is_open);
     void (*replaced)(void *arg); /* by a newer connection to this node; close this one */
+    /* A peer's presence for local users, on whichever node it arrived. May be NULL. */
+    void (*received)(void *arg, const Peering__Presence *presence);
 };
 
 /* Calls each() for every remote domain, connected or not, until it returns false. */
@@ -54,6 +57,9 @@ void remote_domain_each(const struct im *im, bool (*each)(struct span domain, vo
 struct gate *remote_domain_open(struct im_worker *w, struct span domain,
                                 const struct gate_frontend *frontend, void *arg);
 void remote_domain_close(struct gate *g);
+
+/* Calls received() if this worker has the peer's gate. */
+void remote_domain_show(struct im_worker *w, uint64_t peer, const Peering__Presence *presence);
 
 /* Routes a stanza from the gate; p is borrowed. The sender must be in the gate's domain.
  * Messages may go to local users and to other gates. */

@@ -10,6 +10,7 @@
 #include "node/im/core/user.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/remote/remote_domain.h"
 #include "node/im/stream/session_output.h"
 
 /* An available remote resource that a local user was shown. */
@@ -215,8 +216,8 @@ void remote_peer_watch(struct im_worker *w, uint64_t outage_ms)
 
 /* ---- Frames ----------------------------------------------------------------------------- */
 
-/* A message of a federated room. It takes the path of the room's presence, so that neither
- * overtakes the other. */
+/* A message of a federated room, before level 2. It takes the path of the room's presence, so
+ * that neither overtakes the other. */
 static void remote_peer_room_message(struct im_worker *w, const Peering__Stanza *stanza)
 {
     const struct span to = span_text(stanza->to);
@@ -241,6 +242,8 @@ static void remote_peer_item(struct im_worker *w, struct remote_peer *peer,
     char *const *recipients = is_event ? item->event->to : item->presence->to;
     const size_t count = is_event ? item->event->n_to : item->presence->n_to;
 
+    if (!is_event)
+        remote_domain_show(w, peer->id, item->presence);
     for (size_t i = 0; i < count; i++) {
         const struct span to = span_text(recipients[i]);
         if (im_worker_of(w->im, im_bare(to)) != w)

@@ -11,6 +11,39 @@
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/stream/session_output.h"
+#include "replication/read/read_node.h"
+
+bool remote_presence_queues_rooms(const struct im *im, struct span address)
+{
+    return im_peer_of(im, address) == ROUTING_FEDERATION && read_node_has_level(im_view(im), 2);
+}
+
+bool remote_presence_is_queued(const struct im_worker *w, struct span to)
+{
+    return im_resource(to).size && remote_presence_queues_rooms(w->im, to);
+}
+
+struct packet *remote_presence_packet(const struct presence *p)
+{
+    return packet_new(&(struct packet){
+        .kind = p->kind == PRESENCE_AVAILABLE ? PACKET_AVAILABLE : PACKET_UNAVAILABLE,
+        .class = PACKET_QUEUE,
+        .from = p->from,
+        .to = p->to,
+        .id = p->id,
+        .lang = p->lang,
+        .origin_id = SPAN(""), /* a new session's join is no duplicate, whatever its ID */
+        .body = p->body});
+}
+
+void remote_presence_reject_probe(struct im_worker *w, struct span user, struct span from)
+{
+    const struct presence no = {.kind = PRESENCE_DENY, .from = user, .to = im_bare(from)};
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
+    actor_msg_add_user(n, no.to);
+    n->presence = presence_new(&no);
+    actor_msg_send(w, n);
+}
 
 /* ---- Remote resources seen -------------------------------------------------------------- */
 

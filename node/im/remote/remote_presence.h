@@ -16,11 +16,25 @@
 
 struct im;
 struct im_worker;
+struct packet;
 struct presence;
 struct user;
 
 /* per user; no unavailable presence is generated for the excess */
 enum { REMOTE_PRESENCE_SEEN_MAX = 5000 };
+
+/* Whether the address is federated, and all nodes can put the traffic of its server's rooms
+ * into the log. Any thread. */
+bool remote_presence_queues_rooms(const struct im *im, struct span address);
+
+/* Whether directed presence may be for an occupant of a federated room, and so goes through the
+ * log like the messages to that room; and the new packet that carries it. */
+bool remote_presence_is_queued(const struct im_worker *w, struct span to);
+struct packet *remote_presence_packet(const struct presence *p);
+
+/* RFC 6121, 4.3.2: answers a probe from a remote entity that has no subscription with
+ * `unsubscribed`, whether or not the user exists. */
+void remote_presence_reject_probe(struct im_worker *w, struct span user, struct span from);
 
 /* Notifies all local workers of a domain's state. node: the node that has a new connection for
  * it, or 0. is_reached: at least one node has a connection. */

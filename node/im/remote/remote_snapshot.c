@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
+#include "node/im/core/presence.h"
 #include "node/im/core/user.h"
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_peer.h"
@@ -29,8 +30,19 @@ static void remote_snapshot_free(struct message *m)
 static void remote_snapshot_contact(struct span contact, struct user_contact c, void *arg)
 {
     const struct remote_snapshot *s = arg;
-    if (c.is_from && im_peer_of(s->worker->im, contact) == s->peer)
+    if (im_peer_of(s->worker->im, contact) != s->peer)
+        return;
+    if (c.is_from)
         availability_granted(s->user, contact, 0);
+    /* Another server sends no snapshot of its own. */
+    if (s->peer != ROUTING_FEDERATION || !c.is_to || !s->user->live_sessions ||
+        user_blocks(s->user, contact))
+        return;
+    struct actor_msg *probe = actor_msg_new(ACTOR_MSG_PROBE);
+    actor_msg_add_user(probe, contact);
+    probe->presence = presence_new(
+        &(struct presence){.kind = PRESENCE_AVAILABLE, .from = user_name(s->user)});
+    actor_msg_send(s->worker, probe);
 }
 
 /* Returns true when this worker has sent all its presence. */

@@ -91,10 +91,17 @@ void session_send(struct session *s, uint64_t n, struct packet *p)
 
 void session_presence(struct session *s, uint64_t n, struct presence *p)
 {
+    struct packet *queued = NULL;
+
     if (span_is_none(p->to))
         availability_set(s, n, p);
     else
-        availability_direct(s, n, p);
+        queued = availability_direct(s, n, p);
+    if (queued) {
+        session_input_packet(s, n, queued);
+        packet_unref(queued);
+        return;
+    }
     if (span_is_none(p->to) && p->kind == PRESENCE_UNAVAILABLE && rooms_has_any(s)) {
         rooms_leave(s, n, SPAN_NONE, p->body, SPAN_NONE, NULL);
         return;

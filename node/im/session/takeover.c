@@ -132,7 +132,9 @@ static bool takeover_inbox_row(uint64_t index, const Store__InboxRow *row, void 
     const bool is_bounce = row->kind == STORE__INBOX_ROW__KIND__BOUNCE;
     if (index > walk->limit)
         return false;
-    if (is_bounce ? !is_mine || walk->is_behind : index > walk->position && !walk->is_behind)
+    if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE && !is_mine)
+        return true;
+    if (is_bounce ? walk->is_behind : index > walk->position && !walk->is_behind)
         return true;
     if (takeover_was_to_get(walk->sent, index) &&
         outbound_queue_has_message(&s->outbound, index))

@@ -113,10 +113,16 @@ static void outbound_queue_merge(struct outbound_queue *o, struct span subject,
     outbound_queue_item_free(former);
 }
 
+/* Whether a stored packet comes from a room, which may be a federated one. */
+static bool outbound_queue_is_of_room(const struct packet *p)
+{
+    return !span_is_none(p->room) || p->kind == PACKET_GROUPCHAT || packet_is_presence(p);
+}
+
 void outbound_queue_add(struct outbound_queue *o, struct outbound_queue_item *item)
 {
     assert(item->seq == 0);
-    item->is_said = item->message && item->packet && !span_is_none(item->packet->room);
+    item->is_said = item->message && item->packet && outbound_queue_is_of_room(item->packet);
     o->said_count += item->is_said;
     if (!item->message) {
         item->weight = item->wire_size + item->change_size +

@@ -21,10 +21,11 @@
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
+#include "replication/read/read_room.h"
 #include "replication/replica.h"
 
 /* The reason to refuse the packet, or NULL. Makes a packet for a component transient if it is
- * not to be archived. */
+ * not to be archived, and queues a message for a federated room. */
 static const char *session_input_refusal(const struct session *s, struct packet *p)
 {
     const enum routing realm =
@@ -34,6 +35,9 @@ static const char *session_input_refusal(const struct session *s, struct packet 
     /* Messages to a component are archived only if it is reachable. */
     if (realm == ROUTING_COMPONENT && (p->class != PACKET_KEEP || is_away))
         p->class = PACKET_PASS;
+    if (realm == ROUTING_PEER && p->kind == PACKET_GROUPCHAT &&
+        remote_presence_queues_rooms(s->worker->im, p->to))
+        p->class = PACKET_QUEUE;
     if (packet_is_message(p) && !s->worker->settings.has_messages)
         return "service-unavailable";
     if (realm == ROUTING_ELSEWHERE)
@@ -159,6 +163,29 @@ void session_input_settle(struct pending_op *op)
         hold_queue_release(s, n);
 }
 
+/* XEP-0280, 6.1: a private message in a room is copied to the sender's other sessions that have
+ * the same nick there. */
+static void session_input_copy_private(struct session *s, const struct packet *p)
+{
+    const struct statedb_view *view = im_view(s->worker->im);
+    Store__RoomOccupantRow *own = NULL, *other = NULL;
+
+    if (s->is_ending || read_room_occupant(view, p->room, session_info_id(s), &own) != 1)
+        return;
+    struct packet *copy = packet_new(p);
+    copy->n = 0; /* not an early copy */
+    for (struct live_session *l = s->user->live_sessions; l; l = l->next) {
+        if (l == &s->live || !l->has_carbons ||
+            read_room_occupant(view, p->room, span_of(l->id, SESSION_ID_SIZE), &other) != 1)
+            continue;
+        if (strcmp(own->nick, other->nick) == 0)
+            delivery_carbon_live(s->worker, l, copy);
+        store__room_occupant_row__free_unpacked(other, NULL);
+    }
+    packet_unref(copy);
+    store__room_occupant_row__free_unpacked(own, NULL);
+}
+
 /* Records a safe count that the log has applied. */
 static void session_input_note_safe(struct session *s, uint64_t safe)
 {
@@ -173,6 +200,9 @@ static void session_input_applied(struct pending_op *op, const Store__Result *re
         s->live.last_put = result->index;
     if (result->outcome != STORE__RESULT__OUTCOME__DUPLICATE && !result->is_repeated)
         session_input_note_safe(s, op->safe);
+    if (op->packet && op->packet->room.size && op->packet->is_carbon_sent &&
+        result->outcome == STORE__RESULT__OUTCOME__DONE)
+        session_input_copy_private(s, op->packet);
     if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED && op->packet) {
         session_output_bounce(s, op->packet, "internal-server-error", 0);
     } else if (op->presence && result->outcome == STORE__RESULT__OUTCOME__REFUSED) {

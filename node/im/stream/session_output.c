@@ -48,7 +48,7 @@ void session_output_packet(struct session *s, struct packet *p, enum packet_wrap
     item->message = is_row ? p->index : 0;
     item->stored = item->message;
     item->can_wait = !p->is_important && p->kind != PACKET_FAULT &&
-                     (packet_is_message(p) || p->kind == PACKET_ROOM);
+                     (packet_is_message(p) || packet_is_presence(p) || p->kind == PACKET_ROOM);
     session_output_add(s, item);
 }
 

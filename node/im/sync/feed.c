@@ -326,7 +326,7 @@ static bool feed_catch_up_row(uint64_t index, const Store__InboxRow *row, void *
 {
     struct user *u = arg;
     struct packet *p = NULL;
-    if (row->kind == STORE__INBOX_ROW__KIND__MESSAGE && index > u->worker->feed.position)
+    if (row->kind != STORE__INBOX_ROW__KIND__BOUNCE && index > u->worker->feed.position)
         p = feed_packet(u->worker, index);
     if (p)
         delivery_stored(u, p, true);

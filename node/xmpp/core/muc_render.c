@@ -12,6 +12,7 @@
 #include "proto/xmpp/core/stanza_id.h"
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
+#include "replication/read/read_room.h"
 
 /* ---- Conversions ------------------------------------------------------------------------- */
 
@@ -181,6 +182,20 @@ struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
     return is_presence ? muc_occupant(arena, p, feed, row) : muc_notice(arena, p, feed, row);
 }
 
+struct xml_node *muc_render_gone(struct arena *arena, const struct statedb_view *view,
+                                 struct span room)
+{
+    Store__RoomRow *row = NULL;
+
+    if (read_room_tombstone(view, room, &row) != 1)
+        return NULL;
+    struct xml_node *error =
+        muc_presence_gone(arena, muc_text(arena, row->tombstone->alternate),
+                          muc_text(arena, row->tombstone->reason));
+    store__room_row__free_unpacked(row, NULL);
+    return error;
+}
+
 /* ---- Messages ---------------------------------------------------------------------------- */
 
 struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
@@ -201,6 +216,14 @@ struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
         muc_add_occupant_id(arena, n, secret, p->from);
     if (is_private) /* XEP-0045, 7.5 */
         muc_message_add_status(arena, n, 0);
+    return n;
+}
+
+struct xml_node *muc_render_sent(struct arena *arena, const struct packet *p)
+{
+    struct xml_node *n = xmpp_render_plain(arena, p, p->from);
+
+    muc_message_add_status(arena, n, 0);
     return n;
 }
 

@@ -10,6 +10,7 @@
 #include "proto/xmpp/core/stanza.h"
 #include "proto/xmpp/muc/muc.h"
 
+struct statedb_view;
 struct strbuf;
 struct xmpp_session;
 
@@ -25,6 +26,14 @@ struct xml_node *muc_render_event(struct arena *arena, const struct packet *p,
 /* Renders a message for the room's archive. secret: RoomRow.secret. */
 struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
                                    struct span secret);
+
+/* Renders a private message as its sender wrote it, for a carbon. */
+struct xml_node *muc_render_sent(struct arena *arena, const struct packet *p);
+
+/* The `<error/>` of `gone`, with the alternate room and the reason, if the room has a
+ * tombstone; otherwise NULL. */
+struct xml_node *muc_render_gone(struct arena *arena, const struct statedb_view *view,
+                                 struct span room);
 
 /* Converts between stored and XEP-0045 affiliations. */
 enum muc_affiliation muc_render_affiliation(Store__RoomAffiliation affiliation);

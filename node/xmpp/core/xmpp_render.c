@@ -49,12 +49,16 @@ static const struct {
     [PACKET_EVENT] = {STANZA_MESSAGE, STANZA_HEADLINE},
     [PACKET_ROOM] = {STANZA_PRESENCE, STANZA_AVAILABLE}, /* muc_render() sets the type */
     [PACKET_ANNOUNCEMENT] = {STANZA_MESSAGE, STANZA_NORMAL},
+    [PACKET_AVAILABLE] = {STANZA_PRESENCE, STANZA_AVAILABLE},
+    [PACKET_UNAVAILABLE] = {STANZA_PRESENCE, STANZA_UNAVAILABLE},
+    [PACKET_PRESENCE_FAULT] = {STANZA_PRESENCE, STANZA_ERROR},
 };
 
 enum packet_kind xmpp_render_kind_of(const struct stanza *stanza)
 {
-    enum packet_kind kind = PACKET_NORMAL;
-    while (kind < PACKET_EVENT &&
+    const bool is_presence = stanza->kind == STANZA_PRESENCE;
+    enum packet_kind kind = is_presence ? PACKET_AVAILABLE : PACKET_NORMAL;
+    while (kind < (is_presence ? PACKET_PRESENCE_FAULT : PACKET_EVENT) &&
            (render_kinds[kind].kind != stanza->kind || render_kinds[kind].type != stanza->type))
         kind++;
     return kind;
@@ -145,7 +149,8 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
     const struct span owner = span_text(f->user);
     const bool is_of_room = !span_is_none(p->room);
     enum stanza_kind kind = render_kinds[p->kind].kind;
-    struct xml_node *n = is_of_room ? muc_render(&arena, f, p, &kind)
+    struct xml_node *n = is_of_room && wrap != PACKET_WRAP_NONE ? muc_render_sent(&arena, p)
+                         : is_of_room ? muc_render(&arena, f, p, &kind)
                          : p->kind == PACKET_EVENT
                              ? xmpp_render_event(&arena, p, session_info_address(f->session))
                          : p->kind == PACKET_ANNOUNCEMENT
@@ -153,7 +158,7 @@ void xmpp_render_packet(void *arg, const struct packet *p, enum packet_wrap wrap
                              : xmpp_render_stored(&arena, p, owner);
 
     metric_add(f->metrics->stanzas[kind][XMPP_METRICS_OUT], 1);
-    if (p->index && !is_delayed)
+    if (p->index && !is_delayed && !packet_is_presence(p))
         xmpp_metrics_delivered(f->metrics, p->stamp_us);
     if (is_delayed)
         delay_add(&arena, n, is_of_room ? p->room : routing_domain(span_text(f->user)),

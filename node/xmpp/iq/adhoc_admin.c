@@ -335,6 +335,13 @@ const char *adhoc_admin_refusal(const struct adhoc_admin *command)
     return command->refusal;
 }
 
+/* Only ending a session is about a resource; the other commands act on the account. */
+static void plan_for(struct adhoc_admin_plan *plan, struct span user)
+{
+    const bool is_account = plan->command->plan != plan_end_session;
+    plan->command->plan(plan, is_account ? span_first(user, span_index(user, '/')) : user);
+}
+
 static void plan_each(struct adhoc_admin_plan *plan)
 {
     const struct xml_node *field =
@@ -344,7 +351,7 @@ static void plan_each(struct adhoc_admin_plan *plan)
     if (!value)
         plan->fault = "name a user";
     for (; value && !plan->fault; value = xml_node_next(value, "value", XMPP_NS_DATA))
-        plan->command->plan(plan, xml_node_text(value, plan->arena));
+        plan_for(plan, xml_node_text(value, plan->arena));
 }
 
 void adhoc_admin_plan(struct adhoc_admin_plan *plan)
@@ -356,8 +363,7 @@ void adhoc_admin_plan(struct adhoc_admin_plan *plan)
     if (fields & FIELD_USERS)
         plan_each(plan);
     else
-        plan->command->plan(plan,
-                            fields & FIELD_USER ? form_value(plan, "accountjid") : SPAN(""));
+        plan_for(plan, fields & FIELD_USER ? form_value(plan, "accountjid") : SPAN(""));
 }
 
 void adhoc_admin_remove(struct adhoc_admin_plan *plan, struct span user)

@@ -151,7 +151,7 @@ void iq_entity_small(struct xmpp_iq *iq, const struct xml_node *payload)
     case ENTITY_QUERY_VERSION:
         (void)uname(&system);
         xmpp_iq_result(iq, entity_query_version(iq->arena, "presenced", PRESENCED_RELEASE,
-                                                system.sysname));
+                                                iq->xmpp ? system.sysname : NULL));
         return;
     case ENTITY_QUERY_TIME:
         xmpp_iq_result(iq, entity_query_time(iq->arena, monoclock_wall_us()));

@@ -24,6 +24,7 @@
 #include "proto/xmpp/im/message_class.h"
 #include "proto/xmpp/muc/muc_message.h"
 #include "proto/xmpp/muc/muc_presence.h"
+#include "replication/read/read_node.h"
 
 /* ---- Errors ------------------------------------------------------------------------------ */
 
@@ -44,18 +45,17 @@ static void muc_entered(struct session *s, struct span ticket, int rc,
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf out = {0};
     const struct xmpp_iq_asked asked = xmpp_iq_ticket_read(ticket);
+    struct address room;
 
     if (xmpp_iq_is_done(rc, result))
         return;
     struct xml_node *n = stanza_new(&arena, STANZA_PRESENCE, STANZA_ERROR, asked.to,
                                     session_info_address(s), asked.id);
     xml_node_add_new(&arena, n, "x", XMPP_NS_MUC);
-    const enum stanza_error_condition condition = muc_iq_condition(rc, result);
-    struct xml_node *error = stanza_error_node(&arena, condition, NULL);
-    xml_node_set(&arena, error, "by", im_bare(asked.to));
-    if (condition == STANZA_ERROR_SERVICE_UNAVAILABLE) /* XEP-0045, 7.2.9: the room is full */
-        xml_node_set(&arena, error, "type", SPAN("wait"));
-    xml_node_add(n, error);
+    if (address_parse_in(asked.to, &arena, &room) < 0)
+        return;
+    xml_node_add(n, muc_iq_join_error(session_worker(s), &arena, address_bare(&room),
+                                      muc_iq_condition(rc, result)));
     xml_writer_node(&out, n, SPAN(XMPP_NS_CLIENT));
     session_write(s, strbuf_span(&out));
 }
@@ -145,9 +145,14 @@ static void muc_send(struct xmpp_iq *in, struct packet fields)
 static void muc_post(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
 {
     CLEANUP(strbuf_done) struct strbuf body = {0};
+    struct message_class class;
 
+    message_class_of(in->stanza, &class);
+    /* An older node would render the carbon as a message from the room. */
+    const bool is_copied = class.is_carbon_sent && read_node_has_level(xmpp_iq_view(in), 2);
     muc_body(in, &body);
     muc_send(in, (struct packet){.kind = kind,
+                                 .is_carbon_sent = is_copied,
                                  .class = is_subject ? PACKET_KEEP : muc_class(in),
                                  .is_subject = is_subject,
                                  .to = address_full(&in->to),

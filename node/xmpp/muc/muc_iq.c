@@ -76,14 +76,10 @@ static struct muc_iq_seat muc_iq_seat_of(const struct xmpp_iq *iq)
 struct muc_iq_asker muc_iq_asker(const struct xmpp_iq *iq)
 {
     const struct span room = address_bare(&iq->to);
-    struct muc_iq_asker asker = {.role = muc_iq_seat_of(iq).role};
-    Store__RoomMemberRow *member = NULL;
 
-    if (read_room_member(xmpp_iq_view(iq), room, iq->asker, &member) == 1) {
-        asker.affiliation = member->affiliation;
-        store__room_member_row__free_unpacked(member, NULL);
-    }
-    return asker;
+    return (struct muc_iq_asker){.affiliation =
+                                     read_room_affiliation(xmpp_iq_view(iq), room, iq->asker),
+                                 .role = muc_iq_seat_of(iq).role};
 }
 
 bool muc_iq_may_read(const struct xmpp_iq *iq)
@@ -166,6 +162,10 @@ void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)
 {
     CLEANUP(strbuf_done) struct strbuf ticket = {0};
 
+    for (size_t i = 0; i < change->n_steps; i++) /* an older node ignores a domain's row */
+        if (change->steps[i]->affiliation && !strchr(change->steps[i]->address, '@') &&
+            !xmpp_iq_require_level(iq, 2))
+            return;
     change->room = muc_iq_text(iq->arena, address_bare(&iq->to));
     if (!iq->xmpp) {
         muc_iq_change_for_remote(iq, change);
@@ -470,6 +470,8 @@ enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result
     } refusals[] = {
         {"no-such-room", STANZA_ERROR_ITEM_NOT_FOUND},
         {"locked", STANZA_ERROR_ITEM_NOT_FOUND}, /* XEP-0045, 7.2.10 */
+        {"gone", STANZA_ERROR_GONE},
+        {"is-domain", STANZA_ERROR_NOT_ACCEPTABLE},
         {"not-occupant", STANZA_ERROR_NOT_ACCEPTABLE},
         {"no-such-occupant", STANZA_ERROR_ITEM_NOT_FOUND},
         {"no-such-message", STANZA_ERROR_ITEM_NOT_FOUND},
@@ -495,4 +497,19 @@ enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result
         if (strcmp(result->reason, refusals[i].reason) == 0)
             return refusals[i].condition;
     return STANZA_ERROR_NOT_ALLOWED;
+}
+
+struct xml_node *muc_iq_join_error(struct im_worker *w, struct arena *arena, struct span room,
+                                   enum stanza_error_condition condition)
+{
+    struct xml_node *error = condition == STANZA_ERROR_GONE
+                                 ? muc_render_gone(arena, im_view(im_worker_im(w)), room)
+                                 : NULL;
+
+    if (!error)
+        error = stanza_error_node(arena, condition, NULL);
+    xml_node_set(arena, error, "by", room);
+    if (condition == STANZA_ERROR_SERVICE_UNAVAILABLE) /* XEP-0045, 7.2.9: the room is full */
+        xml_node_set(arena, error, "type", SPAN("wait"));
+    return error;
 }

@@ -33,3 +33,7 @@ char *muc_iq_text(struct arena *arena, struct span text);
 
 /* The stanza error for a refusal by the applier (replication/apply/chat/apply_room.h). */
 enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result);
+
+/* The `<error/>` for a join that was refused with this condition. It borrows `room`. */
+struct xml_node *muc_iq_join_error(struct im_worker *w, struct arena *arena, struct span room,
+                                   enum stanza_error_condition condition);

@@ -147,6 +147,9 @@ lists_role_error(const struct xmpp_iq *iq, struct muc_iq_asker by, const Store__
     if (step->role == ROOM_PRIVILEGE_VISITOR && of.role > step->role &&
         of.affiliation >= by.affiliation) /* 8.4 */
         return STANZA_ERROR_NOT_ALLOWED;
+    if (step->role != ROOM_PRIVILEGE_OUTSIDE && of.role > step->role &&
+        of.affiliation >= ROOM_PRIVILEGE_ADMIN) /* 9.7 */
+        return STANZA_ERROR_NOT_ALLOWED;
     const bool is_for_admins =
         step->role == ROOM_PRIVILEGE_MODERATOR ||
         (step->role != ROOM_PRIVILEGE_OUTSIDE && of.role == ROOM_PRIVILEGE_MODERATOR);

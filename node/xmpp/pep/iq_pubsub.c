@@ -4,10 +4,13 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
+#include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/directory/directory_profile.h"
+#include "node/im/core/im.h"
 #include "node/im/core/packet.h"
 #include "node/im/presence/pep_notify.h"
+#include "node/im/remote/remote_command.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/pep/legacy_bookmarks.h"
@@ -21,6 +24,7 @@
 #include "proto/xmpp/ext/bookmarks.h"
 #include "proto/xmpp/ext/pubsub_stanza.h"
 #include "proto/xmpp/ext/vcard4.h"
+#include "replication/apply/user/apply_item.h"
 #include "replication/read/read.h"
 #include "replication/read/read_item.h"
 
@@ -42,7 +46,8 @@ Store__ItemOptions *iq_pubsub_options_row(struct arena *arena,
     Store__ItemOptions *row = arena_zeroed(arena, sizeof(*row));
 
     store__item_options__init(row);
-    row->fields = o->fields << PUBSUB_FIELDS_SHIFT;
+    row->fields =
+        o->fields << PUBSUB_FIELDS_SHIFT | (o->omits_payloads ? APPLY_ITEM_OMITS_PAYLOADS : 0U);
     row->access = (Store__ItemAccess)o->access;
     row->items_max = o->items_max;
     row->is_volatile = o->is_volatile;
@@ -71,6 +76,7 @@ struct pubsub_stanza_options iq_pubsub_options_of(struct arena *arena,
                                       .is_delete_quiet = row->is_delete_quiet,
                                       .is_configure_told = row->is_configure_told};
 
+    o.omits_payloads = row->fields & APPLY_ITEM_OMITS_PAYLOADS;
     o.title = arena_copy(arena, span_text(row->title));
     o.type = arena_copy(arena, span_text(row->type));
     o.groups = arena_zeroed(arena, (row->n_groups + 1) * sizeof(*o.groups));
@@ -216,6 +222,50 @@ static void pubsub_subscribed(struct session *s, struct span ticket, int rc,
         pubsub_change_refuse(s, rest, result);
 }
 
+struct pubsub_remote {
+    struct im_worker *worker;
+    struct strbuf ticket;
+};
+
+static void pubsub_subscribed_remote(int rc, const Store__Result *result, void *arg)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct pubsub_remote *remote = arg;
+    struct span texts[2]; /* as above */
+    const struct span rest = pubsub_change_ticket_read(strbuf_span(&remote->ticket), texts);
+
+    if (xmpp_iq_is_done(rc, result))
+        xmpp_iq_answer_remote(
+            remote->worker, rest,
+            pubsub_stanza_subscription(
+                &arena, texts[0], im_bare(xmpp_iq_ticket_read(rest).from), texts[1].size == 0));
+    else if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__NOT_FOUND)
+        xmpp_iq_settle_remote(remote->worker, rest,
+                              stanza_error_node(&arena, STANZA_ERROR_ITEM_NOT_FOUND, NULL));
+    else
+        xmpp_iq_answer_remote(remote->worker, rest, NULL);
+    strbuf_done(&remote->ticket);
+    free(remote);
+}
+
+static void pubsub_subscribe_remote(const struct xmpp_iq *iq, struct span node,
+                                    bool is_cancelled, struct span ticket)
+{
+    struct pubsub_remote *remote = mem_zeroed(1, sizeof(*remote));
+    Store__ItemSubscribe subscribe = STORE__ITEM_SUBSCRIBE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+
+    remote->worker = iq->worker;
+    strbuf_add(&remote->ticket, ticket);
+    subscribe.user = arena_text(iq->arena, iq->asker);
+    subscribe.owner = arena_text(iq->arena, address_full(&iq->to));
+    subscribe.node = arena_text(iq->arena, node);
+    subscribe.is_cancelled = is_cancelled;
+    command.body_case = STORE__COMMAND__BODY_ITEM_SUBSCRIBE;
+    command.item_subscribe = &subscribe;
+    remote_command_propose(iq->worker, &command, pubsub_subscribed_remote, remote);
+}
+
 /* The owner and presence subscribers are subscribed implicitly (XEP-0163, 3), so their requests
  * are answered with "subscribed" and nothing is stored. */
 static void pubsub_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *request)
@@ -230,15 +280,19 @@ static void pubsub_subscribe(struct xmpp_iq *iq, const struct pubsub_stanza *req
     if (address_parse_in(request->subscriber, iq->arena, &subscriber) < 0 ||
         !span_equal(address_bare(&subscriber), user)) {
         xmpp_iq_fail_with(iq, pubsub_stanza_error(iq->arena, &refusal));
-    } else if (!iq->xmpp) { /* remote users get no notifications */
+    } else if (!iq->xmpp && !im_peer_of(im_worker_im(iq->worker), user)) {
+        /* Users of a component get no notifications. */
         xmpp_iq_fail(iq, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
     } else if (span_equal(owner, user) ||
                pep_notify_is_trusted(xmpp_iq_view(iq), owner, user)) {
         xmpp_iq_result(iq, pubsub_stanza_subscription(iq->arena, request->node, user, true));
     } else {
         pubsub_change_ticket(iq, request->node, is_cancelled ? SPAN("-") : SPAN(""), &ticket);
-        session_subscribe_items(iq->xmpp->session, iq->n, owner, request->node, is_cancelled,
-                                strbuf_span(&ticket), pubsub_subscribed);
+        if (iq->xmpp)
+            session_subscribe_items(iq->xmpp->session, iq->n, owner, request->node,
+                                    is_cancelled, strbuf_span(&ticket), pubsub_subscribed);
+        else
+            pubsub_subscribe_remote(iq, request->node, is_cancelled, strbuf_span(&ticket));
     }
 }
 

@@ -130,6 +130,17 @@ void pubsub_change_request(struct xmpp_iq *iq, const struct pubsub_stanza *reque
     const bool is_publish = request->kind == PUBSUB_STANZA_PUBLISH;
     struct span id = SPAN_NONE;
 
+    if (request->options.is_unsupported ||
+        (!service && request->options.has_other_publishers)) {
+        /* XEP-0060, 7.1.5 and 8.2.5 */
+        xmpp_iq_fail_with(iq, is_publish
+                                  ? pubsub_change_error(iq->arena, "precondition")
+                                  : stanza_error_node(iq->arena, STANZA_ERROR_NOT_ACCEPTABLE,
+                                                      "an option is not supported"));
+        return;
+    }
+    if (request->options.omits_payloads && !xmpp_iq_require_level(iq, 2))
+        return;
     for (size_t i = 0; i < request->item_count; i++) {
         id = request->items[i].id.size ? request->items[i].id : pubsub_change_new_id(iq->arena);
         if (is_publish)

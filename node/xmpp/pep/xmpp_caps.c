@@ -18,8 +18,7 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/caps.h"
 
-/* The key under which all nodes cache these capabilities. */
-static void caps_name(const struct caps *caps, struct strbuf *out)
+void xmpp_caps_name(const struct caps *caps, struct strbuf *out)
 {
     strbuf_printf(out, "%.*s#%.*s", SPAN_ARG(caps->hash), SPAN_ARG(caps->ver));
 }
@@ -46,7 +45,7 @@ static void caps_look(struct xmpp_session *f, struct arena *arena, const struct 
 {
     CLEANUP(strbuf_done) struct strbuf name = {0}, interests = {0};
 
-    caps_name(caps, &name);
+    xmpp_caps_name(caps, &name);
     if (f->caps && span_is(strbuf_span(&name), f->caps))
         return; /* unchanged: already known or requested */
     free(f->caps);
@@ -86,20 +85,28 @@ void xmpp_caps_resumed(struct xmpp_session *f)
         xmpp_caps_shown(f, &arena, presence);
 }
 
-void xmpp_caps_answered(struct xmpp_session *f, struct arena *arena, const struct stanza *iq)
+bool xmpp_caps_learn(struct im_worker *w, struct arena *arena, const struct stanza *iq,
+                     struct strbuf *ret_interests)
 {
-    CLEANUP(strbuf_done) struct strbuf name = {0}, interests = {0}, known = {0};
+    CLEANUP(strbuf_done) struct strbuf name = {0}, known = {0};
     const struct xml_node *query = NULL;
     struct caps caps;
 
     if (!caps_answer(iq, &caps, &query))
-        return;
-    caps_name(&caps, &name);
+        return false;
+    xmpp_caps_name(&caps, &name);
     if (query)
-        caps_interests(query, &interests);
+        caps_interests(query, ret_interests);
     if (query && caps_verify(query, &caps, arena) &&
-        !domain_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &known))
-        domain_item_put(f->worker, SPAN(XMPP_NS_CAPS), strbuf_span(&name),
-                        strbuf_span(&interests));
-    caps_set_interests(f, &interests);
+        !domain_item_get(im_worker_im(w), SPAN(XMPP_NS_CAPS), strbuf_span(&name), &known))
+        domain_item_put(w, SPAN(XMPP_NS_CAPS), strbuf_span(&name), strbuf_span(ret_interests));
+    return true;
+}
+
+void xmpp_caps_answered(struct xmpp_session *f, struct arena *arena, const struct stanza *iq)
+{
+    CLEANUP(strbuf_done) struct strbuf interests = {0};
+
+    if (xmpp_caps_learn(f->worker, arena, iq, &interests))
+        caps_set_interests(f, &interests);
 }

@@ -10,7 +10,10 @@
 #include <stdbool.h>
 
 struct arena;
+struct caps;
+struct im_worker;
 struct stanza;
+struct strbuf;
 struct xml_node;
 struct xmpp_session;
 
@@ -23,3 +26,10 @@ void xmpp_caps_resumed(struct xmpp_session *f);
 
 /* Handles an IQ result or error if it answers our disco#info query. */
 void xmpp_caps_answered(struct xmpp_session *f, struct arena *arena, const struct stanza *iq);
+
+/* Appends the ID of the capabilities in the cache: domain_item_get() of XMPP_NS_CAPS. */
+void xmpp_caps_name(const struct caps *caps, struct strbuf *out);
+/* Returns whether the IQ answers a capabilities request. Appends the +notify interests, and
+ * caches them if the answer has the right hash. */
+bool xmpp_caps_learn(struct im_worker *w, struct arena *arena, const struct stanza *iq,
+                     struct strbuf *ret_interests);

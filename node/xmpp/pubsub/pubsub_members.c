@@ -4,6 +4,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/im.h"
+#include "node/im/presence/item_event.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/pep/pep_batch.h"
 #include "node/xmpp/pep/pubsub_change.h"
@@ -52,6 +53,7 @@ struct pubsub_members_last {
     struct session *session;
     struct span service, node;
     uint64_t index; /* of the subscription; later items arrive as notifications */
+    const Store__ItemOptions *options;
 };
 
 static bool pubsub_members_send_item(uint64_t number, const Store__ItemRow *item, void *arg)
@@ -65,9 +67,10 @@ static bool pubsub_members_send_item(uint64_t number, const Store__ItemRow *item
     struct xml_node *message =
         stanza_new(&arena, STANZA_MESSAGE, STANZA_HEADLINE, last->service,
                    session_info_address(last->session), SPAN_NONE);
-    xml_node_add(message, pubsub_stanza_event(&arena, PUBSUB_STANZA_PUBLISH, last->node,
-                                              span_text(item->id),
-                                              span_of(item->payload.data, item->payload.len)));
+    const ProtobufCBinaryData payload = item_event_payload(last->options, item);
+    xml_node_add(message, pubsub_stanza_event(
+                              &arena, PUBSUB_STANZA_PUBLISH, last->node, span_text(item->id),
+                              payload.len ? span_of(payload.data, payload.len) : SPAN_NONE));
     delay_add(&arena, message, last->service, item->stamp_us);
     xml_writer_node(&out, message, SPAN(XMPP_NS_CLIENT));
     session_write(last->session, strbuf_span(&out));
@@ -83,9 +86,10 @@ static void pubsub_members_send_last(struct session *s, struct span name, uint64
 
     strbuf_add_text(&service, APPLY_PUBSUB_SERVICE);
     strbuf_add(&service, im_domain(im));
-    struct pubsub_members_last last = {s, strbuf_span(&service), name, index};
-    if (read_item_node(im_view(im), last.service, name, &node) == 1 &&
-        node->options->last != STORE__ITEM_LAST__LAST_NEVER &&
+    if (read_item_node(im_view(im), strbuf_span(&service), name, &node) != 1)
+        return;
+    struct pubsub_members_last last = {s, strbuf_span(&service), name, index, node->options};
+    if (node->options->last != STORE__ITEM_LAST__LAST_NEVER &&
         !pubsub_privilege_read_refusal(node, session_user(s)))
         (void)read_item_each(im_view(im), last.service, name, pubsub_members_send_item, &last);
     store__item_node_row__free_unpacked(node, NULL);

@@ -278,6 +278,10 @@ void xmpp_input_stanza(struct xmpp_session *f, struct arena *arena, struct xml_n
     xmpp_sm_counted(f);
     metric_add(f->metrics->stanzas[in.stanza.kind][XMPP_METRICS_IN], 1);
     in.has_to = !span_is_none(in.stanza.to);
+    /* A reply then comes from the bare JID. RFC 6120, 8.1.2.1 also allows no `from`, but
+     * Cisco's library CAXL drops such a reply. */
+    if (!in.has_to && in.stanza.kind != STANZA_PRESENCE)
+        in.stanza.to = span_text(f->user);
     if (rc == STANZA_INVALID)
         intake_answer(&in, condition);
     else if (address_parse_in(in.has_to ? in.stanza.to : span_text(f->user), arena, &in.to) < 0)

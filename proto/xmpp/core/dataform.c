@@ -94,3 +94,44 @@ void dataform_add_option(struct arena *arena, struct xml_node *field, struct spa
     xml_node_add_leaf(arena, xml_node_add_new(arena, field, "option", XMPP_NS_DATA), "value",
                       value);
 }
+
+/* A bit for the position of the value among the acceptable ones; 0 if it is none of them. */
+static unsigned dataform_fixed_bit(struct span values, struct span value)
+{
+    for (unsigned bit = 1; values.size; bit <<= 1U) {
+        const struct span first = span_first(values, span_index(values, ' '));
+        if (span_equal(first, value))
+            return bit;
+        values = span_from(values, first.size + 1);
+    }
+    return 0;
+}
+
+static bool dataform_keeps(const struct xml_node *field, const struct dataform_fixed *fixed,
+                           struct arena *arena)
+{
+    unsigned seen = 0;
+    size_t count = 0;
+
+    for (const struct xml_node *n = xml_node_child(field, "value", XMPP_NS_DATA); n;
+         n = xml_node_next(n, "value", XMPP_NS_DATA)) {
+        const struct span value = xml_node_text(n, arena);
+        const unsigned bit = dataform_fixed_bit(span_text(fixed->values), value);
+        if (value.size && !bit)
+            return false;
+        count += bit && !(seen & bit);
+        seen |= bit;
+    }
+    return count == 0 || count >= fixed->count_min;
+}
+
+bool dataform_keeps_fixed(const struct xml_node *form, const struct dataform_fixed *fields,
+                          size_t count, struct arena *arena)
+{
+    for (size_t i = 0; i < count; i++) {
+        const struct xml_node *field = dataform_field(form, fields[i].var);
+        if (field && !dataform_keeps(field, &fields[i], arena))
+            return false;
+    }
+    return true;
+}

@@ -35,3 +35,14 @@ struct xml_node *dataform_add_choice(struct arena *arena, struct xml_node *form,
                                      unsigned chosen);
 /* Appends an option to a list field, after its values. */
 void dataform_add_option(struct arena *arena, struct xml_node *field, struct span value);
+
+/* A registered field whose value cannot be changed here. */
+struct dataform_fixed {
+    const char *var;
+    /* The acceptable values, each followed by a space; a list's values in any order. */
+    const char *values;
+    size_t count_min; /* of a list's distinct values */
+};
+/* Whether each of these fields that has values in the form has only acceptable ones. */
+bool dataform_keeps_fixed(const struct xml_node *form, const struct dataform_fixed *fields,
+                          size_t count, struct arena *arena);

@@ -3,14 +3,30 @@
 
 #include "proto/xmpp/core/xmpp_ns.h"
 
+#define PEP_FEATURES                                                                           \
+    XMPP_NS_PUBSUB, XMPP_NS_PUBSUB "#access-open", XMPP_NS_PUBSUB "#access-presence",          \
+        XMPP_NS_PUBSUB "#access-roster", XMPP_NS_PUBSUB "#access-whitelist",                   \
+        XMPP_NS_PUBSUB "#auto-create", XMPP_NS_PUBSUB "#auto-subscribe",                       \
+        XMPP_NS_PUBSUB "#config-node", XMPP_NS_PUBSUB "#config-node-max",                      \
+        XMPP_NS_PUBSUB "#create-and-configure", XMPP_NS_PUBSUB "#create-nodes",                \
+        XMPP_NS_PUBSUB "#delete-items", XMPP_NS_PUBSUB "#delete-nodes",                        \
+        XMPP_NS_PUBSUB "#filtered-notifications", XMPP_NS_PUBSUB "#item-ids",                  \
+        XMPP_NS_PUBSUB "#last-published", XMPP_NS_PUBSUB "#multi-items",                       \
+        XMPP_NS_PUBSUB "#persistent-items", XMPP_NS_PUBSUB "#publish",                         \
+        XMPP_NS_PUBSUB "#publish-options", XMPP_NS_PUBSUB "#purge-nodes",                      \
+        XMPP_NS_PUBSUB "#retract-items", XMPP_NS_PUBSUB "#retrieve-default",                   \
+        XMPP_NS_PUBSUB "#retrieve-items", XMPP_NS_PUBSUB "#rsm", XMPP_NS_PUBSUB "#subscribe"
+
 static const struct disco_identity server_identities[] = {{"server", "im", "presenced"}};
-/* MAM belongs on the account (XEP-0313, 5.4.1), but the client Profanity queries the server. */
+/* MAM and PEP belong on the account (XEP-0313, 5.4.1; XEP-0163, 6.1), but Profanity and Smack
+ * query the server. */
 static const char *const server_features[] = {
     XMPP_NS_DISCO_INFO, XMPP_NS_DISCO_ITEMS, XMPP_NS_VERSION,       XMPP_NS_PING,
     XMPP_NS_TIME,       XMPP_NS_CARBONS,     XMPP_NS_CARBONS_RULES, XMPP_NS_BLOCKING,
     XMPP_NS_PRIVACY,    XMPP_NS_ROSTER,      XMPP_NS_REGISTER,      XMPP_NS_MAM,
     XMPP_NS_PRIVATE,    XMPP_NS_VCARD,       XMPP_NS_LAST,          XMPP_NS_EXTDISCO,
     XMPP_NS_COMMANDS,   XMPP_NS_SEARCH,      "msgoffline",          XMPP_NS_CAPS,
+    PEP_FEATURES,
 };
 const struct disco_entity disco_server = {
     server_identities,
@@ -31,32 +47,7 @@ static const char *const account_features[] = {
     XMPP_NS_SID,
     XMPP_NS_CARBONS,
     XMPP_NS_VCARD,
-    XMPP_NS_PUBSUB,
-    XMPP_NS_PUBSUB "#access-open",
-    XMPP_NS_PUBSUB "#access-presence",
-    XMPP_NS_PUBSUB "#access-roster",
-    XMPP_NS_PUBSUB "#access-whitelist",
-    XMPP_NS_PUBSUB "#auto-create",
-    XMPP_NS_PUBSUB "#auto-subscribe",
-    XMPP_NS_PUBSUB "#config-node",
-    XMPP_NS_PUBSUB "#config-node-max",
-    XMPP_NS_PUBSUB "#create-and-configure",
-    XMPP_NS_PUBSUB "#create-nodes",
-    XMPP_NS_PUBSUB "#delete-items",
-    XMPP_NS_PUBSUB "#delete-nodes",
-    XMPP_NS_PUBSUB "#filtered-notifications",
-    XMPP_NS_PUBSUB "#item-ids",
-    XMPP_NS_PUBSUB "#last-published",
-    XMPP_NS_PUBSUB "#multi-items",
-    XMPP_NS_PUBSUB "#persistent-items",
-    XMPP_NS_PUBSUB "#publish",
-    XMPP_NS_PUBSUB "#publish-options",
-    XMPP_NS_PUBSUB "#purge-nodes",
-    XMPP_NS_PUBSUB "#retract-items",
-    XMPP_NS_PUBSUB "#retrieve-default",
-    XMPP_NS_PUBSUB "#retrieve-items",
-    XMPP_NS_PUBSUB "#rsm",
-    XMPP_NS_PUBSUB "#subscribe",
+    PEP_FEATURES,
     "urn:xmpp:bookmarks:1#compat",
     "urn:xmpp:bookmarks:1#compat-pep",
     "urn:xmpp:pep-vcard-conversion:0",

@@ -106,6 +106,24 @@ static void pubsub_groups(struct pubsub_form *f)
         f->options->groups[f->options->group_count++] = xml_node_text(value, f->arena);
 }
 
+/* The options of XEP-0060, 16.4.4 that change a node's behavior, with the values that describe
+ * every node. */
+static const struct dataform_fixed pubsub_fixed[] = {
+    {"pubsub#deliver_notifications", "1 true ", 0},
+    {"pubsub#subscribe", "1 true ", 0},
+    {"pubsub#notify_sub", "0 false ", 0},
+    {"pubsub#purge_offline", "0 false ", 0},
+    {"pubsub#tempsub", "0 false ", 0},
+    {"pubsub#notification_type", "headline ", 0},
+    {"pubsub#item_expire", "max 0 ", 0},
+    {"pubsub#node_type", "leaf ", 0},
+    {"pubsub#collection", "", 0},
+    {"pubsub#children", "", 0},
+    {"pubsub#body_xslt", "", 0},
+    {"pubsub#dataform_xslt", "", 0},
+};
+enum { PUBSUB_FIXED_COUNT = sizeof(pubsub_fixed) / sizeof(pubsub_fixed[0]) };
+
 /* Ignores unknown fields. Returns false for an invalid value. */
 static bool pubsub_options_read(const struct xml_node *form, struct arena *arena,
                                 struct pubsub_stanza_options *o)
@@ -133,7 +151,12 @@ static bool pubsub_options_read(const struct xml_node *form, struct arena *arena
         o->title = utf8_cut(value, PUBSUB_STANZA_NAME_MAX);
     if (pubsub_field(&f, "pubsub#type", PUBSUB_STANZA_HAS_TYPE, &value))
         o->type = utf8_cut(value, PUBSUB_STANZA_NAME_MAX);
+    if (pubsub_field(&f, "pubsub#deliver_payloads", PUBSUB_STANZA_HAS_PAYLOADS, &value))
+        o->omits_payloads = !pubsub_bool(&f, value);
     pubsub_groups(&f);
+    o->is_unsupported = !dataform_keeps_fixed(form, pubsub_fixed, PUBSUB_FIXED_COUNT, arena);
+    value = dataform_value(dataform_field(form, "pubsub#publish_model"), arena);
+    o->has_other_publishers = value.size && !span_is(value, "publishers");
     return !f.is_bad;
 }
 
@@ -180,6 +203,7 @@ struct xml_node *pubsub_stanza_configuration(struct arena *arena, struct span no
     dataform_add_field(arena, form, "pubsub#max_items", "text-single",
                        pubsub_count_text(arena, o->items_max));
     dataform_add_bool(arena, form, "pubsub#persist_items", !o->is_volatile);
+    dataform_add_bool(arena, form, "pubsub#deliver_payloads", !o->omits_payloads);
     dataform_add_bool(arena, form, "pubsub#notify_retract", !o->is_retract_quiet);
     dataform_add_bool(arena, form, "pubsub#notify_delete", !o->is_delete_quiet);
     dataform_add_bool(arena, form, "pubsub#notify_config", o->is_configure_told);

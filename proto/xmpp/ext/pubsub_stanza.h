@@ -55,6 +55,7 @@ enum pubsub_stanza_field {
     PUBSUB_STANZA_HAS_GROUPS = 128,
     PUBSUB_STANZA_HAS_TITLE = 256,
     PUBSUB_STANZA_HAS_TYPE = 512,
+    PUBSUB_STANZA_HAS_PAYLOADS = 1024,
 };
 struct pubsub_stanza_options {
     unsigned fields; /* enum pubsub_stanza_field flags: those present */
@@ -63,6 +64,9 @@ struct pubsub_stanza_options {
     uint32_t items_max; /* 0: one; UINT32_MAX: as many as are allowed */
     bool is_volatile;   /* persist_items is false */
     bool is_retract_quiet, is_delete_quiet, is_configure_told;
+    bool omits_payloads;       /* deliver_payloads is false */
+    bool is_unsupported;       /* the form asks for a behavior that no node has */
+    bool has_other_publishers; /* the same for PEP: a publish_model other than "publishers" */
     struct span title, type;
     struct span *groups;
     size_t group_count;

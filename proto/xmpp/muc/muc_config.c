@@ -210,13 +210,23 @@ enum { MUC_CONFIG_FIELDS = sizeof(muc_config_fields) / sizeof(muc_config_fields[
 _Static_assert(MUC_CONFIG_HAS_IS_LOGGED == 1 << (MUC_CONFIG_FIELDS - 1),
                "every field has a row");
 
+/* The other options of XEP-0045, 15.5.3, with the values that describe every room. */
+static const struct dataform_fixed muc_config_fixed[] = {
+    {"muc#roomconfig_presencebroadcast", "moderator participant visitor ", 3},
+    {"muc#roomconfig_getmemberlist", "moderator ", 0},
+    {"muc#roomconfig_pubsub", "", 0},
+    {"muc#maxhistoryfetch", "", 0},
+};
+enum { MUC_CONFIG_FIXED = sizeof(muc_config_fixed) / sizeof(muc_config_fixed[0]) };
+
 int muc_config_parse(const struct xml_node *form, struct arena *arena,
                      struct muc_config *ret_config)
 {
     const struct span form_type = dataform_form_type(form, arena);
     struct muc_config config = {0};
 
-    if (!span_is_none(form_type) && !span_is(form_type, MUC_CONFIG_FORM))
+    if ((!span_is_none(form_type) && !span_is(form_type, MUC_CONFIG_FORM)) ||
+        !dataform_keeps_fixed(form, muc_config_fixed, MUC_CONFIG_FIXED, arena))
         return ERR_PROTOCOL;
     for (unsigned i = 0; i < MUC_CONFIG_FIELDS; i++) {
         const struct xml_node *field = dataform_field(form, muc_config_fields[i].var);

@@ -65,7 +65,8 @@ struct muc_config {
 };
 
 /* Parses a submitted form; an absent field leaves its bit unset. Returns 0; or ERR_PROTOCOL
- * (not-acceptable) for an invalid value or another form type. */
+ * (not-acceptable) for an invalid value, an option that rooms cannot follow, or another form
+ * type. */
 int muc_config_parse(const struct xml_node *form, struct arena *arena,
                      struct muc_config *ret_config);
 

@@ -2,10 +2,12 @@
 #include "proto/xmpp/muc/muc_presence.h"
 
 #include "base/util/base64.h"
+#include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/strbuf.h"
 #include "proto/auth/scram_verifier.h"
+#include "proto/xmpp/core/stanza_error.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/core/xmpp_time.h"
 
@@ -118,4 +120,30 @@ struct span muc_presence_occupant_id(struct arena *arena, struct span secret,
     const struct span id = arena_copy(arena, strbuf_span(&text));
     strbuf_done(&text);
     return id;
+}
+
+/* RFC 5122, 2.2: the IRI of a room, for joining it. */
+static void muc_presence_write_iri(struct span room, struct strbuf *out)
+{
+    strbuf_add_text(out, "xmpp:");
+    for (size_t i = 0; i < room.size; i++)
+        if (strchr("#%?[\\]^`{|}", room.ptr[i]) && i < span_index(room, '@'))
+            strbuf_printf(out, "%%%02X", (unsigned)room.ptr[i]);
+        else
+            strbuf_add_byte(out, room.ptr[i]);
+    strbuf_add_text(out, "?join");
+}
+
+struct xml_node *muc_presence_gone(struct arena *arena, struct span alternate,
+                                   struct span reason)
+{
+    CLEANUP(strbuf_done) struct strbuf iri = {0};
+    struct xml_node *error = stanza_error_node(arena, STANZA_ERROR_GONE,
+                                               reason.size ? arena_text(arena, reason) : NULL);
+
+    if (alternate.size) {
+        muc_presence_write_iri(alternate, &iri);
+        xml_node_add_text(arena, error->first_child, arena_copy(arena, strbuf_span(&iri)));
+    }
+    return error;
 }

@@ -57,3 +57,7 @@ struct span muc_presence_occupant_id(struct arena *arena, struct span secret,
 
 /* Whether a prepared resource may be a nickname: neither empty nor only spaces (17.1). */
 bool muc_presence_is_nick(struct span nick);
+
+/* The `<error/>` for a join of a destroyed room. alternate and reason may be SPAN_NONE. */
+struct xml_node *muc_presence_gone(struct arena *arena, struct span alternate,
+                                   struct span reason);

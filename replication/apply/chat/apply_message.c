@@ -158,7 +158,7 @@ void apply_message_unarchived(struct apply *a, struct span user, uint64_t index)
     apply_put(a, KEYSPACE_INBOX, &row->base);
 }
 
-void apply_message_drop_bounces(struct apply *a, struct span user, struct span session_id)
+void apply_message_drop_of_session(struct apply *a, struct span user, struct span session_id)
 {
     keyspace_text(&a->key, a->group, user);
     const struct apply_list rows = apply_list_prefix(a, KEYSPACE_INBOX, SIZE_MAX);
@@ -168,7 +168,7 @@ void apply_message_drop_bounces(struct apply *a, struct span user, struct span s
             apply_unpack(a, &store__inbox_row__descriptor, rows.rows[i].value);
         if (!row)
             return;
-        if (row->kind == STORE__INBOX_ROW__KIND__BOUNCE &&
+        if (row->kind != STORE__INBOX_ROW__KIND__MESSAGE &&
             span_equal(session_id, span_of(row->session_id.data, row->session_id.len)))
             apply_message_delivered(a, user,
                                     keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t)));
@@ -455,6 +455,30 @@ void apply_message_put(struct apply *a, const Store__MessagePut *c)
     else
         apply_message_store(a, c);
     a->stamp_us = now_us;
+}
+
+void apply_message_put_addressed(struct apply *a, const Store__MessagePut *c)
+{
+    const struct span user = apply_bare(span_text(c->to));
+    Store__InboxRow row = STORE__INBOX_ROW__INIT;
+
+    if (!apply_message_is_new(a, c))
+        return;
+    Store__SessionRow *session = apply_session_of_address(a, span_text(c->to));
+    if (!session || apply_is_blocked(a, user, span_text(c->from))) {
+        apply_refuse(a, session ? "blocked" : "no-such-session");
+        return;
+    }
+    row.kind = STORE__INBOX_ROW__KIND__ADDRESSED;
+    row.session_id = session->session_id;
+    row.is_uncounted = true; /* the limits of the session's output apply */
+    message_row_put(a, c, false, &(struct message_early){.count = 0}, NULL);
+    message_inbox_put(a, user, &row);
+    apply_feed_of(a, user, a->index, false);
+    if (session->bounce_count > 0)
+        return;
+    session->bounce_count = 1;
+    apply_session_put(a, session);
 }
 
 /* ---- Removal ---------------------------------------------------------------------------- */

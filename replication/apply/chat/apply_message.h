@@ -48,8 +48,12 @@ void apply_message_had_early(struct apply *a, const Store__SessionRow *session, 
 /* Called when a message leaves a user's archive; it may still be in the inbox. */
 void apply_message_unarchived(struct apply *a, struct span user, uint64_t index);
 
-/* Removes the bounces addressed only to this session of the user. */
-void apply_message_drop_bounces(struct apply *a, struct span user, struct span session_id);
+/* Stores a remote sender's stanza for the one session that has its full JID, until that session
+ * has it or ends. Refusals, without a bounce: no-such-session, blocked. */
+void apply_message_put_addressed(struct apply *a, const Store__MessagePut *c);
+
+/* Removes the inbox rows that are only for this session of the user. */
+void apply_message_drop_of_session(struct apply *a, struct span user, struct span session_id);
 
 /* Removes the message when nothing refers to it. Returns whether it is gone. */
 bool apply_message_release(struct apply *a, uint64_t index);

@@ -208,6 +208,11 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
 
     if (apply_roomrow_find(a, name, &e->room))
         return true;
+    const Store__RoomTombstone *tombstone = apply_roomrow_tombstone(a, name);
+    if (tombstone && tombstone->until_us >= a->stamp_us) {
+        apply_refuse(a, "gone");
+        return false;
+    }
     if (!e->command->may_create) {
         apply_refuse(a, "not-allowed");
         return false;

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/chat/apply_room.h"
 
+#include "base/util/cleanup.h"
+#include "proto/rpc/rpc_message.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_roomhost.h"
+#include "replication/read/read_room.h"
 
 /* A RoomChange being applied. */
 struct room_change {
@@ -27,6 +30,12 @@ static Store__RoomEvent room_event(const struct room_change *ch, Store__RoomEven
     event.actor = ch->actor;
     event.reason = reason;
     return event;
+}
+
+/* Whether an affiliation of the address holds for all users of a domain. */
+static bool room_is_domain(struct apply *a, struct span address)
+{
+    return span_index(address, '@') == address.size && apply_has_level(a, 2);
 }
 
 /* ---- Checks ----------------------------------------------------------------------------- */
@@ -88,8 +97,11 @@ static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
                                         const Store__RoomStep *s)
 {
     const struct span address = span_text(s->address);
-    const Store__RoomAffiliation former = apply_roomrow_affiliation(a, ch->room.name, address);
+    const Store__RoomMemberRow *row = apply_roomrow_member(a, ch->room.name, address);
+    const Store__RoomAffiliation former = row ? row->affiliation : ROOM_PRIVILEGE_NONE;
 
+    if (room_is_domain(a, address) && (!read_room_is_for_domains(s->affiliation) || s->nick[0]))
+        return "is-domain";
     if (!room_privilege_may_affiliate(ch->by, former, s->affiliation))
         return "not-allowed";
     if (s->affiliation == ROOM_PRIVILEGE_OUTCAST && span_equal(address, ch->user))
@@ -129,7 +141,7 @@ static const char *room_check_register(struct apply *a, struct room_change *ch,
     if (apply_roomrow_is_reserved(a, ch->room.name, s->nick, ch->user) ||
         (of.count > 0 && !span_equal(apply_bare(span_text(of.rows[0]->address)), ch->user)))
         return "nick-conflict";
-    ch->member_count += ch->by.affiliation == ROOM_PRIVILEGE_NONE;
+    ch->member_count += !apply_roomrow_member(a, ch->room.name, ch->user);
     return NULL;
 }
 
@@ -190,6 +202,25 @@ static const char *room_check(struct apply *a, struct room_change *ch)
 
 /* ---- Steps ------------------------------------------------------------------------------ */
 
+/* The occupants that an affiliation of the address holds for. */
+static struct apply_roomrow_list room_affiliated(struct apply *a, const struct room_change *ch,
+                                                 struct span address)
+{
+    if (!room_is_domain(a, address))
+        return apply_roomrow_by_user(a, ch->room.name, address);
+    struct apply_roomrow_list list = apply_roomrow_occupants(a, ch->room.name);
+    const size_t count = list.count;
+
+    list.count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct span user = apply_bare(span_text(list.rows[i]->address));
+        if (span_equal(routing_domain(user), address) &&
+            (span_equal(user, address) || !apply_roomrow_member(a, ch->room.name, user)))
+            list.rows[list.count++] = list.rows[i];
+    }
+    return list;
+}
+
 /* Sets a user's affiliation and gives the user's occupants the matching role. nick: the nick to
  * reserve; empty keeps the current reservation. */
 static void room_affiliate(struct apply *a, struct room_change *ch, struct span address,
@@ -208,8 +239,9 @@ static void room_affiliate(struct apply *a, struct room_change *ch, struct span 
     if (affiliation == (former ? former->affiliation : ROOM_PRIVILEGE_NONE))
         return;
 
-    const struct apply_roomrow_list occupants =
-        apply_roomrow_by_user(a, ch->room.name, address);
+    /* A user without an own affiliation has the domain's. */
+    affiliation = apply_roomrow_affiliation(a, ch->room.name, address);
+    const struct apply_roomrow_list occupants = room_affiliated(a, ch, address);
     for (size_t i = 0; i < occupants.count; i++) {
         const Store__RoomRole role = room_privilege_role_after(
             room_privilege_of(occupants.rows[i]), affiliation, ch->room.row->config);
@@ -314,6 +346,15 @@ static void room_configure_occupants(struct apply *a, struct room_change *ch)
     }
 }
 
+static bool room_is_same_config(const Store__RoomConfig *one, const Store__RoomConfig *other)
+{
+    CLEANUP(strbuf_wipe) struct strbuf first = {0}, second = {0}; /* with the password */
+
+    rpc_message_pack(&one->base, &first);
+    rpc_message_pack(&other->base, &second);
+    return span_equal(strbuf_span(&first), strbuf_span(&second));
+}
+
 static void room_configure(struct apply *a, struct room_change *ch)
 {
     Store__RoomRow *row = ch->room.row;
@@ -324,6 +365,8 @@ static void room_configure(struct apply *a, struct room_change *ch)
     row->config = ch->command->config;
     row->config_index = a->index;
     row->is_locked = false;
+    if (room_is_same_config(former, row->config) && apply_has_level(a, 2))
+        return; /* XEP-0045, 10.2.1: only a change is announced */
     event.config = former;
     apply_occupant_notify(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
     if (former->is_members_only != row->config->is_members_only ||
@@ -350,6 +393,7 @@ static void room_destroy(struct apply *a, struct room_change *ch)
     const struct apply_roomrow_list occupants = apply_roomrow_occupants(a, ch->room.name);
     Store__RoomEvent event =
         room_event(ch, STORE__ROOM_EVENT__CAUSE__CAUSE_UNSPECIFIED, ch->command->reason);
+    Store__RoomTombstone tombstone = STORE__ROOM_TOMBSTONE__INIT;
 
     event.alternate = ch->command->alternate;
     apply_occupant_notify(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_DESTROYED, &event);
@@ -357,7 +401,13 @@ static void room_destroy(struct apply *a, struct room_change *ch)
     for (size_t i = 0; i < occupants.count; i++)
         apply_occupant_change(a, &ch->room, occupants.rows[i], occupants.rows[i]->affiliation,
                               ROOM_PRIVILEGE_OUTSIDE, &event);
+    tombstone.until_us = a->stamp_us + APPLY_ROOM_TOMBSTONE_DAYS * UINT64_C(86400000000);
+    tombstone.alternate = ch->command->alternate;
+    tombstone.reason = ch->command->reason;
+    if (ch->room.row->config->is_persistent && apply_has_level(a, 2))
+        ch->room.row->tombstone = &tombstone;
     apply_roomrow_delete(a, &ch->room);
+    ch->room.row->tombstone = NULL;
 }
 
 /* ---- RoomChange -------------------------------------------------------------------------- */

@@ -9,6 +9,8 @@
  * Refusals besides the general ones (Result.reason; for a message also its bounce):
  *
  *   no-such-room      the room does not exist
+ *   gone              the room was destroyed, and a join may not create it yet
+ *   is-domain         a domain cannot be an admin or owner, or reserve a nick
  *   not-occupant      the requester is not in the room
  *   no-such-occupant  no occupant has the nick
  *   nick-conflict     another user has or has reserved the nick
@@ -34,6 +36,7 @@ enum {
     APPLY_ROOM_MEMBERS_MAX = 10000, /* affiliations per room, including outcasts */
     APPLY_ROOM_STEPS_MAX = 500,     /* steps per command */
     APPLY_ROOM_SECRET_SIZE = 32,
+    APPLY_ROOM_TOMBSTONE_DAYS = 31, /* a destroyed persistent room reserves its name */
 };
 
 void apply_room_change(struct apply *a, const Store__RoomChange *c);

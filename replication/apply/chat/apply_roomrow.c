@@ -1,14 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/chat/apply_roomrow.h"
 
+#include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_roomhost.h"
+#include "replication/read/read_room.h"
 
 /* Messages deleted in the first step, and from level 2 on in each later one. */
 enum { ROOMROW_SWEEP_MAX = 1024, ROOMROW_SWEEP_LATER = 128 };
+enum { ROOMROW_EXPIRY_STEP = 64 }; /* tombstones */
 
 static struct span roomrow_id(ProtobufCBinaryData session_id)
 {
@@ -17,12 +20,23 @@ static struct span roomrow_id(ProtobufCBinaryData session_id)
 
 /* ---- Rooms ------------------------------------------------------------------------------ */
 
-bool apply_roomrow_find(struct apply *a, struct span name, struct apply_roomrow *ret_room)
+static Store__RoomRow *roomrow_get(struct apply *a, struct span name)
 {
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
-    Store__RoomRow *row = apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+    return apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+}
 
-    if (!row)
+const Store__RoomTombstone *apply_roomrow_tombstone(struct apply *a, struct span name)
+{
+    const Store__RoomRow *row = roomrow_get(a, name);
+    return row ? row->tombstone : NULL;
+}
+
+bool apply_roomrow_find(struct apply *a, struct span name, struct apply_roomrow *ret_room)
+{
+    Store__RoomRow *row = roomrow_get(a, name);
+
+    if (!row || row->tombstone)
         return false;
     *ret_room = (struct apply_roomrow){name, row};
     return true;
@@ -124,6 +138,48 @@ void apply_roomrow_set_vcard(struct apply *a, const struct apply_roomrow *room,
         apply_delete(a, KEYSPACE_ROOMS);
 }
 
+static void roomrow_expiry_key(struct strbuf *key, uint32_t group, uint64_t until_us)
+{
+    keyspace_room(key, group, KEYSPACE_ROOM_TOMBSTONE, SPAN_NONE);
+    strbuf_add_u64be(key, until_us);
+}
+
+/* Peers see it as a hidden room, so that their users' joins come here. */
+static void roomrow_put_tombstone(struct apply *a, struct span name,
+                                  Store__RoomTombstone *tombstone)
+{
+    Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
+    Store__RoomRow row = STORE__ROOM_ROW__INIT;
+
+    config.is_hidden = true;
+    row.config = &config;
+    row.tombstone = tombstone;
+    apply_roomrow_put(a, &(struct apply_roomrow){name, &row});
+    roomrow_expiry_key(&a->key, a->group, tombstone->until_us);
+    strbuf_add(&a->key, name);
+    apply_put_bytes(a, KEYSPACE_ROOMS, SPAN(""));
+    apply_homes_room_changed(a, name, &row);
+}
+
+static void roomrow_expire_tombstones(struct apply *a)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    roomrow_expiry_key(&upper, a->group, a->stamp_us);
+    roomrow_expiry_key(&a->key, a->group, 0);
+    const struct apply_list rows =
+        apply_list_range(a, KEYSPACE_ROOMS, strbuf_span(&upper), ROOMROW_EXPIRY_STEP);
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct span name = span_from(rows.rows[i].key, upper.size);
+        const Store__RoomTombstone *tombstone = apply_roomrow_tombstone(a, name);
+        if (tombstone && tombstone->until_us < a->stamp_us) { /* the name may be in use again */
+            apply_delete(a, KEYSPACE_ROOMS);
+            apply_homes_room_changed(a, name, NULL);
+        }
+        apply_delete_key(a, KEYSPACE_ROOMS, rows.rows[i].key);
+    }
+}
+
 void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room)
 {
     apply_roomrow_set_vcard(a, room, NULL);
@@ -135,7 +191,9 @@ void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room)
     const uint64_t count = roomrow_count(a);
     apply_put_number(a, KEYSPACE_CLUSTER, count > 0 ? count - 1 : 0);
     roomrow_sweep(a, room->name, a->index);
-    if (!room->row->host_peer)
+    if (room->row->tombstone)
+        roomrow_put_tombstone(a, room->name, room->row->tombstone);
+    else if (!room->row->host_peer)
         apply_homes_room_changed(a, room->name, NULL);
 }
 
@@ -147,6 +205,7 @@ void apply_roomrow_trim(struct apply *a)
     if (rows.count > 0)
         roomrow_sweep(a, span_from(keyspace_text_at(rows.rows[0].key, 0), 1),
                       keyspace_tail_u64(rows.rows[0].value, sizeof(uint64_t)));
+    roomrow_expire_tombstones(a);
 }
 
 bool apply_roomrow_has_message(struct apply *a, struct span room, uint64_t index)
@@ -171,7 +230,13 @@ Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span ro
                                                  struct span address)
 {
     const Store__RoomMemberRow *row = apply_roomrow_member(a, room, address);
-    return row ? row->affiliation : ROOM_PRIVILEGE_NONE;
+
+    if (row)
+        return row->affiliation;
+    row = apply_roomrow_member(a, room, routing_domain(address));
+    return row && read_room_is_for_domains(row->affiliation) && apply_has_level(a, 2)
+               ? row->affiliation
+               : ROOM_PRIVILEGE_NONE;
 }
 
 static bool roomrow_is_owner(const Store__RoomMemberRow *row)

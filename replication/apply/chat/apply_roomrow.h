@@ -22,8 +22,10 @@ struct apply_roomrow {
 
 /* False when there is no such room. */
 bool apply_roomrow_find(struct apply *a, struct span name, struct apply_roomrow *ret_room);
-/* Creates an empty room. rooms_max: cluster-wide limit, 0 for none; returns false when it is
- * reached. */
+/* NULL unless a destroyed room reserves the name. It may have expired. */
+const Store__RoomTombstone *apply_roomrow_tombstone(struct apply *a, struct span name);
+/* Creates an empty room, also in place of a tombstone. rooms_max: cluster-wide limit, 0 for
+ * none; returns false when it is reached. */
 bool apply_roomrow_create(struct apply *a, struct span name, ProtobufCBinaryData secret,
                           uint32_t rooms_max, struct apply_roomrow *ret_room);
 /* Counts a new room against its creator until it is deleted. */
@@ -33,13 +35,15 @@ void apply_roomrow_put(struct apply *a, const struct apply_roomrow *room);
 /* Replaces the room's vCard. NULL or an empty payload removes it. */
 void apply_roomrow_set_vcard(struct apply *a, const struct apply_roomrow *room,
                              const Store__RoomVcard *vcard);
-/* Deletes a room without occupants, and its messages. */
+/* Deletes a room without occupants, and its messages. A tombstone that the caller has set in
+ * the row takes its place. */
 void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room);
 
 /* ---- Members and outcasts ---------------------------------------------------------------- */
 
 Store__RoomMemberRow *apply_roomrow_member(struct apply *a, struct span room,
                                            struct span address);
+/* As read_room_affiliation(). */
 Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span room,
                                                  struct span address);
 /* AFFILIATION_NONE deletes the row. */
@@ -84,8 +88,8 @@ void apply_roomrow_forget(struct apply *a, struct span user);
 /* Gives them to another address instead, with the reserved nicknames. */
 void apply_roomrow_rename_member(struct apply *a, struct span user, struct span to);
 
-/* Deletes a bounded number of messages of deleted rooms. A new room with the same name is not
- * affected (read_archive.h). */
+/* Deletes a bounded number of expired tombstones, and of messages of deleted rooms. A new room
+ * with the same name is not affected (read_archive.h). */
 void apply_roomrow_trim(struct apply *a);
 
 /* Whether the room's archive has the message, ignoring an earlier room of the same name. */

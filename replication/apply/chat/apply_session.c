@@ -164,7 +164,7 @@ static void sessionrow_close(struct apply *a, Store__SessionRow *row, bool is_ke
     sessionrow_set_last_seen(a, row);
     apply_occupant_end(a, row);
     if (row->bounce_count > 0)
-        apply_message_drop_bounces(a, span_text(row->user), sessionrow_id(row));
+        apply_message_drop_of_session(a, span_text(row->user), sessionrow_id(row));
     if (!is_kept) {
         apply_session_erase(a, row);
         return;
@@ -254,6 +254,18 @@ bool apply_session_is_there(struct apply *a, struct span user)
 {
     Store__SessionRow **rows = NULL;
     return sessionrow_list(a, user, &rows) > 0;
+}
+
+Store__SessionRow *apply_session_of_address(struct apply *a, struct span address)
+{
+    const struct span user = apply_bare(address);
+    Store__SessionRow **rows = NULL;
+    const size_t count = user.size < address.size ? sessionrow_list(a, user, &rows) : 0;
+
+    for (size_t i = 0; i < count; i++)
+        if (span_is(span_from(address, user.size + 1), rows[i]->resource))
+            return rows[i];
+    return NULL;
 }
 
 void apply_session_end_all(struct apply *a, struct span user, struct span keep_id)

@@ -36,7 +36,8 @@ static bool homes_is_local(struct apply *a, struct span address)
                (span_has_prefix(address, service) &&
                 span_equal(span_from(address, service.size), apply_default_domain(a)));
     return (user && !user->is_im_disabled) ||
-           (apply_roomrow_find(a, address, &room) && !room.row->host_peer);
+           (apply_roomrow_find(a, address, &room) && !room.row->host_peer) ||
+           apply_roomrow_tombstone(a, address);
 }
 
 static bool homes_is_claimed_by(struct apply *a, uint64_t peer, struct span address)

@@ -27,6 +27,8 @@ static void inbound_stanza(struct apply *a, const Peering__Stanza *stanza,
     put.is_unarchived = limits->is_unarchived;
     if (!inbound_is_home_to(a, stanza->from))
         apply_outbox_bounce(a, a->peer, &put, "forbidden");
+    else if (limits->is_addressed)
+        apply_message_put_addressed(a, &put);
     else if (limits->is_messages_off)
         apply_message_bounce(a, &put, "service-unavailable");
     else

@@ -192,7 +192,9 @@ static void move_send_items(struct apply *a, char *user)
         if (node) {
             step.kind = STORE__ITEM_STEP__KIND__CREATE;
             step.options = node->options;
-            step.options->fields = 2 * APPLY_ITEM_TYPE - APPLY_ITEM_ACCESS; /* all fields */
+            if (step.options->fields & APPLY_ITEM_OMITS_PAYLOADS)
+                step.options->fields |= APPLY_ITEM_PAYLOADS;
+            step.options->fields |= 2 * APPLY_ITEM_TYPE - APPLY_ITEM_ACCESS; /* all others */
         } else if (item) {
             step.item = item->id;
             step.payload = item->payload;
@@ -201,6 +203,12 @@ static void move_send_items(struct apply *a, char *user)
         if (node || item)
             (void)apply_outbox_add(a, a->peer, &part);
     }
+}
+
+static bool move_is_for_session(struct apply *a, struct span inbox_row)
+{
+    const Store__InboxRow *row = apply_unpack(a, &store__inbox_row__descriptor, inbox_row);
+    return row && row->kind == STORE__INBOX_ROW__KIND__ADDRESSED;
 }
 
 /* Undelivered messages are sent only as waiting ones; the new cluster archives them on
@@ -216,7 +224,9 @@ static void move_send_messages(struct apply *a, char *user, enum keyspace_cf cf)
     for (size_t i = 0; i < rows.count; i++) {
         const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(index));
         keyspace_user_number(&a->key, a->group, span_text(user), index);
-        if (index <= purged || (cf == KEYSPACE_ARCHIVE && apply_has(a, KEYSPACE_INBOX)))
+        if (index <= purged ||
+            (cf == KEYSPACE_ARCHIVE ? apply_has(a, KEYSPACE_INBOX)
+                                    : move_is_for_session(a, rows.rows[i].value)))
             continue;
         keyspace_number(&a->key, a->group, index);
         const Store__MessageRow *row =

@@ -63,8 +63,11 @@ static bool item_same_groups(const Store__ItemOptions *one, const Store__ItemOpt
 }
 
 /* Copies the options that from->fields selects. Strings are shared. */
-static void item_set_options(Store__ItemOptions *o, const Store__ItemOptions *from)
+static void item_set_options(struct apply *a, Store__ItemOptions *o,
+                             const Store__ItemOptions *from)
 {
+    if ((from->fields & APPLY_ITEM_PAYLOADS) && apply_has_level(a, 2))
+        o->fields = from->fields & APPLY_ITEM_OMITS_PAYLOADS;
     if (from->fields & APPLY_ITEM_ACCESS)
         o->access = from->access;
     if (from->fields & APPLY_ITEM_ITEMS_MAX)
@@ -91,16 +94,17 @@ static void item_set_options(Store__ItemOptions *o, const Store__ItemOptions *fr
 
 /* Whether the node already has the wanted options. Title and type are descriptive and are not
  * preconditions. */
-static bool item_fits(const Store__ItemOptions *o, const Store__ItemOptions *wanted)
+static bool item_fits(struct apply *a, const Store__ItemOptions *o,
+                      const Store__ItemOptions *wanted)
 {
     Store__ItemOptions after = *o;
 
     if (!wanted)
         return true;
-    item_set_options(&after, wanted);
-    return after.access == o->access && after.items_max == o->items_max &&
-           after.is_volatile == o->is_volatile && after.last == o->last &&
-           after.is_retract_quiet == o->is_retract_quiet &&
+    item_set_options(a, &after, wanted);
+    return after.fields == o->fields && after.access == o->access &&
+           after.items_max == o->items_max && after.is_volatile == o->is_volatile &&
+           after.last == o->last && after.is_retract_quiet == o->is_retract_quiet &&
            after.is_delete_quiet == o->is_delete_quiet &&
            after.is_configure_told == o->is_configure_told && item_same_groups(&after, o);
 }
@@ -164,7 +168,7 @@ static bool item_check_publish(struct apply *a, const Store__ItemsChange *c,
     sum->nodes += !node && is_another;
     if (!node)
         return true;
-    if (!item_fits(node->options, step->options)) {
+    if (!item_fits(a, node->options, step->options)) {
         apply_refuse(a, "precondition");
         return false;
     }
@@ -322,7 +326,7 @@ static void item_make_node(struct apply *a, struct item_change *change)
     node->options = arena_zeroed(a->arena, sizeof(*node->options));
     store__item_options__init(node->options);
     if (change->step->options)
-        item_set_options(node->options, change->step->options);
+        item_set_options(a, node->options, change->step->options);
     change->node = node;
     item_count(a, change, 1, 0);
 }
@@ -399,7 +403,7 @@ static void item_step(struct apply *a, struct item_change *change)
         break;
     case STORE__ITEM_STEP__KIND__CONFIGURE:
         if (s->options)
-            item_set_options(change->node->options, s->options);
+            item_set_options(a, change->node->options, s->options);
         item_make_room(a, change);
         if (change->node->options->is_configure_told)
             item_notify(a, change);

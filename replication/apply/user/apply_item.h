@@ -27,6 +27,10 @@ enum apply_item_field {
     APPLY_ITEM_GROUPS = 1U << 9,
     APPLY_ITEM_TITLE = 1U << 10,
     APPLY_ITEM_TYPE = 1U << 11,
+    /* Level 2. The option is set, and its value, which a stored node keeps: notifications have
+     * no payload. */
+    APPLY_ITEM_PAYLOADS = 1U << 12,
+    APPLY_ITEM_OMITS_PAYLOADS = 1U << 13,
 };
 
 void apply_item_change(struct apply *a, const Store__ItemsChange *c);

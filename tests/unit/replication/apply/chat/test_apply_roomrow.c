@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The rows of a room fit together whatever happens; when it is gone none stays, however much
  * was said in it. */
+#include "replication/apply/chat/apply_room.h"
 #include "tests/support/roomcase.h"
 
 #include "base/sys/prng.h"
@@ -214,11 +215,76 @@ static void rows_always_fit_together(void **state)
     store_close(&s);
 }
 
+static const struct roomcase destroyed[] = {
+    {"created", 0, ROOMCASE_CREATE, "p", "", "", "configured", ""},
+    {"destroyed", 0, ROOMCASE_DESTROY, "new@x", "", "", "destroyed:new@x", NULL},
+};
+
+static void a_tombstone_reserves_the_name_until_it_expires(void **state)
+{
+    static const struct roomcase gone = {"gone", 'a', ROOMCASE_SHOW, "Al", "",
+                                         "gone", "",  NULL};
+    static const struct roomcase made = ROOMCASE_MADE;
+    (void)state;
+    struct store s;
+    roomcase_populate(&s);
+    (void)store_upgrade(&s);
+    for (int round = 0; round < 2; round++) { /* an administrator can use the name at once */
+        roomcase_run(&s, destroyed, COUNT_OF(destroyed));
+        s.stamp_us += (APPLY_ROOM_TOMBSTONE_DAYS - 1) * 86400ULL * STORE_SECOND_US;
+        let_trims_run(&s);
+        roomcase_run(&s, &gone, 1);
+    }
+    s.stamp_us += 2 * 86400ULL * STORE_SECOND_US;
+    let_trims_run(&s);
+    assert_int_equal(store_count_keys(&s, "tea@"), 0);
+    roomcase_run(&s, &made, 1);
+    store_close(&s);
+}
+
+static void there_is_no_tombstone_before_level_2(void **state)
+{
+    (void)state;
+    struct store s;
+    roomcase_populate(&s);
+    roomcase_run(&s, destroyed, COUNT_OF(destroyed));
+    assert_int_equal(store_count_keys(&s, "tea@"), 0);
+    store_close(&s);
+}
+
+static void a_user_without_an_affiliation_has_that_of_the_domain(void **state)
+{
+    static const struct roomcase rows[] = {
+        ROOMCASE_MADE,
+        ROOMCASE_BOB_COMES,
+        {"no admins", 'a', ROOMCASE_AFFILIATE, "demo.example", "a", "is-domain", "",
+         "a=Al:oM b=Bo:np"},
+        {"members", 'a', ROOMCASE_AFFILIATE, "demo.example", "m", "", "rights:Bo:mp by Al",
+         "a=Al:oM b=Bo:mp"},
+        {"his own", 'a', ROOMCASE_AFFILIATE, STORE_BOB, "m", "", "rights:Bo:mp by Al",
+         "a=Al:oM b=Bo:mp"},
+        {"banned", 'a', ROOMCASE_AFFILIATE, "demo.example", "O", "",
+         "affiliated:demo.example:O", "a=Al:oM b=Bo:mp"},
+        {"carol stays out", 'c', ROOMCASE_SHOW, "Ca", "", "banned", "", "a=Al:oM b=Bo:mp"},
+        {"no longer his own", 'a', ROOMCASE_AFFILIATE, STORE_BOB, "n", "", "banned:Bo:O- by Al",
+         "a=Al:oM"},
+    };
+    (void)state;
+    struct store s;
+    roomcase_populate(&s);
+    (void)store_upgrade(&s);
+    roomcase_run(&s, rows, COUNT_OF(rows));
+    store_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(words_go_in_steps),
         cmocka_unit_test(a_new_room_has_no_past),
+        cmocka_unit_test(a_tombstone_reserves_the_name_until_it_expires),
+        cmocka_unit_test(there_is_no_tombstone_before_level_2),
+        cmocka_unit_test(a_user_without_an_affiliation_has_that_of_the_domain),
         cmocka_unit_test(rows_always_fit_together),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

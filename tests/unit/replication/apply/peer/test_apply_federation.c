@@ -87,10 +87,46 @@ static void items_leave_in_any_order_and_bounce_once(void **state)
     assert_true(waiting[0] && !strchr(waiting, ' '));
 }
 
+static Store__Result receive_addressed(const char *to)
+{
+    Store__PeerChange c = STORE_PEER_STEP(FEDERATION_RECEIVE, 0);
+    Store__PeerLimits limits = STORE__PEER_LIMITS__INIT;
+    Peering__Stanza stanza = PEERING__STANZA__INIT;
+    Peering__Item item = PEERING__ITEM__INIT;
+
+    stanza.from = store_text(&s, "far@conference.other.example/Zoe");
+    stanza.to = store_text(&s, to);
+    item.body_case = PEERING__ITEM__BODY_STANZA;
+    item.stanza = &stanza;
+    limits.is_addressed = true;
+    limits.inbox_max = 1;
+    c.item = &item;
+    c.limits = &limits;
+    return store_peer_apply(&s, c);
+}
+
+static void addressed_stanzas_end_with_their_session(void **state)
+{
+    (void)state;
+    (void)store_bind(&s, 'a', STORE_ALICE, "desk", true);
+    assert_string_equal(receive_addressed(STORE_ALICE "/phone").reason, "no-such-session");
+    assert_string_equal(receive_addressed(STORE_ALICE).reason, "no-such-session");
+    assert_string_equal(store_inbox(&s, STORE_ALICE), "");
+    for (int i = 0; i < 2; i++) /* they do not count as offline messages */
+        assert_int_equal(receive_addressed(STORE_ALICE "/desk").outcome,
+                         STORE__RESULT__OUTCOME__DONE);
+    assert_non_null(strchr(store_inbox(&s, STORE_ALICE), ' '));
+    (void)store_end(&s, 'a', 1, -1, false);
+    assert_string_equal(store_inbox(&s, STORE_ALICE), "");
+    assert_int_equal(store_count_keys(&s, "far@"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(only_remote_domains_are_federated, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(addressed_stanzas_end_with_their_session, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(items_leave_in_any_order_and_bounce_once, set_up,
                                         tear_down)};
     return cmocka_run_group_tests(tests, NULL, NULL);

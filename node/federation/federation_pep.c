@@ -1,0 +1,315 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/federation/federation_pep.h"
+
+#include "base/event/loop.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "node/im/core/im.h"
+#include "node/im/presence/domain_item.h"
+#include "node/im/presence/pep_notify.h"
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/pep/pep_batch.h"
+#include "node/xmpp/pep/xmpp_caps.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/ext/caps.h"
+#include "replication/read/read.h"
+#include "replication/read/read_item.h"
+#include "replication/read/read_node.h"
+
+struct pep_resource {
+    char *address;
+    char *caps; /* the ID in the cache; NULL: it has announced none, and wants no events */
+};
+
+struct pep_contact {
+    struct pep_resource *resources;
+    size_t count;
+    bool is_incomplete; /* it had too many resources */
+};
+
+/* A resource that gets the last items once its capabilities are known. */
+struct federation_pep_wait {
+    struct federation_pep_wait *next;
+    char *user, *address, *caps;
+    uint64_t until_ms;
+    bool is_subscribed; /* its user has subscribed meanwhile */
+};
+
+/* ---- Last items ------------------------------------------------------------------------- */
+
+struct pep_nodes {
+    struct arena arena;
+    char *names[FEDERATION_PEP_NODES_MAX];
+    size_t count;
+};
+
+static bool pep_add_node(struct span node, const Store__ItemNodeRow *row, void *arg)
+{
+    struct pep_nodes *nodes = arg;
+
+    if (row->options && row->options->last != STORE__ITEM_LAST__LAST_NEVER)
+        nodes->names[nodes->count++] = arena_text(&nodes->arena, node);
+    return nodes->count < FEDERATION_PEP_NODES_MAX;
+}
+
+void federation_pep_send_last(struct federation_context *c, struct span user, struct span to,
+                              bool is_subscribed)
+{
+    Peering__LastItemsRequest request = PEERING__LAST_ITEMS_REQUEST__INIT;
+    struct pep_nodes nodes = {.count = 0};
+
+    if (!pep_notify_is_trusted(c->view, user, to))
+        return;
+    (void)read_item_nodes(c->view, user, pep_add_node, &nodes);
+    request.from = arena_text(&nodes.arena, to);
+    request.to = arena_text(&nodes.arena, user);
+    request.nodes = nodes.names;
+    request.n_nodes = nodes.count;
+    pep_notify_answer_remote(c->worker, &request, is_subscribed);
+    arena_done(&nodes.arena);
+}
+
+/* ---- Capabilities ----------------------------------------------------------------------- */
+
+static bool pep_is_cached(const struct federation_context *c, const char *caps)
+{
+    CLEANUP(strbuf_done) struct strbuf interests = {0};
+    return domain_item_get(c->im, SPAN(XMPP_NS_CAPS), span_text(caps), &interests);
+}
+
+static bool pep_wants(const struct federation_context *c, const struct pep_resource *r,
+                      const struct packet *event)
+{
+    CLEANUP(strbuf_done) struct strbuf interests = {0};
+
+    return r->caps &&
+           (!domain_item_get(c->im, SPAN(XMPP_NS_CAPS), span_text(r->caps), &interests) ||
+            pep_notify_is_wanted(strbuf_span(&interests), event));
+}
+
+/* Sends the resource the last items, after asking for its capabilities if necessary. */
+static void pep_greet(struct federation_pep *pep, struct span user,
+                      const struct pep_resource *r, const struct caps *caps)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct federation_context *c = pep->context;
+    const struct span address = span_text(r->address);
+
+    if (span_is_none(caps->hash) || pep->wait_count == FEDERATION_PEP_WAITING_MAX ||
+        pep_is_cached(c, r->caps)) {
+        federation_pep_send_last(c, user, address, false);
+        return;
+    }
+    xmpp_iq_write(&(struct xmpp_iq){.worker = c->worker},
+                  caps_request(&arena, caps, user, address));
+    struct federation_pep_wait *wait = mem_zeroed(1, sizeof(*wait));
+    *wait = (struct federation_pep_wait){.next = pep->waits,
+                                         .user = mem_text(user.ptr, user.size),
+                                         .address = mem_text(address.ptr, address.size),
+                                         .caps = mem_text(r->caps, strlen(r->caps)),
+                                         .until_ms =
+                                             loop_now_ms(c->loop) + FEDERATION_PEP_ANSWER_MS};
+    pep->waits = wait;
+    pep->wait_count++;
+}
+
+static void pep_end_wait(struct federation_pep *pep, struct federation_pep_wait **at)
+{
+    struct federation_pep_wait *wait = *at;
+
+    *at = wait->next;
+    pep->wait_count--;
+    free(wait->user);
+    free(wait->address);
+    free(wait->caps);
+    free(wait);
+}
+
+void federation_pep_tick(struct federation_pep *pep)
+{
+    struct federation_context *c = pep->context;
+
+    for (struct federation_pep_wait **at = &pep->waits; *at;) {
+        if (loop_now_ms(c->loop) < (*at)->until_ms && !pep_is_cached(c, (*at)->caps)) {
+            at = &(*at)->next;
+            continue;
+        }
+        federation_pep_send_last(c, span_text((*at)->user), span_text((*at)->address),
+                                 (*at)->is_subscribed);
+        pep_end_wait(pep, at);
+    }
+}
+
+/* ---- Presence --------------------------------------------------------------------------- */
+
+static void pep_key(struct span user, struct span contact, struct strbuf *out)
+{
+    strbuf_add(out, im_bare(user));
+    strbuf_add_byte(out, '\0');
+    strbuf_add(out, im_bare(contact));
+}
+
+bool federation_pep_follows(const struct federation_context *c, struct span user,
+                            struct span contact)
+{
+    Store__RosterRow *row = NULL;
+
+    /* An older node does not pass on the answer to a capabilities request. */
+    if (!read_node_has_level(c->view, 2) ||
+        read_roster_item(c->view, user, im_bare(contact), &row) != 1)
+        return false;
+    const bool is_subscribed = row->is_to;
+    store__roster_row__free_unpacked(row, NULL);
+    return is_subscribed;
+}
+
+/* Removes the resource with a full JID; all of them for a bare JID or SPAN_NONE. Returns
+ * whether the contact has none left, and was freed. */
+static bool pep_remove(struct pep_contact *contact, struct span address)
+{
+    const bool is_all = span_is_none(address) || span_is_none(im_resource(address));
+    size_t left = 0;
+
+    for (size_t i = 0; i < contact->count; i++) {
+        struct pep_resource *r = &contact->resources[i];
+        if (!is_all && !span_is(address, r->address)) {
+            contact->resources[left++] = *r;
+            continue;
+        }
+        free(r->address);
+        free(r->caps);
+    }
+    contact->count = left;
+    if (left > 0)
+        return false;
+    free(contact->resources);
+    free(contact);
+    return true;
+}
+
+/* Finds or adds a resource. NULL: the contact has too many. */
+static struct pep_resource *pep_resource_of(struct pep_contact *contact, struct span address)
+{
+    for (size_t i = 0; i < contact->count; i++)
+        if (span_is(address, contact->resources[i].address))
+            return &contact->resources[i];
+    if (contact->count == FEDERATION_PEP_RESOURCES_MAX) {
+        contact->is_incomplete = true;
+        return NULL;
+    }
+    contact->resources =
+        mem_resized(contact->resources, contact->count + 1, sizeof(*contact->resources));
+    contact->resources[contact->count] =
+        (struct pep_resource){.address = mem_text(address.ptr, address.size)};
+    return &contact->resources[contact->count++];
+}
+
+/* Presence without capabilities keeps the earlier ones (XEP-0115, 8.4). */
+static void pep_available(struct federation_pep *pep, struct pep_contact *contact,
+                          struct span user, const Peering__Presence *presence)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    struct pep_resource *r = pep_resource_of(contact, span_text(presence->from));
+    const struct xml_node *content =
+        r && presence->body.len
+            ? pep_batch_content(&arena, span_of(presence->body.data, presence->body.len))
+            : NULL;
+    struct caps caps;
+
+    if (!content || !caps_find(content, &caps))
+        return;
+    xmpp_caps_name(&caps, &name);
+    if (r->caps && span_is(strbuf_span(&name), r->caps))
+        return;
+    free(r->caps);
+    r->caps = mem_text(name.data, name.size);
+    pep_greet(pep, user, r, &caps);
+}
+
+static void pep_presence_to(struct federation_pep *pep, struct span user,
+                            const Peering__Presence *presence)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    const struct span from = span_text(presence->from);
+
+    pep_key(user, from, &key);
+    struct pep_contact *contact = hashmap_find(&pep->contacts, strbuf_span(&key));
+    if (presence->kind != PEERING__PRESENCE__KIND__AVAILABLE) {
+        if (contact && pep_remove(contact, from))
+            (void)hashmap_remove(&pep->contacts, strbuf_span(&key));
+        return;
+    }
+    if (span_is_none(im_resource(from)))
+        return;
+    if (!contact && hashmap_count(&pep->contacts) < FEDERATION_PEP_CONTACTS_MAX &&
+        federation_pep_follows(pep->context, user, from)) {
+        contact = mem_zeroed(1, sizeof(*contact));
+        (void)hashmap_set(&pep->contacts, strbuf_span(&key), contact);
+    }
+    if (contact)
+        pep_available(pep, contact, user, presence);
+}
+
+void federation_pep_presence(struct federation_pep *pep, const Peering__Presence *presence)
+{
+    for (size_t i = 0; i < presence->n_to && presence->kind != PEERING__PRESENCE__KIND__PROBE;
+         i++)
+        pep_presence_to(pep, im_bare(span_text(presence->to[i])), presence);
+}
+
+void federation_pep_granted(struct federation_pep *pep, struct span user, struct span to)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    pep_key(user, to, &key);
+    const struct pep_contact *contact = hashmap_find(&pep->contacts, strbuf_span(&key));
+    if (!contact || contact->is_incomplete) {
+        federation_pep_send_last(pep->context, user, to, true);
+        return;
+    }
+    for (size_t i = 0; i < contact->count; i++) {
+        const char *address = contact->resources[i].address;
+        struct federation_pep_wait *wait = pep->waits;
+        while (wait && !(span_is(user, wait->user) && strcmp(wait->address, address) == 0))
+            wait = wait->next;
+        if (wait)
+            wait->is_subscribed = true;
+        else
+            federation_pep_send_last(pep->context, user, span_text(address), true);
+    }
+}
+
+/* ---- Events ----------------------------------------------------------------------------- */
+
+void federation_pep_address(const struct federation_pep *pep, const struct packet *event,
+                            void (*send)(const struct packet *event, void *arg), void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    const bool is_bare = span_is_none(im_resource(event->to));
+
+    pep_key(event->from, event->to, &key);
+    const struct pep_contact *contact = hashmap_find(&pep->contacts, strbuf_span(&key));
+    if (!contact || contact->is_incomplete) {
+        send(event, arg);
+        return;
+    }
+    for (size_t i = 0; i < contact->count; i++) {
+        const struct pep_resource *r = &contact->resources[i];
+        struct packet copy = *event;
+        copy.to = span_text(r->address);
+        if ((is_bare || span_equal(event->to, copy.to)) && pep_wants(pep->context, r, event))
+            send(&copy, arg);
+    }
+}
+
+void federation_pep_done(struct federation_pep *pep)
+{
+    void *contact = NULL;
+
+    while (pep->waits)
+        pep_end_wait(pep, &pep->waits);
+    for (size_t at = 0; hashmap_next(&pep->contacts, &at, NULL, &contact);)
+        (void)pep_remove(contact, SPAN_NONE);
+    hashmap_done(&pep->contacts);
+}
