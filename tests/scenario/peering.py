@@ -21,6 +21,7 @@ from people import bare, bodies, chat, condition, fence, presence_of, presences,
 from provisioning import ctl_json, findings, get_xml, uds_url, web_session
 from server import DOMAIN, PASSWORD, Server
 from sip import pidf
+from temporary_watcher import Watcher
 from wire import CLIENT, STREAM, Wire, show, signed_in
 
 TUNE = "http://jabber.org/protocol/tune"
@@ -142,6 +143,31 @@ def t26_presence_and_messages_cross_and_duplicates_are_named():
     wait_for("end of the duplicate", lambda: not ctl_json(east, "peer", "duplicates")["duplicates"])
     again.message(bare("twice"), "now in the east")
     arriving(east, "twice").wait_message("now in the east")
+
+
+@case
+def temporary_presence_crosses_and_obeys_the_home_cluster():
+    east, west = pair()
+    for node in (east, west):
+        node.ctl("setting", "set", "presence.temporary", "true")
+    wire, grace = couple()
+    alice = Watcher(wire)
+    expect(alice.watch(bare_of(grace)) == bare_of(grace), "shown without approval")
+    west.ctl("setting", "set", "roster.auto_accept", "true")
+    try:
+        alice.sees({grace.jid: "available"})
+        grace.send("<presence><show>dnd</show></presence>")
+        alice.sees({grace.jid: "dnd"})
+        for blocker, blocked in ((grace, wire), (wire, grace)):
+            for verb, shown in (("block", {}), ("unblock", {grace.jid: "dnd"})):
+                item = f"<item jid='{bare_of(blocked)}'/>"
+                change = f"<{verb} xmlns='urn:xmpp:blocking'>{item}</{verb}>"
+                blocker.send(f"<iq type='set' id='{verb}'>{change}</iq>")
+                alice.sees(shown)
+        grace.leave()
+        alice.sees({})
+    finally:
+        west.ctl("setting", "set", "roster.auto_accept", "--default")
 
 
 @case
@@ -471,9 +497,14 @@ def an_outage_queues_bounces_and_heals():
     alice, grace = contacts()
     wait_drained(east)
     for node in (east, west):
+        node.ctl("setting", "set", "presence.temporary", "true")
+    watcher = Watcher(signed_in(east, name_of(alice), "watcher", has_presence=False))
+    expect(watcher.watch(bare_of(grace)) == grace.jid)
+    for node in (east, west):
         node.ctl("setting", "set", "peering.outage_after", "3s")
         node.relay.cut()
     presence_of(alice, grace.jid, "unavailable", 60)
+    watcher.sees({}, 60)
     wait_state(east, "west", "down")
     expect("west is down" in findings(east, "peers")["peers.link"])
     expect(
@@ -497,6 +528,8 @@ def an_outage_queues_bounces_and_heals():
     seen = []
     alice.until(lambda e: seen.append(e) or presences(seen, bare_of(grace)), 60)
     expect(seen[-1].get("type") is None, show(seen[-1]))
+    watcher.sees({grace.jid: "available"}, 60)
+    watcher.wire.leave()
     wait_drained(east)
     expect(bodies(fence(alice, grace, 60)) == [str(n) for n in range(10)])
 

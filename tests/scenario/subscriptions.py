@@ -10,6 +10,7 @@ from cases import case, expect
 from people import (ROSTER, bare, befriend, close, condition, fence, online, people,
                     presence_of, presences, push_of, roster, server, sync, with_settings)
 from server import DOMAIN
+from temporary_watcher import DISCO, NODE, Watcher
 from wire import CLIENT, Wire, show, signed_in
 
 
@@ -426,6 +427,89 @@ def several_resources():
     for wire in (desk, phone):
         seen = {presence_of(wire, bare(b)).get("from") for _ in "12"}
         expect(seen == {home.jid, work.jid}, seen)
+
+
+TEMPORARY = {"presence.temporary": "true", "roster.auto_accept": "true"}
+
+
+def block(wire, name, verb="block"):
+    item = f"<{verb} xmlns='urn:xmpp:blocking'><item jid='{bare(name)}'/></{verb}>"
+    wire.send(f"<iq type='set' id='{verb}'>{item}</iq>")
+
+
+@case
+def temporary_presence_follows_a_user_who_is_no_contact():
+    a, b, c = people("alice", "bob", "carol")
+    alice, bob, carol = Watcher(online(a)), online(b), online(c)
+    info = f"<query xmlns='{DISCO}'/>"
+    alice.request(bare(b))
+    expect(NODE not in show(alice.wire.ask(info, to=DOMAIN)))
+
+    def watch():
+        expect(NODE in show(alice.wire.ask(info, to=DOMAIN)))
+        for name in (b, c):
+            alice.request(bare(name))
+        alice.sees({bob.jid: "available", carol.jid: "available"})
+        expect(alice.query_count == 1, "one query resolves both requests")
+        expect(alice.watch(bare("nobody")) == bare("nobody"))
+        expect(alice.watch(bare(b)) == bob.jid, "a repeated request is answered")
+        alice.wire.send(f"<presence to='{bare(c)}'/>")
+        alice.watch(bare("nobody"))
+        carol.send("<presence><show>dnd</show></presence>")
+        sync(carol)
+        phone = online(b, "phone")
+        bob.send(f"<presence to='{bare(a)}' type='unavailable'/>")  # directed presence is apart
+        phone.send("<presence><show>away</show></presence>")
+        alice.sees({bob.jid: "available", phone.jid: "away", carol.jid: "available"})
+        phone.leave()
+        alice.sees({bob.jid: "available", carol.jid: "available"})
+        expect(not roster(alice.wire) and not roster(bob))
+        server().ctl("setting", "set", "presence.temporary", "false")
+        alice.sees({carol.jid: "available"})
+    with_settings(TEMPORARY, watch)
+
+
+@case
+def temporary_presence_obeys_blocks_and_approval():
+    a, b = people("alice", "bob")
+    alice, bob = Watcher(online(a)), online(b)
+    available = {bob.jid: "available"}
+
+    def watch():
+        expect(alice.watch(bare(b)) == bob.jid)
+        for wire, name in ((bob, a), (alice.wire, b)):
+            block(wire, name)
+            alice.sees({})
+            block(wire, name, "unblock")
+            alice.sees(available)
+        server().ctl("setting", "set", "roster.auto_accept", "false")
+        alice.sees({})
+        expect(alice.watch(bare(b)) == bare(b), "shown without approval")
+        subscribe(bob, a, "subscribed")
+        alice.sees(available)
+        subscribe(bob, a, "unsubscribed")
+        alice.sees({})
+    with_settings(TEMPORARY, watch)
+
+
+@case
+def temporary_presence_has_a_limit_and_a_lifetime():
+    a, b, c = people("alice", "bob", "carol")
+    desk, phone, bob = Watcher(online(a, "desk")), Watcher(online(a, "phone")), online(b)
+
+    def watch():
+        desk.watch(bare(c))
+        phone.request(bare(b))
+        refusal = phone.until(lambda e: e.get("type") == "error")
+        expect((condition(refusal), refusal.get("from")) == ("resource-constraint", bare(b)))
+        subscribe(desk.wire, c, "unavailable")
+        server().ctl("setting", "set", "presence.temporary_lifetime", "1s")
+        sync(desk.wire)
+        expect(phone.watch(bare(b)) == bob.jid)
+        phone.sees({})
+        desk.watch(bare(c))
+    limits = {"presence.temporary_max": "1", "presence.temporary_lifetime": "1h"}
+    with_settings({**TEMPORARY, **limits}, watch)
 
 
 if __name__ == "__main__":

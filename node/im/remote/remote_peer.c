@@ -101,17 +101,22 @@ static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
     static const enum presence_kind kinds[] = {
         [PEERING__PRESENCE__KIND__AVAILABLE] = PRESENCE_AVAILABLE,
         [PEERING__PRESENCE__KIND__UNAVAILABLE] = PRESENCE_UNAVAILABLE,
-        [PEERING__PRESENCE__KIND__ERROR] = PRESENCE_FAULT};
+        [PEERING__PRESENCE__KIND__ERROR] = PRESENCE_FAULT,
+        [PEERING__PRESENCE__KIND__PROBE] = PRESENCE_PROBE};
+    const enum presence_temporary temporary = peer->id == ROUTING_FEDERATION
+                                                  ? PRESENCE_ORDINARY
+                                                  : presence_temporary_of(from->reason);
     const struct span user = im_bare(to);
     struct user *u = user_find(w, user);
 
-    if (from->kind == PEERING__PRESENCE__KIND__PROBE) {
+    if (from->kind == PEERING__PRESENCE__KIND__PROBE && !temporary) {
         if (u) /* only the node with the link sends its answers */
             availability_probed(w, user, span_text(from->from), 0);
         return;
     }
     const struct presence fields = {
         .kind = kinds[from->kind],
+        .temporary = temporary,
         .priority = from->priority,
         .from = span_text(from->from),
         .to = to,
@@ -120,6 +125,12 @@ static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
         .body = span_of(from->body.len ? (const char *)from->body.data : "", from->body.len),
         .reason = from->reason[0] ? packet_reason(from->reason) : NULL,
         .stamp_us = from->stamp_us};
+    if (temporary) {
+        struct presence *p = presence_new(&fields);
+        presentity_take_temporary(w, p);
+        presence_unref(p);
+        return;
+    }
     const bool is_tracked = fields.kind != PRESENCE_FAULT && peer->id != ROUTING_FEDERATION;
     if ((is_tracked && !remote_peer_note(peer, u, &fields)) || !u)
         return;
@@ -210,6 +221,7 @@ void remote_peer_watch(struct im_worker *w, uint64_t outage_ms)
         if (peer->is_silent || im_worker_now_ms(w) - peer->heard_ms < outage_ms)
             continue;
         peer->is_silent = true;
+        w->temporary.peer_changed(w, peer->id, true);
         remote_peer_withdraw(w, peer, REMOTE_WITHDRAW_ALL);
     }
 }
@@ -261,6 +273,8 @@ static void remote_peer_take(struct im_worker *w, uint64_t id, const Peering__Fr
 
     if (peer->is_silent && peer->snapshot == frame->snapshot)
         remote_peer_probe_all(w, id);
+    if (peer->is_silent || peer->snapshot != frame->snapshot)
+        w->temporary.peer_changed(w, id, false);
     peer->is_silent = false;
     if (peer->snapshot >> 32 != frame->snapshot >> 32)
         peer->other_ms = peer->frame_ms;

@@ -78,8 +78,11 @@ void outbound_queue_done(struct outbound_queue *o)
  * can. */
 static struct span outbound_queue_subject(const struct outbound_queue_item *item)
 {
+    /* The key of temporary presence includes the NUL, so that it differs from the sender's
+     * directed presence. */
     if (item->presence && item->presence->kind <= PRESENCE_UNAVAILABLE)
-        return item->presence->from;
+        return span_of(item->presence->from.ptr,
+                       item->presence->from.size + (item->presence->temporary ? 1 : 0));
     const bool is_news = item->packet && (item->packet->kind == PACKET_EVENT ||
                                           item->packet->kind == PACKET_ROOM);
     return is_news ? item->packet->origin_id : SPAN_NONE;

@@ -8,6 +8,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/disco.h"
+#include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/caps.h"
 
 static const char *const server_info_fields[CLUSTER_SETTINGS_CONTACTS] = {
@@ -45,6 +46,9 @@ struct xml_node *server_info(const struct statedb_view *view, struct arena *aren
         dataform_new(arena, "result", "http://jabber.org/network/serverinfo");
 
     (void)cluster_settings_load(&settings, view); /* defaults on a read error */
+    if (settings.has_temporary_presence)
+        xml_node_set(arena, xml_node_add_new(arena, query, "feature", XMPP_NS_DISCO_INFO),
+                     "var", SPAN(XMPP_NS_TEMP_PRESENCE));
     for (int i = 0; i < CLUSTER_SETTINGS_CONTACTS; i++)
         server_info_add(arena, form, server_info_fields[i],
                         arena_copy(arena, span_text(settings.contacts[i])));

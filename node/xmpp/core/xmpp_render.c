@@ -205,7 +205,8 @@ void xmpp_render_bounce(void *arg, const struct packet *p, const char *reason,
 /* ---- Presence
  * ------------------------------------------------------------------------------------- */
 
-void xmpp_render_presence_to(const struct presence *p, struct span to, struct strbuf *out)
+static struct xml_node *render_presence(struct arena *arena, const struct presence *p,
+                                        struct span to)
 {
     static const enum stanza_type types[] = {
         [PRESENCE_AVAILABLE] = STANZA_AVAILABLE, [PRESENCE_UNAVAILABLE] = STANZA_UNAVAILABLE,
@@ -213,21 +214,48 @@ void xmpp_render_presence_to(const struct presence *p, struct span to, struct st
         [PRESENCE_CANCEL] = STANZA_UNSUBSCRIBE,  [PRESENCE_DENY] = STANZA_UNSUBSCRIBED,
         [PRESENCE_FAULT] = STANZA_ERROR,         [PRESENCE_PROBE] = STANZA_PROBE,
     };
-    CLEANUP(arena_done) struct arena arena = {0};
-    struct xml_node *n = stanza_new(&arena, STANZA_PRESENCE, types[p->kind], p->from, to,
+    struct xml_node *n = stanza_new(arena, STANZA_PRESENCE, types[p->kind], p->from, to,
                                     p->id.size ? p->id : SPAN_NONE);
     if (p->lang.size)
-        xml_node_set_ns(&arena, n, "lang", XML_NODE_NS_XML, p->lang);
+        xml_node_set_ns(arena, n, "lang", XML_NODE_NS_XML, p->lang);
     if (p->body.size)
-        xml_node_add_raw(&arena, n, p->body);
+        xml_node_add_raw(arena, n, p->body);
     if (p->kind == PRESENCE_FAULT && p->reason)
-        xml_node_add(n, render_error(&arena, p->reason));
+        xml_node_add(n, render_error(arena, p->reason));
+    return n;
+}
+
+void xmpp_render_presence_to(const struct presence *p, struct span to, struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    render_node(out, render_presence(&arena, p, to));
+}
+
+/* Presence of a temporary subscription is wrapped in an event. */
+static void render_temporary(const struct xmpp_session *f, const struct presence *p,
+                             struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct xml_node *n = stanza_new(&arena, STANZA_MESSAGE, STANZA_HEADLINE, im_bare(p->from),
+                                    session_info_address(f->session), SPAN_NONE);
+    struct xml_node *event = xml_node_add_new(&arena, n, "event", XMPP_NS_PUBSUB_EVENT);
+    struct xml_node *items = xml_node_add_new(&arena, event, "items", XMPP_NS_PUBSUB_EVENT);
+    struct xml_node *item = xml_node_add_new(&arena, items, "item", XMPP_NS_PUBSUB_EVENT);
+
+    xml_node_set(&arena, items, "node", SPAN(XMPP_NS_TEMP_PRESENCE));
+    xml_node_set(&arena, item, "id", p->from);
+    xml_node_add(item, render_presence(&arena, p, SPAN_NONE));
+    metric_add(f->metrics->stanzas[STANZA_MESSAGE][XMPP_METRICS_OUT], 1);
     render_node(out, n);
 }
 
 void xmpp_render_presence(void *arg, const struct presence *p, struct strbuf *out)
 {
     const struct xmpp_session *f = arg;
+    if (p->temporary) {
+        render_temporary(f, p, out);
+        return;
+    }
     metric_add(f->metrics->stanzas[STANZA_PRESENCE][XMPP_METRICS_OUT], 1);
     /* RFC 6121, 3.1.3 and 8.5.2.1.2: presence sent to the bare JID keeps that `to` address. */
     const struct span user = span_text(f->user);

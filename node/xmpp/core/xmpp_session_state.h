@@ -10,6 +10,7 @@
 
 #include "base/event/wheel.h"
 #include "base/sys/token_bucket.h"
+#include "base/util/hashmap.h"
 #include "base/util/span.h"
 #include "proto/xmpp/stream/stream_error.h"
 
@@ -81,6 +82,7 @@ struct xmpp_session {
     struct iq_account_change *account_change; /* password change in progress, or NULL */
     struct iq_command_run *command;           /* admin command in progress, or NULL */
     char *caps;                /* the client's last capabilities, or NULL (xmpp_caps.h) */
+    struct hashmap directed;   /* bare JID to the unresolved capabilities sent to it */
     const char *roster_suffix; /* of roster versions (iq_roster.c); NULL before a roster get */
     bool has_empty_hash;      /* the server, not the client, has said that there is no avatar */
     bool is_shut;             /* the stream is closing: no input or output */

@@ -10,6 +10,7 @@
 #include "node/im/core/im.h"
 #include "node/im/core/presence.h"
 #include "node/im/presence/domain_item.h"
+#include "node/im/presence/temporary_presence.h"
 #include "node/im/session/session.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/pep/legacy_bookmarks.h"
@@ -17,6 +18,8 @@
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/ext/caps.h"
+
+enum { CAPS_DIRECTED_MAX = 1000 }; /* unresolved recipients; the excess is ignored */
 
 void xmpp_caps_name(const struct caps *caps, struct strbuf *out)
 {
@@ -27,7 +30,6 @@ static void caps_ask(struct xmpp_session *f, struct arena *arena, const struct c
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
-    session_await_interests(f->session);
     xml_writer_node(&out,
                     caps_request(arena, caps, routing_domain(span_text(f->user)),
                                  session_info_address(f->session)),
@@ -51,10 +53,87 @@ static void caps_look(struct xmpp_session *f, struct arena *arena, const struct 
     free(f->caps);
     f->caps = mem_text(name.data, name.size);
     if (!span_is_none(caps->hash) &&
-        domain_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &interests))
+        domain_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &interests)) {
         caps_set_interests(f, &interests);
-    else
+    } else {
+        session_await_interests(f->session);
         caps_ask(f, arena, caps);
+    }
+}
+
+/* ---- Directed presence ------------------------------------------------------------------ */
+
+static void caps_apply_directed(struct xmpp_session *f, struct span to, struct span interests)
+{
+    for (size_t at = 0; at < interests.size; at += strlen(interests.ptr + at) + 1)
+        if (strcmp(interests.ptr + at, XMPP_NS_TEMP_PRESENCE) == 0) {
+            temporary_presence_subscribe(f->session, to);
+            return;
+        }
+    temporary_presence_unsubscribe(f->session, to);
+}
+
+static bool caps_is_awaited(const struct xmpp_session *f, struct span name)
+{
+    void *value = NULL;
+    for (size_t at = 0; hashmap_next(&f->directed, &at, NULL, &value);)
+        if (span_is(name, value))
+            return true;
+    return false;
+}
+
+/* Applies the interests to the recipients that wait for these capabilities. With a name of
+ * SPAN_NONE, forgets all recipients. */
+static void caps_settle_directed(struct xmpp_session *f, struct span name,
+                                 struct span interests)
+{
+    struct hashmap all = f->directed;
+    struct span to;
+    void *value = NULL;
+
+    f->directed = (struct hashmap){0};
+    for (size_t at = 0; hashmap_next(&all, &at, &to, &value);) {
+        if (!span_is_none(name) && !span_is(name, value)) {
+            (void)hashmap_set(&f->directed, to, value);
+            continue;
+        }
+        if (!span_is_none(name) && f->session)
+            caps_apply_directed(f, to, interests);
+        free(value);
+    }
+    hashmap_done(&all);
+}
+
+void xmpp_caps_directed(struct xmpp_session *f, struct arena *arena, struct span to,
+                        const struct xml_node *presence)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0}, interests = {0};
+    struct caps caps;
+
+    if (!f->session || !temporary_presence_is_possible(f->worker, to))
+        return;
+    const bool has_caps = presence && caps_find(presence, &caps);
+    if (has_caps)
+        xmpp_caps_name(&caps, &name);
+    const bool is_asked = has_caps && caps_is_awaited(f, strbuf_span(&name));
+    free(hashmap_remove(&f->directed, to));
+    if (!has_caps ||
+        (!span_is_none(caps.hash) &&
+         domain_item_get(f->im, SPAN(XMPP_NS_CAPS), strbuf_span(&name), &interests))) {
+        caps_apply_directed(f, to, strbuf_span(&interests));
+    } else if (hashmap_count(&f->directed) < CAPS_DIRECTED_MAX) {
+        (void)hashmap_set(&f->directed, to, mem_text(name.data, name.size));
+        if (!is_asked)
+            caps_ask(f, arena, &caps);
+    }
+}
+
+/* ---- Broadcast presence and answers ----------------------------------------------------- */
+
+void xmpp_caps_done(struct xmpp_session *f)
+{
+    free(STEAL(f->caps));
+    caps_settle_directed(f, SPAN_NONE, SPAN_NONE);
 }
 
 void xmpp_caps_shown(struct xmpp_session *f, struct arena *arena,
@@ -65,8 +144,8 @@ void xmpp_caps_shown(struct xmpp_session *f, struct arena *arena,
     if (!f->session)
         return;
     if (!presence) {
-        free(f->caps);
-        f->caps = NULL;
+        xmpp_caps_done(f);
+        temporary_presence_unsubscribe(f->session, SPAN_NONE);
         session_set_interests(f->session, SPAN(""));
     } else if (caps_find(presence, &caps)) {
         caps_look(f, arena, &caps);
@@ -78,6 +157,7 @@ void xmpp_caps_resumed(struct xmpp_session *f)
     CLEANUP(arena_done) struct arena arena = {0};
     const struct presence *shown = session_shown(f->session);
 
+    temporary_presence_resumed(f->session);
     if (!shown || shown->kind != PRESENCE_AVAILABLE)
         return;
     const struct xml_node *presence = pep_batch_content(&arena, shown->body);
@@ -105,8 +185,16 @@ bool xmpp_caps_learn(struct im_worker *w, struct arena *arena, const struct stan
 
 void xmpp_caps_answered(struct xmpp_session *f, struct arena *arena, const struct stanza *iq)
 {
-    CLEANUP(strbuf_done) struct strbuf interests = {0};
+    CLEANUP(strbuf_done) struct strbuf name = {0}, interests = {0};
+    const struct xml_node *query = NULL;
+    struct caps caps;
 
-    if (xmpp_caps_learn(f->worker, arena, iq, &interests))
+    if (!caps_answer(iq, &caps, &query) || !xmpp_caps_learn(f->worker, arena, iq, &interests))
+        return;
+    xmpp_caps_name(&caps, &name);
+    const bool is_only_directed = caps_is_awaited(f, strbuf_span(&name)) &&
+                                  !(f->caps && span_is(strbuf_span(&name), f->caps));
+    if (!is_only_directed)
         caps_set_interests(f, &interests);
+    caps_settle_directed(f, strbuf_span(&name), strbuf_span(&interests));
 }

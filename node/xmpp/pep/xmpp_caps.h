@@ -9,6 +9,8 @@
 
 #include <stdbool.h>
 
+#include "base/util/span.h"
+
 struct arena;
 struct caps;
 struct im_worker;
@@ -20,6 +22,14 @@ struct xmpp_session;
 /* The client broadcast a presence; NULL if it became unavailable. */
 void xmpp_caps_shown(struct xmpp_session *f, struct arena *arena,
                      const struct xml_node *presence);
+
+/* The client sent presence to a bare JID; NULL if it is unavailable. Its capabilities start or
+ * end a temporary presence subscription (temporary_presence.h). */
+void xmpp_caps_directed(struct xmpp_session *f, struct arena *arena, struct span to,
+                        const struct xml_node *presence);
+
+/* Frees the session's state. */
+void xmpp_caps_done(struct xmpp_session *f);
 
 /* The session was resumed on this stream, possibly from another node. */
 void xmpp_caps_resumed(struct xmpp_session *f);

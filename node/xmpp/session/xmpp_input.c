@@ -156,9 +156,13 @@ static void intake_presence(const struct intake *in)
     else
         session_presence(session, in->n, p);
     presence_unref(p);
-    if (!is_subscription && !in->has_to && in->stanza.type != STANZA_ERROR)
-        xmpp_caps_shown(in->xmpp, in->arena,
-                        in->stanza.type == STANZA_AVAILABLE ? in->stanza.node : NULL);
+    if (is_subscription || in->stanza.type == STANZA_ERROR)
+        return;
+    const struct xml_node *shown = in->stanza.type == STANZA_AVAILABLE ? in->stanza.node : NULL;
+    if (!in->has_to)
+        xmpp_caps_shown(in->xmpp, in->arena, shown);
+    else if (address_is_bare(&in->to))
+        xmpp_caps_directed(in->xmpp, in->arena, address_bare(&in->to), shown);
 }
 
 /* ---- IQ

@@ -46,7 +46,7 @@ static void xmpp_session_free(struct xmpp_session *f)
     free(f->address);
     free(f->tls);
     free(f->failover_target);
-    free(f->caps);
+    xmpp_caps_done(f);
     free(f);
 }
 
