@@ -12,7 +12,7 @@ set(our_warnings
 
 include(deploy/cmake/libraries.cmake)
 include(deploy/cmake/protos.cmake)
-include(deploy/cmake/console.cmake)
+include(deploy/cmake/web.cmake)
 include(deploy/cmake/version.cmake)
 
 # One static library for each layer. It links the layer below, and so all lower ones; nothing
@@ -42,7 +42,7 @@ add_layer(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig
 add_layer(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB PkgConfig::ZSTD)
 add_layer(cluster replication)
 add_layer(cluster/services cluster PkgConfig::CURL PkgConfig::LDAP)
-add_layer(admin services console_files)
+add_layer(admin services web_files)
 add_layer(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
 target_compile_definitions(node PRIVATE PRESENCED_RELEASE="${PROJECT_VERSION}")
 

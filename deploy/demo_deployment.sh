@@ -100,7 +100,7 @@ run_on() { # NODE ARGUMENTS...; the step's log shows the command
 
 # What a client needs from its home cluster: a service profile and tokens.
 configure_login() { # NODE
-    local secondary=()
+    local node secondary=() pages=()
     put "$1" ucservice imp-publisher --host "$(address_of n1)"
     if is_known n2; then
         put "$1" ucservice imp-subscriber --host "$(address_of n2)"
@@ -109,7 +109,17 @@ configure_login() { # NODE
     put "$1" profile central-imp --im-primary imp-publisher "${secondary[@]}" --default
     run_on "$1" setting set oauth.enabled true
     put "$1" oauthclient demo-client --redirect-uri http://127.0.0.1/callback
+    for node in $(known_nodes); do
+        pages+=(--redirect-uri "https://$(address_of "$node"):5443/chat/")
+    done
+    put "$1" oauthclient web-chat --description 'Web chat' "${pages[@]}"
     put "$1" appuser axl --role axl --password-stdin
+}
+
+# Search results and rooms show the presence of users who are not contacts.
+show_colleagues() { # NODE
+    run_on "$1" setting set presence.temporary true
+    run_on "$1" setting set roster.auto_accept true
 }
 
 sync_users() { # NODE TEMPLATE
@@ -217,6 +227,7 @@ step_peer() {
     fi
     wait_until ctl_on p1 cluster status
     ctl_on p1 user show grace >/dev/null 2>&1 || run_on p1 user add grace --password-stdin <<<"$password"
+    show_colleagues p1
     run_on p1 user update grace --first-name Grace --last-name Example
     if ! ctl_on p1 peer show central >/dev/null 2>&1; then
         ctl_on n1 peer token p1 2>>"$step_log" >"$state/token" || run_on n1 peer token p1

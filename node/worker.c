@@ -293,6 +293,7 @@ static void worker_opened(void *arg)
         .left = worker_admission_left,
         .admit_arg = w,
         .web_port = (uint16_t)node->listeners.web.port,
+        .services_port = (uint16_t)node->listeners.services.port,
         .sign_in = {.loop = w->config.loop,
                     .credentials = w->credentials,
                     .tokens = w->tokens,

@@ -16,6 +16,7 @@ from urllib.parse import parse_qs, urlencode, urlsplit
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import requests
+import simplesaml
 import tokens
 from browser import Browser
 from cases import Skip, case, expect, wait_for
@@ -24,7 +25,6 @@ from javascript import library
 from provisioning import ctl_json
 from server import DOMAIN, PASSWORD, Server, free_address, make_certificate, openssl
 
-SIMPLESAML = pathlib.Path("/usr/share/simplesamlphp")
 started = contextlib.ExitStack()
 
 
@@ -67,67 +67,14 @@ def new_page(certificate=None):
         page.close()
 
 
-def write_php(path, variable, value):
-    path.write_text(f"<?php ${variable} = json_decode(<<<'J'\n{json.dumps(value)}\nJ, true);\n")
-
-
-def configure_simplesaml(folder, **options):
-    """The hosted provider; options are those of saml20-idp-hosted.php."""
-    hosted = {"host": "__DEFAULT__", "privatekey": "idp.key", "certificate": "idp.pem",
-              "auth": "users", "validate.authnrequest": True, **options}
-    write_php(folder / "saml20-idp-hosted.php", "metadata", {"urn:test:idp": hosted})
-    metadata = node().ctl("sso", "metadata").stdout
-    if options.get("saml20.sign.assertion") is False:  # the metadata would override that
-        metadata = metadata.replace(' WantAssertionsSigned="true"', "")
-    (folder / "sp.xml").write_text(metadata)
-
-
 @functools.cache
-def simplesaml():
-    """Its folder. It reads the exported metadata as it is."""
-    if not SIMPLESAML.exists() or not shutil.which("php"):
-        raise Skip("./deploy/packages sso")
-    address, folder = free_address(), node().folder / "simplesaml"
-    folder.mkdir()
-    openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", 90, "-subj", "/CN=idp",
-            "-keyout", folder / "idp.key", "-out", folder / "idp.pem")
-    write_php(folder / "config.php", "config", {
-        "baseurlpath": f"https://{address}:8444/", "secretsalt": "salt", "timezone": "UTC",
-        **dict.fromkeys(("certdir", "tempdir", "metadatadir", "loggingdir"), f"{folder}/"),
-        "session.phpsession.savepath": str(folder), "logging.handler": "file",
-        "enable.saml20-idp": True, "module.enable": {"exampleauth": True}, "showerrors": True,
-        "metadata.sources": [{"type": "flatfile"}, {"type": "xml", "file": f"{folder}/sp.xml"}]})
-    write_php(folder / "authsources.php", "config", {"users": {
-        "0": "exampleauth:UserPass", "alice:at-idp": {"uid": ["alice"], "cn": ["Alice Ü"]}}})
-    configure_simplesaml(folder)
-    spawn("php", "-d", "opcache.enable=0", "-S", f"{address}:8080", "-t", SIMPLESAML / "www",
-          env={**os.environ, "SIMPLESAMLPHP_CONFIG_DIR": str(folder)}, stderr=subprocess.DEVNULL)
-    (folder / "tls.cfg").write_text(f"""listen idp
-  timeout client 60s
-  timeout server 60s
-  timeout connect 60s
-  bind {address}:8444 ssl crt {make_bundle(node().pki, "idp", f"IP:{address}")}
-  server php {address}:8080
-""")
-    started.callback(Haproxy(folder / "tls.cfg", address, 8444).close)
-
-    def listens():
-        with socket.socket() as probe:
-            return probe.connect_ex((address, 8080)) == 0
-
-    wait_for("PHP", listens, 60)
-    with tokens.trust(requests.Session(), node()) as session:
-        metadata = session.get(f"https://{address}:8444/saml2/idp/metadata.php", timeout=60)
-    expect(metadata.status_code == 200, metadata.text)
-    (folder / "idp.xml").write_bytes(metadata.content)
-    node().ctl("idp", "add", "simplesaml", "--metadata", folder / "idp.xml")
-    return folder
+def provider():
+    users = {"alice": {"uid": ["alice"], "cn": ["Alice Ü"]}}
+    return started.enter_context(simplesaml.SimpleSaml(node(), users))
 
 
 def at_simplesaml(page):
-    page.type("#username", "alice")
-    page.type("#password", "at-idp")
-    page.click("#submit_button")
+    simplesaml.log_in(page, "alice")
 
 
 def at_oidc_provider(page):
@@ -154,23 +101,22 @@ def expect_oauth_login(log_in):
 
 @case
 def simplesamlphp_signed_and_encrypted():
-    folder = simplesaml()
+    provider()
     node().ctl("sso", "update", "--provider", "simplesaml")
     for options in ({}, {"saml20.sign.response": False}, {"saml20.sign.assertion": False},
                     {"assertion.encryption": True},
                     {"assertion.encryption": True, "saml20.sign.response": False},
                     {"assertion.encryption": True, "saml20.sign.assertion": False}):
         print("#", options)
-        configure_simplesaml(folder, **options)
+        provider().configure(**options)
         expect_oauth_login(at_simplesaml)
 
 
 @case
 def simplesamlphp_unsigned_is_refused():
-    folder = simplesaml()
     unsigned = {"saml20.sign.response": False, "saml20.sign.assertion": False}
     for options in (unsigned, {**unsigned, "assertion.encryption": True}):
-        configure_simplesaml(folder, **options)
+        provider().configure(**options)
         with new_page() as page:
             page.visit(node().ctl("idp", "test", "simplesaml", "--no-wait").stdout.strip())
             at_simplesaml(page)
@@ -180,7 +126,7 @@ def simplesamlphp_unsigned_is_refused():
 
 @case
 def console_login_test_and_recovery():
-    configure_simplesaml(simplesaml())
+    provider().configure()
     node().ctl("sso", "update", "--provider", "simplesaml", "--console")
     with new_page() as page:
         page.press("main", "Log in by single sign-on")

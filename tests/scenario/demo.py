@@ -12,9 +12,13 @@ import socket
 import subprocess
 import sys
 import tempfile
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import simplesaml
+import web_client as web
+from browser import Browser
 from cases import Skip, case, expect, wait_for
 from server import DOMAIN, PORTS, ROOT, Server, make_certificate
 from sip import Agent
@@ -101,6 +105,7 @@ def walk():
     expect("DEMO_N2" not in environment(), "more than one node")
     expect("DEMO_LDAP" not in environment(), "another server")
     expect("Console   https://127.0.1.1:9443/" in text, text)
+    expect(f"Web chat  {web.url('127.0.1.1')}" in text, text)
     expect("Login succeeded: alice@demo.example" in demo("login", "alice"), "no login")
     for _ in range(2):  # grows to three nodes, then has nothing to do
         text = demo()
@@ -257,6 +262,70 @@ def restored_from_a_scheduled_backup():
         expect(archives(fresh) == messages, "the archives differ")
         expect(fresh.ctl("user", "list", "--entry").stdout == users, "the users differ")
         expect_downloads(fresh, files)
+
+
+class DemoTelephony(DemoServer):
+    """What simplesaml.py needs of t1."""
+    folder = ROOT / "build/demo"
+
+    def ctl(self, *arguments):
+        variables = {**os.environ, **environment(), "PRESENCECTL_NODE": "127.0.2.1:9443"}
+        return subprocess.run([ROOT / "build/release/presencectl", *arguments], text=True,
+                              env=variables, capture_output=True, check=True)
+
+
+def use_web_client(erin, frank):
+    for page in (erin, frank):
+        web.join_room(page, "launch")
+    web.open_chat(erin, "frank@eu.demo.example")
+    web.open_chat(frank, "erin@corp.demo.example")
+    texts = ["Good morning, Frank. Here is the plan for Monday.", "Thanks! Do you have a minute?",
+             "After this call, yes."]
+    plan = ROOT / "build/demo/plan.txt"
+    plan.write_text("launch")
+    web.say(erin, texts[0])
+    web.send_file(erin, plan)
+    expect(web.download(frank, "plan.txt") == "launch", "another file")
+    demo("call", "erin", "on")
+    web.sees_state(frank, "erin@corp.demo.example", "On the phone")
+    began = time.monotonic()
+    demo("kill", "n1")
+    web.say(frank, texts[1])
+    web.has_once(erin, texts[:2])
+    seconds = time.monotonic() - began
+    print(f"# a message arrived {seconds:.1f} s after the kill")
+    expect(seconds <= 3, "that is more than 3 s")
+    web.say(erin, texts[2])
+    web.has_once(frank, texts)
+    web.sees_state(frank, "erin@corp.demo.example", "On the phone")
+    frank.resize(1360, 480)
+    web.picture(frank, "demo")
+    web.send_file(frank, plan.rename(plan.with_name("reply.txt")))
+    expect(web.download(erin, "reply.txt") == "launch", "another file")
+    for page in (erin, frank):
+        web.open_room(page, "launch")
+    web.say(erin, "<i>still</i> here")
+    web.has_once(frank, ["<i>still</i> here"])
+    demo("call", "erin", "off")
+    web.sees_state(frank, "erin@corp.demo.example", "Available")
+
+
+@case
+def web_client_with_ldap_and_single_sign_on():
+    need_free_address()
+    with contextlib.ExitStack() as started:
+        started.callback(demo, "reset")
+        demo("reset")
+        url = re.search(r"Web chat +(\S+)", demo("up"))[1]
+        browser = started.enter_context(contextlib.closing(Browser()))
+        erin, frank = (started.enter_context(browser.open_url(url)) for _ in range(2))
+        web.log_in(erin, "erin@corp.demo.example", "demo")
+        t1 = DemoTelephony()
+        started.enter_context(simplesaml.SimpleSaml(t1, {"frank": {"uid": ["frank"]}}))
+        t1.ctl("sso", "update", "--provider", "simplesaml")
+        frank.enter("#address", "frank@eu.demo.example")
+        simplesaml.log_in(frank, "frank")
+        use_web_client(erin, frank)
 
 
 @case

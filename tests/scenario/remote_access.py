@@ -14,6 +14,7 @@ import re
 import socket
 import ssl
 import sys
+import time
 import types
 from urllib.parse import urlsplit
 from xml.etree import ElementTree
@@ -22,6 +23,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import epas
 import tokens
+import web_client as chat
+from browser import Browser
 from cases import case, expect, wait_for
 from dnsmasq import Dnsmasq
 from haproxy import Haproxy, make_bundle
@@ -29,6 +32,7 @@ from identity_provider import Login, SamlProvider
 from provisioning import Telephony, add_app_user, ctl_json, findings, login_of, web_session
 from server import DOMAIN, PASSWORD, ROOT, Cluster, free_address
 from webwire import WebWire
+from wire import signed_in
 
 sys.path.insert(0, str(ROOT / "deploy"))
 import demo_login
@@ -74,7 +78,8 @@ def site():
     config.write_text(re.sub("|".join(map(re.escape, values)), lambda m: str(values[m[0]]),
                              (ROOT / "deploy/examples/haproxy.cfg").read_text()))
     started.callback(Haproxy(config, public, 8443).close)
-    return types.SimpleNamespace(n1=n1, n2=n2, t1=t1, public=public, source=source)
+    return types.SimpleNamespace(
+        central=central, n1=n1, n2=n2, t1=t1, public=public, source=source)
 
 
 def configure(*options):
@@ -339,6 +344,43 @@ def the_srv_record_and_bad_settings():
                             ("host name and address", "--host", "")):
         answer = s.t1.ctl("edge", "update", *options, may_fail=True)
         expect(answer.returncode == 1 and words in answer.stderr, words, answer.stderr)
+
+
+@case
+def the_web_client_uses_only_the_proxy_and_fails_over():
+    s = configure(*OAUTH_OFF)
+    url, note = chat.url(s.public), s.n1.folder / "note.txt"
+    note.write_text("minutes")
+    s.n1.ctl("user", "link", "alice", "bob")
+    s.t1.ctl("oauthclient", "add", chat.CLIENT_ID, "--redirect-uri", url)
+    with contextlib.closing(Browser()) as browser, browser.open_url(url) as alice:
+        with browser.open_url(url) as bob:
+            chat.log_in(bob, "bob", PASSWORD.format("bob"))
+            chat.open_chat(bob, f"alice@{DOMAIN}")
+            chat.send_file(bob, note)
+            chat.download(bob, "note.txt")
+        configure(*OAUTH_ON)
+        alice.reload()
+        chat.log_in(alice, "alice", PASSWORD.format("alice"))
+        chat.open_chat(alice, f"bob@{DOMAIN}")
+        expect(chat.download(alice, "note.txt") == "minutes", "another file")
+        listed = ctl_json(s.n1, "session", "list", "alice")["sessions"]
+        name = next(one["node"] for one in listed if one["resource"].startswith("web-"))
+        failed, other = (s.n1, s.n2) if name == "n1" else (s.n2, s.n1)
+        with contextlib.closing(s.central.add(role="witness")):  # keeps the quorum
+            s.central.wait_well()
+            wire = signed_in(other, "bob")
+            failed.kill()
+            began = time.monotonic()
+            chat.say(alice, "still here")
+            wire.wait_message("still here", 60)
+            seconds = time.monotonic() - began
+            failed.start()
+            s.n1.insist("node", "remove", s.central.nodes.pop().name, "--yes")
+        print(f"# a message arrived {seconds:.1f} s after the kill")
+        expect(seconds <= 3, "that is more than 3 s")
+        expect({host.split(":")[0] for host in alice.hosts()} == {s.public}, alice.hosts())
+    s.central.wait_well()
 
 
 @case

@@ -21,9 +21,12 @@ const commands = {
     const page = await context.newPage();
     page.setDefaultTimeout(60000);
     page.errors = [];
+    page.hosts = new Set();
+    page.on("request", (request) => page.hosts.add(new URL(request.url()).host));
+    page.on("websocket", (socket) => page.hosts.add(new URL(socket.url()).host));
     page.on("pageerror", (error) => page.errors.push(error.message));
     page.on("console", (message) => { // includes violations of the content security policy
-      if (message.type() === "error" && !message.text().startsWith("Failed to load resource"))
+      if (message.type() === "error" && !/^(Failed to load resource|WebSocket connection to)/.test(message.text()))
         page.errors.push(message.text());
     });
     await page.goto(origin);
@@ -68,6 +71,17 @@ const commands = {
   },
   type: (page, selector, text) => page.locator(selector).fill(text),
   click: (page, selector) => page.locator(selector).first().click(),
+  async enter(page, selector, text) {
+    await page.locator(selector).fill(text);
+    await page.locator(selector).press("Enter");
+  },
+  attach: (page, selector, path) => page.locator(selector).setInputFiles(path),
+  texts: (page, selector) => page.locator(selector).allInnerTexts(),
+  hosts: async (page) => [...page.hosts].filter(Boolean), // all that it has contacted
+  resize: (page, width, height) => page.setViewportSize({ width, height }),
+  async reload(page) {
+    await page.reload();
+  },
   evaluate: (page, expression) => page.evaluate(expression),
   scheme: (page, colorScheme) => page.emulateMedia({ colorScheme }),
   async screenshot(page, path) {

@@ -11,7 +11,7 @@ from cases import Skip, expect
 from server import ADMIN_PORT, ROOT
 
 sys.path.insert(0, str(ROOT / "deploy/cmake"))
-from console_bundle import install
+from web_bundle import install
 
 NODE_MIN = 20
 
@@ -45,15 +45,11 @@ class Browser:
 
     def open(self, node, certificate="admin"):
         """The node's console in a new profile; certificate: a name in node.pki, or None."""
-        return Page(
-            self,
-            self.ask(
-                "open",
-                None,
-                f"https://{node.address}:{ADMIN_PORT}",
-                certificate and str(node.pki / certificate),
-            ),
-        )
+        url = f"https://{node.address}:{ADMIN_PORT}"
+        return self.open_url(url, certificate and str(node.pki / certificate))
+
+    def open_url(self, url, certificate_path=None):
+        return Page(self, self.ask("open", None, url, certificate_path))
 
     def close(self):
         self.process.stdin.close()

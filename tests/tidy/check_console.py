@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""tsc and eslint on the web console, and whether its English and Korean texts match."""
+"""tsc and eslint on the console and the web client, and whether their English and Korean texts match."""
 
 import json
 import re
@@ -12,14 +12,15 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 WEB = ROOT / "admin/console/web"
+CHAT = ROOT / "node/xmpp/web/chat"
 sys.path.insert(0, str(ROOT / "tests/support"))
 from browser import tools
 
 
-def catalog_faults():
+def catalog_faults(folder):
     """The English catalog is the texts in t("...") calls; they are the keys of the Korean one."""
-    korean = json.loads((WEB / "ko.json").read_text())
-    sources = [path for path in WEB.rglob("*.ts*") if "node_modules" not in path.parts]
+    korean = json.loads((folder / "ko.json").read_text())
+    sources = [path for path in folder.rglob("*.ts*") if "node_modules" not in path.parts]
     english = {text for path in sources for text in re.findall(r'\bt\("([^"]+)"', path.read_text())}
     for text in sorted(english - korean.keys()):
         yield f"ko.json lacks: {text}"
@@ -34,7 +35,7 @@ def catalog_faults():
 
 
 def main():
-    faults = list(catalog_faults())
+    faults = [*catalog_faults(WEB), *catalog_faults(CHAT)]
     print("\n".join(faults))
     modules = tools()
     # Both tools look for libraries above the sources.
@@ -42,6 +43,7 @@ def main():
         shutil.copytree(
             WEB, copy, dirs_exist_ok=True, ignore=shutil.ignore_patterns("node_modules")
         )
+        shutil.copytree(CHAT, Path(copy) / "chat")
         codes = [
             subprocess.run([modules / ".bin" / tool], cwd=copy, check=False).returncode
             for tool in ("tsc", "eslint")

@@ -149,6 +149,7 @@ struct cluster_settings {
     uint64_t rename_forward_ms;
     bool oauth_enabled;
     bool uds_requires_authentication;
+    bool has_web_chat;
     uint64_t peering_outage_ms, peering_expiry_ms;
     uint32_t peering_queue_max;
     struct cluster_settings_federation federation;

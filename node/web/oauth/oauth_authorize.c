@@ -18,12 +18,13 @@ enum authorize_field {
     FIELD_SCOPE,
     FIELD_CHALLENGE,
     FIELD_CHALLENGE_METHOD,
+    FIELD_LOCALES,
     FIELD_COUNT,
 };
 
 static const char *const authorize_names[FIELD_COUNT] = {
     "client_id", "redirect_uri",   "response_type",         "state",
-    "scope",     "code_challenge", "code_challenge_method",
+    "scope",     "code_challenge", "code_challenge_method", "ui_locales",
 };
 
 struct authorize {
@@ -162,8 +163,13 @@ static void authorize_show_form(struct oauth_call *call, int status, const char 
 {
     const struct authorize *a = call->state;
     const Presenced__Admin__V1__OauthClient *client = call->client;
-    const struct oauth_page page = {client->description[0] ? client->description : client->name,
-                                    a->username, error, a->fields, FIELD_COUNT};
+    const struct oauth_page page = {
+        .client = client->description[0] ? client->description : client->name,
+        .username = a->username[0] ? a->username : oauth_call_parameter(call, "login_hint"),
+        .error = error,
+        .is_korean = strncmp(a->fields[FIELD_LOCALES].value, "ko", 2) == 0,
+        .hidden = a->fields,
+        .hidden_count = FIELD_COUNT};
     oauth_page_reply(call->http, status, &page);
 }
 

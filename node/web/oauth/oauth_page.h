@@ -10,8 +10,9 @@ struct oauth_page_field {
 
 struct oauth_page {
     const char *client;   /* shown as the requesting application */
-    const char *username; /* to fill in again */
+    const char *username; /* prefilled; may be "" */
     const char *error;    /* "": none */
+    bool is_korean;
     const struct oauth_page_field *hidden;
     size_t hidden_count;
 };

@@ -5,6 +5,7 @@
 #include "base/util/decimal.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/telephony/service_profile.h"
+#include "node/web/uds/uds_cors.h"
 #include "proto/http/http_params.h"
 #include "proto/xml/xml_builder.h"
 #include "replication/replica.h"
@@ -89,6 +90,7 @@ static void profile_serve_file(struct httpd_request *request)
     struct arena *arena = &request->message.arena;
     CLEANUP(xml_builder_done) struct xml_builder out = {0};
     Presenced__Admin__V1__ServiceProfile *profile = NULL;
+    uds_cors_allow(request, context);
     if (!span_is(span_from(request->rest, id.size), PROFILE_FILE_SUFFIX)) {
         httpd_reply_text(request, 404, "Not Found");
         return;

@@ -155,6 +155,8 @@ void uds_discovery_cluster_user(struct uds_call *call)
     uds_call_begin(call, "clusterUser");
     xml_builder_open(&call->out, "result");
     xml_builder_attr(&call->out, "found", is_found ? SPAN("true") : SPAN("false"));
+    if (is_found && is_central && user->im_enabled) /* our own, for the web client */
+        xml_builder_attr(&call->out, "imAddress", span_text(user->address));
     if (is_found)
         uds_write_home_cluster(call, user, uds_first_node(call, &topology));
     uds_call_finish(call);

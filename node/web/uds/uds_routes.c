@@ -10,6 +10,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_service.h"
+#include "node/web/uds/uds_cors.h"
 #include "node/web/uds/uds_discovery.h"
 #include "node/web/uds/uds_remote.h"
 #include "node/web/uds/uds_search.h"
@@ -138,6 +139,7 @@ static void uds_handle(struct httpd_request *request)
     struct uds_call *call = uds_call_new(request, service->context);
     const char *allowed = NULL;
     call->remote = service->remote;
+    uds_cors_allow(request, service->context);
     if (request->rest.size > 0 && request->rest.ptr[request->rest.size - 1] == '/')
         request->rest.size--;
     for (const struct uds_resource *r = uds_resources; r->method; r++) {
@@ -157,6 +159,13 @@ static void uds_handle(struct httpd_request *request)
                          strcmp(allowed, "PUT") == 0 ? SPAN("GET, PUT") : span_text(allowed));
     uds_call_fail(call, allowed ? 405 : 404,
                   allowed ? "this method is not allowed" : "there is no such resource");
+}
+
+static void uds_handle_preflight(struct httpd_request *request)
+{
+    const struct uds_service *service = request->context;
+    uds_cors_allow(request, service->context);
+    httpd_reply(request, 204, NULL, SPAN(""));
 }
 
 static void *uds_open(struct web_context *context)
@@ -183,6 +192,7 @@ static const struct httpd_route uds_route_table[] = {
      .path = UDS_CALL_ROOT "*",
      .handle = uds_handle,
      .body_max = UDS_BODY_MAX},
+    {.method = "OPTIONS", .path = UDS_CALL_ROOT "*", .handle = uds_handle_preflight},
     {0},
 };
 

@@ -59,6 +59,7 @@ struct c2s_config { /* everything borrowed for the lifetime of the service */
     const char *domain;
     struct tlsctx *const *tls;       /* one per enum c2s_listener_kind */
     uint16_t web_port;               /* the same on all nodes */
+    uint16_t services_port;          /* of UDS and OAuth, for the web client */
     struct bosh_shared *bosh_shared; /* NULL: no BOSH */
     unsigned index;                  /* this worker's index in bosh_shared */
     /* Connection limit for BOSH sessions, which have no connection of their own. Returns a

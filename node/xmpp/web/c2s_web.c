@@ -12,6 +12,7 @@
 #include "node/im/core/im.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/web/bosh.h"
+#include "node/xmpp/web/chat_page.h"
 #include "node/xmpp/web/upload_get.h"
 #include "node/xmpp/web/upload_put.h"
 #include "node/xmpp/web/upload_reply.h"
@@ -24,6 +25,7 @@
 enum {
     WEB_BODY_SLACK = 1024,   /* bytes for the BOSH wrapper around an element */
     WEB_BIG_BODIES_MAX = 64, /* concurrent large bodies on unauthenticated connections */
+    WEB_PAGE_CHUNK = 64 << 10, /* bytes of a web client file that are queued at a time */
 };
 
 struct c2s_web {
@@ -32,6 +34,8 @@ struct c2s_web {
     struct bosh_call *call;
     struct upload_put *put; /* upload in progress */
     struct upload_get *get; /* download in progress */
+    struct http_exchange *page; /* gets a file of the web client */
+    struct span page_rest;      /* what remains to be sent of it */
     bool is_known;          /* it has served an authenticated client */
     bool is_big_body;       /* counted in big_body_count */
     struct websocket socket;
@@ -241,8 +245,33 @@ void c2s_web_file_done(struct c2s *c)
     web_wait(c);
 }
 
+/* Sent in chunks, so that a client that does not read holds little memory. */
+static void web_continue_page(struct c2s *c)
+{
+    struct c2s_web *w = c->web;
+    const struct span chunk = span_first(w->page_rest, WEB_PAGE_CHUNK);
+    w->page_rest = span_from(w->page_rest, chunk.size);
+    web_wait(c);
+    httpmsg_body(w->page, chunk);
+    if (w->page_rest.size == 0)
+        httpmsg_end(STEAL(w->page), NULL, 0);
+}
+
+static void web_page(struct c2s *c, const struct sockaddr_storage *peer, struct http_exchange *x)
+{
+    c->web->page_rest = chat_page_answer(&c->service->config, peer, x);
+    if (span_is_none(c->web->page_rest))
+        return;
+    c->web->page = x;
+    web_continue_page(c);
+}
+
 void c2s_web_drained(struct c2s *c)
 {
+    if (c->web->page) {
+        web_continue_page(c);
+        c2s_web_flush(c);
+    }
     if (c->web->get)
         upload_get_drained(c->web->get);
 }
@@ -297,6 +326,8 @@ static void web_requested(struct http_exchange *x, void *arg)
         web_describe(arg, x, true);
     else if (span_has_prefix(path, SPAN(UPLOAD_SLOT_PATH)))
         web_file(arg, x);
+    else if (chat_page_has(path))
+        web_page(arg, &peer, x);
     else
         httpmsg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
 }
@@ -309,6 +340,7 @@ static void web_cancelled(struct http_exchange *x, void *arg)
     if (c->web->call)
         c->web->call->arg = NULL;
     c->web->call = NULL;
+    c->web->page = NULL;
     if (c->web->put)
         upload_put_cancel(c->web->put);
     if (c->web->get)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The HTTPS listener of c2s (port 5443). Serves connection discovery (XEP-0156), BOSH (bosh.h)
- * and file transfer (XEP-0363), and upgrades to WebSocket at C2S_WEB_PATH (RFC 7395). After the
- * upgrade it is an ordinary client connection, and this module only does the framing.
+/* The HTTPS listener of c2s (port 5443). Serves connection discovery (XEP-0156), BOSH (bosh.h),
+ * file transfer (XEP-0363) and the web client (chat_page.h), and upgrades to WebSocket at
+ * C2S_WEB_PATH (RFC 7395). After the upgrade it is an ordinary client connection, and this
+ * module only does the framing.
  *
  * Threads: the connection's loop. */
 #pragma once

@@ -1,0 +1,26 @@
+# SPDX-License-Identifier: Apache-2.0
+# The web console (admin/console/web) and the web client (node/xmpp/web/chat), bundled into the
+# library web_files.
+option(PRESENCED_CONSOLE "Embed the web console and the web client; needs npm and its registry" ON)
+cmake_path(GET PROJECT_BINARY_DIR PARENT_PATH build_root)
+if(NOT build_root STREQUAL "${PROJECT_SOURCE_DIR}/build") # where the presets share it
+    set(build_root ${PROJECT_BINARY_DIR})
+endif()
+set(PRESENCED_NPM_DIR ${build_root}/npm CACHE PATH "Where their libraries are kept")
+
+set(web_script ${PROJECT_SOURCE_DIR}/deploy/cmake/web_bundle.py)
+set(web_output ${PROJECT_BINARY_DIR}/web_files.c)
+if(PRESENCED_CONSOLE)
+    find_program(NPM npm)
+    if(NOT NPM)
+        message(FATAL_ERROR "The web console and the web client need npm: run "
+                            "./deploy/packages build, or configure with -DPRESENCED_CONSOLE=OFF")
+    endif()
+    file(GLOB_RECURSE web_sources CONFIGURE_DEPENDS admin/console/web/* node/xmpp/web/chat/*)
+    list(FILTER web_sources EXCLUDE REGEX "/node_modules/")
+    set(web_libraries ${PRESENCED_NPM_DIR})
+endif()
+add_custom_command(OUTPUT ${web_output} DEPENDS ${web_script} ${web_sources} VERBATIM
+                   COMMAND /usr/bin/python3 -B ${web_script} ${web_output} ${web_libraries})
+add_library(web_files STATIC ${web_output})
+target_include_directories(web_files PRIVATE ${PROJECT_SOURCE_DIR})

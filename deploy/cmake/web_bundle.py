@@ -1,0 +1,160 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Bundles the web console and the web client, and writes them as the tables of
+admin/console/console_assets.h and node/xmpp/web/chat_page.h.
+
+usage: web_bundle.py OUTPUT.c [NPM_FOLDER]
+
+NPM_FOLDER receives the libraries of package-lock.json, unless it has them already. Without it,
+the tables are empty.
+"""
+
+import fcntl
+import gzip
+import hashlib
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+CONSOLE = ROOT / "admin/console/web"  # has the npm package of both
+CHAT = ROOT / "node/xmpp/web/chat"
+TYPES = {
+    ".html": "text/html; charset=utf-8",
+    ".js": "text/javascript; charset=utf-8",
+    ".css": "text/css; charset=utf-8",
+    ".svg": "image/svg+xml",
+    ".json": "application/json",
+    ".txt": "text/plain; charset=utf-8",
+}
+# Shipped unchanged. OMEMO is left out, because its library is under the GPL.
+CONVERSE_FILES = (
+    "converse.min.js",
+    "converse.min.css",
+    "emoji.json",
+    "chunkjs/locales/ko-LC_MESSAGES-converse-po.js",
+    "chunkjs/locales/dayjs/ko-js.js",
+)
+# What converse.min.js contains. Some are in package.json only for their licence texts.
+CONVERSE_PACKAGES = """
+    converse.js @converse/localforage-getitems @converse/openpromise @converse/skeletor
+    @lit/reactive-element @popperjs/core bootstrap dayjs dompurify favico.js-slevomat filesize
+    gifuct-js hsluv immediate jed js-binary-schema-parser lie lit lit-element lit-html localforage
+    localforage-driver-commons localforage-driver-memory localforage-setitems
+    localforage-webextensionstorage-driver lodash-es mergebounce pluggable.js sizzle sprintf-js
+    strophe.js tslib"""
+C_BYTES = [chr(b) if 32 <= b < 127 and chr(b) not in '"\\?' else f"\\{b:03o}" for b in range(256)]
+
+
+def install(folder: pathlib.Path, *options: str) -> pathlib.Path:
+    """Returns node_modules. Several builds may share the folder."""
+    folder.mkdir(parents=True, exist_ok=True)
+    wanted = (CONSOLE / "package-lock.json").read_text()
+    with (folder / "installed").open("a+") as stamp:
+        fcntl.flock(stamp, fcntl.LOCK_EX)
+        stamp.seek(0)
+        if stamp.read() != wanted:
+            stamp.truncate(0)
+            for name in ("package.json", "package-lock.json"):
+                shutil.copy(CONSOLE / name, folder)
+            command = [
+                "npm",
+                "ci",
+                "--ignore-scripts",
+                "--no-audit",
+                "--no-fund",
+                "--no-update-notifier",
+                "--loglevel=error",
+                *options,
+            ]
+            if subprocess.run(command, cwd=folder, check=False).returncode:
+                sys.exit(
+                    "npm could not fetch the libraries of the web pages; "
+                    "-DPRESENCED_CONSOLE=OFF builds without them"
+                )
+            stamp.write(wanted)
+    return folder / "node_modules"
+
+
+def bundle(modules: pathlib.Path, folder: pathlib.Path, *arguments: str) -> dict[str, bytes]:
+    with tempfile.TemporaryDirectory() as out:
+        subprocess.run(
+            [
+                modules / ".bin/esbuild",
+                *arguments,
+                "--bundle",
+                "--minify",
+                "--format=esm",
+                "--target=es2022",
+                "--charset=utf8",
+                "--log-level=warning",
+                f"--outdir={out}",
+            ],
+            cwd=folder,
+            env={**os.environ, "NODE_PATH": str(modules)},
+            check=True,
+        )
+        paths = [*sorted(pathlib.Path(out).iterdir()), folder / "index.html", CONSOLE / "icon.svg"]
+        return {path.name: path.read_bytes() for path in paths}
+
+
+def licences(modules: pathlib.Path, names: list[str]) -> bytes:
+    """A package without a licence file gets the licence and author of its package.json."""
+    parts = []
+    for name in names:
+        files = sorted((modules / name).glob("*[Ll][Ii][Cc][Ee][Nn][Ss][Ee]*"))
+        package = json.loads((modules / name / "package.json").read_bytes())
+        text = "\n".join(path.read_text("utf-8") for path in files if "GPL" not in path.name)
+        text = text or f"Licence: {package['license']}\nAuthor: {package['author']}\n"
+        parts.append(f"{name}\n\n{text}")
+    return "\n".join(parts).encode()
+
+
+def console_files(modules: pathlib.Path) -> dict[str, bytes]:
+    files = bundle(modules, CONSOLE, "console=main.tsx")
+    files["licenses.txt"] = licences(modules, ["papaparse", "preact", "uplot"])
+    return files
+
+
+def chat_files(modules: pathlib.Path) -> dict[str, bytes]:
+    files = bundle(modules, CHAT, "chat=main.ts")
+    for name in CONVERSE_FILES:
+        files[name] = (modules / "converse.js/dist" / name).read_bytes()
+    files["licenses.txt"] = (CHAT / "notice.txt").read_bytes() + licences(
+        modules, CONVERSE_PACKAGES.split()
+    )
+    return {f"chat/{name}": data for name, data in files.items()}
+
+
+def c_span(data: bytes) -> str:
+    lines = ("".join(C_BYTES[byte] for byte in data[i : i + 80]) for i in range(0, len(data), 80))
+    return "{\n" + "\n".join(f'"{line}"' for line in lines) + f", {len(data)}}}"
+
+
+def c_table(symbol: str, files: dict[str, bytes]) -> str:
+    rows = "".join(
+        f'{{"/{name.removesuffix("index.html")}", "{TYPES[pathlib.Path(name).suffix]}", '
+        f'"W/\\"{hashlib.sha256(data).hexdigest()[:32]}\\"", '
+        f"{c_span(data)}, {c_span(gzip.compress(data, mtime=0))}}},\n"
+        for name, data in files.items()
+    )
+    return f"const struct static_file {symbol}[] = {{\n{rows}{{0}}}};\n"
+
+
+def main() -> None:
+    if len(sys.argv) not in (2, 3):
+        sys.exit(__doc__)
+    modules = install(pathlib.Path(sys.argv[2]).resolve(), "--omit=dev") if sys.argv[2:] else None
+    pathlib.Path(sys.argv[1]).write_text(
+        '#include "proto/http/static_file.h"\n'
+        + c_table("console_assets_files", console_files(modules) if modules else {})
+        + c_table("chat_page_files", chat_files(modules) if modules else {})
+    )
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+// Corrections to the behaviour of Converse 14. Check each after an update.
+import { child, type Core, type Model, type Stanza, type View } from "./converse";
+
+/** Converse leaves <show/> out of the presence that it sends after a reload or when idle. */
+function keepDoNotDisturb(core: Core): void {
+  core.api.listen.on("constructedPresence", (_: unknown, stanza: Stanza) => {
+    const element = stanza.tree();
+    const show = core.state.profile.get("show");
+    if (show && !element.hasAttribute("type") && !child(element, "show"))
+      element.appendChild(element.ownerDocument.createElementNS(element.namespaceURI, "show")).textContent = show;
+    core.api.settings.set("show_desktop_notifications", show !== "dnd");
+    return stanza;
+  });
+}
+
+/** A call or a meeting is the presence of a separate resource, which need not have the highest priority. */
+function preferBusyResource(core: Core): void {
+  const { prototype } = core.exports.Presence;
+  const original = prototype.getHighestPriorityResource;
+  prototype.getHighestPriorityResource = function (this: { resources: { find(test: (one: Model) => boolean): Model | undefined } }) {
+    return this.resources.find((resource) => resource.get("show") === "dnd") ?? original.call(this);
+  };
+}
+
+/** A menu stops opening once it has moved in the page, as it does on a phone. */
+function keepMenusWorking(core: Core): void {
+  const { prototype } = core.api.elements.registry["converse-dropdown"]!;
+  const original = Reflect.get<View, "connectedCallback">(prototype, "connectedCallback");
+  prototype.connectedCallback = function (this: View & { button?: Element; _onButtonClick: EventListener }) {
+    original.call(this);
+    this.button?.addEventListener("click", this._onButtonClick);
+  };
+}
+
+export function adjust(core: Core): void {
+  const { api } = core;
+  keepDoNotDisturb(core);
+  preferBusyResource(core);
+  keepMenusWorking(core);
+  // Converse's login page, which shows while it connects, has pictures from other sites.
+  for (const name of ["login-form", "footer", "brand-logo", "controlbox-navbar"])
+    api.elements.define(`converse-${name}`, class extends core.exports.CustomElement {});
+  // Custom emoji are images that are not shipped. The list is loaded now, while this node is up.
+  api.listen.on("loadEmojis", (_: unknown, emojis: object) => ({ ...emojis, custom: {} }));
+  api.listen.on("connected", () => void api.emojis.initialize());
+  // Firefox and Safari ask for this permission only after a click.
+  addEventListener("click", () => void window.Notification?.requestPermission(), { once: true });
+}

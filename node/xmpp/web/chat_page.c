@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/web/chat_page.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/directory/topology.h"
+#include "cluster/services/edge/edge_policy.h"
+#include "cluster/services/object/object_store.h"
+#include "node/im/core/im.h"
+#include "node/xmpp/c2s/c2s.h"
+#include "node/xmpp/iq/iq_upload.h"
+#include "proto/rpc/object/kinds_telephony.h"
+
+#define CHAT_HOST_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-."
+
+enum { CHAT_HOSTS_MAX = 64, CHAT_HOST_SIZE_MAX = 253 };
+
+struct chat_hosts {
+    struct {
+        const char *name;
+        unsigned port; /* of UDS and OAuth */
+    } at[CHAT_HOSTS_MAX];
+    size_t count;
+};
+
+struct chat_site {
+    struct chat_hosts nodes;     /* the names of this cluster's nodes */
+    struct chat_hosts telephony; /* one for each telephony cluster; only for clients inside */
+    struct chat_hosts edge;      /* the proxy, only for clients outside */
+    struct arena *arena;
+    unsigned services_port;
+};
+
+/* Takes only what is safe in JSON and valid in a policy, which has no form for IPv6. */
+static void chat_add_host(struct chat_hosts *hosts, const char *name, unsigned port,
+                          struct arena *arena)
+{
+    const size_t size = strspn(name, CHAT_HOST_BYTES);
+    if (size == 0 || size > CHAT_HOST_SIZE_MAX || name[size] || hosts->count == CHAT_HOSTS_MAX)
+        return;
+    for (size_t i = 0; i < hosts->count; i++)
+        if (strcmp(hosts->at[i].name, name) == 0)
+            return;
+    hosts->at[hosts->count].name = arena_text(arena, span_of(name, size));
+    hosts->at[hosts->count++].port = port;
+}
+
+static bool chat_add_service(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__UcService *service = object;
+    struct chat_site *site = arg;
+    if (strcmp(service->service_type, kinds_telephony_sections[0].type) == 0)
+        chat_add_host(&site->nodes, service->host, site->services_port, site->arena);
+    return true;
+}
+
+static bool chat_add_cluster(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__TelephonyCluster *cluster = object;
+    struct chat_site *site = arg;
+    chat_add_host(&site->telephony, cluster->address, cluster->port, site->arena);
+    return true;
+}
+
+/* Returns 0 or a store error. */
+static int chat_read_site(const struct c2s_config *config, const struct sockaddr_storage *peer,
+                          struct httpmsg *request, struct chat_site *ret_site)
+{
+    const struct statedb_view *view = im_view(config->im);
+    const struct span host = span_first(request->authority, span_index(request->authority, ':'));
+    const unsigned port = config->services_port;
+    struct arena *arena = &request->arena;
+    struct topology topology;
+    int rc = topology_read(view, arena, &topology);
+    if (rc < 0)
+        return rc;
+    *ret_site = (struct chat_site){.arena = arena, .services_port = port};
+    const bool is_outside = edge_policy_has(peer, EDGE_OUTSIDE);
+    if (!is_outside)
+        chat_add_host(&ret_site->nodes, arena_text(arena, host), port, arena);
+    for (size_t i = 0; i < topology.count; i++)
+        chat_add_host(&ret_site->nodes, topology.nodes[i].address, port, arena);
+    if (is_outside) {
+        const Presenced__Admin__V1__RemoteAccess *edge = edge_policy_read(view, arena);
+        chat_add_host(&ret_site->edge, edge->host, edge->https_port, arena);
+        return 0;
+    }
+    rc = object_store_list(view, &kinds_telephony_service, SPAN(""), SPAN(""), chat_add_service,
+                           ret_site);
+    for (size_t i = 0; i < topology.count; i++) {
+        CLEANUP(strbuf_done) struct strbuf name = {0};
+        strbuf_printf(&name, "%s.%s", topology.nodes[i].name, config->domain);
+        chat_add_host(&ret_site->nodes, name.data, port, arena);
+    }
+    return rc < 0 ? rc
+                  : object_store_list(view, &kinds_telephony_cluster, SPAN(""), SPAN(""),
+                                      chat_add_cluster, ret_site);
+}
+
+/* ---- site.json --------------------------------------------------------------------------- */
+
+static void chat_write_hosts(struct strbuf *out, const char *key, const struct chat_hosts *hosts)
+{
+    strbuf_printf(out, "\"%s\":[", key);
+    for (size_t i = 0; i < hosts->count; i++)
+        strbuf_printf(out, "%s{\"host\":\"%s\",\"port\":%u}", i ? "," : "", hosts->at[i].name,
+                      hosts->at[i].port);
+    strbuf_add_text(out, "],");
+}
+
+static void chat_write_string(struct strbuf *out, struct span text)
+{
+    strbuf_add_byte(out, '"');
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.ptr[i] == '"' || text.ptr[i] == '\\' || (unsigned char)text.ptr[i] < ' ')
+            strbuf_printf(out, "\\u%04x", (unsigned)text.ptr[i]);
+        else
+            strbuf_add_byte(out, text.ptr[i]);
+    }
+    strbuf_add_byte(out, '"');
+}
+
+static void chat_answer_site(const struct c2s_config *config, const struct chat_site *site,
+                             const struct cluster_settings *settings, struct http_exchange *x)
+{
+    const struct httpmsg_field fields[] = {{SPAN("content-type"), SPAN("application/json")},
+                                           {SPAN("cache-control"), SPAN("no-store")}};
+    CLEANUP(strbuf_done) struct strbuf out = {0}, upload = {0};
+    if (config->uploads)
+        iq_upload_base(config->uploads, settings, &upload);
+    strbuf_add_byte(&out, '{');
+    chat_write_hosts(&out, "nodes", &site->nodes);
+    chat_write_hosts(&out, "telephony", &site->telephony);
+    chat_write_hosts(&out, "edge", &site->edge);
+    strbuf_printf(&out, "\"webPort\":%u,\"domain\":", (unsigned)config->web_port);
+    chat_write_string(&out, span_text(config->domain));
+    strbuf_add_text(&out, ",\"upload\":");
+    chat_write_string(&out, strbuf_span(&upload));
+    strbuf_add_text(&out, "}\n");
+    httpmsg_head(x, 200, fields, sizeof(fields) / sizeof(fields[0]));
+    httpmsg_body(x, strbuf_span(&out));
+    httpmsg_end(x, NULL, 0);
+}
+
+/* ---- Files ------------------------------------------------------------------------------- */
+
+static void chat_write_sources(struct strbuf *out, const char *scheme,
+                               const struct chat_hosts *hosts)
+{
+    for (size_t i = 0; i < hosts->count; i++)
+        strbuf_printf(out, " %s://%s:*", scheme, hosts->at[i].name);
+}
+
+/* Converse's templates have style attributes, and it adds <style> elements without rules, which
+ * the hashes allow. */
+static void chat_write_policy(struct strbuf *out, const struct chat_site *site)
+{
+    static const struct chat_hosts none;
+    const struct chat_hosts *nodes = site->edge.count > 0 ? &none : &site->nodes;
+    strbuf_add_text(out, "default-src 'none'; script-src 'self'; style-src 'self' "
+                         "'sha256-47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=' "
+                         "'sha256-JRf3eZJIF59VkE1tlxlBPiCQXjGJ1uE88pEYh49RtTY='; "
+                         "style-src-attr 'unsafe-inline'; base-uri 'none'; form-action 'none'; "
+                         "frame-ancestors 'none'; font-src 'self'; img-src 'self' data: blob:");
+    chat_write_sources(out, "https", nodes);
+    strbuf_add_text(out, "; media-src 'self'");
+    chat_write_sources(out, "https", nodes);
+    strbuf_add_text(out, "; connect-src 'self'");
+    chat_write_sources(out, "wss", nodes);
+    chat_write_sources(out, "https", nodes);
+    chat_write_sources(out, "https", &site->telephony);
+    chat_write_sources(out, "https", &site->edge);
+}
+
+static bool chat_is_redirect(struct span path)
+{
+    return span_is(path, "/") || span_is(path, "/chat");
+}
+
+bool chat_page_has(struct span path)
+{
+    return chat_is_redirect(path) || span_has_prefix(path, SPAN(CHAT_PAGE_PATH));
+}
+
+struct span chat_page_answer(const struct c2s_config *config,
+                             const struct sockaddr_storage *peer, struct http_exchange *x)
+{
+    struct httpmsg *m = &x->request;
+    const struct static_file *file = static_file_find(chat_page_files, m->path);
+    struct cluster_settings settings;
+    struct chat_site site;
+    if (cluster_settings_load(&settings, im_view(config->im)) < 0 ||
+        chat_read_site(config, peer, m, &site) < 0) {
+        httpmsg_answer(x, 500, "text/plain", SPAN("The store cannot be read.\n"));
+    } else if (!chat_page_files[0].path) {
+        httpmsg_answer(x, 404, "text/plain", SPAN("This build has no web client.\n"));
+    } else if (!settings.has_web_chat) {
+        httpmsg_answer(x, 404, "text/plain", SPAN("The web client is off (webchat.enabled).\n"));
+    } else if (!span_is(m->method, "GET") && !span_is(m->method, "HEAD")) {
+        httpmsg_head(x, 405, &(struct httpmsg_field){SPAN("allow"), SPAN("GET, HEAD")}, 1);
+        httpmsg_end(x, NULL, 0);
+    } else if (chat_is_redirect(m->path)) {
+        httpmsg_head(x, 302, &(struct httpmsg_field){SPAN("location"), SPAN(CHAT_PAGE_PATH)}, 1);
+        httpmsg_end(x, NULL, 0);
+    } else if (span_is(m->path, CHAT_PAGE_PATH "site.json")) {
+        chat_answer_site(config, &site, &settings, x);
+    } else if (!file) {
+        httpmsg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
+    } else {
+        CLEANUP(strbuf_done) struct strbuf policy = {0};
+        chat_write_policy(&policy, &site);
+        return static_file_begin(x, file, strbuf_span(&policy));
+    }
+    return SPAN_NONE;
+}
