@@ -8,14 +8,16 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import case, expect
+from cases import case, expect, wait_for
 from proxy import Proxy
 from server import DOMAIN, PASSWORD, Server
 from terminal import Terminal
+from wire import signed_in
 
 the_server = None
 terminals = []
 ALICE, BOB = f"alice@{DOMAIN}", f"bob@{DOMAIN}"
+OMEMO = "eu.siacs.conversations.axolotl"
 
 
 def server():
@@ -206,6 +208,21 @@ def room():
     bob.leave()
 
 
+def has_published_keys(wire, user):
+    """Whether the server has the user's device list, and the bundle of its device."""
+    def items(node):
+        return wire.ask(f"<pubsub xmlns='http://jabber.org/protocol/pubsub'>"
+                        f"<items node='{OMEMO}.{node}'/></pubsub>", to=f"{user}@{DOMAIN}")
+    device = items("devicelist").find(f".//{{{OMEMO}}}device")
+    return device is not None and items(
+        f"bundles:{device.get('id')}").find(f".//{{{OMEMO}}}bundle") is not None
+
+
+def trusts_the_other(one):
+    one.type("/omemo fingerprint")
+    return "(trusted)" in one.screen()
+
+
 @case
 def encrypted_chat():
     """OMEMO: each makes keys, finds the other's, and reads what only he can read."""
@@ -215,9 +232,14 @@ def encrypted_chat():
         one.type("/omemo trustmode blind")
         one.type("/omemo gen")
         one.wait("materials generated")
+    # profanity publishes and fetches keys in the background, and drops a message that is too early.
+    wire = signed_in(server(), "carol", has_presence=False)
+    wait_for("both users' keys", lambda: all(has_published_keys(wire, p.user) for p in people))
+    wire.leave()
     for one, other in ((dave, erin), (erin, dave)):
         one.type(f"/omemo start {other.user}@{DOMAIN}")
         one.wait("[OMEMO]")
+        wait_for("the other's key", lambda: trusts_the_other(one))
         one.type(f"for {other.user} alone")
         other.type(f"/msg {one.user}@{DOMAIN}")
         other.wait(f"for {other.user} alone")
