@@ -85,6 +85,7 @@ static int node_ask_calendar(struct calendar_admin_query *query, void *arg)
 static void node_login_checked(const struct auth_result *result, void *arg)
 {
     struct admin_hooks_login *login = arg;
+    login->credentials_index = result->credentials_index;
     login->checked(login, auth_service_http_status(result->verdict),
                    result->verdict == AUTH_ACCEPTED ? result->user : result->reason);
 }

@@ -295,6 +295,7 @@ static void worker_opened(void *arg)
         .web_port = (uint16_t)node->listeners.web.port,
         .services_port = (uint16_t)node->listeners.services.port,
         .sign_in = {.loop = w->config.loop,
+                    .replica = w->config.replica,
                     .credentials = w->credentials,
                     .tokens = w->tokens,
                     .penalty = credentials_throttle(w->config.credentials),

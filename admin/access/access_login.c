@@ -14,6 +14,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_user.h"
+#include "cluster/services/grant/grant.h"
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/sso/sso_site.h"
 #include "presenced/admin/v1/access.pb-c.h"
@@ -62,6 +63,11 @@ static void login_checked(struct admin_hooks_login *check, unsigned status, cons
     }
     if (status == 401)
         rpc_call_fail(call, RPC_STATUS_UNAUTHENTICATED, NULL, "%s", text);
+    else if (status == 200 && check->credentials_index &&
+             grant_stamp_now(view, span_text(text)).credentials_index !=
+                 check->credentials_index)
+        rpc_call_fail(call, RPC_STATUS_UNAUTHENTICATED, NULL,
+                      "the password has changed during the login");
     else if (status != 200)
         rpc_call_fail(call,
                       status == 429 ? RPC_STATUS_RESOURCE_EXHAUSTED : RPC_STATUS_UNAVAILABLE,

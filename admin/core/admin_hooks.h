@@ -152,6 +152,7 @@ struct admin_hooks_login {
     const char *user, *password; /* borrowed for the hook */
     bool is_sso; /* user and password hold the PKCE verifier and the code of an SSO login */
     struct sockaddr_storage peer;
+    uint64_t credentials_index; /* set for checked(): of the credentials that were accepted */
     /* Called once, on the admin loop. With status 200, text is the user's address; with 401,
      * 429 or 503, the error message. */
     void (*checked)(struct admin_hooks_login *login, unsigned status, const char *text);

@@ -201,6 +201,22 @@ int read_user(const struct statedb_view *view, struct span user, Store__UserRow 
     return 1;
 }
 
+bool read_is_login_outdated(const struct statedb_view *view, struct span user,
+                            uint64_t login_index)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__UserRow *row = NULL;
+
+    keyspace_text(&key, KEYSPACE_GROUP, user);
+    if (!login_index ||
+        read_row(view, KEYSPACE_USERS, &key, &store__user_row__descriptor, &row) != 1)
+        return false;
+    const bool is_outdated =
+        row->credentials_index > login_index || row->revoked_index > login_index;
+    store__user_row__free_unpacked(row, NULL);
+    return is_outdated;
+}
+
 static int read_user_found(struct span key, ProtobufCMessage *message, void *arg)
 {
     struct read_caller *c = arg;

@@ -28,6 +28,10 @@ int read_settings(const struct statedb_view *view, read_setting_fn each, void *a
 
 /* inbox_count, roster_count and last_seen_us are filled in. */
 int read_user(const struct statedb_view *view, struct span user, Store__UserRow **ret_row);
+/* Whether the user's credentials changed, or were revoked, after they were checked.
+ * login_index: the applied index before that check; 0: there was no check. */
+bool read_is_login_outdated(const struct statedb_view *view, struct span user,
+                            uint64_t login_index);
 
 /* Users after a name (SPAN_NONE: from the first), in byte order, at most max. */
 typedef bool (*read_user_fn)(struct span user, const Store__UserRow *row, void *arg);

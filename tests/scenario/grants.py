@@ -30,7 +30,7 @@ from server import DOMAIN, PASSWORD, Cluster, Server, free_address
 from sip_site import records
 from slapd import Slapd, person, person_dn
 from upgrade_site import admin_call, fast_token, fast_works
-from wire import Ended, can_sign_in, signed_in
+from wire import Ended, Wire, can_sign_in, signed_in, stream_error
 
 LIMIT_S = 30
 
@@ -508,6 +508,30 @@ def a_user_who_is_added_later_only_has_to_refresh() -> None:
     expect(tokens.attempt(site.n1, tokens.oauthbearer(issued["access_token"])) == "not-authorized")
     token = refresh(site.t1, tokens.CLIENT_ID, issued["refresh_token"])["access_token"]
     expect(tokens.attempt(site.n1, tokens.oauthbearer(token)) == "success")
+
+
+@case
+def a_login_from_before_a_change_gets_no_session() -> None:
+    n1, n2 = opened().n1, site.n2
+    add_user(n1, "late")
+    bind = "<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>"
+    for change in (
+        ("user", "passwd", "late", "--password-stdin"),
+        ("session", "end", "late", "--revoke", "--yes"),
+    ):
+        site.catch_up()
+        binding, resuming = Wire(n2), Wire(n2)
+        for wire in (binding, resuming):
+            wire.login("late")
+        n1.ctl(*change, stdin=PASSWORD.format("late"))
+        site.catch_up()
+        rightful = signed_in(n2, "late")
+        resume = f"<resume xmlns='urn:xmpp:sm:3' previd='{rightful.enable().get('id')}' h='0'/>"
+        for wire, request in ((binding, bind), (resuming, resume)):
+            wire.send(request)
+            expect(stream_error(wire) == "not-authorized", change, request)
+        expect(rightful.ask("<ping xmlns='urn:xmpp:ping'/>").get("type") == "result")
+        rightful.leave()
 
 
 @case

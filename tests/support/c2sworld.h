@@ -143,6 +143,7 @@ static inline int c2s_setup(void **state)
                                    .left = c2s_test_ended,
                                    .web_port = 5443,
                                    .sign_in = {.loop = world.loops[0],
+                                               .replica = world.replica,
                                                .credentials = worker_credentials,
                                                .tokens = tokens,
                                                .penalty = penalty,

@@ -21,6 +21,7 @@
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
 #include "node/im/sync/session_mirror.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum { MADE_RESOURCE_SIZE = 8 };
@@ -86,6 +87,14 @@ static int binding_refusal(const Store__Result *result)
     return ERR_CLOSED;
 }
 
+/* A new password or a revocation ends only the sessions that exist. A login that was checked
+ * earlier may be claimed later, so this is asked again once the claim is applied. */
+static bool binding_is_outdated(const struct session_request *r)
+{
+    return read_is_login_outdated(im_view(r->worker->im), span_text(r->user_name),
+                                  r->login_index);
+}
+
 static void binding_add(struct session *s)
 {
     struct im_worker *w = s->worker;
@@ -123,12 +132,12 @@ static void binding_bound(struct session_request *r)
         feed_follow(w, row->claim_index);
     store__session_row__free_unpacked(row, NULL);
     binding_add(s);
-    if (w->is_closing) {
-        /* The worker has already ended its other sessions, and this one was never announced. */
+    if (w->is_closing || binding_is_outdated(r)) {
+        /* The other sessions have already ended, and this one was never announced. */
         s->frontend = NULL;
         im_worker_count(w, IM_GAUGE_DETACHED, 1);
-        session_teardown_end(s, SESSION_END_SHUTDOWN);
-        claim_answer_bind(r, ERR_CLOSED, NULL);
+        session_teardown_end(s, w->is_closing ? SESSION_END_SHUTDOWN : SESSION_END_REVOKED);
+        claim_answer_bind(r, w->is_closing ? ERR_CLOSED : ERR_INVALID, NULL);
         return;
     }
     log_debug("im: session bound", LOG_SPAN("address", session_info_address(s)));
@@ -177,6 +186,8 @@ static void binding_confirmed(struct session_request *r)
         s->live.epoch = row->epoch;
     else
         binding_settle(s, row);
+    if (row && binding_is_outdated(r))
+        session_teardown_end(s, SESSION_END_REVOKED);
     if (row)
         store__session_row__free_unpacked(row, NULL);
     claim_free(r);
@@ -220,6 +231,7 @@ void binding_bind(struct im_worker *w, const struct session_options *options,
     r->bound = bound;
     entropy_fill(r->id, sizeof(r->id));
     r->is_resumable = options->is_resumable;
+    r->login_index = options->login_index;
     if (options->resource.size && !span_is(options->resource, PRESENTITY_RESOURCE)) {
         r->resource = mem_text(options->resource.ptr, options->resource.size);
     } else {
@@ -232,11 +244,14 @@ void binding_bind(struct im_worker *w, const struct session_options *options,
     }
     struct user *u = NULL;
     r->rc = w->is_open && !w->is_closing ? user_open(w, options->user, &u) : ERR_CLOSED;
+    if (r->rc == 0) {
+        claim_attach_user(r, u);
+        r->rc = binding_is_outdated(r) ? ERR_INVALID : 0;
+    }
     if (r->rc < 0) {
         claim_answer_later(r);
         return;
     }
-    claim_attach_user(r, u);
     /* Flush the sessions' progress before the claim, because the store rejects the commands of
      * a replaced session. */
     for (struct session *s = u->sessions; s; s = s->next)

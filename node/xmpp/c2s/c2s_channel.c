@@ -179,6 +179,7 @@ static int c2s_open_channel(struct c2s *c)
     c2s_redirect_failover_target(c, user, &failover_target);
     const struct xmpp_session_client client = {
         .user = user,
+        .login_index = c->login_index,
         .lang = xmpp_stream_lang(c->xmpp),
         .address = span_text(address),
         .tls = c->listener_kind == C2S_LISTENER_BOSH

@@ -18,6 +18,8 @@
 #include "proto/auth/sasl_exchange.h"
 #include "proto/auth/user_agent.h"
 #include "proto/xmpp/stream/xmpp_stream.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
 
 /* The steps of one authentication attempt. After each, c2s_sasl_follow() starts the next.
  *
@@ -52,6 +54,7 @@ struct c2s_sasl {
     uint64_t count;
     bool is_invalidated;
     uint64_t credentials; /* version of the credentials at the time of the check */
+    uint64_t login_index;
     struct fast_token_grant grant;
     bool has_grant;
 
@@ -173,6 +176,11 @@ void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out)
     strbuf_add(out, s->exchange.user_domain);
 }
 
+uint64_t c2s_sasl_login_index(const struct c2s_sasl *s)
+{
+    return s->login_index;
+}
+
 static void c2s_sasl_token_checked(enum sasl_exchange_action next, bool is_old, void *arg)
 {
     struct c2s_sasl *s = arg;
@@ -189,6 +197,7 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
 
     c2s_sasl_account(s, &account);
     c2s_sasl_cancel_requests(s); /* left over from an abandoned attempt */
+    s->login_index = replica_applied(s->service->replica);
     if (s->wanted || need == SASL_EXCHANGE_NEED_TOKEN)
         s->credentials = fast_token_credentials(s->service->tokens, strbuf_span(&account));
     /* A FAST token would outlive the OAuth token's revocation. */
@@ -294,9 +303,14 @@ static bool c2s_sasl_grant(struct c2s_sasl *s)
 static void c2s_sasl_granted(const struct fast_token_grant *grant, void *arg)
 {
     struct c2s_sasl *s = arg;
+    CLEANUP(strbuf_done) struct strbuf account = {0};
+
+    c2s_sasl_account(s, &account);
     s->call = NULL;
-    s->has_grant = grant != NULL;
-    if (grant)
+    /* A token that was stored after a revocation stays secret. */
+    s->has_grant = grant && !read_is_login_outdated(replica_view(s->service->replica),
+                                                    strbuf_span(&account), s->login_index);
+    if (s->has_grant)
         s->grant = *grant;
     c2s_sasl_succeed(s);
 }

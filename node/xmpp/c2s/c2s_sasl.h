@@ -22,12 +22,14 @@ struct loop;
 struct c2s_sasl;
 struct fast_token;
 struct fast_token_grant;
+struct replica;
 struct xmpp_metrics;
 struct xmpp_stream_offer;
 
 /* Shared by a worker's connections; everything is borrowed. */
 struct c2s_sasl_service {
     struct loop *loop;
+    struct replica *replica;
     struct credentials_context *credentials;
     struct fast_token *tokens; /* NULL disables FAST tokens */
     struct auth_penalty *penalty;
@@ -79,3 +81,6 @@ void c2s_sasl_account(const struct c2s_sasl *s, struct strbuf *out);
 
 /* The client aborted the exchange. No event follows. */
 void c2s_sasl_abort(struct c2s_sasl *s);
+
+/* The applied index before the credentials were last read, for read_is_login_outdated(). */
+uint64_t c2s_sasl_login_index(const struct c2s_sasl *s);

@@ -67,8 +67,9 @@ struct xmpp_session {
     struct im *im;
     struct im_worker *worker;
     struct stream_channel *channel;
-    char *user; /* bare JID */
-    char *lang; /* of the stream; "" if not given */
+    char *user;           /* bare JID */
+    char *lang;           /* of the stream; "" if not given */
+    uint64_t login_index; /* for read_is_login_outdated() */
     char *address, *tls;
     char *failover_target; /* failover target as host:port; kept until sent to the client */
     const struct xmpp_metrics *metrics;

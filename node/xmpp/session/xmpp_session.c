@@ -30,6 +30,9 @@
 #include "proto/xmpp/core/stanza_error.h"
 #include "proto/xmpp/im/csi.h"
 #include "proto/xmpp/stream/sm_stanza.h"
+#include "replication/read/read.h"
+
+#define XMPP_SESSION_OUTDATED "the credentials have changed since the login"
 
 enum { XMPP_SESSION_SM_ID_SIZE = 2 * SESSION_ID_SIZE }; /* hexadecimal digits */
 
@@ -283,6 +286,10 @@ static void xmpp_session_bound(void *arg, int rc, struct session *s)
         stream_channel_answer(f->channel, &answer);
         return;
     }
+    if (rc == ERR_INVALID) {
+        xmpp_session_fail(f, STREAM_ERROR_NOT_AUTHORIZED, XMPP_SESSION_OUTDATED);
+        return;
+    }
     xmpp_session_refuse_bind(f, rc == ERR_NOT_FOUND || rc == ERR_DENIED
                                     ? STANZA_ERROR_NOT_ALLOWED
                                     : STANZA_ERROR_RESOURCE_CONSTRAINT);
@@ -303,6 +310,7 @@ static void xmpp_session_bind(void *arg, struct span resource, unsigned options)
         session_bind(f->worker,
                      &(struct session_options){.user = span_text(f->user),
                                                .resource = prepared,
+                                               .login_index = f->login_index,
                                                .is_resumable =
                                                    options & STREAM_CHANNEL_OPTION_RESUMABLE},
                      &xmpp_session_table, f, xmpp_session_bound, &f->request);
@@ -376,6 +384,8 @@ static void xmpp_session_resume(void *arg, struct span previd, uint32_t h)
         xmpp_session_refuse_resume(f, STANZA_ERROR_UNEXPECTED_REQUEST, false, 0);
     } else if (!xmpp_session_read_id(previd, id)) {
         xmpp_session_refuse_resume(f, STANZA_ERROR_ITEM_NOT_FOUND, false, 0);
+    } else if (read_is_login_outdated(im_view(f->im), span_text(f->user), f->login_index)) {
+        xmpp_session_fail(f, STREAM_ERROR_NOT_AUTHORIZED, XMPP_SESSION_OUTDATED);
     } else {
         f->resume_h = h;
         session_resume(f->worker, span_text(f->user), span_of(id, sizeof(id)), h,
@@ -495,6 +505,7 @@ int xmpp_session_start(struct im *im, struct stream_channel *channel,
     *f = (struct xmpp_session){
         .im = im,
         .channel = channel,
+        .login_index = client->login_index,
         .metrics = client->metrics,
         .pool = client->pool,
         .admin = client->admin,

@@ -160,10 +160,18 @@ void apply_token_forget(struct apply *a, struct span user)
 
 static void tokenrow_revoke(struct apply *a, const Store__TokensRevoke *c)
 {
-    if (apply_is_bare(span_text(c->user)))
-        apply_token_forget(a, span_text(c->user));
-    else
+    const struct span user = span_text(c->user);
+
+    if (!apply_is_bare(user)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    apply_token_forget(a, user);
+    Store__UserRow *row = apply_has_level(a, 2) ? apply_user(a, user) : NULL;
+    if (row) {
+        row->revoked_index = a->index;
+        apply_user_put(a, user, row);
+    }
 }
 
 void apply_token_command(struct apply *a, const Store__Command *c)
