@@ -52,6 +52,7 @@ struct live_session {
 struct live_session_watch {
     uint64_t expires_us;  /* wall clock */
     uint64_t probed_ms;   /* loop time of the last probe */
+    uint64_t answered_ms; /* and of the last answer */
     struct hashmap shown; /* the resources that the client has, by full JID; allocated values */
     bool is_started;      /* on this node */
     bool is_probing;      /* the last probe has no answer yet */

@@ -11,6 +11,9 @@
 #include "node/im/core/user.h"
 #include "node/im/stream/session_output.h"
 
+/* Without an answer for this long, a user is shown as unavailable. */
+enum { TEMPORARY_STALE_MS = 2 * TEMPORARY_PRESENCE_REFRESH_MS };
+
 /* It refers to its session by id, and frees itself when that has no subscriptions. */
 struct temporary_timer {
     struct wheel_timer timer;
@@ -102,6 +105,7 @@ static void temporary_receive(struct im_worker *w, struct presence *p)
     if (watch->owes_state && hashmap_count(&watch->shown) == 0)
         temporary_show_unavailable(s, im_bare(p->from));
     watch->owes_state = watch->is_probing = false;
+    watch->answered_ms = im_worker_now_ms(w);
 }
 
 /* ---- Probes ----------------------------------------------------------------------------- */
@@ -135,7 +139,9 @@ static uint64_t temporary_tend(struct session *s, struct temporary_timer *t)
     s->live.watched = (struct hashmap){0};
     for (size_t at = 0; hashmap_next(&all, &at, &presentity, &value);) {
         struct live_session_watch *watch = value;
-        if (watch->expires_us <= now_us || !s->worker->settings.has_temporary) {
+        if (watch->expires_us <= now_us ||
+            (!s->worker->is_closing &&
+             !temporary_presence_is_possible(s->worker, presentity))) {
             temporary_end_list(s, watch, false);
             temporary_probe(s, presentity, PRESENCE_TEMPORARY_END);
             live_session_free_watch(watch);
@@ -145,6 +151,8 @@ static uint64_t temporary_tend(struct session *s, struct temporary_timer *t)
         (void)hashmap_set(&s->live.watched, presentity, watch);
         if (is_refresh ||
             (watch->is_probing && now_ms - watch->probed_ms >= TEMPORARY_PRESENCE_RETRY_MS)) {
+            if (watch->is_probing && now_ms - watch->answered_ms >= TEMPORARY_STALE_MS)
+                temporary_end_list(s, watch, false);
             watch->is_probing = true;
             watch->probed_ms = now_ms;
             temporary_probe(s, presentity, PRESENCE_TEMPORARY);
@@ -322,7 +330,8 @@ void temporary_presence_open(struct im_worker *w)
 {
     w->temporary = (struct temporary_presence){.receive = temporary_receive,
                                                .refresh = temporary_refresh,
-                                               .peer_changed = temporary_peer_changed};
+                                               .peer_changed = temporary_peer_changed,
+                                               .unsubscribe = temporary_presence_unsubscribe};
 }
 
 void temporary_presence_close(struct im_worker *w)

@@ -37,6 +37,8 @@ struct temporary_presence {
     void (*refresh)(struct im_worker *w, struct span user);
     /* A peer cluster is unreachable, so its users become unavailable; or it has a new link. */
     void (*peer_changed)(struct im_worker *w, uint64_t peer, bool is_lost);
+    /* temporary_presence_unsubscribe(). */
+    void (*unsubscribe)(struct session *s, struct span presentity);
 };
 
 void temporary_presence_open(struct im_worker *w);

@@ -154,6 +154,9 @@ static void session_teardown_pass_progress(struct session *s, struct session *su
 static void session_teardown_leave(struct session *s, enum session_end why)
 {
     struct im_worker *w = s->worker;
+    if (hashmap_count(&s->live.watched) && !s->is_fenced && why != SESSION_END_RESUMED &&
+        why != SESSION_END_ELSEWHERE)
+        w->temporary.unsubscribe(s, SPAN_NONE);
     s->is_ending = true;
     s->end = why;
     s->leaving_next = w->leaving;

@@ -192,9 +192,7 @@ void xmpp_caps_answered(struct xmpp_session *f, struct arena *arena, const struc
     if (!caps_answer(iq, &caps, &query) || !xmpp_caps_learn(f->worker, arena, iq, &interests))
         return;
     xmpp_caps_name(&caps, &name);
-    const bool is_only_directed = caps_is_awaited(f, strbuf_span(&name)) &&
-                                  !(f->caps && span_is(strbuf_span(&name), f->caps));
-    if (!is_only_directed)
+    if (f->caps && span_is(strbuf_span(&name), f->caps))
         caps_set_interests(f, &interests);
     caps_settle_directed(f, strbuf_span(&name), strbuf_span(&interests));
 }
