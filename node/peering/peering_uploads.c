@@ -136,6 +136,7 @@ static void uploads_end(struct uploads_job *job, int rc)
 
     piece.label = &label;
     piece.data = (ProtobufCBinaryData){job->piece.size, (uint8_t *)job->piece.data};
+    struct peering_context *context = job->uploads->calls.context;
     job->uploads->job_count--;
     if (rc < 0)
         rpc_call_fail(job->call, rpc_status_of_err(rc), NULL, "the file is not available: %s",
@@ -144,6 +145,7 @@ static void uploads_end(struct uploads_job *job, int rc)
         rpc_call_finish(job->call, job->is_copy ? &copied.base : &piece.base);
     strbuf_done(&job->piece);
     free(job);
+    peering_context_release(context);
 }
 
 static void uploads_open(uv_work_t *work)
@@ -249,9 +251,26 @@ static void uploads_check_slot(const struct peering_uploads *uploads, struct rpc
                       "the slot is not this cluster's, or has expired");
 }
 
+static bool uploads_shares_domain(const struct peering_uploads *uploads, uint64_t peer)
+{
+    struct upload_peers_ask found = {.count = 0};
+
+    (void)upload_peers_find(uploads->place, &found);
+    for (size_t i = 0; i < found.count; i++)
+        if (found.peers[i] == peer)
+            return true;
+    return false;
+}
+
 void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *call,
                             const ProtobufCMessage *request)
 {
+    if (request->descriptor == &link__file_label__descriptor &&
+        !uploads_shares_domain(uploads, call->caller.node_id)) {
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,
+                      "only a peer that shares the domain may store files here");
+        return;
+    }
     if (request->descriptor == &peering__upload_slot__descriptor) {
         uploads_check_slot(uploads, call, (const Peering__UploadSlot *)request);
         return;
@@ -275,6 +294,7 @@ void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *ca
         job.offset = read ? read->offset : 0;
         *started = job;
         uploads->job_count++;
+        peering_context_hold(uploads->calls.context);
         uploads_fetched(0, started);
     }
 }

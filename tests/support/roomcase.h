@@ -126,7 +126,7 @@ static inline Store__Result roomcase_say(struct store *s, const struct roomcase 
     Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
     struct strbuf to = {0};
 
-    strbuf_printf(&to, "%s%s", strchr(c->what, '@') ? "" : ROOMCASE_TEA, c->what);
+    strbuf_printf(&to, "%s%s", strpbrk(c->what, "@.") ? "" : ROOMCASE_TEA, c->what);
     put.origin = roomcase_origin(s, c->session);
     put.from = store_text(s, roomcase_address(c->session));
     put.to = store_text(s, to.data);

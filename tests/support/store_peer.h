@@ -54,3 +54,14 @@ static inline void store_peer_remove(struct store *s, uint64_t peer)
     while (store_peer_apply(s, STORE_PEER_STEP(REMOVE, peer)).has_more)
         continue;
 }
+
+static inline Store__Result store_peer_federate(struct store *s)
+{
+    Store__PeerChange c = STORE_PEER_STEP(FEDERATION_SET, 0);
+    Store__FederationRow row = STORE__FEDERATION_ROW__INIT;
+
+    row.secret = store_bytes("secret");
+    c.federation = &row;
+    c.queue_max = 100;
+    return store_peer_apply(s, c);
+}

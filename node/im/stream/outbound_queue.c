@@ -116,17 +116,36 @@ static void outbound_queue_merge(struct outbound_queue *o, struct span subject,
     outbound_queue_item_free(former);
 }
 
-/* Whether a stored packet comes from a room, which may be a federated one. */
-static bool outbound_queue_is_of_room(const struct packet *p)
+/* Whether a stored packet may come from a federated room. No inbox quota limits those. */
+static bool outbound_queue_is_addressed(const struct outbound_queue_item *item)
 {
-    return !span_is_none(p->room) || p->kind == PACKET_GROUPCHAT || packet_is_presence(p);
+    const struct packet *p = item->packet;
+    return span_is_none(p->room) && !item->bounce &&
+           (p->kind == PACKET_GROUPCHAT || p->kind == PACKET_FAULT || packet_is_presence(p));
+}
+
+static void outbound_queue_count_said(struct outbound_queue *o,
+                                      struct outbound_queue_item *item)
+{
+    const bool is_addressed = outbound_queue_is_addressed(item);
+    item->is_said = is_addressed || !span_is_none(item->packet->room);
+    item->weight = is_addressed ? item->packet->body.size : 0;
+    o->said_count += item->is_said;
+    o->said_size += item->weight;
+}
+
+static void outbound_queue_uncount_said(struct outbound_queue *o,
+                                        const struct outbound_queue_item *item)
+{
+    o->said_count -= item->is_said;
+    o->said_size -= item->is_said ? item->weight : 0;
 }
 
 void outbound_queue_add(struct outbound_queue *o, struct outbound_queue_item *item)
 {
     assert(item->seq == 0);
-    item->is_said = item->message && item->packet && outbound_queue_is_of_room(item->packet);
-    o->said_count += item->is_said;
+    if (item->message && item->packet)
+        outbound_queue_count_said(o, item);
     if (!item->message) {
         item->weight = item->wire_size + item->change_size +
                        (item->packet ? item->packet->body.size : 0) +
@@ -161,7 +180,7 @@ static bool outbound_queue_may_number(const struct outbound_queue *o)
 static void outbound_queue_number(struct outbound_queue *o)
 {
     struct outbound_queue_item *item = outbound_queue_pop(&o->backlog);
-    o->said_count -= item->is_said;
+    outbound_queue_uncount_said(o, item);
     const struct span subject = outbound_queue_subject(item);
     if (!span_is_none(subject) && hashmap_find(&o->news, subject) == item)
         hashmap_remove(&o->news, subject);
@@ -232,7 +251,7 @@ void outbound_queue_discard(struct outbound_queue *o)
 {
     assert(o->backlog.head && o->backlog.head->message);
     struct outbound_queue_item *item = outbound_queue_pop(&o->backlog);
-    o->said_count -= item->is_said;
+    outbound_queue_uncount_said(o, item);
     o->packet_count -= item->packet != NULL;
     o->bounce_count -= item->bounce != NULL;
     outbound_queue_item_free(item);
@@ -421,6 +440,7 @@ bool outbound_queue_is_over(const struct outbound_queue *o,
     const size_t count_max = limits->count_max, size_max = limits->size_max;
     return o->bounce_count > OUTBOUND_QUEUE_BOUNCES_MAX ||
            o->said_count > OUTBOUND_QUEUE_SAID_FACTOR * count_max ||
+           o->said_size > OUTBOUND_QUEUE_ROOMS_BYTES_FACTOR * size_max ||
            o->other_count - o->room_count > count_max ||
            o->other_size - o->room_size > size_max ||
            o->room_count > OUTBOUND_QUEUE_ROOMS_FACTOR * count_max ||

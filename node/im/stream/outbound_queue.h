@@ -94,6 +94,7 @@ struct outbound_queue {
     size_t room_count; /* the room events among them */
     size_t room_size;
     size_t said_count; /* room messages in the backlog */
+    size_t said_size;  /* bytes of those that are stored for this session alone */
     uint64_t added_count;
     uint64_t released_to; /* items up to this number go even to an inactive client */
     bool has_acks, has_marks;

@@ -113,6 +113,8 @@ static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct
         return "banned";
     if (!config->is_members_only || affiliation != ROOM_PRIVILEGE_NONE)
         return NULL;
+    if (apply_roomrow_is_domain(a, invitee))
+        return "not-allowed";
     if (g->room.row->member_count >= APPLY_ROOM_MEMBERS_MAX)
         return "too-many-members";
     member.affiliation = ROOM_PRIVILEGE_MEMBER;

@@ -32,12 +32,6 @@ static Store__RoomEvent room_event(const struct room_change *ch, Store__RoomEven
     return event;
 }
 
-/* Whether an affiliation of the address holds for all users of a domain. */
-static bool room_is_domain(struct apply *a, struct span address)
-{
-    return span_index(address, '@') == address.size && apply_has_level(a, 2);
-}
-
 /* ---- Checks ----------------------------------------------------------------------------- */
 
 static bool room_is_good_step(const Store__RoomStep *s, size_t count)
@@ -100,7 +94,8 @@ static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
     const Store__RoomMemberRow *row = apply_roomrow_member(a, ch->room.name, address);
     const Store__RoomAffiliation former = row ? row->affiliation : ROOM_PRIVILEGE_NONE;
 
-    if (room_is_domain(a, address) && (!read_room_is_for_domains(s->affiliation) || s->nick[0]))
+    if (apply_roomrow_is_domain(a, address) &&
+        (!read_room_is_for_domains(s->affiliation) || s->nick[0]))
         return "is-domain";
     if (!room_privilege_may_affiliate(ch->by, former, s->affiliation))
         return "not-allowed";
@@ -132,7 +127,7 @@ static const char *room_check_register(struct apply *a, struct room_change *ch,
 {
     const struct apply_roomrow_list of = apply_roomrow_by_nick(a, ch->room.name, s->nick);
 
-    if (span_is_none(ch->user))
+    if (span_is_none(ch->user) || apply_roomrow_is_domain(a, ch->user))
         return "not-allowed";
     if (ch->by.affiliation == ROOM_PRIVILEGE_OUTCAST)
         return "banned";
@@ -206,7 +201,7 @@ static const char *room_check(struct apply *a, struct room_change *ch)
 static struct apply_roomrow_list room_affiliated(struct apply *a, const struct room_change *ch,
                                                  struct span address)
 {
-    if (!room_is_domain(a, address))
+    if (!apply_roomrow_is_domain(a, address))
         return apply_roomrow_by_user(a, ch->room.name, address);
     struct apply_roomrow_list list = apply_roomrow_occupants(a, ch->room.name);
     const size_t count = list.count;
@@ -403,8 +398,10 @@ static void room_destroy(struct apply *a, struct room_change *ch)
                               ROOM_PRIVILEGE_OUTSIDE, &event);
     tombstone.until_us = a->stamp_us + APPLY_ROOM_TOMBSTONE_DAYS * UINT64_C(86400000000);
     tombstone.alternate = ch->command->alternate;
-    tombstone.reason = ch->command->reason;
-    if (ch->room.row->config->is_persistent && apply_has_level(a, 2))
+    if (strlen(ch->command->reason) <= APPLY_ROOM_TOMBSTONE_REASON_MAX)
+        tombstone.reason = ch->command->reason;
+    if (ch->room.row->config->is_persistent && apply_has_level(a, 2) &&
+        apply_roomrow_tombstone_count(a) < APPLY_ROOM_TOMBSTONES_MAX)
         ch->room.row->tombstone = &tombstone;
     apply_roomrow_delete(a, &ch->room);
     ch->room.row->tombstone = NULL;

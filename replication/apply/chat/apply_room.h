@@ -37,6 +37,8 @@ enum {
     APPLY_ROOM_STEPS_MAX = 500,     /* steps per command */
     APPLY_ROOM_SECRET_SIZE = 32,
     APPLY_ROOM_TOMBSTONE_DAYS = 31, /* a destroyed persistent room reserves its name */
+    APPLY_ROOM_TOMBSTONES_MAX = 1000,
+    APPLY_ROOM_TOMBSTONE_REASON_MAX = 1024, /* bytes; a longer one is not kept */
 };
 
 void apply_room_change(struct apply *a, const Store__RoomChange *c);

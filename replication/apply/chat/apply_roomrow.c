@@ -144,6 +144,12 @@ static void roomrow_expiry_key(struct strbuf *key, uint32_t group, uint64_t unti
     strbuf_add_u64be(key, until_us);
 }
 
+size_t apply_roomrow_tombstone_count(struct apply *a)
+{
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_TOMBSTONE, SPAN_NONE);
+    return apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX).count;
+}
+
 /* Peers see it as a hidden room, so that their users' joins come here. */
 static void roomrow_put_tombstone(struct apply *a, struct span name,
                                   Store__RoomTombstone *tombstone)
@@ -224,6 +230,11 @@ Store__RoomMemberRow *apply_roomrow_member(struct apply *a, struct span room,
 {
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_MEMBER, room, address);
     return apply_get(a, KEYSPACE_ROOMS, &store__room_member_row__descriptor);
+}
+
+bool apply_roomrow_is_domain(struct apply *a, struct span address)
+{
+    return span_index(address, '@') == address.size && apply_has_level(a, 2);
 }
 
 Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span room,

@@ -24,6 +24,7 @@ struct apply_roomrow {
 bool apply_roomrow_find(struct apply *a, struct span name, struct apply_roomrow *ret_room);
 /* NULL unless a destroyed room reserves the name. It may have expired. */
 const Store__RoomTombstone *apply_roomrow_tombstone(struct apply *a, struct span name);
+size_t apply_roomrow_tombstone_count(struct apply *a);
 /* Creates an empty room, also in place of a tombstone. rooms_max: cluster-wide limit, 0 for
  * none; returns false when it is reached. */
 bool apply_roomrow_create(struct apply *a, struct span name, ProtobufCBinaryData secret,
@@ -43,6 +44,8 @@ void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room);
 
 Store__RoomMemberRow *apply_roomrow_member(struct apply *a, struct span room,
                                            struct span address);
+/* Whether an affiliation of this address would hold for a whole domain. */
+bool apply_roomrow_is_domain(struct apply *a, struct span address);
 /* As read_room_affiliation(). */
 Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span room,
                                                  struct span address);

@@ -480,6 +480,25 @@ static void item_add_subscriber(struct apply *a, Store__ItemOptions *o, char *us
     o->subscribers = list;
 }
 
+/* Other servers can invent users, so they must not take all subscriptions of a node. */
+static bool item_has_room_for(struct apply *a, const Store__ItemOptions *o, struct span user)
+{
+    size_t federated = 0, of_domain = 0;
+
+    if (o->n_subscribers >= APPLY_ITEM_SUBSCRIBERS_MAX)
+        return false;
+    if (!apply_has_level(a, 2) || apply_peer_of(a, user) != ROUTING_FEDERATION)
+        return true;
+    for (size_t i = 0; i < o->n_subscribers; i++) {
+        const struct span other = span_text(o->subscribers[i]);
+        federated += apply_peer_of(a, other) == ROUTING_FEDERATION;
+        of_domain += span_equal(routing_domain(other), routing_domain(user));
+    }
+    return federated < APPLY_ITEM_FEDERATED_MAX &&
+           of_domain < APPLY_ITEM_FEDERATED_PER_DOMAIN_MAX &&
+           user.size <= APPLY_ITEM_FEDERATED_SIZE_MAX;
+}
+
 void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c)
 {
     const struct span user = span_text(c->user), owner = span_text(c->owner);
@@ -498,7 +517,7 @@ void apply_item_subscribe(struct apply *a, const Store__ItemSubscribe *c)
         return;
     }
     item_unsubscribe(node->options, c->user);
-    if (!c->is_cancelled && node->options->n_subscribers >= APPLY_ITEM_SUBSCRIBERS_MAX) {
+    if (!c->is_cancelled && !item_has_room_for(a, node->options, user)) {
         apply_refuse(a, "over-quota");
         return;
     }

@@ -12,7 +12,10 @@ enum {
     APPLY_ITEM_NAME_MAX = 1023,        /* bytes of a node name or an item id */
     APPLY_ITEM_STEPS_MAX = 4096,       /* steps per command */
     APPLY_ITEM_SUBSCRIBERS_MAX = 1000, /* per node, besides presence subscribers */
-    APPLY_ITEM_NUMBER_SHIFT = 16,      /* item number: log index << 16 | step */
+    APPLY_ITEM_FEDERATED_MAX = 250,    /* of these, users of other servers */
+    APPLY_ITEM_FEDERATED_PER_DOMAIN_MAX = 50,
+    APPLY_ITEM_FEDERATED_SIZE_MAX = 512, /* bytes of such a user's address */
+    APPLY_ITEM_NUMBER_SHIFT = 16,        /* item number: log index << 16 | step */
 };
 
 /* ItemOptions.fields: the options that are set. */

@@ -483,6 +483,32 @@ static void words_of_rooms_do_not_pile_up(void **state)
     packet_unref(p);
 }
 
+static void stanzas_of_federated_rooms_have_a_size_limit(void **state)
+{
+    (void)state;
+    const struct outbound_queue_limits small = {.count_max = 100, .size_max = 4};
+    const enum packet_kind kinds[] = {PACKET_GROUPCHAT, PACKET_FAULT};
+    for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
+        const struct packet fields = {.kind = kinds[k], .body = SPAN("<b/>")};
+        struct packet *p = packet_new(&fields);
+        struct outbound_queue o = {.is_frozen = true};
+        struct outbound_queue_item *item = NULL;
+        for (uint64_t i = 1; i <= OUTBOUND_QUEUE_ROOMS_BYTES_FACTOR + 1; i++) {
+            assert_false(outbound_queue_is_over(&o, &small));
+            item = outbound_queue_item_new();
+            item->packet = packet_ref(p);
+            item->message = item->stored = i;
+            outbound_queue_add(&o, item);
+        }
+        assert_true(outbound_queue_is_over(&o, &small));
+        outbound_queue_thaw(&o);
+        assert_int_equal(next(&o, &item), OUTBOUND_QUEUE_WRITE);
+        assert_false(outbound_queue_is_over(&o, &small));
+        outbound_queue_done(&o);
+        packet_unref(p);
+    }
+}
+
 /* News take the place of old ones at once, however much waits for an inactive client. */
 static void news_among_many_cost_the_same(void **state)
 {
@@ -513,6 +539,7 @@ int main(void)
         cmocka_unit_test(a_candidate_can_be_discarded_or_loaded),
         cmocka_unit_test(each_message_arrives_once_and_in_order),
         cmocka_unit_test(rooms_have_limits_of_their_own),
+        cmocka_unit_test(stanzas_of_federated_rooms_have_a_size_limit),
         cmocka_unit_test(news_among_many_cost_the_same),
         cmocka_unit_test(words_of_rooms_do_not_pile_up),
     };

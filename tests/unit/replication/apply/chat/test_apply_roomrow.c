@@ -7,6 +7,7 @@
 #include "base/sys/prng.h"
 #include "replication/apply/apply_trim.h"
 #include "replication/read/read_archive.h"
+#include "tests/support/store_peer.h"
 
 enum { SAID = 3000 }; /* more than one step deletes */
 
@@ -242,6 +243,22 @@ static void a_tombstone_reserves_the_name_until_it_expires(void **state)
     store_close(&s);
 }
 
+static void tombstones_are_limited(void **state)
+{
+    (void)state;
+    struct store s;
+    roomcase_populate(&s);
+    (void)store_upgrade(&s);
+    for (int i = 0; i < APPLY_ROOM_TOMBSTONES_MAX; i++) {
+        s.stamp_us += STORE_SECOND_US;
+        roomcase_run(&s, destroyed, COUNT_OF(destroyed));
+    }
+    static const struct roomcase made = ROOMCASE_MADE;
+    roomcase_run(&s, destroyed, COUNT_OF(destroyed));
+    roomcase_run(&s, &made, 1);
+    store_close(&s);
+}
+
 static void there_is_no_tombstone_before_level_2(void **state)
 {
     (void)state;
@@ -268,11 +285,17 @@ static void a_user_without_an_affiliation_has_that_of_the_domain(void **state)
         {"carol stays out", 'c', ROOMCASE_SHOW, "Ca", "", "banned", "", "a=Al:oM b=Bo:mp"},
         {"no longer his own", 'a', ROOMCASE_AFFILIATE, STORE_BOB, "n", "", "banned:Bo:O- by Al",
          "a=Al:oM"},
+        {"no affiliation", 'a', ROOMCASE_AFFILIATE, "demo.example", "n", "",
+         "affiliated:demo.example:n", "a=Al:oM"},
+        {"members only", 'a', ROOMCASE_CONFIGURE, "m", "", "", "configured", "a=Al:oM"},
+        {"an invitation admits no domain", 'a', ROOMCASE_SAY, "far.example", "", "not-allowed",
+         "3", "a=Al:oM"},
     };
     (void)state;
     struct store s;
     roomcase_populate(&s);
     (void)store_upgrade(&s);
+    assert_int_equal(store_peer_federate(&s).outcome, STORE__RESULT__OUTCOME__DONE);
     roomcase_run(&s, rows, COUNT_OF(rows));
     store_close(&s);
 }
@@ -283,6 +306,7 @@ int main(void)
         cmocka_unit_test(words_go_in_steps),
         cmocka_unit_test(a_new_room_has_no_past),
         cmocka_unit_test(a_tombstone_reserves_the_name_until_it_expires),
+        cmocka_unit_test(tombstones_are_limited),
         cmocka_unit_test(there_is_no_tombstone_before_level_2),
         cmocka_unit_test(a_user_without_an_affiliation_has_that_of_the_domain),
         cmocka_unit_test(rows_always_fit_together),

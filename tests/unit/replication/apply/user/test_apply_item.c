@@ -4,7 +4,7 @@
 
 #include "replication/apply/user/apply_item.h"
 #include "replication/read/read_item.h"
-#include "tests/support/store.h"
+#include "tests/support/store_peer.h"
 
 enum {
     PUBLISH = STORE__ITEM_STEP__KIND__PUBLISH,
@@ -303,6 +303,28 @@ static void strangers_subscribe_to_open_nodes(void **state)
     store_close(&s);
 }
 
+static void other_servers_cannot_take_all_subscriptions(void **state)
+{
+    enum { EACH = APPLY_ITEM_FEDERATED_PER_DOMAIN_MAX };
+    (void)state;
+    struct store s;
+    char name[64];
+    store_populate(&s);
+    (void)store_upgrade(&s);
+    assert_int_equal(store_peer_federate(&s).outcome, STORE__RESULT__OUTCOME__DONE);
+    Store__ItemStep *step = step_of(&s, PUBLISH, "open", "1", "x");
+    step->options = options_of(&s, OPEN, OPEN);
+    assert_int_equal(change(&s, STORE_ALICE, &step, 1).outcome, DONE);
+    for (int domain = 0; domain < APPLY_ITEM_FEDERATED_MAX / EACH; domain++)
+        for (int i = 0; i <= EACH; i++) {
+            (void)snprintf(name, sizeof(name), "u%d@far%d.example", i, domain);
+            assert_int_equal(subscribe(&s, name, "open", false), i < EACH ? DONE : REFUSED);
+        }
+    assert_int_equal(subscribe(&s, "zoe@other.example", "open", false), REFUSED);
+    assert_int_equal(subscribe(&s, STORE_BOB, "open", false), DONE);
+    store_close(&s);
+}
+
 static void all_goes_with_its_user(void **state)
 {
     (void)state;
@@ -323,6 +345,7 @@ int main(void)
         cmocka_unit_test(only_who_is_there_publishes),
         cmocka_unit_test(nobody_publishes_for_another),
         cmocka_unit_test(strangers_subscribe_to_open_nodes),
+        cmocka_unit_test(other_servers_cannot_take_all_subscriptions),
         cmocka_unit_test(all_goes_with_its_user),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
