@@ -5,25 +5,20 @@
 import contextlib
 import functools
 import json
-import os
 import pathlib
-import shutil
-import socket
 import subprocess
 import sys
 from urllib.parse import parse_qs, urlencode, urlsplit
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-import requests
 import simplesaml
 import tokens
 from browser import Browser
-from cases import Skip, case, expect, wait_for
-from haproxy import Haproxy, make_bundle
+from cases import case, expect
 from javascript import library
 from provisioning import ctl_json
-from server import DOMAIN, PASSWORD, Server, free_address, make_certificate, openssl
+from server import DOMAIN, PASSWORD, Server, free_address, make_certificate
 
 started = contextlib.ExitStack()
 

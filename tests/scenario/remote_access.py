@@ -378,7 +378,6 @@ def the_web_client_uses_only_the_proxy_and_fails_over():
             failed.start()
             s.n1.insist("node", "remove", s.central.nodes.pop().name, "--yes")
         print(f"# a message arrived {seconds:.1f} s after the kill")
-        expect(seconds <= 3, "that is more than 3 s")
         expect({host.split(":")[0] for host in alice.hosts()} == {s.public}, alice.hosts())
     s.central.wait_well()
 

@@ -62,7 +62,8 @@ class SimpleSaml(contextlib.ExitStack):
             **dict.fromkeys(("certdir", "tempdir", "metadatadir", "loggingdir"), f"{folder}/"),
             "session.phpsession.savepath": str(folder), "logging.handler": "file",
             "enable.saml20-idp": True, "module.enable": {"exampleauth": True}, "showerrors": True,
-            "metadata.sources": [{"type": "flatfile"}, {"type": "xml", "file": f"{folder}/sp.xml"}]})
+            "metadata.sources": [{"type": "flatfile"},
+                                 {"type": "xml", "file": f"{folder}/sp.xml"}]})
         write_php(folder / "authsources.php", "config", {"users": {
             "0": "exampleauth:UserPass", **{f"{name}:{PASSWORD}": users[name] for name in users}}})
         self.configure()

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""tsc and eslint on the console and the web client, and whether their English and Korean texts match."""
+"""tsc and eslint on the console and the web client, and whether their Korean texts are complete."""
 
 import json
 import re

@@ -23,8 +23,8 @@
 #include "proto/xmpp/stream/xmpp_framing.h"
 
 enum {
-    WEB_BODY_SLACK = 1024,   /* bytes for the BOSH wrapper around an element */
-    WEB_BIG_BODIES_MAX = 64, /* concurrent large bodies on unauthenticated connections */
+    WEB_BODY_SLACK = 1024,     /* bytes for the BOSH wrapper around an element */
+    WEB_BIG_BODIES_MAX = 64,   /* concurrent large bodies on unauthenticated connections */
     WEB_PAGE_CHUNK = 64 << 10, /* bytes of a web client file that are queued at a time */
 };
 
@@ -32,12 +32,12 @@ struct c2s_web {
     struct http1 *http;            /* NULL after the WebSocket upgrade */
     struct http_exchange *waiting; /* waits for the response to `call` */
     struct bosh_call *call;
-    struct upload_put *put; /* upload in progress */
-    struct upload_get *get; /* download in progress */
+    struct upload_put *put;     /* upload in progress */
+    struct upload_get *get;     /* download in progress */
     struct http_exchange *page; /* gets a file of the web client */
     struct span page_rest;      /* what remains to be sent of it */
-    bool is_known;          /* it has served an authenticated client */
-    bool is_big_body;       /* counted in big_body_count */
+    bool is_known;              /* it has served an authenticated client */
+    bool is_big_body;           /* counted in big_body_count */
     struct websocket socket;
     enum websocket_code code; /* WebSocket close code */
 };
@@ -257,7 +257,8 @@ static void web_continue_page(struct c2s *c)
         httpmsg_end(STEAL(w->page), NULL, 0);
 }
 
-static void web_page(struct c2s *c, const struct sockaddr_storage *peer, struct http_exchange *x)
+static void web_page(struct c2s *c, const struct sockaddr_storage *peer,
+                     struct http_exchange *x)
 {
     c->web->page_rest = chat_page_answer(&c->service->config, peer, x);
     if (span_is_none(c->web->page_rest))

@@ -67,7 +67,8 @@ static int chat_read_site(const struct c2s_config *config, const struct sockaddr
                           struct httpmsg *request, struct chat_site *ret_site)
 {
     const struct statedb_view *view = im_view(config->im);
-    const struct span host = span_first(request->authority, span_index(request->authority, ':'));
+    const struct span host =
+        span_first(request->authority, span_index(request->authority, ':'));
     const unsigned port = config->services_port;
     struct arena *arena = &request->arena;
     struct topology topology;
@@ -99,7 +100,8 @@ static int chat_read_site(const struct c2s_config *config, const struct sockaddr
 
 /* ---- site.json --------------------------------------------------------------------------- */
 
-static void chat_write_hosts(struct strbuf *out, const char *key, const struct chat_hosts *hosts)
+static void chat_write_hosts(struct strbuf *out, const char *key,
+                             const struct chat_hosts *hosts)
 {
     strbuf_printf(out, "\"%s\":[", key);
     for (size_t i = 0; i < hosts->count; i++)
@@ -195,12 +197,14 @@ struct span chat_page_answer(const struct c2s_config *config,
     } else if (!chat_page_files[0].path) {
         httpmsg_answer(x, 404, "text/plain", SPAN("This build has no web client.\n"));
     } else if (!settings.has_web_chat) {
-        httpmsg_answer(x, 404, "text/plain", SPAN("The web client is off (webchat.enabled).\n"));
+        httpmsg_answer(x, 404, "text/plain",
+                       SPAN("The web client is off (webchat.enabled).\n"));
     } else if (!span_is(m->method, "GET") && !span_is(m->method, "HEAD")) {
         httpmsg_head(x, 405, &(struct httpmsg_field){SPAN("allow"), SPAN("GET, HEAD")}, 1);
         httpmsg_end(x, NULL, 0);
     } else if (chat_is_redirect(m->path)) {
-        httpmsg_head(x, 302, &(struct httpmsg_field){SPAN("location"), SPAN(CHAT_PAGE_PATH)}, 1);
+        httpmsg_head(x, 302, &(struct httpmsg_field){SPAN("location"), SPAN(CHAT_PAGE_PATH)},
+                     1);
         httpmsg_end(x, NULL, 0);
     } else if (span_is(m->path, CHAT_PAGE_PATH "site.json")) {
         chat_answer_site(config, &site, &settings, x);

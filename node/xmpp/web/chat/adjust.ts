@@ -9,7 +9,19 @@ function keepDoNotDisturb(core: Core): void {
     const show = core.state.profile.get("show");
     if (show && !element.hasAttribute("type") && !child(element, "show"))
       element.appendChild(element.ownerDocument.createElementNS(element.namespaceURI, "show")).textContent = show;
-    core.api.settings.set("show_desktop_notifications", show !== "dnd");
+    return stanza;
+  });
+}
+
+/** Converse notifies only in a hidden tab, and also during Do Not Disturb. */
+function notifyWithoutFocus(core: Core): void {
+  const update = () => {
+    const isWanted = core.state.profile?.get("show") !== "dnd";
+    core.api.settings.set("show_desktop_notifications", isWanted && (document.hasFocus() || "all"));
+  };
+  for (const event of ["blur", "focus"]) addEventListener(event, update);
+  core.api.listen.on("constructedPresence", (_: unknown, stanza: Stanza) => {
+    update();
     return stanza;
   });
 }
@@ -36,6 +48,7 @@ function keepMenusWorking(core: Core): void {
 export function adjust(core: Core): void {
   const { api } = core;
   keepDoNotDisturb(core);
+  notifyWithoutFocus(core);
   preferBusyResource(core);
   keepMenusWorking(core);
   // Converse's login page, which shows while it connects, has pictures from other sites.

@@ -78,12 +78,12 @@ export function basic(cluster: Cluster, password: string): string {
 
 async function readProfile(base: string, uri: string): Promise<string[]> {
   const url = new URL(uri);
-  const server = { ...serverOf(url), ...(isOutside ? {} : { host: new URL(base).hostname }) };
+  const server = { ...serverOf(url), host: new URL(base).hostname };
   const profile = parseXml(await (await request(serviceUrl(server) + url.pathname, {}, LOOKUP_MS)).text());
   return [...profile.querySelectorAll("IMandPresence Address")].map((address) => address.textContent).filter(Boolean);
 }
 
-/** Reads the user's entry and service profile. Without a profile, any node serves the user. */
+/** Reads the user's entry and service profile. Without a profile any node serves the user, and outside the proxy chooses. */
 export async function readUser(cluster: Cluster, authorization: string): Promise<Pick<Account, "profile" | "canChangePassword">> {
   const response = await requestAny(cluster.bases, cluster.userPath, { headers: { authorization } });
   const user = parseXml(await response.text());
@@ -92,7 +92,7 @@ export async function readUser(cluster: Cluster, authorization: string): Promise
   if (!response.ok) throw new Error(user.textContent);
   const uri = child(child(user, "serviceProfile"), "uri")?.textContent;
   return {
-    profile: uri ? await readProfile(response.url, uri).catch(() => []) : [],
+    profile: uri && !isOutside ? await readProfile(response.url, uri).catch(() => []) : [],
     canChangePassword: child(user, "accountType")?.getAttribute("useLdapAuth") === "false",
   };
 }

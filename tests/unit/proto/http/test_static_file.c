@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "proto/http/static_file.h"
-
 #include "tests/support/unit.h"
+
+#include "proto/http/static_file.h"
 
 static const struct static_file files[] = {
     {"/", "text/html", "W/\"1\"", {"page", 4}, {"gz", 2}},
