@@ -39,6 +39,7 @@ struct token_call {
 
     fast_token_checked_fn checked; /* for a check */
     struct sasl_exchange *exchange;
+    uint64_t *login_index;
     uint64_t question;
     char *user;
     uint8_t agent[USER_AGENT_KEY_SIZE];
@@ -303,6 +304,8 @@ static enum sasl_exchange_verdict token_look_at_user(struct token_call *call)
 static void token_look(struct token_call *call)
 {
     Store__TokenRow *row = NULL;
+    if (call->login_index)
+        *call->login_index = replica_applied(call->tokens->replica);
     const enum sasl_exchange_verdict account = token_look_at_user(call);
     const int rc = read_token(replica_view(call->tokens->replica), span_text(call->user),
                               span_of(call->agent, sizeof(call->agent)), &row);
@@ -330,6 +333,7 @@ struct token_call *fast_token_check(struct fast_token *tokens, struct sasl_excha
     call->question = x->question;
     call->checked = checked;
     call->count = use->count;
+    call->login_index = use->login_index;
     call->is_invalidated = use->is_invalidated;
     if (use->agent.size && fast_token_is_open(tokens))
         token_look(call);

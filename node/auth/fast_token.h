@@ -53,6 +53,9 @@ struct fast_token_use {
     struct span agent;   /* user-agent id */
     uint64_t count;      /* 0: none */
     bool is_invalidated; /* invalidate the token after this use */
+    /* NULL, or gets the applied index at which the token was read; the node may first have to
+     * catch up. Borrowed until the answer or the cancellation. */
+    uint64_t *login_index;
 };
 
 /* next: the exchange's action. is_old: the token is due for renewal. */

@@ -214,6 +214,7 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
         const struct fast_token_use use = {.user = strbuf_span(&account),
                                            .agent = strbuf_span(&s->agent),
                                            .count = s->count,
+                                           .login_index = &s->login_index,
                                            .is_invalidated = s->is_invalidated};
         s->call =
             fast_token_check(s->service->tokens, &s->exchange, &use, c2s_sasl_token_checked, s);
