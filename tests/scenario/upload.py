@@ -111,6 +111,9 @@ def what_a_browser_is_told():
     expect(answer.getheader("content-disposition") == "attachment" and
            answer.getheader("x-content-type-options") == "nosniff" and
            "sandbox" in answer.getheader("content-security-policy"), answer.getheaders())
+    for kind in ("text/JavaScript", "text/css; charset=utf-8"):
+        served = request(node, "GET", upload(node, wire, b"a{}", "a.txt", kind)[1])
+        expect(served.getheader("content-type") == "application/octet-stream", kind)
     answer = request(node, "HEAD", picture)
     expect(answer.getheader("content-disposition") == "inline" and answer.bytes == b"" and
            answer.getheader("content-length") == "10", answer.getheaders())

@@ -148,7 +148,7 @@ static void get_head(struct upload_get *g)
     fields[count++] = (struct httpmsg_field){SPAN("accept-ranges"), SPAN("bytes")};
     fields[count++] = (struct httpmsg_field){SPAN("cache-control"),
                                              SPAN("private, max-age=604800, immutable")};
-    fields[count++] = (struct httpmsg_field){SPAN("content-type"), type};
+    fields[count++] = (struct httpmsg_field){SPAN("content-type"), upload_reply_type(type)};
     fields[count++] =
         (struct httpmsg_field){SPAN("content-disposition"), upload_reply_disposition(type)};
     if (!is_known)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/xmpp/web/upload_reply.h"
 
+#include <strings.h>
+
 size_t upload_reply_begin(struct httpmsg_field *fields)
 {
     const struct httpmsg_field all[UPLOAD_REPLY_FIELDS] = {
@@ -54,4 +56,16 @@ struct span upload_reply_disposition(struct span type)
             return SPAN("inline");
     }
     return SPAN("attachment");
+}
+
+struct span upload_reply_type(struct span type)
+{
+    static const char *const parts[] = {"javascript", "ecmascript", "jscript", "livescript",
+                                        "/css"};
+    for (size_t at = 0; at < type.size; at++)
+        for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++)
+            if (type.size - at >= strlen(parts[i]) &&
+                strncasecmp(type.ptr + at, parts[i], strlen(parts[i])) == 0)
+                return SPAN("application/octet-stream");
+    return type;
 }

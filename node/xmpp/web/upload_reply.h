@@ -20,3 +20,7 @@ void upload_reply_options(struct http_exchange *x);
 
 /* "inline" for passive media (images, audio, video), otherwise "attachment". */
 struct span upload_reply_disposition(struct span type);
+
+/* The content type to serve. The web client has the same origin, and must not be able to load
+ * an upload as a script or a style sheet. */
+struct span upload_reply_type(struct span type);
