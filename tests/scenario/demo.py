@@ -275,9 +275,7 @@ class DemoTelephony(DemoServer):
 
 
 def use_web_client(erin, frank):
-    web.join_room(erin, "launch")
-    web.say(erin, "Welcome")
-    web.has_once(erin, ["Welcome"])
+    web.create_room(erin, "launch")
     web.join_room(frank, "launch", suggestion="launch@conference.demo.example")
     web.open_chat(erin, "frank@eu.demo.example")
     web.open_chat(frank, "erin@corp.demo.example")

@@ -38,6 +38,15 @@ RECORD_NOTIFICATIONS = """void (window.notified = [], window.Notification = clas
   static requestPermission() {}
   constructor(title, { body }) { notified.push(body); }
 })"""
+# From that message on, nothing more leaves on its connection.
+DROP_NEXT_MESSAGE = """{
+  const { send } = WebSocket.prototype;
+  let broken;
+  WebSocket.prototype.send = function (text) {
+    if (text.includes("<body>")) broken ??= this;
+    if (this !== broken) send.call(this, text);
+  };
+}; 0"""
 started = contextlib.ExitStack()
 
 
@@ -183,7 +192,7 @@ def two_users_chat_across_a_failover_and_a_reload():
     with page_of("erin") as erin, page_of("frank") as frank:
         erin.see(chat.contact(FRANK), f"Frank {MARKUP}")
         chat.sees_state(frank, ERIN, "Available")
-        chat.join_room(erin, "lobby")
+        chat.create_room(erin, "lobby")
         chat.say(erin, "welcome")
         chat.has_once(erin, ["welcome"])
         chat.join_room(frank, "lobby", suggestion=f"lobby@conference.{DOMAIN}")
@@ -246,6 +255,9 @@ def tokens_are_refreshed_and_revoked():
         page.enter("#password", PASSWORD.format("frank"))
         page.see("[role=alert]", "another account")
         chat.log_in(page, "erin", PASSWORD.format("erin"))
+        page.evaluate("history.replaceState(null, '', '?state=old&code=old')")  # as after Back
+        page.reload()
+        page.see(chat.contact(FRANK), "")
         first = tokens.oauthbearer(page.evaluate(oauth)["access"])
         wait_for("the expiry", lambda: tokens.attempt(s.n1, first) != "success", 90)
         s.t1.ctl("setting", "set", "oauth.access_token_lifetime", "1h")
@@ -300,40 +312,6 @@ def password_login_reload_and_password_change():
 
 
 @case
-def a_lost_session_and_a_hung_node_lose_nothing():
-    s = whole_site()
-    bob = signed_in(s.n3, "bob")
-    with page_of("alice") as page:
-        chat.join_room(page, "den")
-        bob.send(f"<presence to='den@conference.{DOMAIN}/bob'>{JOIN}</presence>")
-        page.see("converse-muc-occupant-list-item", "bob")
-        s.n2.ctl("session", "end", "alice", "--yes")
-        for kind in ("unavailable", None):
-            wanted = (f"den@conference.{DOMAIN}/alice", kind)
-            bob.until(lambda e, wanted=wanted: (e.get("from"), e.get("type")) == wanted, 60)
-        chat.sees_state(page, BOB, "Available")
-        chat.open_chat(page, BOB)
-        hung = next(node for node in s.cluster.nodes if node.name == sessions("alice")[0][0])
-        expect(hung is not s.n3, "bob's node would hang too")
-        hung.process.send_signal(signal.SIGSTOP)
-        try:
-            chat.say(page, "to a hung node")
-            bob.message(ALICE, "from bob")
-            bob.wait_message("to a hung node", 60)
-            chat.has_once(page, ["from bob"])
-        finally:
-            hung.process.send_signal(signal.SIGCONT)
-        s.cluster.wait_well()
-        node = sessions("alice")[0][0]
-        s.n2.ctl("node", "drain", node)
-        chat.say(page, "after the drain")
-        last = bob.until(lambda e: e.findtext(CLIENT + "body") and e.get("type") == "chat", 60)
-        expect(last.findtext(CLIENT + "body") == "after the drain", "a message came twice")
-        expect(sessions("alice")[0][0] != node, "still at", node)
-        s.n2.ctl("node", "fallback", node)
-
-
-@case
 def korean_at_the_width_of_a_phone():
     s = whole_site()
     bob = signed_in(s.n1, "bob")
@@ -370,7 +348,11 @@ def search_finds_colleagues_with_their_state():
     for name in ("presence.temporary", "roster.auto_accept"):
         s.n1.ctl("setting", "set", name, "true")
     carol = signed_in(s.n1, "carol")
+    s.n1.add_users("ivan")
+    ivan = signed_in(s.n1, "ivan")
+    ivan.message(ALICE, "are you there?")
     with page_of("alice") as page:
+        page.see(chat.contact(f"ivan@{DOMAIN}"), "")
         page.type("directory-search input", "nobody")
         page.see("directory-search", "Nobody was found")
         page.type("directory-search input", "car")
@@ -383,7 +365,7 @@ def search_finds_colleagues_with_their_state():
         chat.say(page, "found you")
         carol.wait_message("found you", 60)
         chat.picture(page, "stranger")
-        chat.join_room(page, "attic")
+        chat.create_room(page, "attic")
         carol.send(f"<presence to='attic@conference.{DOMAIN}/carol'>{JOIN}</presence>")
         carol.send("<presence><status>Writing</status></presence>")
         page.see("converse-muc-occupant-list-item presence-line", "Writing")
@@ -392,6 +374,11 @@ def search_finds_colleagues_with_their_state():
         page.press("directory-search", "Add")
         chat.sees_state(page, f"carol@{DOMAIN}", "Writing")
         wait_for("the contact", lambda: ALICE in s.n1.ctl("user", "roster", "carol").stdout, 60)
+        seen = []
+        carol.message(ivan.jid, "last")
+        ivan.until(lambda e: seen.append(e) or e.findtext(CLIENT + "body") == "last", 60)
+        revealed = [e for e in seen if e.tag == CLIENT + "presence" and ALICE in e.get("from")]
+        expect(not revealed, "a user who only wrote got her presence")
     carol.leave()
 
 
@@ -427,6 +414,44 @@ def photos_history_notifications_and_invitations():
         page.click("converse-confirm-modal [type=submit]")
         wire.until(lambda e: e.get("from") == f"{room}/gina", 60)
     wire.leave()
+
+
+@case
+def a_lost_session_and_a_hung_node_lose_nothing():
+    """It leaves a node drained, so it comes last."""
+    s = whole_site()
+    bob = signed_in(s.n3, "bob")
+    with page_of("alice") as page:
+        chat.create_room(page, "den")
+        bob.send(f"<presence to='den@conference.{DOMAIN}/bob'>{JOIN}</presence>")
+        page.see("converse-muc-occupant-list-item", "bob")
+        page.evaluate(DROP_NEXT_MESSAGE)
+        chat.say(page, "unacknowledged")
+        s.n2.ctl("session", "end", "alice", "--yes")
+        for kind in ("unavailable", None):
+            wanted = (f"den@conference.{DOMAIN}/alice", kind)
+            bob.until(lambda e, wanted=wanted: (e.get("from"), e.get("type")) == wanted, 60)
+        bob.wait_message("unacknowledged", 60)
+        chat.has_once(page, ["unacknowledged"])
+        chat.sees_state(page, BOB, "Available")
+        chat.open_chat(page, BOB)
+        hung = next(node for node in s.cluster.nodes if node.name == sessions("alice")[0][0])
+        expect(hung is not s.n3, "bob's node would hang too")
+        hung.process.send_signal(signal.SIGSTOP)
+        try:
+            chat.say(page, "to a hung node")
+            bob.message(ALICE, "from bob")
+            bob.wait_message("to a hung node", 60)
+            chat.has_once(page, ["from bob"])
+        finally:
+            hung.process.send_signal(signal.SIGCONT)
+        s.cluster.wait_well()
+        node = sessions("alice")[0][0]
+        s.n2.ctl("node", "drain", node)
+        chat.say(page, "after the drain")
+        last = bob.until(lambda e: e.findtext(CLIENT + "body") and e.get("type") == "chat", 60)
+        expect(last.findtext(CLIENT + "body") == "after the drain", "a message came twice")
+        expect(sessions("alice")[0][0] != node, "still at", node)
 
 
 if __name__ == "__main__":

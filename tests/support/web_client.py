@@ -60,6 +60,12 @@ def join_room(page, name, suggestion=None):
     page.see(f"{OPEN_CHAT} converse-muc-message-form textarea", "")
 
 
+def create_room(page, name):
+    """A new room is locked until Converse has accepted its configuration."""
+    join_room(page, name)
+    page.see(f"{OPEN_CHAT} .chat-info", "configuration has changed")
+
+
 def say(page, text):
     """Converse clears the field once it has taken the text."""
     field = f"{OPEN_CHAT} textarea"

@@ -52,6 +52,8 @@ function showForm(page: HTMLElement, notice: string): Promise<Stream> {
         found = await route(typed);
         show("");
       } catch (error) {
+        // OAuth may only have been unreachable.
+        if (found) found = await route(typed).catch(() => found);
         show(explain(error));
       }
       page.querySelector<HTMLInputElement>("#password")?.select();
@@ -80,12 +82,17 @@ function showForm(page: HTMLElement, notice: string): Promise<Stream> {
 /** A session that was saved by a reload waits for the server, rather than ask for a login. */
 async function restore(account: Account): Promise<Stream> {
   const stream = new Stream(account);
+  const keep = () => stream.keep();
+  addEventListener("pagehide", keep);
   for (;;) {
     try {
       await stream.connect();
       return stream;
     } catch (error) {
-      if (error instanceof Refused) throw new Refused(t("Your session has ended. Sign in again."));
+      if (error instanceof Refused) {
+        removeEventListener("pagehide", keep);
+        throw new Refused(t("Your session has ended. Sign in again."));
+      }
       await new Promise((resolve) => setTimeout(resolve, 2000));
     }
   }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The authorization code grant with PKCE (RFC 6749, RFC 7636), and refreshing its tokens.
-import { type Account, base64, type Cluster, Refused, save, take } from "./account";
+import { type Account, base64, type Cluster, load, Refused, save, take } from "./account";
 import { language, t } from "./i18n";
 import { requestAny } from "./site";
 import { readUser } from "./uds";
@@ -79,6 +79,7 @@ export async function finish(): Promise<Account | undefined> {
   if (!query.has("state")) return undefined;
   history.replaceState(null, "", location.pathname);
   const pending = take<Pending>("authorization");
+  if (!pending && load("account")) return undefined; // the Back button has repeated the login
   if (pending?.state !== query.get("state") || query.get("iss") !== new URL(pending.home.bases[0]!).href.replace(/\/$/, ""))
     throw new Refused(t("This sign-in has expired. Try again."));
   const code = query.get("code");

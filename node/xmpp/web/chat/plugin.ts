@@ -12,6 +12,7 @@ import { defineSearch } from "./search";
 import type { Stream } from "./stream";
 
 const LOGOUT_MS = 3000; // for revoking the tokens
+const ROSTER_MS = 5000;
 
 /** The stream is already authenticated and bound, so Strophe is only told that it is connected. */
 function replaceTransport(core: Core, stream: Stream, connected: () => void): void {
@@ -37,14 +38,13 @@ function attach(core: Core, stream: Stream, refused: () => void): void {
     if (presence.observe(wrapper.firstElementChild!)) api.connection.get()._dataRecv(wrapper);
   };
   const missing = new Set(["chatBoxesFetched", "rosterContactsFetched"]);
-  for (const event of missing) {
-    api.listen.on(event, () => {
-      if (!missing.delete(event) || missing.size > 0) return;
-      replay.splice(0).forEach(stanza);
-      stream.release();
-      void presence.updateSubscriptions(core);
-    });
-  }
+  const arrived = (event: string) => {
+    if (!missing.delete(event) || missing.size > 0) return;
+    replay.splice(0).forEach(stanza);
+    stream.release();
+    void presence.updateSubscriptions(core);
+  };
+  for (const event of missing) api.listen.on(event, () => arrived(event));
   let isRunning = false;
   api.listen.on("connectionInitialized", () => replaceTransport(core, stream, () => {
     if (isRunning) return;
@@ -54,7 +54,10 @@ function attach(core: Core, stream: Stream, refused: () => void): void {
       refused,
       connected(isConnected) {
         banner.textContent = isConnected ? "" : t("Reconnecting…");
-        if (isConnected) void api.trigger("nodeChanged");
+        if (!isConnected) return;
+        void api.trigger("nodeChanged");
+        // Converse gives up on the roster during a long outage. Messages must not wait for it.
+        if (stream.isResumed && missing.size > 0) setTimeout(() => arrived("rosterContactsFetched"), ROSTER_MS);
       },
       replaced() {
         missing.add("rosterContactsFetched");
@@ -89,5 +92,8 @@ export function initialize(core: Core, stream: Stream): void {
     Promise.allSettled([stream.end(), revoke(stream.account)]),
     new Promise((resolve) => setTimeout(resolve, LOGOUT_MS)),
   ]));
-  api.listen.on("logout", () => returnToLogin(notice));
+  api.listen.on("logout", () => {
+    if (!notice) localStorage.removeItem("address"); // the computer may be shared
+    returnToLogin(notice);
+  });
 }

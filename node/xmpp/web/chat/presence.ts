@@ -3,12 +3,14 @@
 // Users who are not contacts are watched by Cisco's temporary presence subscriptions.
 import { save, take } from "./account";
 import { bare, child, type Core, extend, html } from "./converse";
+import { isColleague } from "./directory";
 import { t } from "./i18n";
 import type { Stream } from "./stream";
 
 const TEMPORARY = "http://webex.com/connect/temp-presence";
 const WATCHED_MAX = 100; // half of the server's default for all sessions of a user
 const LINGER_MS = 2000; // a user often moves from one list to another
+const RENEW_MS = 30 * 60_000; // before the server ends a subscription
 const SHOWS = ["dnd", "online", "away", "xa"] as const; // the first one of any resource counts
 
 /** The latest available presence, by bare and full JID. */
@@ -76,11 +78,16 @@ async function sendDirected(core: Core, jid: string, isWatching: boolean): Promi
   core.api.send(presence);
 }
 
-/** Subscribes to the users whose lines are in the page, and unsubscribes from the rest. */
+/**
+ * Subscribes to the colleagues whose lines are in the page, and unsubscribes from the rest. A request
+ * reveals our own presence, so the contact list, where anybody can appear unasked, makes none.
+ */
 export async function updateSubscriptions(core: Core): Promise<void> {
   if (!(await core.api.disco.supports(TEMPORARY, core.session.get("domain") ?? ""))) return;
-  const shown = [...lines].map((line) => line.dataset.jid ?? "");
-  const wanted = new Set(shown.filter((jid) => jid && jid !== core.session.get("bare_jid") && !isContact(core, jid)));
+  const shown = () => [...lines].filter((line) => !line.closest("converse-roster-contact")).map((line) => line.dataset.jid ?? "")
+    .filter((jid) => jid && jid !== core.session.get("bare_jid") && !isContact(core, jid));
+  const colleagues = await Promise.all(shown().map(async (jid) => (await isColleague(core, jid)) && jid));
+  const wanted = new Set(shown().filter((jid) => colleagues.includes(jid)));
   for (const jid of new Set([...watched, ...(take<string[]>("watched") ?? [])])) {
     if (wanted.has(jid)) continue;
     watched.delete(jid);
@@ -117,6 +124,7 @@ export function definePresenceLine(core: Core): void {
     clearTimeout(timer);
     timer = window.setTimeout(() => void updateSubscriptions(core), ms);
   };
+  setInterval(() => watched.forEach((jid) => void sendDirected(core, jid, true)), RENEW_MS);
   core.api.listen.on("addClientFeatures", () => core.api.disco.own.features.add(`${TEMPORARY}+notify`));
   core.api.elements.define("presence-line", class extends core.exports.CustomElement {
     static properties = { jid: {} }; // Lit may reuse the element for another user

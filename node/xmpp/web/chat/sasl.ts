@@ -11,10 +11,10 @@ const FAST = 'xmlns="urn:xmpp:fast:0"';
 const FAST_MECHANISM = "HT-SHA-256-NONE";
 const SCRAM = { "SCRAM-SHA-512": Strophe.SASLSHA512, "SCRAM-SHA-256": Strophe.SASLSHA256, "SCRAM-SHA-1": Strophe.SASLSHA1 };
 
-/** One for each browser, not each tab, because the server keeps tokens for few clients of a user. */
+/** One for each tab, because a new token replaces the earlier one of the same client. */
 function userAgent(): string {
-  const id = localStorage.getItem("user-agent") ?? crypto.randomUUID();
-  localStorage.setItem("user-agent", id);
+  const id = sessionStorage.getItem("user-agent") ?? crypto.randomUUID();
+  sessionStorage.setItem("user-agent", id);
   return `<user-agent id="${id}"/>`;
 }
 

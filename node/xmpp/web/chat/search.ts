@@ -1,25 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The directory search (XEP-0055) above the lists of rooms and contacts, and the room search.
 import { child, type Core, extend, html, stx } from "./converse";
+import { type Person, search } from "./directory";
 import { t } from "./i18n";
 import { presenceLine } from "./presence";
 
 const TYPING_MS = 250;
-
-interface Person {
-  jid: string;
-  name: string;
-}
-
-async function search(core: Core, text: string): Promise<Person[]> {
-  const result = await core.api.sendIQ(stx`<iq xmlns="jabber:client" type="set" to="${core.session.get("domain")}">
-    <query xmlns="jabber:iq:search"><name>${text}</name></query></iq>`);
-  return [...result.querySelectorAll("query > item")].map((item) => {
-    const [name, first, last] = ["name", "first", "last"].map((field) => child(item, field)?.textContent ?? "");
-    const jid = item.getAttribute("jid") ?? "";
-    return { jid, name: name || `${first} ${last}`.trim() || jid };
-  });
-}
 
 /** XEP-0433. Converse has only its predecessor. */
 async function searchRooms(core: Core, text: string): Promise<{ label: string; value: string }[]> {

@@ -3,7 +3,7 @@
 // which sees one unbroken stream. Converse's own resumption drops its handlers and what is sent
 // meanwhile, and does not resume a second time.
 import { type Account, Refused, save, take } from "./account";
-import { child, parseXml } from "./converse";
+import { bare, child, parseXml } from "./converse";
 import { authenticate, withFastToken } from "./sasl";
 import { firstOf, xmppServers } from "./site";
 import { Socket } from "./socket";
@@ -21,6 +21,8 @@ interface Session {
   unacknowledged: string[];
   /** Received messages and presence that Converse is not ready for. */
   held: string[];
+  /** The messages that a lost session left unacknowledged. */
+  toRepeat: string[];
 }
 
 export interface Listener {
@@ -42,8 +44,6 @@ export class Stream {
   private isEnded = false;
   private isAwaitingAnswer = false;
   private timer = 0;
-  /** The messages that a lost session left unacknowledged. */
-  private toRepeat: string[] = [];
   private readonly repeated = new Set<string>();
 
   constructor(readonly account: Account, private readonly password?: string) {}
@@ -85,16 +85,22 @@ export class Stream {
     const id = jid && (await socket.expect(["enabled", "failed"])).getAttribute("id");
     if (!jid || !id) throw new Error("the server opened no session");
     // Only once: the message itself may have ended the session.
-    this.toRepeat.push(...(old?.unacknowledged ?? []).filter((text) => text.startsWith("<message") && !this.repeated.has(text)));
-    this.session = { jid, id, received: 0, acknowledged: 0, unacknowledged: [], held: old?.held ?? [] };
+    const lost = (old?.unacknowledged ?? []).filter((text) => text.startsWith("<message") && !this.repeated.has(text));
+    const toRepeat = [...(old?.toRepeat ?? []), ...lost];
+    this.session = { jid, id, received: 0, acknowledged: 0, unacknowledged: [], held: old?.held ?? [], toRepeat };
     this.isReady = false;
+  }
+
+  /** Saves the session for a reload. */
+  keep(): void {
+    if (!this.isEnded && this.session) save("session", this.session);
   }
 
   /** After the first connect(): reads and reconnects until the session ends. */
   async run(listener: Listener): Promise<void> {
     this.listener = listener;
     addEventListener("pagehide", () => {
-      if (!this.isEnded) save("session", this.session);
+      this.keep();
       this.isEnded = true;
       this.socket.close();
     });
@@ -140,6 +146,7 @@ export class Stream {
     session.received = (session.received + 1) >>> 0;
     if (this.isReady || name === "iq") this.listener?.stanza(text);
     else session.held.push(text);
+    if (name === "presence" && session.toRepeat.length > 0) this.repeatInRoom(parseXml(text));
   }
 
   private acknowledge(count: number): void {
@@ -172,10 +179,23 @@ export class Stream {
   release(): void {
     this.isReady = true;
     for (const text of this.session!.held.splice(0)) this.listener?.stanza(text);
-    for (const text of this.toRepeat.splice(0)) {
+    this.repeat((message) => message.getAttribute("type") !== "groupchat");
+  }
+
+  private repeat(isDue: (message: Element) => boolean): void {
+    const session = this.session!;
+    const due = session.toRepeat.filter((text) => isDue(parseXml(text)));
+    session.toRepeat = session.toRepeat.filter((text) => !due.includes(text));
+    for (const text of due) {
       this.repeated.add(text);
       this.send(text);
     }
+  }
+
+  /** A room takes messages once it has confirmed the join. */
+  private repeatInRoom(presence: Element): void {
+    if (presence.hasAttribute("type") || !presence.querySelector("x > status[code='110']")) return;
+    this.repeat((message) => message.getAttribute("to") === bare(presence.getAttribute("from") ?? ""));
   }
 
   /** Ends the session, and revokes its FAST token. */
