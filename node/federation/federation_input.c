@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/federation/federation_input.h"
 
+#include <assert.h>
+
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -193,6 +195,7 @@ static void foreign_subscription(const struct federation_input *in)
     Peering__Subscription subscription = PEERING__SUBSCRIPTION__INIT;
     Peering__Item item = PEERING__ITEM__INIT;
 
+    assert((size_t)in->stanza.type < sizeof(kinds) / sizeof(kinds[0]));
     subscription.from = federation_input_text(in, address_bare(&in->from));
     subscription.to = federation_input_text(in, address_bare(&in->to));
     subscription.kind = kinds[in->stanza.type];

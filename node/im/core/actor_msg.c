@@ -29,7 +29,8 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
         remote_domain_take(w, user, n);
         return;
     }
-    if (n->presence && n->presence->temporary) {
+    if ((n->kind == ACTOR_MSG_PRESENCE || n->kind == ACTOR_MSG_PROBE) &&
+        n->presence->temporary) {
         presentity_take_temporary(w, n->presence);
         return;
     }
