@@ -75,8 +75,7 @@ static const struct http_exchange_ops local_call_ops = {.head = local_call_head,
 
 /* ---- Submitting and completing a call ---------------------------------------------------- */
 
-void admin_local_call_fill(struct admin_local_call *q, const char *path,
-                           const ProtobufCMessage *request)
+static void local_call_prepare(struct admin_local_call *q, const char *path)
 {
     q->path = path;
     q->exchange = (struct http_exchange){.ops = &local_call_ops, .version = 20};
@@ -86,9 +85,23 @@ void admin_local_call_fill(struct admin_local_call *q, const char *path,
     (void)httpmsg_add(m, SPAN("te"), SPAN("trailers"));
     (void)httpmsg_add(m, SPAN("content-type"), SPAN("application/grpc"));
     (void)httpmsg_add(m, SPAN("grpc-timeout"), SPAN("30S"));
-    rpc_message_pack_frame(request, &m->body);
     strbuf_clear(&q->text);
     strbuf_clear(&q->frame);
+}
+
+void admin_local_call_fill(struct admin_local_call *q, const char *path,
+                           const ProtobufCMessage *request)
+{
+    local_call_prepare(q, path);
+    rpc_message_pack_frame(request, &q->exchange.request.body);
+}
+
+void admin_local_call_fill_packed(struct admin_local_call *q, const char *path,
+                                  struct span request)
+{
+    local_call_prepare(q, path);
+    rpc_frame_format(&q->exchange.request.body, request.size);
+    strbuf_add(&q->exchange.request.body, request);
 }
 
 static void local_call_arrived(struct message *message, void *owner)

@@ -34,6 +34,10 @@ struct admin_local_call {
 void admin_local_call_fill(struct admin_local_call *q, const char *path,
                            const ProtobufCMessage *request);
 
+/* The same with a packed request. path is borrowed until the answer. */
+void admin_local_call_fill_packed(struct admin_local_call *q, const char *path,
+                                  struct span request);
+
 /* Submits the call. Returns 0 and takes ownership, or ERR_FULL or ERR_CLOSED. */
 int admin_local_call_ask(struct admin_local_call *q, struct admin_server *server);
 

@@ -5,8 +5,10 @@
 
 #include "admin/access/audit_trail.h"
 #include "admin/admin_conn.h"
+#include "admin/admin_forwarded.h"
 #include "admin/admin_methods.h"
 #include "admin/admin_metrics.h"
+#include "admin/core/admin_fanout.h"
 #include "admin/core/admin_hooks.h"
 #include "admin/system/admin_setting.h"
 #include "base/event/loop.h"
@@ -133,7 +135,8 @@ static void server_call_ended(struct rpc_call *call, enum rpc_status status, voi
     wheel_cancel(loop_wheel(s->loop), &state->deadline);
     metric_observe(s->seconds, (double)(monoclock_us() - state->began_us) / 1e6);
     metric_add(server_total(s, call->method, status), 1);
-    audit_trail_add_call(&s->services, call, status);
+    if (!admin_fanout_is_forwarded(call)) /* the forwarding node records it */
+        audit_trail_add_call(&s->services, call, status);
     s->services.call_count--;
     if (s->is_closing)
         server_finish(s);
@@ -277,6 +280,7 @@ int admin_server_open(const struct admin_server_config *config,
     if (rc < 0)
         return rc;
     s->is_started = true;
+    admin_forwarded_serve(config->cluster, s);
     *ret_server = STEAL(s);
     return 0;
 }
@@ -299,7 +303,12 @@ struct services_context *admin_server_services(struct admin_server *s)
 void admin_server_take(struct admin_server *s, const struct rpc_caller *caller,
                        struct http_exchange *x)
 {
-    rpc_call_begin(&s->host, caller, x);
+    const struct rpc_method *method = rpc_table_find(&s->table, x->request.path);
+    /* Nothing would end a forwarded stream, or a call that begins while the loop stops. */
+    if (caller->node_id && (s->home.is_closing || (method && method->kind != RPC_KIND_UNARY)))
+        x->ops->reset(x);
+    else
+        rpc_call_begin(&s->host, caller, x);
 }
 
 void admin_server_record(struct admin_server *s, const struct audit_trail_event *event)
@@ -333,6 +342,7 @@ static void server_close_delivered(struct message *message, void *owner)
 {
     struct admin_server *s = owner;
     (void)message;
+    admin_forwarded_serve(s->config.cluster, NULL);
     server_close_listeners(s);
     services_module_close_all(&s->services);
     s->is_closing = true;

@@ -18,6 +18,7 @@
 #include "cluster/join/cert_renewal.h"
 #include "cluster/join/join_client.h"
 #include "cluster/link/link_context.h"
+#include "cluster/link/link_forward.h"
 #include "cluster/link/links.h"
 #include "cluster/link_methods.h"
 #include "cluster/live/livelink.h"
@@ -44,6 +45,7 @@ struct cluster {
     bool is_started;
     struct shared_ref nodes;
     uint16_t port;
+    struct link_forward forward;
 
     /* Cluster thread only. */
     struct replica *replica;
@@ -422,6 +424,8 @@ int cluster_new(const struct cluster_config *config, struct cluster **ret_cluste
         c->addresses[i] = cluster_keep(c, config->addresses[i]);
     c->config.addresses = c->addresses;
     shared_ref_init(&c->nodes, NULL);
+    c->forward = (struct link_forward){
+        .loop = c->loop, .links = &c->links, .lock = PTHREAD_MUTEX_INITIALIZER};
     loop_set_owner(c->loop, c);
     *ret_cluster = c;
     return 0;
@@ -438,8 +442,11 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
         .pulls = {.loop = c->loop, .read = fileservice_read_node, .data_dir = config->data_dir},
         .links = &c->links,
         .view = &c->view};
-    c->service = (struct link_context){
-        .loop = c->loop, .replica = replica, .files = &c->files, .kind = config->kind};
+    c->service = (struct link_context){.loop = c->loop,
+                                       .replica = replica,
+                                       .files = &c->files,
+                                       .forward = &c->forward,
+                                       .kind = config->kind};
     const struct links_config links = {.loop = c->loop,
                                        .address = config->address,
                                        .port = config->port,
@@ -584,6 +591,11 @@ struct loop *cluster_loop(const struct cluster *c)
 struct fileservice *cluster_files(struct cluster *c)
 {
     return &c->files;
+}
+
+struct link_forward *cluster_forward(struct cluster *c)
+{
+    return &c->forward;
 }
 
 uint16_t cluster_port(const struct cluster *c)

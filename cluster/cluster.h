@@ -14,6 +14,7 @@
 
 struct cluster;
 struct fileservice;
+struct link_forward;
 struct loop;
 struct replica;
 
@@ -38,7 +39,8 @@ void cluster_free(struct cluster *c);
 
 struct loop *cluster_loop(const struct cluster *c);
 uint16_t cluster_port(const struct cluster *c);
-struct fileservice *cluster_files(struct cluster *c); /* uploaded files */
+struct fileservice *cluster_files(struct cluster *c);    /* uploaded files */
+struct link_forward *cluster_forward(struct cluster *c); /* admin calls between nodes */
 
 /* ---- Node status ----------------------------------------------------------------------- */
 

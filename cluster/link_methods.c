@@ -2,6 +2,7 @@
 #include "cluster/link_methods.h"
 
 #include "cluster/join/join_server.h"
+#include "cluster/link/link_forward.h"
 #include "cluster/link/linkserver.h"
 #include "cluster/transfer/checkpointservice.h"
 #include "cluster/transfer/fileservice.h"
@@ -45,6 +46,12 @@ static const struct rpc_method methods[] = {
      .kind = RPC_KIND_UNARY,
      .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
      .handle = fileservice_list},
+    {.path = LINK_FORWARD_PATH,
+     .in = &link__forwarded_call__descriptor,
+     .out = &link__forwarded_answer__descriptor,
+     .kind = RPC_KIND_UNARY,
+     .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
+     .handle = link_forward_handle},
 };
 
 const struct rpc_table link_methods_table = {.methods = methods,

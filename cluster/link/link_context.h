@@ -8,6 +8,7 @@
 #include "proto/rpc/rpc_call.h"
 
 struct fileservice;
+struct link_forward;
 struct loop;
 struct replica;
 
@@ -16,6 +17,7 @@ struct link_context {
     struct loop *loop;
     struct replica *replica;
     struct fileservice *files;
+    struct link_forward *forward;
     const char *kind; /* of this node; may be NULL */
     struct cluster_limits limits;
 };

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/link/link_forward.h"
+
+#include "cluster/link/link_context.h"
+#include "cluster/link/links.h"
+
+static void forward_returned(struct message *message, void *owner)
+{
+    struct link_forward_call *call = (struct link_forward_call *)(void *)message;
+    (void)owner;
+    call->answered(call);
+}
+
+/* Never called: home runs until it has the answer. */
+static void forward_answer_discarded(struct message *message)
+{
+    (void)message;
+}
+
+static void forward_answered(const struct nodecall_answer *answer, void *arg)
+{
+    struct link_forward_call *call = arg;
+    call->status = answer->status;
+    strbuf_add(&call->answer, answer->status == RPC_STATUS_OK ? answer->body : answer->message);
+    call->message =
+        (struct message){.deliver = forward_returned, .discard = forward_answer_discarded};
+    loop_reply(call->home, &call->message);
+}
+
+static void forward_refuse(struct message *message)
+{
+    const struct nodecall_answer answer = {.status = RPC_STATUS_UNAVAILABLE,
+                                           .message = SPAN("this node is stopping")};
+    forward_answered(&answer, message);
+}
+
+static void forward_arrived(struct message *message, void *owner)
+{
+    struct link_forward_call *call = (struct link_forward_call *)(void *)message;
+    struct links *links = *call->forward->links;
+    (void)owner;
+    if (links)
+        links_call(links, call->to, LINK_FORWARD_PATH, &call->request->base, call->deadline_ms,
+                   forward_answered, call);
+    else
+        forward_refuse(message);
+}
+
+void link_forward_send(struct link_forward *f, struct link_forward_call *call)
+{
+    call->forward = f;
+    call->message = (struct message){.deliver = forward_arrived, .discard = forward_refuse};
+    loop_reply(f->loop, &call->message);
+}
+
+void link_forward_set_server(struct link_forward *f, link_forward_serve_fn serve, void *arg)
+{
+    (void)pthread_mutex_lock(&f->lock);
+    f->serve = serve;
+    f->arg = arg;
+    (void)pthread_mutex_unlock(&f->lock);
+}
+
+void link_forward_handle(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    struct link_forward *f = link_context_of(call)->forward;
+    (void)pthread_mutex_lock(&f->lock);
+    if (f->serve)
+        f->serve(call, (const void *)request, f->arg);
+    else
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "the node is starting or stopping");
+    (void)pthread_mutex_unlock(&f->lock);
+}
