@@ -158,6 +158,22 @@ struct admin_hooks_login {
     void (*checked)(struct admin_hooks_login *login, unsigned status, const char *text);
 };
 
+/* The delay of one account's logins from one address (node/auth/auth_penalty.h). */
+struct admin_hooks_throttle {
+    uint8_t address[16]; /* as cidr_address() */
+    unsigned failures;
+    uint64_t wait_ms;
+    bool is_whole_address;
+};
+enum { ADMIN_HOOKS_THROTTLES_MAX = 32 };
+struct admin_hooks_throttles {
+    const char *account;
+    bool lifts; /* also ends them */
+    /* Input: further addresses from which the account was tried. Output: the throttles. */
+    struct admin_hooks_throttle rows[ADMIN_HOOKS_THROTTLES_MAX];
+    size_t count;
+};
+
 /* Hooks must not block. Any may be NULL if the node lacks the feature. They run on the admin
  * loop; session_count() and checks() also run on the cluster loop. */
 struct admin_hooks {
@@ -182,6 +198,7 @@ struct admin_hooks {
     /* Likewise (admin/features/calendar_admin.h). */
     int (*ask_calendar)(struct calendar_admin_query *query, void *arg);
     void (*login)(struct admin_hooks_login *login, void *arg);
+    void (*throttles)(struct admin_hooks_throttles *query, void *arg);
     /* `cluster init` has been applied: the node starts serving this domain. */
     void (*cluster_initialised)(const char *domain, void *arg);
 };

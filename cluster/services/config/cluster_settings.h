@@ -129,6 +129,7 @@ struct cluster_settings {
     char registration_reserved[CLUSTER_SETTINGS_RESERVED_SIZE]; /* "admin root" */
     uint32_t auth_iterations;                                   /* for newly stored passwords */
     uint32_t password_length_min;                               /* characters */
+    uint32_t password_admin_length_min;
     bool password_rejects_name;
     bool auth_plain;                /* offer PLAIN (inside TLS) */
     char auth_scram_mechanisms[64]; /* "SCRAM-SHA-1 SCRAM-SHA-256", or "none" */
