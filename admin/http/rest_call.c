@@ -234,7 +234,7 @@ static bool rest_call_prepare(struct rest_call *c, const struct rpc_host *host,
         return false;
     }
     /* The gRPC layer refuses a caller without the role, so such a request is not parsed. */
-    return caller->role < c->method->role || rest_request_read(r, m, c->method);
+    return !rpc_table_allows(c->method, caller->role) || rest_request_read(r, m, c->method);
 }
 
 void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *caller,

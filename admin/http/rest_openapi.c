@@ -101,22 +101,50 @@ static void rest_openapi_add_rules(json_t *schema, const struct object_field *fi
         rest_openapi_set(schema, "x-refers", rest_openapi_collection(other));
 }
 
+/* The title of a field's section, or NULL if the kind's form has none. */
+static const char *rest_openapi_section(const struct object_kind *kind,
+                                        const struct object_field *field)
+{
+    while (!field->section && field > kind->fields)
+        field--;
+    return field->section;
+}
+
+static json_t *rest_openapi_clusters(const struct object_kind *kind)
+{
+    if (kind->clusters == OBJECT_ON_ALL)
+        return json_pack("[ss]", "central", "telephony");
+    return json_pack("[s]", kind->clusters == OBJECT_ON_CENTRAL ? "central" : "telephony");
+}
+
+static void rest_openapi_add_place(json_t *schema, const struct object_kind *kind,
+                                   const struct object_field *field)
+{
+    const char *section = rest_openapi_section(kind, field);
+    rest_openapi_set(schema, "x-order", json_integer(field - kind->fields));
+    if (section)
+        rest_openapi_set(schema, "x-section", json_string(section));
+}
+
 static void rest_openapi_add_kind(json_t *schema, const struct object_kind *kind)
 {
     json_t *properties = json_object_get(schema, "properties");
     rest_openapi_set(schema, "x-kind",
-                     json_pack("{ss ss so sb}", "noun", kind->noun, "title", kind->title,
+                     json_pack("{ss ss so sb so sb}", "noun", kind->noun, "title", kind->title,
                                "path", rest_openapi_collection(kind), "singleton",
-                               object_kind_is_singleton(kind)));
+                               object_kind_is_singleton(kind), "clusters",
+                               rest_openapi_clusters(kind), "test", kind->has_test));
     for (void *at = json_object_iter(properties); at;
          at = json_object_iter_next(properties, at)) {
         const ProtobufCFieldDescriptor *descriptor =
             rpc_json_input_field(kind->type, span_text(json_object_iter_key(at)));
         const struct object_field *field = object_kind_field(kind, span_text(descriptor->name));
-        if (field)
+        if (field) {
             rest_openapi_add_rules(json_object_iter_value(at), field, descriptor);
-        else if (descriptor->id == 2 || descriptor->id == 4) /* uuid and notice */
+            rest_openapi_add_place(json_object_iter_value(at), kind, field);
+        } else if (descriptor->id == 2 || descriptor->id == 4) { /* uuid and notice */
             rest_openapi_set(json_object_iter_value(at), "readOnly", json_true());
+        }
     }
 }
 

@@ -240,7 +240,8 @@ bool rest_request_read(struct rest_request *r, const struct httpmsg *m,
 {
     json_t *request = rest_request_body(r, m);
     if (request && r->route->is_object)
-        request = rest_request_wrap(r, m, method->out, request);
+        request = rest_request_wrap(
+            r, m, rpc_json_input_field(method->in, SPAN("object"))->descriptor, request);
     const bool is_read = request && rest_request_fill(r, m, method->in, request);
     json_decref(request);
     return is_read;

@@ -207,7 +207,8 @@ class Api:
             "responses": {"200": {"description": "Done.", "content": dict.fromkeys(media, answer)},
                           "default": {"$ref": "#/components/responses/Problem"}}}
         if has_body:
-            body = route.method.output_type if route.is_object else request
+            body = next((field.type_name for field in self.types[request].field
+                         if route.is_object and field.name == "object"), request)
             operation["requestBody"] = {
                 "content": {"application/json": {"schema": reference(self.names[body])}}}
         return operation

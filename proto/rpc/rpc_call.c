@@ -165,7 +165,8 @@ static const struct rpc_method *call_admit(const struct rpc_host *host,
     const struct span coding = httpmsg_find(m, "grpc-encoding");
     if (!span_is(httpmsg_find(m, "te"), "trailers")) {
         call_answer(x, RPC_STATUS_INTERNAL, "the request lacks te: trailers", NULL);
-    } else if (caller->role < (method ? method->role : RPC_ROLE_VIEWER)) {
+    } else if (method ? !rpc_table_allows(method, caller->role)
+                      : caller->role < RPC_ROLE_VIEWER) {
         call_refuse_role(host, caller, method, x);
     } else if (!method) {
         call_answer(x, RPC_STATUS_UNIMPLEMENTED, "unknown method", NULL);

@@ -7,7 +7,7 @@ static const char *const role_names[RPC_ROLE_COUNT] = {
     [RPC_ROLE_UNSET] = "none",        [RPC_ROLE_ANYONE] = "anyone",
     [RPC_ROLE_VIEWER] = "viewer",     [RPC_ROLE_AUDITOR] = "auditor",
     [RPC_ROLE_HELPDESK] = "helpdesk", [RPC_ROLE_OPERATOR] = "operator",
-    [RPC_ROLE_ADMIN] = "admin",
+    [RPC_ROLE_ADMIN] = "admin",       [RPC_ROLE_SENDER] = "sender",
 };
 
 const struct rpc_method *rpc_table_find(const struct rpc_table *t, struct span path)
@@ -16,6 +16,13 @@ const struct rpc_method *rpc_table_find(const struct rpc_table *t, struct span p
         if (span_is(path, t->methods[i].path))
             return &t->methods[i];
     return NULL;
+}
+
+bool rpc_table_allows(const struct rpc_method *method, enum rpc_role role)
+{
+    if (method->role == RPC_ROLE_SENDER)
+        return role == RPC_ROLE_SENDER || role >= RPC_ROLE_HELPDESK;
+    return role >= method->role;
 }
 
 const char *rpc_table_role_name(enum rpc_role role)
@@ -30,4 +37,10 @@ enum rpc_role rpc_table_role_parse(struct span name)
         if (span_is(name, role_names[role]))
             return (enum rpc_role)role;
     return RPC_ROLE_UNSET;
+}
+
+enum rpc_role rpc_table_token_role_parse(struct span name)
+{
+    return span_is(name, role_names[RPC_ROLE_SENDER]) ? RPC_ROLE_SENDER
+                                                      : rpc_table_role_parse(name);
 }

@@ -14,10 +14,11 @@ struct rpc_call;
 
 enum rpc_kind { RPC_KIND_UNARY, RPC_KIND_SERVER_STREAM, RPC_KIND_CLIENT_STREAM };
 
-/* Each role includes the permissions of those before it. */
+/* Each role includes the permissions of those before it, except SENDER. */
 enum rpc_role {
     RPC_ROLE_UNSET,
     RPC_ROLE_ANYONE, /* no certificate needed */
+    RPC_ROLE_SENDER, /* of API tokens that only send messages; HELPDESK includes it */
     RPC_ROLE_VIEWER, /* reads */
     RPC_ROLE_AUDITOR,
     RPC_ROLE_HELPDESK, /* users, sessions, passwords */
@@ -52,6 +53,11 @@ struct rpc_table {
 /* NULL when there is none. */
 const struct rpc_method *rpc_table_find(const struct rpc_table *t, struct span path);
 
+/* Whether a caller with this role may call the method. */
+bool rpc_table_allows(const struct rpc_method *method, enum rpc_role role);
+
 /* Convert a role to its name ("viewer") and back; an unknown name gives RPC_ROLE_UNSET. */
 const char *rpc_table_role_name(enum rpc_role role);
 enum rpc_role rpc_table_role_parse(struct span name);
+/* The same for an API token, which may also be a sender. */
+enum rpc_role rpc_table_token_role_parse(struct span name);

@@ -21,6 +21,12 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_OBJECT_CHANGE, &store__object_op__descriptor, "rename", 2},
     {STORE__COMMAND__BODY_OBJECT_CHANGE, &store__object_op__descriptor, "is_dependent", 2},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_limits__descriptor, "is_addressed", 2},
+    {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "is_from_server", 2},
+    {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "added_teams", 2},
+    {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "removed_teams", 2},
+    {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "subject", 2},
+    {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "archive", 2},
+    {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "config_index", 2},
 };
 
 const struct command_level_table command_level_rules = {

@@ -130,14 +130,15 @@ const char *const *keyspace_retired(void);
 
 /* The type of a mention row, whose key has a `named` text and a `user`. */
 enum keyspace_mention {
-    KEYSPACE_MENTION_ARCHIVE = 'a', /* user has archived messages with named */
-    KEYSPACE_MENTION_BLOCK = 'b',   /* user blocks named */
-    KEYSPACE_MENTION_ROSTER = 'r',  /* user has a roster row for named */
-    KEYSPACE_MENTION_ROOM = 'm',    /* user is a room; named is a member or outcast */
-    KEYSPACE_MENTION_PUBSUB = 'n',  /* user is a pubsub node that lists named */
-    KEYSPACE_MENTION_WORD = 'w',    /* named is KEYSPACE_WORD (never in a JID) and a word */
-    KEYSPACE_MENTION_POLICY = 'p',  /* named is empty; user has had a policy or team */
-    KEYSPACE_MENTION_TEAM = 't',    /* named is a team; user is a member */
+    KEYSPACE_MENTION_ARCHIVE = 'a',   /* user has archived messages with named */
+    KEYSPACE_MENTION_BLOCK = 'b',     /* user blocks named */
+    KEYSPACE_MENTION_ROSTER = 'r',    /* user has a roster row for named */
+    KEYSPACE_MENTION_ROOM = 'm',      /* user is a room; named is a member or outcast */
+    KEYSPACE_MENTION_PUBSUB = 'n',    /* user is a pubsub node that lists named */
+    KEYSPACE_MENTION_WORD = 'w',      /* named is KEYSPACE_WORD (never in a JID) and a word */
+    KEYSPACE_MENTION_POLICY = 'p',    /* named is empty; user has had a policy or team */
+    KEYSPACE_MENTION_TEAM = 't',      /* named is a team; user is a member */
+    KEYSPACE_MENTION_TEAM_ROOM = 'g', /* named is a team; user is a room that has it */
 };
 
 #define KEYSPACE_WORD "\1"

@@ -11,7 +11,7 @@ static const struct object_field client_fields[] = {
     {"rotate_refresh_tokens",
      "Whether a refresh token works only once. Using it again revokes the grant.", .flags = 0},
     {"secret", "The client secret. A client without one is public and must use PKCE.",
-     .flags = OBJECT_PASSWORD},
+     .flags = OBJECT_PASSWORD, .needed_with = "confidential"},
     {"verifier", "The hashed secret.", .flags = OBJECT_SECRET | OBJECT_READ_ONLY},
 };
 

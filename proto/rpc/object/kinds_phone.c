@@ -9,7 +9,8 @@
 
 static const struct object_field gateway_fields[] = {
     {"address", "FQDN, host name or IP address of the telephony system.",
-     .flags = OBJECT_REQUIRED | OBJECT_COLUMN | OBJECT_UNIQUE, .format = OBJECT_FORMAT_HOST},
+     .flags = OBJECT_REQUIRED | OBJECT_COLUMN | OBJECT_UNIQUE, .format = OBJECT_FORMAT_HOST,
+     .section = "Connection"},
     {"other_addresses", "Another node of the system: a host, or a network such as 10.1.0.0/24.",
      .count_max = 32, .option = "other-address"},
     {"port", "Its SIP port; 0: 5060, or 5061 with TLS.", .max = 65535},
@@ -19,16 +20,18 @@ static const struct object_field gateway_fields[] = {
      .flags = OBJECT_COLUMN, .refers = KINDS_TELEPHONY_CLUSTER},
     {"tls_context", "The TLS context that admits it; empty: the default one.",
      .refers = KINDS_PHONE_CONTEXT},
-    {"subscribe", "Whether to subscribe to the phone state of signed-in users.",
-     .fallback = "true"},
+    {"subscribe", "Whether to subscribe to the phone state of users who are logged in.",
+     .fallback = "true", .section = "Phone presence"},
     {"mirror_dnd", "Whether Do Not Disturb in a client is passed on to the user's phones.",
      .fallback = "true"},
-    {"description", "Free text.", .flags = OBJECT_COLUMN},
+    {"description", "A note for administrators.", .flags = OBJECT_COLUMN,
+     .section = "Connection"},
 };
 
 const struct object_kind kinds_phone_gateway = {
     .id = KINDS_PHONE_GATEWAY,
     .noun = "gateway",
+    .clusters = OBJECT_ON_CENTRAL,
     .title = "presence gateway",
     OBJECT_MESSAGES(PresenceGateway, presence_gateway),
     PHONE_ADMIN_ONLY,
@@ -39,7 +42,7 @@ static const struct object_field acl_fields[] = {
     {"address",
      "A host name, an IP address, or a network such as 10.1.0.0/24; by default NAME.",
      .flags = OBJECT_COLUMN | OBJECT_UNIQUE},
-    {"description", "Free text.", .flags = OBJECT_COLUMN},
+    {"description", "A note for administrators.", .flags = OBJECT_COLUMN},
 };
 
 const struct object_kind kinds_phone_acl = {
@@ -55,7 +58,7 @@ static const struct object_field subject_fields[] = {
     {"name", "The FQDN or IP address in the peer's certificate.", .format = OBJECT_FORMAT_HOST},
     {"ca_certificate", "The CA of that certificate, in PEM; by default the system's CAs.",
      .flags = OBJECT_FILE, .max = 65536},
-    {"description", "Free text.", .flags = OBJECT_COLUMN},
+    {"description", "A note for administrators.", .flags = OBJECT_COLUMN},
 };
 
 const struct object_kind kinds_phone_subject = {
@@ -70,7 +73,7 @@ const struct object_kind kinds_phone_subject = {
 static const struct object_field context_fields[] = {
     {"peer_subjects", "A TLS peer subject that the context accepts.", .flags = OBJECT_COLUMN,
      .count_max = 64, .refers = KINDS_PHONE_SUBJECT, .option = "peer-subject"},
-    {"description", "Free text.", .flags = OBJECT_COLUMN},
+    {"description", "A note for administrators.", .flags = OBJECT_COLUMN},
 };
 
 const struct object_kind kinds_phone_context = {
@@ -86,25 +89,28 @@ const struct object_kind kinds_phone_context = {
 
 static const struct object_field trunk_fields[] = {
     {"destinations", "A central node, HOST or HOST:PORT, in order of preference.",
-     .flags = OBJECT_REQUIRED | OBJECT_COLUMN, .option = "destination"},
+     .flags = OBJECT_REQUIRED | OBJECT_COLUMN, .option = "destination",
+     .section = "Connection"},
     {"transport", "The transport; the default port is 5060, or 5061 with tls.",
      .flags = OBJECT_COLUMN, .choices = "udp|tcp|tls", .fallback = "tcp"},
     {"ca_certificate", "The CA of the central nodes, in PEM; by default the system's CAs.",
      .flags = OBJECT_FILE, .max = 65536},
     {"is_publish_trunk", "Whether it is the IM and Presence Publish Trunk.",
-     .flags = OBJECT_COLUMN, .option = "publish"},
+     .flags = OBJECT_COLUMN, .option = "publish", .section = "Publishing"},
     {"expires", "The seconds that a publication lasts without a refresh.", .min = 2,
      .max = 86400, .fallback = "3600"},
     {"status", "Whether a destination accepts its publications.",
-     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
+     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .section = "Status"},
     {"reason", "The destination in use, or why none works.",
      .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
-    {"description", "Free text.", .flags = OBJECT_COLUMN},
+    {"description", "A note for administrators.", .flags = OBJECT_COLUMN,
+     .section = "Connection"},
 };
 
 const struct object_kind kinds_phone_trunk = {
     .id = KINDS_PHONE_TRUNK,
     .noun = "trunk",
+    .clusters = OBJECT_ON_TELEPHONY,
     .title = "SIP trunk",
     OBJECT_MESSAGES(SipTrunk, sip_trunk),
     PHONE_ADMIN_ONLY,
@@ -122,7 +128,7 @@ static const struct object_field line_fields[] = {
      .refers = KINDS_PHONE_GATEWAY},
     {"state", "The call state.", .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
     {"dnd", "Whether Do Not Disturb is set.", .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
-    {"description", "Free text.", .flags = OBJECT_COLUMN},
+    {"description", "A note for administrators.", .flags = OBJECT_COLUMN},
 };
 
 const struct object_kind kinds_phone_line = {

@@ -17,6 +17,7 @@ static const struct object_field push_settings_fields[] = {
 const struct object_kind kinds_push_settings = {
     .id = KINDS_PUSH_SETTINGS,
     .noun = "push",
+    .clusters = OBJECT_ON_CENTRAL,
     .title = "push notification configuration",
     OBJECT_SINGLETON_MESSAGES(PushSettings, push_settings),
     .read_role = RPC_ROLE_VIEWER,
@@ -26,24 +27,25 @@ const struct object_kind kinds_push_settings = {
 
 static const struct object_field push_app_fields[] = {
     {"type", "The push provider.", .flags = OBJECT_REQUIRED | OBJECT_COLUMN,
-     .choices = "apns|fcm"},
+     .choices = "apns|fcm", .section = "Provider"},
     {"key", "APNs: the .p8 signing key. FCM: the service account's JSON key.",
      .flags = OBJECT_REQUIRED | OBJECT_SECRET | OBJECT_FILE, .max = 16384},
-    {"key_id", "APNs: the key's ID.", .max = 64},
+    {"key_id", "APNs: the key's ID.", .max = 64, .section = "APNs"},
     {"team_id", "APNs: the developer team's ID.", .max = 64},
     {"topic", "APNs: the app's bundle ID.", .flags = OBJECT_COLUMN},
     {"sandbox", "APNs: whether to use the development environment.", .fallback = "false"},
     {"url", "The provider's base URL, if it is not Apple's or Google's.",
-     .flags = OBJECT_DESTINATION, .format = OBJECT_FORMAT_URI},
+     .flags = OBJECT_DESTINATION, .format = OBJECT_FORMAT_URI, .section = "Advanced"},
     {"ca_certificate", "The provider's CA, in PEM; by default the system's.",
      .flags = OBJECT_FILE, .max = 65536},
     {"last_error", "Why the last notification failed.",
-     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
+     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .section = "Status"},
 };
 
 const struct object_kind kinds_push_app = {
     .id = KINDS_PUSH_APP,
     .noun = "push-app",
+    .clusters = OBJECT_ON_CENTRAL,
     .title = "push app",
     OBJECT_MESSAGES(PushApp, push_app),
     .read_role = RPC_ROLE_VIEWER,

@@ -3,12 +3,13 @@
 
 static const struct object_field provider_fields[] = {
     {"protocol", "saml if it has metadata, oidc if it has an issuer.",
-     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
-    {"metadata", "SAML: the provider's metadata.", .flags = OBJECT_FILE, .max = 200000},
+     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .section = "Status"},
+    {"metadata", "SAML: the provider's metadata.", .flags = OBJECT_FILE, .max = 200000,
+     .section = "SAML"},
     {"entity_id", "The provider's SAML entity ID or OpenID Connect issuer.",
-     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .max = 1024},
+     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .max = 1024, .section = "Status"},
     {"issuer", "OpenID Connect: the issuer's URL.", .flags = OBJECT_DESTINATION,
-     .format = OBJECT_FORMAT_URI, .max = 1024},
+     .format = OBJECT_FORMAT_URI, .max = 1024, .section = "OpenID Connect"},
     {"client_id", "OpenID Connect: this cluster's client ID.", .max = 1024},
     {"client_secret", "OpenID Connect: the client secret; a public client has none.",
      .flags = OBJECT_SECRET, .max = 1024},
@@ -17,19 +18,19 @@ static const struct object_field provider_fields[] = {
     {"scopes", "OpenID Connect: the scopes to ask for.", .fallback = "openid email profile"},
     {"user_attribute",
      "The attribute or claim that names the user; by default uid for SAML, else email.",
-     .max = OBJECT_TEXT_MAX},
+     .max = OBJECT_TEXT_MAX, .section = "Users"},
     {"user_field", "Which field of the user it must equal.",
      .choices = "any|user-id|directory-uri|user-principal-name|mail", .fallback = "any"},
     /* No fallbacks: an update would apply them to a provider of an earlier release. */
     {"unverified_email",
      "OpenID Connect: refuse (the default) or trust an email claim that is not verified.",
-     .choices = "refuse|trust"},
+     .choices = "refuse|trust", .section = "Advanced"},
     {"hosted_domains", "OpenID Connect: accept only these Google Workspace domains (claim hd).",
      .format = OBJECT_FORMAT_DOMAIN, .option = "hosted-domain"},
     {"key_transport", "SAML: rsa-oaep (the default), or any to accept the unsafe rsa-1_5 too.",
      .choices = "rsa-oaep|any"},
     {"last_test", "The result of the last test login.",
-     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
+     .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .section = "Status"},
 };
 
 const struct object_kind kinds_sso_provider = {
@@ -82,13 +83,14 @@ const struct object_kind kinds_sso_key = {
 };
 
 static const struct object_field edge_fields[] = {
-    {"enabled", "Whether clients may log in through the edge proxy.", .fallback = "false"},
+    {"enabled", "Whether clients may log in through the edge proxy.", .fallback = "false",
+     .section = "Edge proxy"},
     {"host", "The edge proxy's public host name.", .format = OBJECT_FORMAT_HOST},
     {"https_port", "Its port for the web services.", .min = 1, .max = 65535,
      .fallback = "8443"},
     {"xmpp_port", "Its port for XMPP.", .min = 1, .max = 65535, .fallback = "5222"},
     {"proxies", "The addresses or networks from which edge proxies connect.",
-     .count_max = KINDS_SSO_NETWORKS_MAX, .option = "proxy"},
+     .count_max = KINDS_SSO_NETWORKS_MAX, .option = "proxy", .section = "Proxies"},
     {"load_balancers", "The same for proxies whose clients are inside.",
      .count_max = KINDS_SSO_NETWORKS_MAX, .option = "load-balancer"},
     {"proxy_protocol", "The ports on which proxies must send a PROXY header.",
@@ -96,13 +98,13 @@ static const struct object_field edge_fields[] = {
     {"forwarded_for", "Whether proxies set X-Forwarded-For where they send no PROXY header.",
      .fallback = "false"},
     {"authentication_path", "saml refuses every password from outside.",
-     .choices = "ldap|saml|both", .fallback = "ldap"},
+     .choices = "ldap|saml|both", .fallback = "ldap", .section = "Login"},
     {"oauth_refresh", "Authorize by OAuth token with refresh.", .fallback = "true"},
     {"oauth_token", "Authorize by OAuth token, without refresh.", .fallback = "false"},
     {"user_credentials", "Authorize by user credentials: passwords on UDS, SOAP and XMPP.",
      .fallback = "false"},
     {"embedded_safari", "Tell iOS clients that they may use embedded Safari.",
-     .fallback = "false"},
+     .fallback = "false", .section = "Advanced"},
     {"check_internal_authentication", "Offer OAuth only while a cluster has it enabled.",
      .fallback = "false"},
 };

@@ -9,7 +9,8 @@ static const struct object_field service_fields[] = {
     {"name", "A unique name; it need not be a host name.", .max = 50},
     {"host", "Host name or IP address of the server.", .flags = OBJECT_REQUIRED | OBJECT_COLUMN,
      .format = OBJECT_FORMAT_HOST},
-    {"service_type", "The type of service.", .flags = OBJECT_COLUMN | OBJECT_CREATE_ONLY,
+    {"service_type", "Decides in which part of a service profile it can be used.",
+     .flags = OBJECT_COLUMN | OBJECT_CREATE_ONLY,
      .choices = "IM and Presence|Voicemail|MailStore|Conferencing|Directory|CTI|"
                 "Video Conference Scheduling Portal",
      .fallback = "IM and Presence"},
@@ -17,7 +18,7 @@ static const struct object_field service_fields[] = {
     {"port", "The port; 0: the usual one.", .max = 65535},
     {"protocol", "The protocol; empty: the usual one.",
      .choices = "HTTP|HTTPS|TCP|TCP + UDP|UDP|SSL|TLS|SIP|OWA|SOAP|EWS|XMPP"},
-    {"description", "Free text.", .flags = OBJECT_COLUMN},
+    {"description", "A note for administrators.", .flags = OBJECT_COLUMN},
 };
 
 const struct object_kind kinds_telephony_service = {
@@ -36,15 +37,16 @@ const struct object_kind kinds_telephony_service = {
 
 static const struct object_field profile_fields[] = {
     {"im_primary", "The UC service that clients try first for IM and presence.",
-     .flags = OBJECT_COLUMN, .refers = KINDS_TELEPHONY_SERVICE},
+     .flags = OBJECT_COLUMN, .refers = KINDS_TELEPHONY_SERVICE, .section = "IM and presence"},
     {"im_secondary", "The UC service that they try next.", .flags = OBJECT_COLUMN,
      .refers = KINDS_TELEPHONY_SERVICE},
     {"im_tertiary", "The UC service that they try last.", .flags = OBJECT_COLUMN,
      .refers = KINDS_TELEPHONY_SERVICE},
     {"is_default", "Whether users without a profile get this one.", .flags = OBJECT_COLUMN,
-     .option = "default"},
-    {"description", "Free text.", .flags = OBJECT_COLUMN},
-    {"voicemail", "UC services for voicemail, in order.", PROFILE_SERVICES},
+     .option = "default", .section = "General"},
+    {"description", "A note for administrators.", .flags = OBJECT_COLUMN},
+    {"voicemail", "UC services for voicemail, in order.", PROFILE_SERVICES,
+     .section = "Other services"},
     {"mail_store", "UC services for the mail store, in order.", PROFILE_SERVICES},
     {"conferencing", "UC services for conferencing, in order.", PROFILE_SERVICES},
     {"directory", "UC services for contact search, in order; none: UDS.", PROFILE_SERVICES},
@@ -71,6 +73,7 @@ static const struct object_field central_profile_fields[] = {
 const struct object_kind kinds_telephony_central_profile = {
     .id = KINDS_TELEPHONY_CENTRAL_PROFILE,
     .noun = "centralprofile",
+    .clusters = OBJECT_ON_TELEPHONY,
     .title = "central cluster profile",
     OBJECT_MESSAGES(CentralProfile, central_profile),
     .read_role = RPC_ROLE_VIEWER,
@@ -123,7 +126,7 @@ size_t kinds_telephony_section_services(const Presenced__Admin__V1__ServiceProfi
 static const struct object_field cluster_fields[] = {
     {"address", "FQDN, host name or IP address of its publisher.",
      .flags = OBJECT_REQUIRED | OBJECT_COLUMN | OBJECT_UNIQUE | OBJECT_DESTINATION,
-     .format = OBJECT_FORMAT_HOST},
+     .format = OBJECT_FORMAT_HOST, .section = "Connection"},
     {"port", "The port of its AXL service.", .flags = OBJECT_DESTINATION, .min = 1,
      .max = 65535, .fallback = "8443"},
     {"axl_user", "An application user of that cluster with an AXL role.",
@@ -133,8 +136,9 @@ static const struct object_field cluster_fields[] = {
      .flags = OBJECT_FILE, .max = 65536},
     {"phone_presence",
      "Also set up its gateway, ACL and TLS peer subject here, and its publish trunk there.",
-     .flags = OBJECT_INPUT_ONLY},
-    {"status", "The result of the last key sync.", .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
+     .flags = OBJECT_INPUT_ONLY, .section = "Phone presence"},
+    {"status", "The result of the last key sync.", .flags = OBJECT_READ_ONLY | OBJECT_COLUMN,
+     .section = "Status"},
     {"key_count", "How many of its token keys are stored.",
      .flags = OBJECT_READ_ONLY | OBJECT_COLUMN, .option = "keys"},
     {"synchronized_us", "When its keys were last fetched.",
@@ -151,6 +155,8 @@ static const struct object_field cluster_fields[] = {
 const struct object_kind kinds_telephony_cluster = {
     .id = KINDS_TELEPHONY_CLUSTER,
     .noun = "telephony",
+    .has_test = true,
+    .clusters = OBJECT_ON_CENTRAL,
     .title = "telephony cluster",
     OBJECT_MESSAGES(TelephonyCluster, telephony_cluster),
     .read_role = RPC_ROLE_VIEWER,

@@ -57,7 +57,16 @@ struct object_field {
     const char *fallback; /* the default, as text */
     uint32_t refers;      /* kind id: the value is the name of such an object */
     const char *option;   /* of presencectl, without "--"; NULL: the name, with hyphens */
+    /* The title of the form's section for this field and those after it. A title may recur. */
+    const char *section;
+    /* For a secret: the field that makes it necessary by having a value, and another secret
+     * that will do instead. The kind's stage hook enforces this; `config apply` checks early.
+     */
+    const char *needed_with, *alternative;
 };
+
+/* The clusters that have a use for a kind. */
+enum object_clusters { OBJECT_ON_ALL, OBJECT_ON_CENTRAL, OBJECT_ON_TELEPHONY };
 
 struct object_kind {
     uint32_t id;         /* stored: never changed or reused */
@@ -68,6 +77,8 @@ struct object_kind {
     enum rpc_role read_role, write_role;
     const struct object_field *fields; /* the first one may describe "name" */
     size_t field_count;
+    enum object_clusters clusters;
+    bool has_test; /* its service has the method Test (connection_test.proto) */
 };
 
 struct object_kind_table {
