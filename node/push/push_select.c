@@ -155,13 +155,7 @@ static void select_for_request(struct select_job *job, struct span user)
 
 static Store__RoomAffiliation select_affiliation(const struct select_job *job, struct span user)
 {
-    Store__RoomMemberRow *member = NULL;
-
-    if (read_room_member(job->view, span_text(job->event->row->user), user, &member) != 1)
-        return STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
-    const Store__RoomAffiliation affiliation = member->affiliation;
-    store__room_member_row__free_unpacked(member, NULL);
-    return affiliation;
+    return read_room_affiliation(job->view, span_text(job->event->row->user), user);
 }
 
 /* occupant: NULL if the device sleeps; it can then only fetch what the room archives. */

@@ -16,6 +16,8 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_room.h"
+#include "replication/apply/chat/apply_roomteam.h"
+#include "replication/apply/chat/apply_servermessage.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/chat/apply_spool.h"
 #include "replication/apply/peer/apply_peer.h"
@@ -24,7 +26,6 @@
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_roster.h"
-#include "replication/apply/user/apply_team.h"
 #include "replication/apply/user/apply_token.h"
 #include "replication/apply/user/apply_upload.h"
 #include "replication/apply/user/apply_users.h"
@@ -246,7 +247,7 @@ static void applier_dispatch_directory(struct apply *a, const Store__Command *c)
     else if (c->body_case == STORE__COMMAND__BODY_USER_NOTE)
         apply_account_user(a, c->user_note);
     else if (c->body_case == STORE__COMMAND__BODY_TEAM_CHANGE)
-        apply_team_change(a, c->team_change);
+        apply_roomteam_change_team(a, c->team_change);
     else
         apply_users_import(a, c->user_import);
 }
@@ -273,6 +274,18 @@ static void applier_dispatch_session(struct apply *a, const Store__Command *c)
         apply_session_marks(a, c->send_marks);
     else
         apply_session_progress(a, c->progress);
+}
+
+static void applier_dispatch_message(struct apply *a, const Store__MessagePut *c)
+{
+    if (c->is_from_server)
+        apply_servermessage_put(a, c);
+    else if (c->spooled)
+        apply_spool_put(a, c);
+    else if (c->room[0])
+        apply_groupchat_put(a, c);
+    else
+        apply_message_put(a, c);
 }
 
 static void applier_dispatch_room(struct apply *a, const Store__Command *c)
@@ -361,12 +374,7 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
         applier_dispatch_session(a, c);
         return;
     case STORE__COMMAND__BODY_MESSAGE_PUT:
-        if (c->message_put->spooled)
-            apply_spool_put(a, c->message_put);
-        else if (c->message_put->room[0])
-            apply_groupchat_put(a, c->message_put);
-        else
-            apply_message_put(a, c->message_put);
+        applier_dispatch_message(a, c->message_put);
         return;
     case STORE__COMMAND__BODY_ROOM_ENTER:
     case STORE__COMMAND__BODY_ROOM_LEAVE:

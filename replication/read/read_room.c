@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/read/read_room.h"
 
+#include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "base/util/strbuf.h"
+#include "replication/read/read.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_node.h"
+#include "replication/read/read_team.h"
 #include "replication/read/routing.h"
+#include "replication/state/statedb.h"
 
 struct read_room_caller {
     read_room_fn room;
@@ -84,6 +89,77 @@ int read_room_page(const struct statedb_view *view, struct span after, size_t ma
                      read_room_found, &c);
 }
 
+/* ---- Options ---------------------------------------------------------------------------- */
+
+/* By RoomConfig.private_role. A visitor is anyone. */
+static const char *const read_room_private_senders[] = {"anyone", "anyone", "participants",
+                                                        "moderators"};
+
+const char *read_room_private_messages(const Store__RoomConfig *config)
+{
+    return config->is_private_off
+               ? "none"
+               : read_room_private_senders[(unsigned)config->private_role % 4];
+}
+
+bool read_room_parse_private_messages(const char *word, Store__RoomConfig *config)
+{
+    unsigned role = 0;
+
+    while (role < 4 && strcmp(word, read_room_private_senders[role]) != 0)
+        role++;
+    config->is_private_off = strcmp(word, "none") == 0;
+    config->private_role = (Store__RoomRole)(role % 4);
+    return role < 4 || config->is_private_off;
+}
+
+struct read_room_defaults {
+    struct arena *arena;
+    Store__RoomConfig *config;
+};
+
+/* The admin API stores these values in their usual spelling. */
+static bool read_room_take_default(struct span name, const Store__SettingRow *row, void *arg)
+{
+    const struct read_room_defaults *d = arg;
+    Store__RoomConfig *c = d->config;
+    const struct {
+        const char *name, *value;
+        protobuf_c_boolean *option;
+    } switches[] = {
+        {"persistent", "true", &c->is_persistent},
+        {"listed", "false", &c->is_hidden},
+        {"members_only", "true", &c->is_members_only},
+        {"moderated", "true", &c->is_moderated},
+        {"non_anonymous", "true", &c->is_open},
+        {"archived", "false", &c->is_passing},
+        {"change_subject", "true", &c->is_subject_free},
+        {"allow_invites", "true", &c->is_invite_free},
+    };
+
+    if (!span_has_prefix(name, SPAN(READ_ROOM_DEFAULTS)))
+        return true;
+    name = span_from(name, strlen(READ_ROOM_DEFAULTS));
+    for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
+        if (span_is(name, switches[i].name))
+            *switches[i].option = strcmp(row->value, switches[i].value) == 0;
+    if (span_is(name, "private_messages"))
+        (void)read_room_parse_private_messages(row->value, c);
+    else if (span_is(name, "max_occupants"))
+        (void)decimal_u32(span_text(row->value), &c->occupants_max);
+    else if (span_is(name, "language"))
+        c->lang = arena_text(d->arena, span_text(row->value));
+    return true;
+}
+
+int read_room_defaults(const struct statedb_view *view, struct arena *arena,
+                       Store__RoomConfig *ret_config)
+{
+    store__room_config__init(ret_config);
+    return read_settings(view, read_room_take_default,
+                         &(struct read_room_defaults){arena, ret_config});
+}
+
 /* ---- Members ---------------------------------------------------------------------------- */
 
 int read_room_member(const struct statedb_view *view, struct span room, struct span address,
@@ -95,12 +171,47 @@ int read_room_member(const struct statedb_view *view, struct span room, struct s
     return read_row(view, KEYSPACE_ROOMS, &key, &store__room_member_row__descriptor, ret_row);
 }
 
+struct read_room_team_search {
+    const struct statedb_view *view;
+    struct span room;
+    bool is_found;
+};
+
+static bool read_room_try_team(struct span team, void *arg)
+{
+    struct read_room_team_search *s = arg;
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+
+    keyspace_mention(&key, KEYSPACE_GROUP, team, KEYSPACE_MENTION_TEAM_ROOM, s->room);
+    s->is_found = statedb_get(s->view, KEYSPACE_MENTIONS, strbuf_span(&key), &value) == 1;
+    return !s->is_found;
+}
+
+bool read_room_has_team_of(const struct statedb_view *view, struct span room, struct span user)
+{
+    struct read_room_team_search search = {.view = view, .room = room};
+
+    (void)read_team_of(view, user, read_room_try_team, &search);
+    return search.is_found;
+}
+
+bool read_room_is_listed_for(const struct statedb_view *view, struct span room,
+                             const Store__RoomRow *row, struct span user)
+{
+    if (!row->config || row->is_locked || row->host_peer)
+        return false;
+    return !row->config->is_hidden ||
+           (row->n_teams > 0 && read_room_has_team_of(view, room, user));
+}
+
 Store__RoomAffiliation read_room_affiliation(const struct statedb_view *view, struct span room,
                                              struct span user)
 {
     Store__RoomMemberRow *row = NULL;
     const bool is_own = read_room_member(view, room, user, &row) == 1;
 
+    if (!is_own && read_room_has_team_of(view, room, user))
+        return STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
     if (!is_own && read_room_member(view, room, routing_domain(user), &row) != 1)
         return STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
     const Store__RoomAffiliation affiliation = row->affiliation;

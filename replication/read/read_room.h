@@ -12,6 +12,7 @@
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 
+struct arena;
 struct statedb_view;
 
 /* Rooms are NAME@conference.DOMAIN. */
@@ -21,6 +22,33 @@ int read_room(const struct statedb_view *view, struct span room, Store__RoomRow 
 /* The row of a destroyed room whose name is still reserved. The other reads skip such rows. */
 int read_room_tombstone(const struct statedb_view *view, struct span room,
                         Store__RoomRow **ret_row);
+
+static inline bool read_room_is_held(const Store__RoomRow *row)
+{
+    return row->archive && row->archive->kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
+}
+
+/* Whether the room archives messages. is_off: the cluster's archive is turned off. */
+static inline bool read_room_archives(const Store__RoomRow *row, bool is_off)
+{
+    return read_room_is_held(row) || (!row->config->is_passing && !is_off);
+}
+
+/* The configuration of a new room, from the settings rooms.default_*. Texts are in the arena.
+ * Returns 0 or an error. */
+#define READ_ROOM_DEFAULTS "rooms.default_"
+int read_room_defaults(const struct statedb_view *view, struct arena *arena,
+                       Store__RoomConfig *ret_config);
+
+/* Who may send private messages: anyone, participants, moderators or none. The second returns
+ * false for another word. */
+const char *read_room_private_messages(const Store__RoomConfig *config);
+bool read_room_parse_private_messages(const char *word, Store__RoomConfig *config);
+
+/* Whether the room lists of a user show the room. */
+bool read_room_is_listed_for(const struct statedb_view *view, struct span room,
+                             const Store__RoomRow *row, struct span user);
+
 int read_room_vcard(const struct statedb_view *view, struct span room,
                     Store__RoomVcard **ret_row);
 
@@ -32,7 +60,10 @@ int read_room_page(const struct statedb_view *view, struct span after, size_t ma
 /* address: a bare JID or a domain. */
 int read_room_member(const struct statedb_view *view, struct span room, struct span address,
                      Store__RoomMemberRow **ret_row);
-/* XEP-0045, 9.2: the user's own affiliation, or else that of the user's domain. */
+/* Whether one of the user's teams is a member of the room. */
+bool read_room_has_team_of(const struct statedb_view *view, struct span room, struct span user);
+/* The user's own affiliation; or else membership by a team; or else that of the user's domain
+ * (XEP-0045, 9.2). */
 Store__RoomAffiliation read_room_affiliation(const struct statedb_view *view, struct span room,
                                              struct span user);
 /* A domain can be banned or be a member, but has no privileges. */

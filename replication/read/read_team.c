@@ -68,6 +68,17 @@ int read_team_users(const struct statedb_view *view, const char *team, struct sp
     return read_walk(view, KEYSPACE_MENTIONS, &key, prefix_size, NULL, team_user_found, &c);
 }
 
+int read_team_rooms(const struct statedb_view *view, const char *team, read_team_name_fn each,
+                    void *arg)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct team_caller c = {.each_name = each, .arg = arg};
+
+    keyspace_text(&key, KEYSPACE_GROUP, span_text(team));
+    strbuf_add_byte(&key, KEYSPACE_MENTION_TEAM_ROOM);
+    return read_walk(view, KEYSPACE_MENTIONS, &key, key.size, NULL, team_user_found, &c);
+}
+
 int read_team_of(const struct statedb_view *view, struct span user, read_team_name_fn each,
                  void *arg)
 {

@@ -22,6 +22,10 @@ typedef bool (*read_team_name_fn)(struct span name, void *arg);
 int read_team_users(const struct statedb_view *view, const char *team, struct span after,
                     read_team_name_fn each, void *arg);
 
+/* The rooms that have the team as a member, in byte order. */
+int read_team_rooms(const struct statedb_view *view, const char *team, read_team_name_fn each,
+                    void *arg);
+
 /* The teams of a user. */
 int read_team_of(const struct statedb_view *view, struct span user, read_team_name_fn each,
                  void *arg);

@@ -184,6 +184,7 @@ const char *packet_refusal(const char *reason)
         {"no-such-occupant", "item-not-found"},
         {"no-voice", "forbidden"},
         {"not-allowed", "forbidden"},
+        {"held", "forbidden"},
         {"banned", "forbidden"},
         {"too-many-members", "resource-constraint"},
     };

@@ -21,6 +21,7 @@
 /* ---- Service ----------------------------------------------------------------------------- */
 
 struct disco_rooms {
+    const struct xmpp_iq *iq;
     struct arena *arena;
     struct xml_node *query;
     struct span first, last;
@@ -84,7 +85,9 @@ static void disco_add_remote(struct disco_rooms *rooms, struct span before)
 
 static bool disco_room(struct span room, const Store__RoomRow *row, void *arg)
 {
-    if (!row->config || row->config->is_hidden || row->is_locked || row->host_peer)
+    const struct xmpp_iq *iq = ((const struct disco_rooms *)arg)->iq;
+
+    if (!read_room_is_listed_for(xmpp_iq_view(iq), room, row, iq->asker))
         return true;
     disco_add_remote(arg, room);
     return disco_add_room(arg, room, row->config->name);
@@ -92,7 +95,8 @@ static bool disco_room(struct span room, const Store__RoomRow *row, void *arg)
 
 static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *payload)
 {
-    struct disco_rooms rooms = {.arena = iq->arena,
+    struct disco_rooms rooms = {.iq = iq,
+                                .arena = iq->arena,
                                 .query = disco_items(iq->arena, SPAN_NONE),
                                 .first = SPAN_NONE,
                                 .last = SPAN_NONE,

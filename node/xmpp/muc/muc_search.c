@@ -59,8 +59,9 @@ static void muc_search_offer(struct muc_search *s, struct channel_search_item it
 static bool muc_search_local(struct span room, const Store__RoomRow *row, void *arg)
 {
     const Store__RoomConfig *c = row->config;
+    const struct xmpp_iq *iq = ((const struct muc_search *)arg)->iq;
 
-    if (c && !c->is_hidden && !row->is_locked && !row->host_peer)
+    if (read_room_is_listed_for(xmpp_iq_view(iq), room, row, iq->asker))
         muc_search_offer(
             arg, (struct channel_search_item){.address = room,
                                               .name = span_text(c->name),

@@ -29,12 +29,12 @@ static uint64_t dedupe_oldest(const struct apply *a)
 /* ---- Lookup ------------------------------------------------------------------------------ */
 
 /* The newest row for the message's origin id, or NULL. Leaves its key in a->key. */
-static Store__DedupeRow *dedupe_former(struct apply *a, const Store__MessagePut *c,
-                                       uint64_t oldest_us)
+static Store__DedupeRow *dedupe_former(struct apply *a, struct span sender,
+                                       const Store__MessagePut *c, uint64_t oldest_us)
 {
     uint64_t bucket = a->stamp_us / KEYSPACE_BUCKET_US;
 
-    keyspace_origin_id(&a->key, a->group, bucket, span_text(a->session->user), span_text(c->to),
+    keyspace_origin_id(&a->key, a->group, bucket, sender, span_text(c->to),
                        span_text(c->origin_id));
     for (;; bucket--) {
         keyspace_set_bucket(&a->key, bucket);
@@ -57,7 +57,7 @@ bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c)
     if (failed_us == 0 || failed_us < oldest_us)
         return false;
 
-    Store__DedupeRow *row = dedupe_former(a, c, oldest_us);
+    Store__DedupeRow *row = dedupe_former(a, span_text(a->session->user), c, oldest_us);
     const struct span mine = span_of(a->session->session_id.data, a->session->session_id.len);
     if (!row || span_equal(mine, span_of(row->session_id.data, row->session_id.len)))
         return false;
@@ -93,6 +93,21 @@ void apply_dedupe_remember(struct apply *a, const Store__MessagePut *c)
 {
     if (a->session && a->session->is_resumable && dedupe_is_id(c->origin_id))
         dedupe_put(a, a->session, a->index, a->stamp_us, c->to, c->origin_id);
+}
+
+bool apply_dedupe_server_has_sent(struct apply *a, const Store__MessagePut *c)
+{
+    return dedupe_is_id(c->origin_id) &&
+           dedupe_former(a, apply_default_domain(a), c, dedupe_oldest(a));
+}
+
+void apply_dedupe_server_sent(struct apply *a, const Store__MessagePut *c)
+{
+    Store__SessionRow server = STORE__SESSION_ROW__INIT;
+
+    server.user = apply_text(a, apply_default_domain(a));
+    if (dedupe_is_id(c->origin_id))
+        dedupe_put(a, &server, a->index, a->stamp_us, c->to, c->origin_id);
 }
 
 /* Records the origin id of an archived message if the session sent it. */

@@ -29,6 +29,11 @@ bool apply_dedupe_is_copy(struct apply *a, const Store__MessagePut *c);
 /* Records the origin id of the entry's message, which is not in its sender's archive. */
 void apply_dedupe_remember(struct apply *a, const Store__MessagePut *c);
 
+/* For a message from the server itself: whether one with its recipient and origin id was stored
+ * recently, and records that this one was. */
+bool apply_dedupe_server_has_sent(struct apply *a, const Store__MessagePut *c);
+void apply_dedupe_server_sent(struct apply *a, const Store__MessagePut *c);
+
 /* On the session's first failed resumption: records the origin ids of the messages it sent that
  * are in the user's archive. */
 void apply_dedupe_resume_failed(struct apply *a, const Store__SessionRow *session);

@@ -9,6 +9,7 @@
 #include "replication/apply/chat/apply_roomrow.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_roommirror.h"
+#include "replication/read/read_room.h"
 
 /* A room message being applied. */
 struct groupchat {
@@ -49,8 +50,8 @@ static const char *groupchat_post(struct apply *a, const struct groupchat *g)
     said.only_role = c->only_role;
     said.is_subject = c->is_subject;
     apply_message_put_in_room(a, c, g->room.name, &said,
-                              is_for_all && !config->is_passing && !c->is_unarchived &&
-                                  c->class_ == STORE__MESSAGE_CLASS__KEEP);
+                              is_for_all && c->class_ == STORE__MESSAGE_CLASS__KEEP &&
+                                  read_room_archives(g->room.row, c->is_unarchived));
     if (c->is_subject)
         groupchat_set_subject(a, g);
     return NULL;

@@ -8,6 +8,7 @@
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_roomhost.h"
 #include "replication/apply/peer/apply_roommirror.h"
+#include "replication/read/read_room.h"
 
 bool apply_occupant_is_room(struct apply *a, struct span room)
 {
@@ -39,7 +40,11 @@ void apply_occupant_notify(struct apply *a, const struct apply_roomrow *room,
 
 void apply_occupant_settle(struct apply *a, const struct apply_roomrow *room)
 {
-    if (room->row->occupant_count == 0 && !room->row->config->is_persistent)
+    const Store__RoomRow *row = room->row;
+    const bool is_kept =
+        (row->config->is_persistent && !row->is_locked) || read_room_is_held(row);
+
+    if (row->occupant_count == 0 && !is_kept)
         apply_roomrow_delete(a, room);
     else
         apply_roomrow_put(a, room);
@@ -223,6 +228,10 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
         return false;
     }
     e->is_created = true;
+    const int rc =
+        apply_has_level(a, 2) ? read_room_defaults(a->view, a->arena, e->room.row->config) : 0;
+    if (rc < 0)
+        a->rc = rc;
     if (e->command->made_max)
         apply_roomrow_set_maker(a, &e->room, e->user);
     e->room.row->is_locked = e->command->is_joining; /* XEP-0045, 10.1.1 */

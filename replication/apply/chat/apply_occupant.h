@@ -31,5 +31,6 @@ void apply_occupant_change(struct apply *a, struct apply_roomrow *room,
                            Store__RoomOccupantRow *row, Store__RoomAffiliation affiliation,
                            Store__RoomRole role, const Store__RoomEvent *why);
 
-/* Finishes a room change: writes its row, or deletes a temporary room that is empty. */
+/* Finishes a room change: writes its row, or deletes an empty room that is temporary or was
+ * never configured, unless it is on hold. */
 void apply_occupant_settle(struct apply *a, const struct apply_roomrow *room);

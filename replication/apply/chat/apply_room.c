@@ -6,6 +6,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/apply_roomteam.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_roomhost.h"
@@ -75,11 +76,21 @@ static bool room_is_reserved_twice(const Store__RoomChange *c)
     return false;
 }
 
+/* Whether only an administrator may send the command. */
+static bool room_is_administrative(const Store__RoomChange *c)
+{
+    return c->n_added_teams > 0 || c->n_removed_teams > 0 || c->subject || c->archive;
+}
+
 static bool room_is_good(struct apply *a, const Store__RoomChange *c)
 {
     if (!apply_occupant_is_room(a, span_text(c->room)) || c->n_steps > APPLY_ROOM_STEPS_MAX ||
         c->secret.len > APPLY_ROOM_SECRET_SIZE || (c->is_created && a->session))
         return false;
+    if (room_is_administrative(c) && (a->session || c->requester[0]))
+        return false;
+    if (c->subject && c->n_steps > 0 && c->steps[0]->kind == STORE__ROOM_STEP__KIND__RETRACT)
+        return false; /* an entry stores one message */
     for (size_t i = 0; i < c->n_steps; i++)
         if (!room_is_good_step(c->steps[i], c->n_steps) ||
             (c->steps[i]->address[0] && !room_is_named_once(c, i)))
@@ -133,6 +144,11 @@ static const char *room_check_register(struct apply *a, struct room_change *ch,
         return "banned";
     if (ch->by.affiliation == ROOM_PRIVILEGE_NONE && ch->room.row->config->is_members_only)
         return "members-only";
+    /* A registration would outlast the user's membership of the team. */
+    if (ch->room.row->config->is_members_only &&
+        !apply_roomrow_member(a, ch->room.name, ch->user) &&
+        apply_roomrow_has_team_of(a, ch->room.name, ch->user))
+        return "not-allowed";
     if (apply_roomrow_is_reserved(a, ch->room.name, s->nick, ch->user) ||
         (of.count > 0 && !span_equal(apply_bare(span_text(of.rows[0]->address)), ch->user)))
         return "nick-conflict";
@@ -168,6 +184,8 @@ static const char *room_check_step(struct apply *a, struct room_change *ch,
     case STORE__ROOM_STEP__KIND__RETRACT:
         if (ch->by.role != ROOM_PRIVILEGE_MODERATOR)
             return "not-allowed";
+        if (read_room_is_held(ch->room.row))
+            return "held";
         return room_message(a, ch, s->message) ? NULL : "no-such-message";
     case _STORE__ROOM_STEP__KIND_IS_INT_SIZE:
         break;
@@ -183,6 +201,9 @@ static const char *room_check(struct apply *a, struct room_change *ch)
     if ((c->config || c->vcard || c->is_destroyed) &&
         ch->by.affiliation != ROOM_PRIVILEGE_OWNER)
         return "not-allowed";
+    if (read_room_is_held(ch->room.row) &&
+        (c->is_destroyed || (c->config && c->config->is_passing)))
+        return "held";
     if (room_is_reserved_twice(c))
         return "nick-conflict";
     for (size_t i = 0; i < c->n_steps; i++) {
@@ -210,7 +231,8 @@ static struct apply_roomrow_list room_affiliated(struct apply *a, const struct r
     for (size_t i = 0; i < count; i++) {
         const struct span user = apply_bare(span_text(list.rows[i]->address));
         if (span_equal(routing_domain(user), address) &&
-            (span_equal(user, address) || !apply_roomrow_member(a, ch->room.name, user)))
+            (span_equal(user, address) || (!apply_roomrow_member(a, ch->room.name, user) &&
+                                           !apply_roomrow_has_team_of(a, ch->room.name, user))))
             list.rows[list.count++] = list.rows[i];
     }
     return list;
@@ -234,7 +256,7 @@ static void room_affiliate(struct apply *a, struct room_change *ch, struct span 
     if (affiliation == (former ? former->affiliation : ROOM_PRIVILEGE_NONE))
         return;
 
-    /* A user without an own affiliation has the domain's. */
+    /* A user without an own affiliation has that of a team or the domain. */
     affiliation = apply_roomrow_affiliation(a, ch->room.name, address);
     const struct apply_roomrow_list occupants = room_affiliated(a, ch, address);
     for (size_t i = 0; i < occupants.count; i++) {
@@ -350,14 +372,14 @@ static bool room_is_same_config(const Store__RoomConfig *one, const Store__RoomC
     return span_equal(strbuf_span(&first), strbuf_span(&second));
 }
 
-static void room_configure(struct apply *a, struct room_change *ch)
+static void room_configure(struct apply *a, struct room_change *ch, Store__RoomConfig *config)
 {
     Store__RoomRow *row = ch->room.row;
     Store__RoomConfig *former = row->config;
     Store__RoomEvent event =
         room_event(ch, STORE__ROOM_EVENT__CAUSE__CAUSE_UNSPECIFIED, ch->command->reason);
 
-    row->config = ch->command->config;
+    row->config = config;
     row->config_index = a->index;
     row->is_locked = false;
     if (room_is_same_config(former, row->config) && apply_has_level(a, 2))
@@ -367,6 +389,39 @@ static void room_configure(struct apply *a, struct room_change *ch)
     if (former->is_members_only != row->config->is_members_only ||
         former->is_moderated != row->config->is_moderated)
         room_configure_occupants(a, ch);
+}
+
+/* A hold also turns archiving on, so that the occupants are told (XEP-0045, 10.2.1). */
+static void room_set_archive(struct apply *a, struct room_change *ch)
+{
+    apply_roomrow_set_archive(a, &ch->room, ch->command->archive);
+    if (!read_room_is_held(ch->room.row) || !ch->room.row->config->is_passing)
+        return;
+    Store__RoomConfig *config = arena_zeroed(a->arena, sizeof(*config));
+    *config = *ch->room.row->config;
+    config->is_passing = false;
+    room_configure(a, ch, config);
+}
+
+static void room_set_subject(struct apply *a, struct room_change *ch)
+{
+    Store__RoomSubject *subject = arena_zeroed(a->arena, sizeof(*subject));
+    Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
+    Store__RoomMessage about = STORE__ROOM_MESSAGE__INIT;
+
+    put.from = put.to = ch->command->room;
+    put.class_ = STORE__MESSAGE_CLASS__KEEP;
+    put.kind = ch->command->subject->kind;
+    put.body = ch->command->subject->body;
+    about.is_subject = true;
+    store__room_subject__init(subject);
+    subject->body = put.body;
+    subject->stamp_us = a->stamp_us;
+    subject->message = a->index;
+    ch->room.row->subject = subject;
+    apply_roomrow_put(a, &ch->room); /* the message goes to the mirrors that the row names */
+    apply_message_put_in_room(a, &put, ch->room.name, &about,
+                              !ch->room.row->config->is_passing);
 }
 
 /* XEP-0486: occupants are notified as for a configuration change. */
@@ -433,14 +488,20 @@ static bool room_find(struct apply *a, struct room_change *ch)
 {
     const Store__RoomChange *c = ch->command;
     const bool is_there = apply_roomrow_find(a, span_text(c->room), &ch->room);
+    static const Store__RoomRow empty = STORE__ROOM_ROW__INIT;
+    const char *refusal = apply_roomteam_refusal(a, is_there ? ch->room.row : &empty, c);
 
     if (c->is_created && is_there)
         apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
-    else if (c->is_created)
-        return apply_roomrow_create(a, span_text(c->room), c->secret, 0, &ch->room);
-    else if (!is_there)
+    else if (!c->is_created && !is_there)
         apply_refuse(a, "no-such-room");
-    return is_there && !c->is_created;
+    else if (refusal)
+        apply_refuse(a, refusal);
+    else if (is_there && c->config_index && c->config_index != ch->room.row->config_index)
+        apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
+    else
+        return is_there || apply_roomrow_create(a, span_text(c->room), c->secret, 0, &ch->room);
+    return false;
 }
 
 void apply_room_change(struct apply *a, const Store__RoomChange *c)
@@ -473,8 +534,13 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
     }
     for (size_t i = 0; i < c->n_steps; i++)
         room_step(a, &ch, c->steps[i]);
+    apply_roomteam_set(a, &ch.room, c);
     if (c->config)
-        room_configure(a, &ch);
+        room_configure(a, &ch, c->config);
+    if (c->archive)
+        room_set_archive(a, &ch);
+    if (c->subject)
+        room_set_subject(a, &ch);
     if (c->vcard)
         room_set_vcard(a, &ch);
     if ((c->config || c->is_created) && apply_peers(a)->n_ids > 0) {

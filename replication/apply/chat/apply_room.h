@@ -22,7 +22,10 @@
  *   not-member        there is no membership to give up
  *   no-such-message   the message is not in the room's archive
  *   last-owner        the room must keep an owner
- *   too-many-rooms    in the cluster, or for the session
+ *   too-many-rooms    in the cluster, for the session, or for a team
+ *   too-many-teams    in the room
+ *   no-such-team      a team to add does not exist
+ *   held              a hold forbids destruction, retractions and turning the archive off
  *   too-many-members  in the room, including outcasts */
 #pragma once
 

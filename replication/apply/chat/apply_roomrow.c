@@ -192,6 +192,12 @@ void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room)
     roomrow_forget_maker(a, room);
     if (room->row->member_count > 0)
         roomrow_delete_members(a, room->name);
+    while (room->row->n_teams > 0)
+        apply_roomrow_set_team(a, room, room->row->teams[0], false);
+    if (room->row->archive) {
+        keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, room->name);
+        apply_delete(a, KEYSPACE_MENTIONS);
+    }
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, room->name);
     apply_delete(a, KEYSPACE_ROOMS);
     const uint64_t count = roomrow_count(a);
@@ -237,6 +243,51 @@ bool apply_roomrow_is_domain(struct apply *a, struct span address)
     return span_index(address, '@') == address.size && apply_has_level(a, 2);
 }
 
+bool apply_roomrow_has_team_of(struct apply *a, struct span room, struct span user)
+{
+    const Store__CountersRow *counters = apply_counters(a, user);
+
+    for (size_t i = 0; i < counters->n_teams; i++) {
+        keyspace_mention(&a->key, a->group, span_text(counters->teams[i]),
+                         KEYSPACE_MENTION_TEAM_ROOM, room);
+        if (apply_has(a, KEYSPACE_MENTIONS))
+            return true;
+    }
+    return false;
+}
+
+void apply_roomrow_set_team(struct apply *a, const struct apply_roomrow *room, const char *team,
+                            bool is_member)
+{
+    Store__RoomRow *row = room->row;
+    char **teams = arena_zeroed(a->arena, (row->n_teams + 1) * sizeof(char *));
+    size_t count = 0;
+
+    for (size_t i = 0; i < row->n_teams; i++)
+        if (strcmp(row->teams[i], team) != 0)
+            teams[count++] = row->teams[i];
+    keyspace_mention(&a->key, a->group, span_text(team), KEYSPACE_MENTION_TEAM_ROOM,
+                     room->name);
+    if (is_member) {
+        teams[count++] = apply_text(a, span_text(team));
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    } else {
+        apply_delete(a, KEYSPACE_MENTIONS);
+    }
+    row->teams = teams;
+    row->n_teams = count;
+}
+
+/* The index makes retention visit the room later: its general trim passes held messages once.
+ */
+void apply_roomrow_set_archive(struct apply *a, const struct apply_roomrow *room,
+                               Store__ArchivePolicy *policy)
+{
+    room->row->archive = policy;
+    keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, room->name);
+    apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+}
+
 Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span room,
                                                  struct span address)
 {
@@ -244,6 +295,8 @@ Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span ro
 
     if (row)
         return row->affiliation;
+    if (apply_roomrow_has_team_of(a, room, address))
+        return ROOM_PRIVILEGE_MEMBER;
     row = apply_roomrow_member(a, room, routing_domain(address));
     return row && read_room_is_for_domains(row->affiliation) && apply_has_level(a, 2)
                ? row->affiliation

@@ -46,6 +46,14 @@ Store__RoomMemberRow *apply_roomrow_member(struct apply *a, struct span room,
                                            struct span address);
 /* Whether an affiliation of this address would hold for a whole domain. */
 bool apply_roomrow_is_domain(struct apply *a, struct span address);
+/* Whether one of the user's teams is a member. */
+bool apply_roomrow_has_team_of(struct apply *a, struct span room, struct span user);
+/* Adds a team to the room's members or removes it. Repeating either changes nothing. */
+void apply_roomrow_set_team(struct apply *a, const struct apply_roomrow *room, const char *team,
+                            bool is_member);
+/* Sets the room's archive policy. */
+void apply_roomrow_set_archive(struct apply *a, const struct apply_roomrow *room,
+                               Store__ArchivePolicy *policy);
 /* As read_room_affiliation(). */
 Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span room,
                                                  struct span address);
