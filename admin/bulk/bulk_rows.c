@@ -71,6 +71,12 @@ void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
         ask->job[0] ? job_api_read(call, ask->job) : rows_new_job(call, type);
     if (!job)
         return;
+    if (ask->job[0] && job_store_is(job, JOB_CANCELLED)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                      "job %s was cancelled during the upload; none of its rows was applied",
+                      job->name);
+        return;
+    }
     if (ask->job[0] &&
         (!job_store_is(job, JOB_UPLOADING) || strcmp(job->type, type->name) != 0)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,

@@ -13,6 +13,8 @@
 #include "replication/read/routing.h"
 #include "replication/replica.h"
 
+#define COMPONENT_MASK "(hidden)"
+
 bool admin_component_is(const char *name)
 {
     return span_has_prefix(span_text(name), SPAN(ROUTING_SETTING));
@@ -23,7 +25,9 @@ static Presenced__Admin__V1__Setting *component_make(struct rpc_call *call, stru
     Presenced__Admin__V1__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
     presenced__admin__v1__setting__init(setting);
     setting->name = arena_text(&call->arena, name);
-    setting->value = (char *)(uintptr_t) "(hidden)";
+    setting->current_name = setting->name;
+    setting->value = (char *)(uintptr_t)COMPONENT_MASK;
+    setting->is_secret = true;
     setting->help = (char *)(uintptr_t) "Secret of the component that serves this domain.";
     setting->is_set = true;
     return setting;
@@ -112,6 +116,9 @@ void admin_component_set(struct rpc_call *call,
     const size_t size = strlen(request->value);
     if (!fault && size > 0 && size < ADMIN_COMPONENT_SECRET_MIN)
         fault = "the secret must have at least 8 characters";
+    if (!fault && (strcmp(request->value, COMPONENT_MASK) == 0 ||
+                   strcmp(request->value, "(secret)") == 0))
+        fault = "that is the mask of the secret; it was not changed";
     if (fault) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "presencectl setting set component.gateway.example", "%s", fault);

@@ -19,7 +19,11 @@
 #include "proto/auth/turnserver.h"
 #include "proto/auth/verifier_record.h"
 #include "replication/read/read.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_room.h"
 #include "replication/replica.h"
+
+#define SETTING_MASK "(secret)"
 
 static void setting_row_free(Store__SettingRow **row)
 {
@@ -52,13 +56,15 @@ static Presenced__Admin__V1__Setting *setting_make(struct rpc_call *call,
     Presenced__Admin__V1__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
     presenced__admin__v1__setting__init(setting);
     setting->name = (char *)(uintptr_t)key->name;
+    setting->current_name = (char *)(uintptr_t)cluster_settings_current_name(key->name);
+    setting->is_secret = key->is_secret;
     setting->standard = (char *)(uintptr_t)key->standard;
     setting->help = (char *)(uintptr_t)key->help;
     setting->is_set = read_setting(view, key->name, &row) == 1;
     settings_get_text(key, values, &text);
     if (key->is_secret && text.size) {
         strbuf_wipe(&text);
-        strbuf_add_text(&text, "(secret)");
+        strbuf_add_text(&text, SETTING_MASK);
     }
     setting->value = setting_text(call, &text);
     strbuf_clear(&text);
@@ -91,7 +97,8 @@ void admin_setting_list(struct rpc_call *call, const ProtobufCMessage *request)
 /* Looks up a setting by name, or fails the call and returns NULL. */
 static const struct settings_key *setting_find(struct rpc_call *call, const char *name)
 {
-    const struct settings_key *key = settings_find(&cluster_settings_table, span_text(name));
+    const struct settings_key *key =
+        settings_find(&cluster_settings_table, span_text(cluster_settings_stored_name(name)));
     if (key)
         return key;
     CLEANUP(strbuf_done) struct strbuf why = {0};
@@ -281,6 +288,19 @@ static bool setting_accepts(struct rpc_call *call, const struct settings_key *ke
                       "the cluster ID cannot change while ILS is active");
         return false;
     }
+    if (key->is_secret && strcmp(value, SETTING_MASK) == 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "give the secret itself",
+                      "%s is the mask of the secret; it was not changed", SETTING_MASK);
+        return false;
+    }
+    if (value[0] && span_has_prefix(span_text(key->name), SPAN(READ_ROOM_DEFAULTS)) &&
+        services_context_is_initialised(services_context_of(call)) &&
+        !read_node_has_level(replica_view(services_context_of(call)->replica), 2)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "upgrade the other nodes, then retry",
+                      "defaults for rooms need the new version on every node");
+        return false;
+    }
     if (!value[0] || (settings_check(&cluster_settings_table, span_text(key->name),
                                      span_text(value), &why) == 0 &&
                       setting_is_meant(key, value, &why)))
@@ -288,6 +308,21 @@ static bool setting_accepts(struct rpc_call *call, const struct settings_key *ke
     rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl setting list -o wide", "%s",
                   why.data ? why.data : "the value is not allowed");
     return false;
+}
+
+/* The value as it is stored: in the spelling that every version and the applier read. */
+static char *setting_spelling(struct rpc_call *call, const struct settings_key *key,
+                              char *value)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    struct cluster_settings values;
+    if (!value[0] || key->type == SETTINGS_TYPE_TEXT)
+        return value;
+    cluster_settings_reset(&values);
+    (void)settings_set(&cluster_settings_table, &values, span_text(key->name), span_text(value),
+                       &text);
+    settings_get_text(key, &values, &text);
+    return setting_text(call, &text);
 }
 
 void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
@@ -303,8 +338,8 @@ void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
     call->user = (void *)(uintptr_t)key;
     Store__SettingSet body = STORE__SETTING_SET__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    body.name = ask->name;
-    body.value = ask->value;
+    body.name = (char *)(uintptr_t)key->name;
+    body.value = setting_spelling(call, key, ask->value);
     command.body_case = STORE__COMMAND__BODY_SETTING_SET;
     command.setting_set = &body;
     services_propose(call, &command, setting_set);

@@ -145,7 +145,7 @@ static int setting_parse_bool(struct span text, uint64_t *ret_number, struct str
 {
     static const char *const words[] = {"false", "true", "off", "on", "no", "yes", NULL};
     for (size_t i = 0; words[i]; i++)
-        if (span_is(text, words[i])) {
+        if (text.size == strlen(words[i]) && strncasecmp(text.ptr, words[i], text.size) == 0) {
             *ret_number = i % 2;
             return 0;
         }

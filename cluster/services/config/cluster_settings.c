@@ -16,6 +16,9 @@ static const char *const visibilities[] = {"colleagues", "contacts", "off", NULL
 
 static const char *const creators[] = {"all", "admins", NULL};
 
+static const char *const private_senders[] = {"anyone", "participants", "moderators", "none",
+                                              NULL};
+
 static const char *const address_schemes[] = {"user-id", "directory-uri", NULL};
 
 static const char *const digests[] = {"md5", "sha-256", "both", NULL};
@@ -74,7 +77,7 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, roster_auto_accept, "roster.auto_accept", "false",
                   "Whether presence subscriptions are approved automatically."),
     SETTINGS_BOOL(struct cluster_settings, shows_offline_phone, "presence.show_offline_phones",
-                  "false", "Whether phone presence is shown while the user is signed out."),
+                  "false", "Whether phone presence is shown while the user is logged out."),
     SETTINGS_BOOL(struct cluster_settings, has_temporary_presence, "presence.temporary",
                   "false",
                   "Whether clients can watch users who are not contacts, for a limited time."),
@@ -120,6 +123,36 @@ static const struct settings_key keys[] = {
                  "10000", "Maximum rooms that one session may join."),
     SETTINGS_U32(struct cluster_settings, rooms_history_max, "rooms.history_max", "50", "0",
                  "1000", "History messages sent to a joining occupant."),
+    SETTINGS_BOOL(struct cluster_settings, room_defaults.is_persistent,
+                  "rooms.default_persistent", "false",
+                  "Whether a room that a client creates is kept when it is empty."),
+    SETTINGS_BOOL(struct cluster_settings, room_defaults.is_listed, "rooms.default_listed",
+                  "true", "Whether everybody can find a new room."),
+    SETTINGS_BOOL(struct cluster_settings, room_defaults.is_members_only,
+                  "rooms.default_members_only", "false",
+                  "Whether only members may enter a new room."),
+    SETTINGS_BOOL(struct cluster_settings, room_defaults.is_moderated,
+                  "rooms.default_moderated", "false",
+                  "Whether non-members need a moderator's permission to write in a new room."),
+    SETTINGS_BOOL(struct cluster_settings, room_defaults.is_non_anonymous,
+                  "rooms.default_non_anonymous", "false",
+                  "Whether all occupants of a new room see each other's addresses."),
+    SETTINGS_BOOL(struct cluster_settings, room_defaults.is_archived, "rooms.default_archived",
+                  "true", "Whether a new room's messages are archived."),
+    SETTINGS_BOOL(struct cluster_settings, room_defaults.may_change_subject,
+                  "rooms.default_change_subject", "false",
+                  "Whether participants may change the subject of a new room."),
+    SETTINGS_BOOL(struct cluster_settings, room_defaults.may_invite,
+                  "rooms.default_allow_invites", "false",
+                  "Whether members may invite others to a new members-only room."),
+    SETTINGS_CHOICE(struct cluster_settings, room_defaults.private_messages,
+                    "rooms.default_private_messages", "anyone", private_senders,
+                    "Who may send private messages in a new room."),
+    SETTINGS_U32(struct cluster_settings, room_defaults.occupants_max,
+                 "rooms.default_max_occupants", "0", "0", "100000",
+                 "The limit of sessions in a new room; 0: rooms.occupants_max."),
+    SETTINGS_TEXT(struct cluster_settings, room_defaults.language, "rooms.default_language", "",
+                  "The language of a new room, such as en."),
     SETTINGS_SIZE(struct cluster_settings, upload_max, "upload.max", "50MiB", "0", "10GiB",
                   "Maximum size of an uploaded file; 0 disables uploads."),
     SETTINGS_SIZE(struct cluster_settings, upload_day_max, "upload.day_max", "1GiB", "0",
@@ -309,6 +342,32 @@ const struct settings_table cluster_settings_table = {
     .keys = keys,
     .key_count = sizeof(keys) / sizeof(keys[0]),
 };
+
+static const struct {
+    const char *stored, *current;
+} renamed[] = {
+    {"calls.credential_life", "calls.turn_credential_lifetime"},
+    {"rooms.made_max", "rooms.created_per_user_max"},
+    {"xmpp.reach", "xmpp.recipients_per_second"},
+    {"xmpp.silence", "xmpp.ping_after_idle"},
+    {"xmpp.work", "xmpp.cpu_ms_per_second"},
+};
+
+const char *cluster_settings_stored_name(const char *name)
+{
+    for (size_t i = 0; i < sizeof(renamed) / sizeof(renamed[0]); i++)
+        if (strcmp(name, renamed[i].current) == 0)
+            return renamed[i].stored;
+    return name;
+}
+
+const char *cluster_settings_current_name(const char *name)
+{
+    for (size_t i = 0; i < sizeof(renamed) / sizeof(renamed[0]); i++)
+        if (strcmp(name, renamed[i].stored) == 0)
+            return renamed[i].current;
+    return name;
+}
 
 void cluster_settings_reset(struct cluster_settings *s)
 {

@@ -61,6 +61,14 @@ enum cluster_settings_digest {
     CLUSTER_SETTINGS_DIGEST_BOTH,
 };
 
+/* rooms.default_*. New rooms get them through read_room_defaults(). */
+struct cluster_settings_room {
+    bool is_persistent, is_listed, is_members_only, is_moderated, is_non_anonymous;
+    bool is_archived, may_change_subject, may_invite;
+    uint32_t private_messages, occupants_max;
+    char language[36];
+};
+
 struct cluster_settings_federation {
     bool is_enabled, accepts_dialback;
     char allow[2048], deny[2048]; /* domains, separated by blanks */
@@ -95,22 +103,23 @@ struct cluster_settings {
     uint32_t temporary_max;
     uint64_t temporary_lifetime_ms;
     uint64_t admin_session_ms, audit_retention_ms;
-    uint32_t block_max;                         /* blocked JIDs per user */
-    uint32_t inbox_max;                         /* waiting messages per user */
-    uint64_t spool_size_max;                    /* bytes per node */
-    uint64_t copy_rate;                         /* replication.copy_rate, bytes per second */
-    uint64_t log_retention_ms;                  /* replication.log_retention */
-    uint64_t unreached_ms;                      /* delay before a message counts as unreached */
-    uint32_t item_nodes_max;                    /* PEP nodes per user */
-    uint32_t items_max;                         /* items per PEP node */
-    uint64_t items_size_max;                    /* published bytes per user */
-    bool has_rooms;                             /* rooms.enabled */
-    uint32_t rooms_create;                      /* enum cluster_settings_create */
-    uint32_t rooms_max;                         /* rooms.count_max, per cluster */
-    uint32_t rooms_made_max;                    /* rooms created by one user */
-    uint32_t rooms_occupants_max;               /* sessions per room */
-    uint32_t rooms_entered_max;                 /* rooms.per_user_max: rooms per session */
-    uint32_t rooms_history_max;                 /* history messages sent on join */
+    uint32_t block_max;           /* blocked JIDs per user */
+    uint32_t inbox_max;           /* waiting messages per user */
+    uint64_t spool_size_max;      /* bytes per node */
+    uint64_t copy_rate;           /* replication.copy_rate, bytes per second */
+    uint64_t log_retention_ms;    /* replication.log_retention */
+    uint64_t unreached_ms;        /* delay before a message counts as unreached */
+    uint32_t item_nodes_max;      /* PEP nodes per user */
+    uint32_t items_max;           /* items per PEP node */
+    uint64_t items_size_max;      /* published bytes per user */
+    bool has_rooms;               /* rooms.enabled */
+    uint32_t rooms_create;        /* enum cluster_settings_create */
+    uint32_t rooms_max;           /* rooms.count_max, per cluster */
+    uint32_t rooms_made_max;      /* rooms created by one user */
+    uint32_t rooms_occupants_max; /* sessions per room */
+    uint32_t rooms_entered_max;   /* rooms.per_user_max: rooms per session */
+    uint32_t rooms_history_max;   /* history messages sent on join */
+    struct cluster_settings_room room_defaults;
     uint64_t upload_max;                        /* bytes per file; 0 disables uploads */
     uint64_t upload_day_max;                    /* bytes per user and day */
     uint32_t upload_keep_days;                  /* 0: forever */
@@ -166,6 +175,11 @@ struct cluster_settings {
 };
 
 extern const struct settings_table cluster_settings_table;
+
+/* A renamed setting keeps its first name in the table and in the store, which older nodes read.
+ * Each converts one of its two names to the other, and returns any other name unchanged. */
+const char *cluster_settings_stored_name(const char *name);
+const char *cluster_settings_current_name(const char *name);
 
 /* Sets all defaults. */
 void cluster_settings_reset(struct cluster_settings *s);
