@@ -2,6 +2,7 @@
 #include "admin/features/calendar_admin.h"
 
 #include "admin/core/admin_hooks.h"
+#include "admin/features/calendar_probe.h"
 #include "admin/features/calendar_rules.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -157,6 +158,8 @@ static void calendar_admin_check(struct check_report *c)
 }
 
 static const struct rpc_method calendar_admin_methods[] = {
+    SERVICES_METHOD("CalendarServerService", "Test", calendar_server_request, connection_test,
+                    ADMIN, calendar_probe_test),
     SERVICES_METHOD("CalendarService", "GetStatus", calendar_status_request, calendar_status,
                     VIEWER, calendar_admin_get_status),
     SERVICES_METHOD("CalendarService", "GetUser", calendar_user_request, calendar_user,

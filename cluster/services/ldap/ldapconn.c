@@ -23,6 +23,7 @@ enum {
 static int ldapconn_fail(struct ldapconn *c, int rc, const char *step, const char *cause)
 {
     c->code = LDAP_SUCCESS;
+    c->step = step;
     strbuf_clear(&c->error);
     strbuf_printf(&c->error, "%s: %s: %s", c->server, step, cause);
     return rc;

@@ -32,6 +32,7 @@ struct ldapconn {
     const char *server;  /* URI; borrowed from the config */
     struct strbuf error; /* why the last call failed */
     int code;            /* and the LDAP result code of that failure, if it has one */
+    const char *step;    /* static: what failed, such as "connect" */
 };
 
 /* libldap's first call is not thread-safe: make it before an LDAP thread starts. */

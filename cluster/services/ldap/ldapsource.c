@@ -19,10 +19,17 @@ bool ldapsource_load(const struct statedb_view *view, const char *name, struct a
                      struct ldapsource *ret_source)
 {
     const Presenced__Admin__V1__LdapDirectory *d = NULL;
+    return name && name[0] &&
+           object_store_read(view, &kinds_ldap_directory, span_text(name), arena, &d) == 1 &&
+           ldapsource_of(view, d, arena, ret_source);
+}
+
+bool ldapsource_of(const struct statedb_view *view,
+                   const Presenced__Admin__V1__LdapDirectory *d, struct arena *arena,
+                   struct ldapsource *ret_source)
+{
     const Presenced__Admin__V1__LdapSystem *system = NULL;
-    if (!name || !name[0] ||
-        object_store_read(view, &kinds_ldap_directory, span_text(name), arena, &d) != 1 ||
-        object_store_read(view, &kinds_ldap_system, SPAN(OBJECT_SINGLETON_NAME), arena,
+    if (object_store_read(view, &kinds_ldap_system, SPAN(OBJECT_SINGLETON_NAME), arena,
                           &system) != 1)
         return false;
     *ret_source = (struct ldapsource){

@@ -32,6 +32,11 @@ struct ldapsource {
 bool ldapsource_load(const struct statedb_view *view, const char *name, struct arena *arena,
                      struct ldapsource *ret_source);
 
+/* The same for a directory that need not be stored. */
+bool ldapsource_of(const struct statedb_view *view,
+                   const Presenced__Admin__V1__LdapDirectory *d, struct arena *arena,
+                   struct ldapsource *ret_source);
+
 /* The same with the servers of LDAP authentication, if it has any. False if that is disabled.
  */
 bool ldapsource_load_for_bind(const struct statedb_view *view, const char *name,

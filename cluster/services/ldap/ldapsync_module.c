@@ -6,6 +6,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/jobs/job_module.h"
 #include "cluster/services/ldap/ldapcheck.h"
+#include "cluster/services/ldap/ldapprobe.h"
 #include "cluster/services/ldap/ldaprules.h"
 #include "cluster/services/ldap/ldapsync.h"
 #include "cluster/services/ldap/ldapsync_api.h"
@@ -63,6 +64,10 @@ static void ldap_module_free(void *state)
 }
 
 static const struct rpc_method ldap_module_methods[] = {
+    SERVICES_METHOD("LdapDirectoryService", "Test", ldap_directory_request, connection_test,
+                    ADMIN, ldapprobe_directory),
+    SERVICES_METHOD("LdapAuthenticationService", "Test", ldap_authentication_request,
+                    connection_test, ADMIN, ldapprobe_authentication),
     SERVICES_METHOD("LdapService", "Sync", ldap_sync_request, job, ADMIN, ldapsync_api_sync),
     SERVICES_METHOD("LdapService", "CancelSync", object_request, job, ADMIN,
                     ldapsync_api_cancel),

@@ -286,9 +286,9 @@ struct object_request {
     size_t field_count;
 };
 
-static struct object_request object_request_of(struct rpc_call *call)
+static struct object_request object_request_of(struct rpc_call *call,
+                                               const struct object_kind *kind)
 {
-    const struct object_kind *kind = call->method->data;
     struct object_request r = {.name = *object_value_name(call->request),
                                .fields = *(char ***)object_value_at(call->request, "fields"),
                                .field_count = object_value_count(call->request, "fields")};
@@ -305,7 +305,7 @@ static bool object_call_has_secrets(struct rpc_call *call, struct object_edit *e
 {
     if (!edit->former || !edit->object)
         return true;
-    const struct object_request r = object_request_of(call);
+    const struct object_request r = object_request_of(call, edit->kind);
     return object_rules_check_secrets(edit->kind, edit->former, edit->object, r.fields,
                                       r.field_count, edit->arena, &edit->error);
 }
@@ -346,7 +346,7 @@ static void object_call_begin(struct rpc_call *call,
 static bool object_prepare_create(struct rpc_call *call, struct object_edit *edit)
 {
     const struct object_kind *kind = edit->kind;
-    const struct object_request r = object_request_of(call);
+    const struct object_request r = object_request_of(call, edit->kind);
 
     edit->object = object_rules_new(kind, &call->arena);
     for (size_t i = 0; r.field_count == 0 && i < kind->field_count; i++)
@@ -366,7 +366,7 @@ static bool object_prepare_create(struct rpc_call *call, struct object_edit *edi
 static bool object_prepare_update(struct rpc_call *call, struct object_edit *edit)
 {
     struct object_call *c = call->user;
-    const struct object_request r = object_request_of(call);
+    const struct object_request r = object_request_of(call, edit->kind);
 
     if (r.field_count == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "no field to change was named");
@@ -416,6 +416,44 @@ static void object_call_delete(struct rpc_call *call, const ProtobufCMessage *re
 {
     (void)request;
     object_call_begin(call, object_prepare_delete);
+}
+
+const void *object_rpc_try(struct rpc_call *call, const struct object_kind *kind)
+{
+    if (!services_context_has_directory(call))
+        return NULL;
+    CLEANUP(object_batch_done) struct object_batch unused = {0};
+    const struct object_request r = object_request_of(call, kind);
+    void *former = NULL;
+    struct object_edit edit = {.view = object_call_view(call),
+                               .arena = &call->arena,
+                               .batch = &unused,
+                               .kind = kind,
+                               .role = call->caller.role,
+                               .node = services_context_of(call)->node};
+    bool is_empty = r.field_count == 0;
+
+    for (size_t i = 0; is_empty && i < kind->field_count; i++)
+        is_empty = strcmp(kind->fields[i].name, "name") == 0 ||
+                   object_value_is_empty(r.object, kind->fields[i].name);
+    if (is_empty)
+        return object_rpc_read(call, kind, r.name);
+    if (r.field_count > 0 &&
+        object_edit_read(edit.view, kind, span_text(r.name), &call->arena, &former) == 1) {
+        edit.former = former;
+        edit.object = object_value_clone(former, &call->arena);
+        if (!object_rules_merge(kind, edit.object, r.object, r.fields, r.field_count, false,
+                                &edit.error)) {
+            object_rpc_fail(call, &edit.error);
+            return NULL;
+        }
+    } else if (!object_prepare_create(call, &edit)) {
+        return NULL;
+    }
+    if (object_edit_stage(&edit) && object_call_has_secrets(call, &edit))
+        return edit.object;
+    object_rpc_fail(call, &edit.error);
+    return NULL;
 }
 
 size_t object_rpc_methods(const struct object_kind *kind, struct arena *arena,

@@ -24,3 +24,7 @@ void object_rpc_fail(struct rpc_call *call, const struct object_error *error);
 
 /* Reads an object for a handler into the call's arena, or fails the call and returns NULL. */
 void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, const char *name);
+
+/* The object that the call's request would store, with the checks of Update if it exists and
+ * of Create otherwise. Changes nothing. Fails the call and returns NULL if a check fails. */
+const void *object_rpc_try(struct rpc_call *call, const struct object_kind *kind);

@@ -16,6 +16,7 @@
 #include "cluster/services/telephony/telephony_audit.h"
 #include "cluster/services/telephony/telephony_check.h"
 #include "cluster/services/telephony/telephony_learned.h"
+#include "cluster/services/telephony/telephony_probe.h"
 #include "cluster/services/telephony/telephony_remote.h"
 #include "cluster/services/telephony/telephony_sync.h"
 #include "presenced/admin/v1/object.pb-c.h"
@@ -222,6 +223,8 @@ static void telephony_describe_group(struct rpc_call *call, const ProtobufCMessa
 /* ---- The module ------------------------------------------------------------------------- */
 
 static const struct rpc_method telephony_methods[] = {
+    SERVICES_METHOD("TelephonyClusterService", "Test", telephony_cluster_request,
+                    connection_test, ADMIN, telephony_probe_test),
     SERVICES_METHOD("TelephonyClusterService", "Sync", object_request, telephony_cluster,
                     OPERATOR, telephony_handle_sync),
     /* Called every minute, so only failures are logged. Consistent, because the caller drops

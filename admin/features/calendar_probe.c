@@ -1,0 +1,173 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/features/calendar_probe.h"
+
+#include <strings.h>
+
+#include "base/sys/monoclock.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/http/webclient.h"
+#include "cluster/services/object/object_probe.h"
+#include "cluster/services/telephony/telephony_sync.h"
+#include "proto/calendar/freebusy.h"
+#include "proto/rpc/object/kinds_calendar.h"
+#include "replication/replica.h"
+
+enum {
+    CALENDAR_PROBE_BUDGET_MS = 20000,
+    CALENDAR_PROBE_WINDOW_S = 3600,
+    CALENDAR_PROBE_USERS_MAX = 10000, /* looked at, on the admin loop */
+};
+
+/* In the call's arena. */
+struct calendar_probe {
+    struct object_probe *probe;
+    struct freebusy poll;
+    struct freebusy_token token;
+    struct freebusy_mailbox mailbox;
+    size_t user_count;
+    uint64_t deadline_ms;
+};
+
+static bool calendar_probe_serves(const Presenced__Admin__V1__CalendarServer *server,
+                                  const char *mailbox)
+{
+    const char *at = strrchr(mailbox, '@');
+
+    for (size_t i = 0; at && i < server->n_domains; i++)
+        if (strcasecmp(at + 1, server->domains[i]) == 0)
+            return true;
+    return server->n_domains == 0;
+}
+
+/* Takes the first user with calendar_presence, or else the first user. */
+static bool calendar_probe_choose(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct calendar_probe *t = arg;
+    struct arena *arena = &t->probe->call->arena;
+    const char *mailbox = user->mail[0]            ? user->mail
+                          : user->directory_uri[0] ? user->directory_uri
+                                                   : user->address;
+    const bool is_served = calendar_probe_serves(t->probe->object, mailbox);
+
+    if (is_served && (user->calendar_presence || !t->mailbox.address)) {
+        t->mailbox.address = arena_text(arena, span_text(mailbox));
+        t->mailbox.user_id = arena_text(arena, span_text(user->name));
+    }
+    return !(is_served && user->calendar_presence) &&
+           ++t->user_count < CALENDAR_PROBE_USERS_MAX;
+}
+
+static void calendar_probe_finish(struct calendar_probe *t)
+{
+    arena_wipe(&t->poll.arena);
+    strbuf_wipe(&t->token.header);
+    object_probe_finish(t->probe);
+}
+
+static void calendar_probe_report(struct calendar_probe *t)
+{
+    const struct freebusy *poll = &t->poll;
+    struct object_probe *p = t->probe;
+
+    (void)object_probe_step(p, "connect", true, "it answers, with a trusted certificate");
+    if (poll->state == FREEBUSY_UNAUTHORIZED || poll->is_asking_token) {
+        (void)object_probe_step(p, "login", false, "%s", poll->error ? poll->error : "refused");
+        return;
+    }
+    (void)object_probe_step(p, "login", true, "it does not refuse the credentials");
+    const char *error = poll->state == FREEBUSY_DONE ? t->mailbox.error : poll->error;
+    if (poll->state == FREEBUSY_DONE && t->mailbox.is_read)
+        (void)object_probe_step(p, "read", true, "the calendar of %s can be read",
+                                t->mailbox.address);
+    else
+        (void)object_probe_step(p, "read", false, "%s: %s", t->mailbox.address,
+                                error ? error : "the server gave no calendar");
+}
+
+static void calendar_probe_continue(struct calendar_probe *t);
+
+static void calendar_probe_answered(const struct webclient_response *response, void *arg)
+{
+    struct calendar_probe *t = arg;
+
+    if (response->outcome != WEBCLIENT_ANSWERED) {
+        (void)object_probe_step(t->probe,
+                                response->outcome == WEBCLIENT_UNTRUSTED ? "tls" : "connect",
+                                false, "%s", response->error);
+        calendar_probe_finish(t);
+        return;
+    }
+    t->poll.now_ms = monoclock_ms();
+    freebusy_read(&t->poll,
+                  &(struct freebusy_response){.status = response->status,
+                                              .body = response->body,
+                                              .retry_after_s = response->retry_after_s});
+    calendar_probe_continue(t);
+}
+
+static void calendar_probe_continue(struct calendar_probe *t)
+{
+    const Presenced__Admin__V1__CalendarServer *server = t->probe->object;
+    /* That client keeps no connections, so it can serve requests with any CA. */
+    struct webclient *client = telephony_sync_client(services_context_of(t->probe->call));
+    const struct freebusy_request *next = &t->poll.request;
+    const uint64_t now_ms = monoclock_ms();
+
+    if (t->poll.state != FREEBUSY_SEND) {
+        calendar_probe_report(t);
+        calendar_probe_finish(t);
+        return;
+    }
+    if (!client || now_ms >= t->deadline_ms) {
+        (void)object_probe_step(t->probe, "read", false, "%s",
+                                client ? "no answer in time" : "this node is stopping");
+        calendar_probe_finish(t);
+        return;
+    }
+    const bool has_password = !t->poll.protocol->uses_token;
+    t->probe->server = arena_text(&t->probe->call->arena, freebusy_origin(next->url));
+    webclient_send(client,
+                   &(struct webclient_request){
+                       .url = next->url,
+                       .method = next->method,
+                       .headers = next->headers,
+                       .body = next->body,
+                       .user = has_password ? server->user : NULL,
+                       .password = server->password,
+                       .uses_ntlm = has_password && strcmp(server->authentication, "ntlm") == 0,
+                       .ca = span_text(server->ca_certificate),
+                       .timeout_ms = (uint32_t)(t->deadline_ms - now_ms),
+                       .response_max = FREEBUSY_RESPONSE_MAX},
+                   calendar_probe_answered, t);
+}
+
+void calendar_probe_test(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    struct object_probe *probe = object_probe_begin(call, &kinds_calendar_server);
+    const int64_t now_s = (int64_t)(monoclock_wall_us() / 1000000);
+
+    (void)request;
+    if (!probe)
+        return;
+    struct calendar_probe *t = arena_zeroed(&call->arena, sizeof(*t));
+    t->probe = probe;
+    (void)directory_user_list(replica_view(services_context_of(call)->replica), SPAN(""),
+                              calendar_probe_choose, t);
+    if (!t->mailbox.address) {
+        rpc_call_fail(
+            call, RPC_STATUS_FAILED_PRECONDITION, "add or sync the users first",
+            "the test reads a user's calendar, but no user has a mail domain of this server");
+        return;
+    }
+    t->deadline_ms = monoclock_ms() + CALENDAR_PROBE_BUDGET_MS;
+    t->poll = (struct freebusy){.server = probe->object,
+                                .token = &t->token,
+                                .window = {now_s, now_s + CALENDAR_PROBE_WINDOW_S},
+                                .mailboxes = &t->mailbox,
+                                .mailbox_count = 1,
+                                .now_ms = monoclock_ms()};
+    freebusy_begin(&t->poll);
+    calendar_probe_continue(t);
+}

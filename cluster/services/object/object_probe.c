@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/object/object_probe.h"
+
+#include <stdio.h>
+
+#include "base/util/utf8.h"
+#include "cluster/services/config/node_config.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/object/object_rpc.h"
+
+struct object_probe *object_probe_begin(struct rpc_call *call, const struct object_kind *kind)
+{
+    const void *object = object_rpc_try(call, kind);
+
+    if (!object)
+        return NULL;
+    struct object_probe *probe = arena_zeroed(&call->arena, sizeof(*probe));
+    *probe = (struct object_probe){.call = call,
+                                   .object = object,
+                                   .server = "",
+                                   .result = PRESENCED__ADMIN__V1__CONNECTION_TEST__INIT};
+    probe->result.is_passed = true;
+    probe->result.node =
+        arena_text(&call->arena, span_text(services_context_of(call)->node->name));
+    probe->result.steps = arena_zeroed(&call->arena, OBJECT_PROBE_STEPS_MAX * sizeof(void *));
+    return probe;
+}
+
+bool object_probe_step(struct object_probe *probe, const char *name, bool is_passed,
+                       const char *format, ...)
+{
+    struct arena *arena = &probe->call->arena;
+    char text[600];
+    va_list arguments;
+
+    probe->result.is_passed = probe->result.is_passed && is_passed;
+    if (probe->result.n_steps == OBJECT_PROBE_STEPS_MAX)
+        return is_passed;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof(text), format, arguments);
+    va_end(arguments);
+    utf8_repair(text);
+    Presenced__Admin__V1__ConnectionTestStep *step =
+        object_value_new(&presenced__admin__v1__connection_test_step__descriptor, arena);
+    step->server = arena_text(arena, span_text(probe->server));
+    step->name = (char *)(uintptr_t)name;
+    step->is_passed = is_passed;
+    step->text = arena_text(arena, span_text(text));
+    probe->result.steps[probe->result.n_steps++] = step;
+    return is_passed;
+}
+
+void object_probe_finish(struct object_probe *probe)
+{
+    rpc_call_finish(probe->call, &probe->result.base);
+}
