@@ -31,6 +31,7 @@
 #include "admin/users/admin_announcement.h"
 #include "admin/users/admin_archive.h"
 #include "admin/users/admin_import.h"
+#include "admin/users/admin_message.h"
 #include "admin/users/admin_room.h"
 #include "admin/users/admin_roster.h"
 #include "admin/users/admin_sessions.h"
@@ -169,6 +170,12 @@ static const struct rpc_method methods[] = {
     METHOD("RoomService", "List", list_rooms_request, list_rooms_response, VIEWER,
            admin_room_list),
     METHOD("RoomService", "Get", get_room_request, room, VIEWER, admin_room_get),
+    {.path = "/presenced.admin.v1.RoomService/Update",
+     .in = &presenced__admin__v1__update_room_request__descriptor,
+     .out = &presenced__admin__v1__room__descriptor,
+     .role = RPC_ROLE_OPERATOR,
+     .is_consistent = true, /* it writes back the options that it does not change */
+     .handle = admin_room_update},
     METHOD("RoomService", "Affiliate", affiliate_request, room, OPERATOR, admin_room_affiliate),
     METHOD("RoomService", "Destroy", destroy_room_request, destroy_room_response, OPERATOR,
            admin_room_destroy),
@@ -211,7 +218,7 @@ static const struct services_module *const modules[] = {
     &user_purge_module,    &capacity_alarm_module,
     &restore_module,       &disk_monitor_module,
     &backup_module,        &upload_restore_module,
-    &upload_repair_module,
+    &upload_repair_module, &admin_message_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

@@ -132,7 +132,7 @@ static void access_caller_token(const struct statedb_view *view, struct span tok
         access_caller_refuse(caller, "the API token is unknown, expired or revoked", "");
         return;
     }
-    access_caller_accept(caller, rpc_table_role_parse(span_text(known->role)), "token ",
+    access_caller_accept(caller, rpc_table_token_role_parse(span_text(known->role)), "token ",
                          known->holder);
     if (known->expires_us <= wallclock_us())
         access_caller_refuse(caller, "the API token has expired", "");

@@ -56,10 +56,13 @@ static admin_credential *credential_begin(struct rpc_call *call, char *holder, c
         is_plain = is_plain && (unsigned char)*c >= ' ' && *c != 0x7f;
     if (!services_context_has_directory(call))
         return NULL;
-    if (is_plain && rpc_table_role_parse(span_text(role)) > RPC_ROLE_ANYONE)
+    const bool is_token = call->method->data == &kinds_access_token;
+    if (is_plain && (is_token ? rpc_table_token_role_parse
+                              : rpc_table_role_parse)(span_text(role)) > RPC_ROLE_ANYONE)
         return credential_new(call, holder, role);
     rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s",
-                  is_plain ? "the role must be viewer, auditor, helpdesk, operator or admin"
+                  is_plain ? "the role must be viewer, auditor, helpdesk, operator or admin; a "
+                             "token may also be a sender"
                            : "the holder must have 1 to 63 bytes, without control characters");
     return NULL;
 }

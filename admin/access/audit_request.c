@@ -7,6 +7,7 @@
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "presenced/admin/v1/message.pb-c.h"
 #include "proto/rpc/object/object_kind.h"
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_json_input.h"
@@ -19,7 +20,8 @@ static bool audit_request_is_plain_setting(const json_t *request)
 {
     const char *name = json_string_value(json_object_get(request, "name"));
     for (size_t i = 0; name && i < cluster_settings_table.key_count; i++)
-        if (strcmp(cluster_settings_table.keys[i].name, name) == 0)
+        if (strcmp(cluster_settings_table.keys[i].name, cluster_settings_stored_name(name)) ==
+            0)
             return !cluster_settings_table.keys[i].is_secret;
     return false;
 }
@@ -42,6 +44,13 @@ static bool audit_request_is_secret(const ProtobufCMessageDescriptor *type,
         if (strstr(field->name, words[i]))
             return true;
     return false;
+}
+
+static bool audit_request_is_message_text(const ProtobufCMessageDescriptor *type,
+                                          const ProtobufCFieldDescriptor *field)
+{
+    return type == &presenced__admin__v1__send_message_request__descriptor &&
+           strcmp(field->name, "text") == 0;
 }
 
 /* A false boolean is kept, because it distinguishes "enable" from "disable". */
@@ -81,6 +90,7 @@ static void audit_request_clean(const ProtobufCMessageDescriptor *type, json_t *
         else if (json_array_size(value) > (is_message ? 0 : AUDIT_REQUEST_ITEMS_MAX))
             remark = json_sprintf("(%zu items)", json_array_size(value));
         else if (field->type == PROTOBUF_C_TYPE_BYTES ||
+                 audit_request_is_message_text(type, field) ||
                  json_string_length(value) > AUDIT_REQUEST_TEXT_MAX)
             remark = json_sprintf("(%zu characters)", json_string_length(value));
         else if (is_message)

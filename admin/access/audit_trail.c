@@ -129,12 +129,14 @@ static bool audit_is_within_rate(struct audit_trail *t)
 static bool audit_is_wanted(const struct rpc_method *method, const struct rpc_caller *caller,
                             enum rpc_status status)
 {
-    if (caller->role < method->role) /* not audited: the console's GetIdentity before login */
+    if (!rpc_table_allows(
+            method, caller->role)) /* not audited: the console's GetIdentity before login */
         return caller->role > RPC_ROLE_ANYONE ||
                !strstr(method->path, "AuthService/GetIdentity");
     if (strstr(method->path, "AuthService/Log"))
         return true;
-    return method->role > RPC_ROLE_AUDITOR && (!method->is_piece || status != RPC_STATUS_OK);
+    return (method->role > RPC_ROLE_AUDITOR || method->role == RPC_ROLE_SENDER) &&
+           (!method->is_piece || status != RPC_STATUS_OK);
 }
 
 /* path and subject are for the log; request is JSON. */

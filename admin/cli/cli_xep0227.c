@@ -72,8 +72,27 @@ static void portable_export_user(struct portable_export *e, const char *user)
     e->count++;
 }
 
-static void portable_export_named(struct portable_export *e, const char *name)
+static void portable_export_room(struct portable_export *e, const char *name)
 {
+    Presenced__Admin__V1__GetRoomRequest request = PRESENCED__ADMIN__V1__GET_ROOM_REQUEST__INIT;
+    request.room = (char *)(uintptr_t)name;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Room *room =
+        cli_command_call(e->command, "/presenced.admin.v1.RoomService/Get", &request.base,
+                         &presenced__admin__v1__room__descriptor, &e->exit_code);
+    if (room)
+        portable_export_user(e, room->room);
+}
+
+static void portable_export_named(struct portable_export *e, const char *name,
+                                  struct span domain)
+{
+    const struct span host = portable_domain_of(name), service = SPAN("conference.");
+    if (e->is_archive_only && span_has_prefix(host, service) &&
+        span_equal(span_from(host, service.size), domain)) {
+        portable_export_room(e, name);
+        return;
+    }
     Presenced__Admin__V1__GetUserRequest request = PRESENCED__ADMIN__V1__GET_USER_REQUEST__INIT;
     request.user = (char *)(uintptr_t)name;
     CLEANUP(cli_command_release)
@@ -158,7 +177,7 @@ static int portable_export(struct cli_command *command, bool is_archive_only)
                 e.file);
     portable_open_host(&e, strbuf_span(&domain));
     for (size_t i = 1; i < command->arg_count && e.exit_code == CLI_EXIT_OK; i++)
-        portable_export_named(&e, command->args[i]);
+        portable_export_named(&e, command->args[i], strbuf_span(&domain));
     if (command->arg_count == 1 && e.exit_code == CLI_EXIT_OK)
         portable_export_all(&e, strbuf_span(&domain));
     strbuf_done(&e.host);
@@ -173,7 +192,8 @@ static int portable_export(struct cli_command *command, bool is_archive_only)
     if (command->format == CLI_JSON || command->format == CLI_YAML)
         cli_output_json(json_pack("{s:I}", "users", (json_int_t)e.count), command->format);
     else
-        (void)printf("%zu users written to %s\n", e.count, path);
+        (void)printf("%zu %s written to %s\n", e.count, is_archive_only ? "archives" : "users",
+                     path);
     return e.exit_code;
 }
 

@@ -156,6 +156,22 @@ static json_t *rest_request_wrap(struct rest_request *r, const struct httpmsg *m
     return json_pack("{so so}", "object", object, "fields", fields);
 }
 
+/* In a request with `options` and `fields`, the options' keys are the default of `fields`. */
+static void rest_request_name_options(const ProtobufCMessageDescriptor *type, json_t *request)
+{
+    const ProtobufCFieldDescriptor *field = rpc_json_input_field(type, SPAN("options"));
+    json_t *options = json_object_get(request, "options");
+    if (!field || !json_is_object(options) || !rpc_json_input_field(type, SPAN("fields")) ||
+        json_object_get(request, "fields"))
+        return;
+    const ProtobufCMessageDescriptor *inner = field->descriptor;
+    json_t *fields = json_array();
+    for (unsigned i = 0; i < inner->n_fields; i++)
+        if (rest_request_member(options, inner, &inner->fields[i]))
+            (void)json_array_append_new(fields, json_string(inner->fields[i].name));
+    (void)json_object_set_new(request, "fields", fields);
+}
+
 static bool rest_request_set(struct rest_request *r, json_t *request,
                              const ProtobufCMessageDescriptor *type, struct span name,
                              struct span value)
@@ -242,6 +258,7 @@ bool rest_request_read(struct rest_request *r, const struct httpmsg *m,
     if (request && r->route->is_object)
         request = rest_request_wrap(
             r, m, rpc_json_input_field(method->in, SPAN("object"))->descriptor, request);
+    rest_request_name_options(method->in, request);
     const bool is_read = request && rest_request_fill(r, m, method->in, request);
     json_decref(request);
     return is_read;

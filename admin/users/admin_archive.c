@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_archive.h"
 
+#include "admin/users/admin_room.h"
 #include "base/sys/monoclock.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/archive_policy.h"
@@ -13,38 +14,93 @@ enum { ARCHIVE_USERS_MAX = 1000, ARCHIVE_STEP_ROWS = 32 };
 
 /* ---- Keep ----------------------------------------------------------------------------- */
 
-static void archive_keep_applied(struct rpc_call *call, const Store__Result *result)
+/* The users and teams take one command, and then each room one. */
+struct archive_keep {
+    Store__ArchivePolicy policy;
+    char **rooms;
+    size_t room_count, next;
+};
+
+static void archive_keep_next(struct rpc_call *call);
+
+static void archive_keep_room_applied(struct rpc_call *call, const Store__Result *result)
 {
-    if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
-        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user list, team list",
-                      "there is no %s; nothing was changed", result->reason);
+    struct archive_keep *keep = call->user;
+    if (admin_room_is_done(call, keep->rooms[keep->next++], result))
+        archive_keep_next(call);
+}
+
+static void archive_keep_next(struct rpc_call *call)
+{
+    struct archive_keep *keep = call->user;
+    Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    if (keep->next == keep->room_count) {
+        Presenced__Admin__V1__KeepArchiveResponse answer =
+            PRESENCED__ADMIN__V1__KEEP_ARCHIVE_RESPONSE__INIT;
+        rpc_call_finish(call, &answer.base);
         return;
     }
-    Presenced__Admin__V1__KeepArchiveResponse answer =
-        PRESENCED__ADMIN__V1__KEEP_ARCHIVE_RESPONSE__INIT;
-    rpc_call_finish(call, &answer.base);
+    change.room = keep->rooms[keep->next];
+    change.archive = &keep->policy;
+    command.body_case = STORE__COMMAND__BODY_ROOM_CHANGE;
+    command.room_change = &change;
+    services_propose(call, &command, archive_keep_room_applied);
+}
+
+static void archive_keep_applied(struct rpc_call *call, const Store__Result *result)
+{
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE)
+        archive_keep_next(call);
+    else
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl user list, team list",
+                      "there is no %s; nothing was changed", result->reason);
+}
+
+/* Sorts the request's `users` into users and rooms. On error, fails the call. */
+static bool archive_keep_resolve(struct rpc_call *call, struct archive_keep *keep,
+                                 Store__ArchivePolicySet *body)
+{
+    const Presenced__Admin__V1__KeepArchiveRequest *ask = (const void *)call->request;
+    char **users = arena_zeroed(&call->arena, (ask->n_users + 1) * sizeof(char *));
+    keep->rooms = arena_zeroed(&call->arena, (ask->n_users + 1) * sizeof(char *));
+    for (size_t i = 0; i < ask->n_users; i++) {
+        if (!admin_room_is_address(call, ask->users[i]))
+            users[body->n_users++] = ask->users[i];
+        else if (!(keep->rooms[keep->room_count++] = admin_room_existing(call, ask->users[i])))
+            return false;
+    }
+    if (keep->room_count > 0 && keep->policy.kind != STORE__ARCHIVE_POLICY__KIND__HOLD &&
+        keep->policy.kind != STORE__ARCHIVE_POLICY__KIND__STANDARD) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
+                      "presencectl room update ROOM --archived false turns its archive off",
+                      "the policy of a room is standard or hold");
+        return false;
+    }
+    body->users = directory_account_jids(call, users, body->n_users);
+    return body->users != NULL;
 }
 
 void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__KeepArchiveRequest *ask = (const void *)request;
-    Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
+    struct archive_keep *keep = arena_zeroed(&call->arena, sizeof(*keep));
     Store__ArchivePolicySet body = STORE__ARCHIVE_POLICY_SET__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    if (!archive_policy_parse(ask->policy, &policy) || ask->n_users + ask->n_teams == 0 ||
+    store__archive_policy__init(&keep->policy);
+    if (!archive_policy_parse(ask->policy, &keep->policy) || ask->n_users + ask->n_teams == 0 ||
         ask->n_users > ARCHIVE_USERS_MAX || ask->n_teams > ARCHIVE_USERS_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "use standard, off, forever, hold or a number of days",
                       "a policy and 1 to %d users or teams are needed", (int)ARCHIVE_USERS_MAX);
         return;
     }
-    body.users = directory_account_jids(call, ask->users, ask->n_users);
-    if (!body.users)
+    if (!archive_keep_resolve(call, keep, &body))
         return;
-    body.n_users = ask->n_users;
+    call->user = keep;
     body.teams = ask->teams;
     body.n_teams = ask->n_teams;
-    body.policy = &policy;
+    body.policy = &keep->policy;
     command.body_case = STORE__COMMAND__BODY_ARCHIVE_POLICY_SET;
     command.archive_policy_set = &body;
     services_propose(call, &command, archive_keep_applied);
@@ -65,7 +121,7 @@ static void archive_purged(struct rpc_call *call, const Store__Result *result)
     if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         rpc_call_fail(
             call, RPC_STATUS_FAILED_PRECONDITION,
-            "presencectl archive keep standard USER, or the user's @TEAM, ends the hold",
+            "presencectl archive keep standard, for it or for the user's @TEAM, ends the hold",
             "the archive of %s is on hold", purge->user);
         return;
     }
@@ -95,7 +151,9 @@ static void archive_purge_next(struct rpc_call *call)
 void admin_archive_purge(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__PurgeArchiveRequest *ask = (const void *)request;
-    const char *user = directory_account_existing(call, ask->user);
+    const char *user = admin_room_is_address(call, ask->user)
+                           ? admin_room_existing(call, ask->user)
+                           : directory_account_existing(call, ask->user);
     if (!user)
         return;
     struct archive_purge *purge = arena_zeroed(&call->arena, sizeof(*purge));

@@ -1,15 +1,23 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_room.h"
 
+#include <strings.h>
+
+#include "admin/users/room_options.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/hashmap.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
+#include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/apply/chat/apply_room.h"
+#include "replication/read/read.h"
+#include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_team.h"
 #include "replication/replica.h"
 
 enum {
@@ -33,9 +41,7 @@ static char *room_text(struct rpc_call *call, const char *text)
     return arena_text(&call->arena, span_text(text));
 }
 
-/* Converts a room name from an administrator to a prepared bare JID. On error, fails the call
- * and returns NULL. */
-static char *room_address(struct rpc_call *call, const char *text)
+char *admin_room_address(struct rpc_call *call, const char *text)
 {
     CLEANUP(strbuf_done) struct strbuf service = {0};
     const char *wrong = NULL;
@@ -50,6 +56,40 @@ static char *room_address(struct rpc_call *call, const char *text)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl room list",
                       "invalid room: give NAME or NAME@%s", service.data);
     return (char *)(uintptr_t)room;
+}
+
+bool admin_room_is_address(struct rpc_call *call, const char *text)
+{
+    const char *domain = directory_account_domain(call), *at = strchr(text, '@');
+
+    return domain && at &&
+           strncasecmp(at + 1, READ_ROOM_SERVICE, strlen(READ_ROOM_SERVICE)) == 0 &&
+           strcasecmp(at + 1 + strlen(READ_ROOM_SERVICE), domain) == 0;
+}
+
+static void room_row_free(Store__RoomRow **row)
+{
+    store__room_row__free_unpacked(*row, NULL);
+}
+
+/* The room's row, which the caller frees. On error, fails the call and returns NULL. */
+static Store__RoomRow *room_read(struct rpc_call *call, const char *name)
+{
+    Store__RoomRow *row = NULL;
+    const int found = read_room(room_view(call), span_text(name), &row);
+
+    if (found != 1)
+        rpc_call_fail(call, found < 0 ? rpc_status_of_err(found) : RPC_STATUS_NOT_FOUND,
+                      "presencectl room list", "there is no room %s", name);
+    return row;
+}
+
+char *admin_room_existing(struct rpc_call *call, const char *text)
+{
+    char *name = admin_room_address(call, text);
+    CLEANUP(room_row_free) Store__RoomRow *row = name ? room_read(call, name) : NULL;
+
+    return row ? name : NULL;
 }
 
 /* ---- Reading ----------------------------------------------------------------------------- */
@@ -72,6 +112,10 @@ static Presenced__Admin__V1__Room *room_describe(struct rpc_call *call, struct s
     room->is_members_only = row->config->is_members_only;
     room->is_moderated = row->config->is_moderated;
     room->has_password = row->config->password[0] != '\0';
+    room->archive = room_text(call, read_room_is_held(row) ? "hold" : "standard");
+    room->teams = arena_zeroed(&call->arena, (row->n_teams + 1) * sizeof(char *));
+    for (; room->n_teams < row->n_teams; room->n_teams++)
+        room->teams[room->n_teams] = room_text(call, row->teams[room->n_teams]);
     return room;
 }
 
@@ -111,16 +155,12 @@ static bool room_add_occupant(const Store__RoomOccupantRow *row, void *arg)
 /* Answers with the room's current stored state. */
 static void room_answer(struct rpc_call *call, const char *name)
 {
-    Store__RoomRow *row = NULL;
-    const int found = read_room(room_view(call), span_text(name), &row);
+    CLEANUP(room_row_free) Store__RoomRow *row = room_read(call, name);
 
-    if (found != 1) {
-        rpc_call_fail(call, found < 0 ? rpc_status_of_err(found) : RPC_STATUS_NOT_FOUND,
-                      "presencectl room list", "there is no room %s", name);
+    if (!row)
         return;
-    }
     struct room_users users = {call, room_describe(call, span_text(name), row)};
-    store__room_row__free_unpacked(row, NULL);
+    users.room->options = room_options_of(row, &call->arena);
     users.room->members = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
     users.room->inside = arena_zeroed(&call->arena, ROOM_USERS_MAX * sizeof(void *));
     (void)read_room_members(room_view(call), span_text(name), room_add_member, &users);
@@ -131,7 +171,7 @@ static void room_answer(struct rpc_call *call, const char *name)
 void admin_room_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__GetRoomRequest *ask = (const void *)request;
-    const char *name = room_address(call, ask->room);
+    const char *name = admin_room_address(call, ask->room);
 
     if (name)
         room_answer(call, name);
@@ -139,19 +179,101 @@ void admin_room_get(struct rpc_call *call, const ProtobufCMessage *request)
 
 struct room_page {
     struct rpc_call *call;
-    Presenced__Admin__V1__Room **rooms;
-    size_t count, max;
-    bool has_more;
+    const Presenced__Admin__V1__ListRoomsRequest *ask;
+    const char *user;       /* the filter's address, or NULL */
+    struct hashmap entered; /* the rooms that the user's sessions are in */
+    struct hashmap teams;   /* the user's */
+    Presenced__Admin__V1__ListRoomsResponse answer;
+    size_t max;
 };
+
+static void room_page_note(struct room_page *page, struct hashmap *names, struct span name)
+{
+    (void)hashmap_set(names, arena_copy(&page->call->arena, name), page);
+}
+
+static bool room_page_note_room(struct span room, void *arg)
+{
+    struct room_page *page = arg;
+    room_page_note(page, &page->entered, room);
+    return true;
+}
+
+static bool room_page_note_session(const Store__SessionRow *session, void *arg)
+{
+    struct room_page *page = arg;
+    (void)read_room_entered(room_view(page->call),
+                            span_of(session->session_id.data, session->session_id.len),
+                            room_page_note_room, page);
+    return true;
+}
+
+static bool room_page_note_team(struct span team, void *arg)
+{
+    struct room_page *page = arg;
+    room_page_note(page, &page->teams, team);
+    return true;
+}
+
+static Presenced__Admin__V1__RoomRelation *
+room_page_relation(const struct room_page *page, const Presenced__Admin__V1__Room *room,
+                   Store__RoomAffiliation affiliation)
+{
+    struct arena *arena = &page->call->arena;
+    Presenced__Admin__V1__RoomRelation *relation =
+        object_value_new(&presenced__admin__v1__room_relation__descriptor, arena);
+
+    relation->affiliation = room_text(page->call, room_affiliations[affiliation]);
+    relation->is_present = hashmap_find(&page->entered, span_text(room->room)) != NULL;
+    relation->teams = arena_zeroed(arena, (room->n_teams + 1) * sizeof(char *));
+    for (size_t i = 0; i < room->n_teams; i++)
+        if (hashmap_find(&page->teams, span_text(room->teams[i])))
+            relation->teams[relation->n_teams++] = room->teams[i];
+    return relation;
+}
+
+static bool room_page_matches(const struct room_page *page, struct span name,
+                              const Store__RoomRow *row)
+{
+    const char *search = page->ask->search;
+    /* Every address has the service's domain, which would match too much. */
+    const size_t size = strchr(search, '@') ? name.size : span_index(name, '@');
+    CLEANUP(strbuf_done) struct strbuf address = {0};
+    bool has_team = !page->ask->team[0];
+
+    for (size_t i = 0; i < row->n_teams; i++)
+        has_team = has_team || strcmp(row->teams[i], page->ask->team) == 0;
+    strbuf_add(&address, span_first(name, size));
+    return has_team && (strcasestr(strbuf_span(&address).ptr, search) ||
+                        strcasestr(row->config->name, search));
+}
 
 static bool room_page_add(struct span name, const Store__RoomRow *row, void *arg)
 {
     struct room_page *page = arg;
+    Presenced__Admin__V1__ListRoomsResponse *answer = &page->answer;
+    Store__RoomAffiliation affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
 
-    page->has_more = page->count == page->max;
-    if (!page->has_more)
-        page->rooms[page->count++] = room_describe(page->call, name, row);
-    return !page->has_more;
+    if (!room_page_matches(page, name, row))
+        return true;
+    if (page->user) {
+        affiliation = read_room_affiliation(room_view(page->call), name, span_text(page->user));
+        if (affiliation == STORE__ROOM_AFFILIATION__AFFILIATION_NONE &&
+            !hashmap_find(&page->entered, name))
+            return true;
+    }
+    answer->total++;
+    if (span_compare(name, span_text(page->ask->page_token)) <= 0)
+        return true;
+    if (answer->n_rooms == page->max) {
+        answer->next_page_token = answer->rooms[page->max - 1]->room;
+        return true;
+    }
+    Presenced__Admin__V1__Room *room = room_describe(page->call, name, row);
+    if (page->user)
+        room->relation = room_page_relation(page, room, affiliation);
+    answer->rooms[answer->n_rooms++] = room;
+    return true;
 }
 
 void admin_room_list(struct rpc_call *call, const ProtobufCMessage *request)
@@ -159,42 +281,65 @@ void admin_room_list(struct rpc_call *call, const ProtobufCMessage *request)
     const Presenced__Admin__V1__ListRoomsRequest *ask = (const void *)request;
     const size_t requested = ask->page_size ? ask->page_size : ROOM_PAGE_STANDARD;
     struct room_page page = {.call = call,
+                             .ask = ask,
+                             .answer = PRESENCED__ADMIN__V1__LIST_ROOMS_RESPONSE__INIT,
                              .max = requested < ROOM_PAGE_MAX ? requested : ROOM_PAGE_MAX};
-    Presenced__Admin__V1__ListRoomsResponse answer =
-        PRESENCED__ADMIN__V1__LIST_ROOMS_RESPONSE__INIT;
 
     if (!services_context_has_users(call))
         return;
-    page.rooms = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    const struct span after = ask->page_token[0] ? span_text(ask->page_token) : SPAN_NONE;
-    const int rc = read_room_page(room_view(call), after, page.max + 1, room_page_add, &page);
-    if (rc < 0) {
-        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
-        return;
+    if (ask->user[0]) {
+        page.user = directory_account_existing(call, ask->user);
+        if (!page.user)
+            return;
+        (void)read_sessions_of(room_view(call), span_text(page.user), room_page_note_session,
+                               &page);
+        (void)read_team_of(room_view(call), span_text(page.user), room_page_note_team, &page);
     }
-    answer.rooms = page.rooms;
-    answer.n_rooms = page.count;
-    if (page.has_more)
-        answer.next_page_token = page.rooms[page.count - 1]->room;
-    rpc_call_finish(call, &answer.base);
+    page.answer.rooms = arena_zeroed(&call->arena, page.max * sizeof(void *));
+    const int rc = read_room_page(room_view(call), SPAN_NONE, SIZE_MAX, room_page_add, &page);
+    hashmap_done(&page.entered);
+    hashmap_done(&page.teams);
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else
+        rpc_call_finish(call, &page.answer.base);
 }
 
 /* ---- Changing --------------------------------------------------------------------------- */
 
-/* Whether the command succeeded. If not, fails the call. */
-static bool room_is_done(struct rpc_call *call, const Store__Result *result)
+bool admin_room_is_done(struct rpc_call *call, const char *room, const Store__Result *result)
 {
+    static const struct {
+        const char *reason, *hint, *text;
+    } refusals[] = {
+        {"held", "presencectl archive keep standard ROOM-ADDRESS ends the hold",
+         "its archive is on hold"},
+        {"homed-at-peer", "run the command on that cluster", "it belongs to a peer cluster"},
+        {"no-such-team", "presencectl team list", "a team does not exist"},
+        {"too-many-teams", NULL, "a room has at most 100 teams"},
+        {"too-many-rooms", NULL, "a team is a member of at most 1,000 rooms"},
+    };
+    const char *hint = NULL, *text = result->reason;
+
+    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+        if (strcmp(result->reason, refusals[i].reason) == 0) {
+            hint = refusals[i].hint;
+            text = refusals[i].text;
+        }
     if (result->outcome == STORE__RESULT__OUTCOME__DONE)
         return true;
     if (result->outcome == STORE__RESULT__OUTCOME__EXISTS)
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl room show",
-                      "room %s already exists", (const char *)call->user);
+                      "room %s already exists", room);
+    else if (result->outcome == STORE__RESULT__OUTCOME__STALE)
+        rpc_call_fail(call, RPC_STATUS_ABORTED, "try again",
+                      "room %s was changed by somebody else at the same time", room);
     else if (strcmp(result->reason, "no-such-room") == 0)
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl room list",
-                      "there is no room %s", (const char *)call->user);
+                      "there is no room %s", room);
     else
-        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "the store refused it: %s",
-                      result->reason);
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, hint, "room %s was not changed: %s",
+                      room, text);
     return false;
 }
 
@@ -211,33 +356,118 @@ static void room_propose(struct rpc_call *call, Store__RoomChange *change,
 
 static void room_changed(struct rpc_call *call, const Store__Result *result)
 {
-    if (room_is_done(call, result))
+    if (admin_room_is_done(call, call->user, result))
         room_answer(call, call->user);
+}
+
+/* Applies options to the change's configuration. On error, fails the call. */
+static bool room_take_options(struct rpc_call *call, Store__RoomChange *change,
+                              const Presenced__Admin__V1__RoomOptions *options,
+                              char *const *fields, size_t count, bool is_empty)
+{
+    struct object_error error;
+
+    if (!room_options_take(options, fields, count, &call->arena, change, &error)) {
+        object_rpc_fail(call, &error);
+        return false;
+    }
+    if (is_empty && !change->config->is_persistent) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl room remove removes a room",
+                      "an empty room must be persistent, or it would be removed at once");
+        return false;
+    }
+    return true;
 }
 
 void admin_room_create(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__CreateRoomRequest *ask = (const void *)request;
     uint8_t secret[APPLY_ROOM_SECRET_SIZE];
-    Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
+    Store__RoomConfig config;
     Store__RoomStep owner = STORE__ROOM_STEP__INIT;
     Store__RoomStep *steps[] = {&owner};
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
-    change.room = room_address(call, ask->room);
+    change.room = admin_room_address(call, ask->room);
     if (!change.room)
         return;
     owner.address = (char *)(uintptr_t)directory_account_existing(call, ask->owner);
     if (!owner.address)
         return;
+    const int rc = read_room_defaults(room_view(call), &call->arena, &config);
+    if (rc < 0) {
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+        return;
+    }
+    config.is_persistent = true;
+    change.config = &config;
+    if (!room_take_options(call, &change, ask->options, ask->fields, ask->n_fields, true))
+        return;
+    if (!ask->options || !ask->options->subject[0])
+        change.subject = NULL;
     entropy_fill(secret, sizeof(secret));
     owner.affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_OWNER;
-    config.is_persistent = true;
     change.steps = steps;
     change.n_steps = 1;
-    change.config = &config;
+    change.added_teams = ask->teams;
+    change.n_added_teams = ask->n_teams;
     change.is_created = true;
     change.secret = (ProtobufCBinaryData){sizeof(secret), secret};
+    room_propose(call, &change, room_changed);
+}
+
+/* The first team to remove that the room does not have, or NULL. */
+static const char *room_absent_team(const Presenced__Admin__V1__UpdateRoomRequest *ask,
+                                    const Store__RoomRow *row)
+{
+    for (size_t i = 0; i < ask->n_remove_teams; i++) {
+        size_t k = 0;
+        while (k < row->n_teams && strcmp(row->teams[k], ask->remove_teams[i]) != 0)
+            k++;
+        if (k == row->n_teams)
+            return ask->remove_teams[i];
+    }
+    return NULL;
+}
+
+void admin_room_update(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__UpdateRoomRequest *ask = (const void *)request;
+    Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
+
+    change.room = admin_room_address(call, ask->room);
+    CLEANUP(room_row_free)
+    Store__RoomRow *row = change.room ? room_read(call, change.room) : NULL;
+    if (!row)
+        return;
+    if (ask->n_fields + ask->n_add_teams + ask->n_remove_teams == 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "no option or team to change was named");
+        return;
+    }
+    const char *absent = room_absent_team(ask, row);
+    if (absent) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl room show",
+                      "the team %.200s is not a member of %s", absent, change.room);
+        return;
+    }
+    Store__RoomConfig config = *row->config;
+    if (ask->n_fields > 0) {
+        change.config = &config;
+        if (!room_take_options(call, &change, ask->options, ask->fields, ask->n_fields,
+                               row->occupant_count == 0 && !read_room_is_held(row)))
+            return;
+        if (read_node_has_level(room_view(call), 2))
+            change.config_index = row->config_index;
+    }
+    if (change.subject && strcmp(room_options_of(row, &call->arena)->subject,
+                                 ask->options ? ask->options->subject : "") == 0)
+        change.subject = NULL; /* a form sends it back unchanged */
+    change.added_teams = ask->add_teams;
+    change.n_added_teams = ask->n_add_teams;
+    change.removed_teams = ask->remove_teams;
+    change.n_removed_teams = ask->n_remove_teams;
     room_propose(call, &change, room_changed);
 }
 
@@ -257,7 +487,7 @@ void admin_room_affiliate(struct rpc_call *call, const ProtobufCMessage *request
                       "\"%.32s\" is not a valid affiliation", ask->affiliation);
         return;
     }
-    change.room = room_address(call, ask->room);
+    change.room = admin_room_address(call, ask->room);
     if (!change.room)
         return;
     step.address = (char *)(uintptr_t)directory_account_existing(call, ask->user);
@@ -274,7 +504,7 @@ static void room_destroyed(struct rpc_call *call, const Store__Result *result)
     const Presenced__Admin__V1__DestroyRoomResponse answer =
         PRESENCED__ADMIN__V1__DESTROY_ROOM_RESPONSE__INIT;
 
-    if (!room_is_done(call, result))
+    if (!admin_room_is_done(call, call->user, result))
         return;
     log_info("admin: room destroyed", LOG_STR("room", call->user));
     rpc_call_finish(call, &answer.base);
@@ -285,7 +515,7 @@ void admin_room_destroy(struct rpc_call *call, const ProtobufCMessage *request)
     const Presenced__Admin__V1__DestroyRoomRequest *ask = (const void *)request;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
-    change.room = room_address(call, ask->room);
+    change.room = admin_room_address(call, ask->room);
     if (!change.room)
         return;
     change.is_destroyed = true;

@@ -2,6 +2,7 @@
 #include "admin/users/admin_xep0227.h"
 
 #include "admin/core/admin_hooks.h"
+#include "admin/users/admin_room.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/core/services_context.h"
@@ -35,7 +36,9 @@ void admin_xep0227_export(struct rpc_call *call, const ProtobufCMessage *request
 {
     const Presenced__Admin__V1__ExportUserRequest *ask = (const void *)request;
     const struct admin_hooks *hooks = services_context_of(call)->hooks;
-    const char *user = portable_user_to_export(call, ask->user);
+    const char *user = ask->is_archive_only && admin_room_is_address(call, ask->user)
+                           ? admin_room_existing(call, ask->user)
+                           : portable_user_to_export(call, ask->user);
     if (!user)
         return;
     struct admin_hooks_piece piece = {.user = span_text(user),

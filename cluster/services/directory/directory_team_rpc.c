@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/directory/directory_team_rpc.h"
 
+#include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/team.pb-c.h"
+#include "replication/apply/chat/apply_roomteam.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_team.h"
 #include "replication/replica.h"
@@ -18,14 +20,23 @@ static const struct statedb_view *team_view(const struct rpc_call *call)
     return replica_view(services_context_of(call)->replica);
 }
 
-static Presenced__Admin__V1__Team *team_make(struct arena *arena, struct span name,
+static bool team_count_room(struct span room, void *count)
+{
+    (void)room;
+    ++*(uint32_t *)count;
+    return true;
+}
+
+static Presenced__Admin__V1__Team *team_make(struct rpc_call *call, struct span name,
                                              const Store__TeamRow *row)
 {
+    struct arena *arena = &call->arena;
     static const Store__ArchivePolicy standard = STORE__ARCHIVE_POLICY__INIT;
     Presenced__Admin__V1__Team *team = arena_zeroed(arena, sizeof(*team));
     presenced__admin__v1__team__init(team);
     team->team = arena_text(arena, name);
     team->users = row->user_count;
+    (void)read_team_rooms(team_view(call), team->team, team_count_room, &team->rooms);
     team->archive = archive_policy_format(arena, row->archive ? row->archive : &standard);
     return team;
 }
@@ -64,7 +75,7 @@ static void team_changed(struct rpc_call *call, const Store__Result *result)
     } else if (read_team(team_view(call), name, &row) != 1) {
         team_fail_unknown(call, name); /* removed meanwhile */
     } else {
-        rpc_call_finish(call, &team_make(&call->arena, span_text(name), row)->base);
+        rpc_call_finish(call, &team_make(call, span_text(name), row)->base);
         store__team_row__free_unpacked(row, NULL);
     }
 }
@@ -86,35 +97,55 @@ void directory_team_rpc_change(struct rpc_call *call, const ProtobufCMessage *re
     team_propose(call, &change, team_changed);
 }
 
+struct team_removal {
+    struct arena *arena;
+    char *team;
+    Presenced__Admin__V1__RemoveTeamResponse answer;
+};
+
 static void team_remove_next(struct rpc_call *call);
 
 static void team_removed(struct rpc_call *call, const Store__Result *result)
 {
+    const struct team_removal *removal = call->user;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
-        team_fail_unknown(call, call->user);
+        team_fail_unknown(call, removal->team);
         return;
     }
     if (result->has_more) {
         team_remove_next(call);
         return;
     }
-    Presenced__Admin__V1__RemoveTeamResponse answer =
-        PRESENCED__ADMIN__V1__REMOVE_TEAM_RESPONSE__INIT;
-    rpc_call_finish(call, &answer.base);
+    rpc_call_finish(call, &removal->answer.base);
 }
 
 static void team_remove_next(struct rpc_call *call)
 {
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
-    change.team = call->user;
+    change.team = ((struct team_removal *)call->user)->team;
     change.is_removed = true;
     team_propose(call, &change, team_removed);
+}
+
+static bool team_note_room(struct span room, void *arg)
+{
+    struct team_removal *removal = arg;
+    removal->answer.rooms[removal->answer.n_rooms++] = arena_text(removal->arena, room);
+    return removal->answer.n_rooms < APPLY_ROOMTEAM_ROOMS_MAX;
 }
 
 void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__RemoveTeamRequest *ask = (const void *)request;
-    call->user = ask->team;
+    struct team_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
+    *removal =
+        (struct team_removal){.arena = &call->arena,
+                              .team = ask->team,
+                              .answer = PRESENCED__ADMIN__V1__REMOVE_TEAM_RESPONSE__INIT};
+    removal->answer.rooms =
+        arena_zeroed(&call->arena, APPLY_ROOMTEAM_ROOMS_MAX * sizeof(char *));
+    (void)read_team_rooms(team_view(call), ask->team, team_note_room, removal);
+    call->user = removal;
     team_remove_next(call);
 }
 
@@ -125,11 +156,20 @@ struct team_page {
     void **items; /* messages */
     size_t count, max;
     const char *last, *next; /* next: token of the next page, or "" */
+    struct rpc_call *call;
+    const char *token, *search;
+    uint32_t total;
 };
 
-static struct team_page team_page_new(struct rpc_call *call, uint32_t requested)
+static struct team_page team_page_new(struct rpc_call *call, uint32_t requested,
+                                      const char *token, const char *search)
 {
-    struct team_page page = {.arena = &call->arena, .last = "", .next = ""};
+    struct team_page page = {.arena = &call->arena,
+                             .last = "",
+                             .next = "",
+                             .call = call,
+                             .token = token,
+                             .search = search};
     page.max = requested > 0 && requested < TEAM_PAGE_MAX ? requested : TEAM_PAGE_MAX;
     page.items = arena_zeroed(page.arena, page.max * sizeof(void *));
     return page;
@@ -143,12 +183,23 @@ static bool team_page_has_room(struct team_page *page)
     return page->count < page->max;
 }
 
+/* Counts a name that matches, and returns whether it belongs on this page. */
+static bool team_page_takes(struct team_page *page, struct span name)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    strbuf_add(&text, name);
+    if (!strcasestr(strbuf_span(&text).ptr, page->search))
+        return false;
+    page->total++;
+    return span_compare(name, span_text(page->token)) > 0 && team_page_has_room(page);
+}
+
 static bool team_page_add(struct span name, const Store__TeamRow *row, void *arg)
 {
     struct team_page *page = arg;
-    if (!team_page_has_room(page))
-        return false;
-    Presenced__Admin__V1__Team *team = team_make(page->arena, name, row);
+    if (!team_page_takes(page, name))
+        return true;
+    Presenced__Admin__V1__Team *team = team_make(page->call, name, row);
     page->last = team->team;
     page->items[page->count++] = team;
     return true;
@@ -157,10 +208,8 @@ static bool team_page_add(struct span name, const Store__TeamRow *row, void *arg
 void directory_team_rpc_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListTeamsRequest *ask = (const void *)request;
-    struct team_page page = team_page_new(call, ask->page_size);
-    const int rc = read_team_list(team_view(call),
-                                  ask->page_token[0] ? span_text(ask->page_token) : SPAN_NONE,
-                                  team_page_add, &page);
+    struct team_page page = team_page_new(call, ask->page_size, ask->page_token, ask->search);
+    const int rc = read_team_list(team_view(call), SPAN_NONE, team_page_add, &page);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
@@ -169,6 +218,7 @@ void directory_team_rpc_list(struct rpc_call *call, const ProtobufCMessage *requ
         PRESENCED__ADMIN__V1__LIST_TEAMS_RESPONSE__INIT;
     answer.teams = (Presenced__Admin__V1__Team **)page.items;
     answer.n_teams = page.count;
+    answer.total = page.total;
     answer.next_page_token = (char *)(uintptr_t)page.next;
     rpc_call_finish(call, &answer.base);
 }
@@ -176,8 +226,8 @@ void directory_team_rpc_list(struct rpc_call *call, const ProtobufCMessage *requ
 static bool team_page_add_user(struct span name, void *arg)
 {
     struct team_page *page = arg;
-    if (!team_page_has_room(page))
-        return false;
+    if (!team_page_takes(page, name))
+        return true;
     Presenced__Admin__V1__TeamUser *user = arena_zeroed(page->arena, sizeof(*user));
     presenced__admin__v1__team_user__init(user);
     user->user = arena_text(page->arena, name);
@@ -189,7 +239,7 @@ static bool team_page_add_user(struct span name, void *arg)
 void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__ListTeamUsersRequest *ask = (const void *)request;
-    struct team_page page = team_page_new(call, ask->page_size);
+    struct team_page page = team_page_new(call, ask->page_size, ask->page_token, ask->search);
     Store__TeamRow *row = NULL;
     int rc = read_team(team_view(call), ask->team, &row);
     store__team_row__free_unpacked(row, NULL);
@@ -198,9 +248,7 @@ void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage
         return;
     }
     if (rc == 1)
-        rc = read_team_users(team_view(call), ask->team,
-                             ask->page_token[0] ? span_text(ask->page_token) : SPAN_NONE,
-                             team_page_add_user, &page);
+        rc = read_team_users(team_view(call), ask->team, SPAN_NONE, team_page_add_user, &page);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
@@ -209,6 +257,7 @@ void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage
         PRESENCED__ADMIN__V1__LIST_TEAM_USERS_RESPONSE__INIT;
     answer.users = (Presenced__Admin__V1__TeamUser **)page.items;
     answer.n_users = page.count;
+    answer.total = page.total;
     answer.next_page_token = (char *)(uintptr_t)page.next;
     rpc_call_finish(call, &answer.base);
 }

@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/users/admin_message.h"
+
+#include "admin/users/admin_room.h"
+#include "admin/users/room_options.h"
+#include "base/sys/entropy.h"
+#include "base/util/hex.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
+#include "cluster/services/object/object_rpc.h"
+#include "presenced/admin/v1/message.pb-c.h"
+#include "proto/rpc/object/object_rules.h"
+#include "replication/read/read_team.h"
+#include "replication/replica.h"
+
+enum {
+    MESSAGE_TEXT_MAX = 10000, /* bytes */
+    MESSAGE_ID_MAX = 128,
+    MESSAGE_RECIPIENTS_MAX = 5000,
+    MESSAGE_WINDOW = 32, /* commands in flight; users' commands queue behind them */
+};
+
+/* A call in progress; in its arena. Each recipient is one command. */
+struct message_send {
+    struct rpc_call *call;
+    Store__MessagePut put;
+    char **recipients;
+    size_t count, next, pending;
+    bool is_team, is_proposing;
+    int rc;              /* of the first proposal that failed */
+    bool is_unsupported; /* an older node is still a member */
+    Presenced__Admin__V1__SendMessageResponse answer;
+};
+
+struct message_step {
+    struct message_send *send;
+    char *recipient;
+};
+
+static const char *message_reason(const char *code)
+{
+    static const char *const texts[][2] = {
+        {"over-quota", "too many messages are waiting for the user (inbox.max)"},
+        {"offline", "the user is offline, and messages.offline is false"},
+        {"blocked", "the user blocks the cluster's domain"},
+        {"homed-at-peer", "it belongs to a peer cluster; send the message there"},
+        {"no-such-user", "the user was removed"},
+        {"no-such-room", "the room was removed"},
+    };
+
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        if (strcmp(code, texts[i][0]) == 0)
+            return texts[i][1];
+    return code;
+}
+
+static void message_finish(const struct message_send *s)
+{
+    Store__Result unsupported = STORE__RESULT__INIT;
+
+    unsupported.outcome = STORE__RESULT__OUTCOME__MALFORMED;
+    if (s->rc < 0 || s->is_unsupported)
+        (void)services_propose_succeeded(s->call, s->rc, &unsupported);
+    else if (s->answer.n_refused > 0 && s->answer.n_refused == s->count)
+        rpc_call_fail(s->call, RPC_STATUS_FAILED_PRECONDITION, NULL, "not sent to %s%s: %s",
+                      s->is_team ? "any member of the team, such as " : "",
+                      s->answer.refused[0]->user, s->answer.refused[0]->reason);
+    else
+        rpc_call_finish(s->call, &s->answer.base);
+}
+
+static void message_count(struct message_send *s, char *recipient, const Store__Result *result)
+{
+    struct arena *arena = &s->call->arena;
+
+    if (result->outcome == STORE__RESULT__OUTCOME__DONE) {
+        s->answer.sent++;
+    } else if (result->outcome == STORE__RESULT__OUTCOME__DUPLICATE) {
+        s->answer.duplicates++;
+    } else if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED) {
+        s->is_unsupported = true;
+    } else {
+        Presenced__Admin__V1__MessageRefusal *refusal =
+            object_value_new(&presenced__admin__v1__message_refusal__descriptor, arena);
+        refusal->user = recipient;
+        refusal->reason = arena_text(arena, span_text(message_reason(result->reason)));
+        s->answer.refused[s->answer.n_refused++] = refusal;
+    }
+}
+
+static void message_continue(struct message_send *s);
+
+static void message_applied(int rc, const Store__Result *result, void *arg)
+{
+    const struct message_step *step = arg;
+    struct message_send *s = step->send;
+
+    s->pending--;
+    if (rc == 0)
+        message_count(s, step->recipient, result);
+    else if (s->rc == 0)
+        s->rc = rc;
+    if (!s->is_proposing)
+        message_continue(s);
+}
+
+static void message_continue(struct message_send *s)
+{
+    Store__Command command = STORE__COMMAND__INIT;
+
+    command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
+    command.message_put = &s->put;
+    s->is_proposing = true; /* an answer may come before the proposal returns */
+    while (s->rc == 0 && !s->is_unsupported && s->next < s->count &&
+           s->pending < MESSAGE_WINDOW) {
+        struct message_step *step = arena_zeroed(&s->call->arena, sizeof(*step));
+        *step = (struct message_step){.send = s, .recipient = s->recipients[s->next++]};
+        s->put.to = step->recipient;
+        s->pending++;
+        services_propose_for(services_context_of(s->call), &command, message_applied, step);
+    }
+    s->is_proposing = false;
+    if (s->pending == 0)
+        message_finish(s);
+}
+
+static bool message_add_recipient(struct span user, void *arg)
+{
+    struct message_send *s = arg;
+
+    s->recipients[s->count++] = arena_text(&s->call->arena, user);
+    return s->count <= MESSAGE_RECIPIENTS_MAX;
+}
+
+/* These two fail the call when they return false. */
+static bool message_find_team(struct message_send *s, const char *team)
+{
+    const struct statedb_view *view = replica_view(services_context_of(s->call)->replica);
+    Store__TeamRow *row = NULL;
+    int rc = read_team(view, team, &row);
+
+    store__team_row__free_unpacked(row, NULL);
+    if (rc == 0) {
+        rpc_call_fail(s->call, RPC_STATUS_NOT_FOUND, "presencectl team list",
+                      "there is no team %.200s", team);
+        return false;
+    }
+    if (rc == 1)
+        rc = read_team_users(view, team, SPAN_NONE, message_add_recipient, s);
+    if (rc < 0)
+        rpc_call_fail(s->call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else if (s->count == 0)
+        rpc_call_fail(s->call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl team join TEAM USER", "the team %.200s has no users", team);
+    else if (s->count > MESSAGE_RECIPIENTS_MAX)
+        rpc_call_fail(s->call, RPC_STATUS_FAILED_PRECONDITION,
+                      "send it to a room, or use presencectl announce send",
+                      "the team %.200s has more than 5,000 users", team);
+    else
+        return true;
+    return false;
+}
+
+static bool message_find_recipients(struct message_send *s,
+                                    const Presenced__Admin__V1__SendMessageRequest *ask)
+{
+    s->is_team = ask->team[0] != '\0';
+    s->recipients = arena_zeroed(
+        &s->call->arena, (s->is_team ? MESSAGE_RECIPIENTS_MAX + 1 : 1) * sizeof(char *));
+    if (s->is_team)
+        return message_find_team(s, ask->team);
+    const char *address = ask->room[0] ? admin_room_existing(s->call, ask->room)
+                                       : directory_account_existing(s->call, ask->user);
+    if (!address)
+        return false;
+    (void)message_add_recipient(span_text(address), s);
+    if (ask->room[0])
+        s->put.room = s->recipients[0];
+    return true;
+}
+
+static bool message_check(const Presenced__Admin__V1__SendMessageRequest *ask,
+                          const struct cluster_settings *settings, struct arena *arena,
+                          struct object_error *ret_error)
+{
+    static const struct object_field id = {.name = "id", .max = MESSAGE_ID_MAX};
+
+    if ((ask->user[0] != '\0') + (ask->team[0] != '\0') + (ask->room[0] != '\0') != 1)
+        return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "give one of user, team and room");
+    if (!ask->text[0] || strlen(ask->text) > MESSAGE_TEXT_MAX)
+        return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "the text must have 1 to 10,000 bytes");
+    if (!settings->has_messages || (ask->room[0] && !settings->has_rooms))
+        return object_value_fail(ret_error, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                                 "the setting %s.enabled is false",
+                                 settings->has_messages ? "rooms" : "messages");
+    return !ask->id[0] || object_rules_check_text(&id, ask->id, arena, ret_error);
+}
+
+/* Clients merge messages with the same id attribute, so it is not the caller's ID. */
+static char *message_stanza_id(struct arena *arena)
+{
+    uint8_t bytes[12];
+    char digits[2 * sizeof(bytes)];
+
+    entropy_fill(bytes, sizeof(bytes));
+    return arena_text(arena, hex_write(span_of(bytes, sizeof(bytes)), digits));
+}
+
+static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__SendMessageRequest *ask = (const void *)request;
+    struct message_send *s = arena_zeroed(&call->arena, sizeof(*s));
+    struct cluster_settings settings;
+    struct object_error error;
+
+    if (!services_context_has_directory(call))
+        return;
+    (void)cluster_settings_load(&settings, replica_view(services_context_of(call)->replica));
+    if (!message_check(ask, &settings, &call->arena, &error)) {
+        object_rpc_fail(call, &error);
+        return;
+    }
+    s->call = call;
+    store__message_put__init(&s->put);
+    presenced__admin__v1__send_message_response__init(&s->answer);
+    if (!message_find_recipients(s, ask))
+        return;
+    s->answer.refused = arena_zeroed(&call->arena, s->count * sizeof(void *));
+    s->put.is_from_server = true;
+    s->put.class_ = STORE__MESSAGE_CLASS__KEEP;
+    s->put.kind = ask->room[0] ? ROOM_OPTIONS_KIND_GROUPCHAT : ROOM_OPTIONS_KIND_CHAT;
+    s->put.body = room_options_element("body", ask->text, &call->arena);
+    s->put.id = message_stanza_id(&call->arena);
+    s->put.origin_id = ask->id;
+    s->put.inbox_max = settings.inbox_max;
+    s->put.is_unarchived = !settings.has_archive;
+    s->put.is_online_only = !settings.has_offline;
+    message_continue(s);
+}
+
+static const struct rpc_method message_methods[] = {
+    SERVICES_METHOD("MessageService", "Send", send_message_request, send_message_response,
+                    SENDER, message_send),
+};
+
+const struct services_module admin_message_module = {SERVICES_METHODS(message_methods)};
