@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "admin/cli/cli_verbs.h"
+#include "admin/cli/config/cli_config.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 
@@ -24,8 +25,8 @@ int cli_setting_list(struct cli_command *command)
     struct cli_table *table = cli_output_table(headers, command->format == CLI_WIDE ? 5 : 3);
     for (size_t i = 0; i < answer->n_settings; i++) {
         const Presenced__Admin__V1__Setting *setting = answer->settings[i];
-        const char *cells[] = {setting->name, setting->value, setting->standard, setting->range,
-                               setting->help};
+        const char *cells[] = {cli_config_setting_name(setting), setting->value,
+                               setting->standard, setting->range, setting->help};
         cli_output_row(table, cells);
     }
     cli_output_print(table);
@@ -42,7 +43,7 @@ static int setting_show(struct cli_command *command, const char *path,
     if (!setting || cli_command_print(command, setting))
         return exit_code;
     if (is_set)
-        (void)printf("%s is %s\n", setting->name, setting->value);
+        (void)printf("%s is %s\n", command->args[0], setting->value);
     else
         (void)printf("%s\n", setting->value);
     return CLI_EXIT_OK;

@@ -6,13 +6,14 @@
 #include <stdlib.h>
 #include <yaml.h>
 
+#include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/hashmap.h"
 #include "base/util/utf8.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_json_input.h"
 
-enum { CONFIG_FILE_DEPTH_MAX = 8, CONFIG_FILE_LIST_MAX = 1000 };
+enum { CONFIG_FILE_DEPTH_MAX = 8, CONFIG_FILE_LIST_MAX = 1000, CONFIG_FILE_NAME_MAX = 256 };
 
 struct config_file_reader {
     yaml_document_t document;
@@ -21,7 +22,7 @@ struct config_file_reader {
     size_t item_count;
 };
 
-static const char *const config_file_modes[] = {"", "balanced", "active-standby", "none"};
+static const char *const config_file_modes[] = {"", "balanced", "active-standby", "manual"};
 
 const char *config_file_group_mode(Presenced__Admin__V1__GroupMode mode)
 {
@@ -188,10 +189,10 @@ static bool config_file_group_key(struct config_file_reader *r, char *key, yaml_
     }
     if (strcmp(key, "mode") == 0) {
         for (unsigned i = 1; i < 4; i++)
-            if (strcmp(text, config_file_modes[i]) == 0)
+            if (strcmp(strcmp(text, "none") == 0 ? "manual" : text, config_file_modes[i]) == 0)
                 group->mode = (Presenced__Admin__V1__GroupMode)i;
         return group->mode ||
-               config_file_refuse(r, value, "mode must be balanced, active-standby or none");
+               config_file_refuse(r, value, "mode must be balanced, active-standby or manual");
     }
     if (strcmp(key, "ha") == 0) {
         const int is_on = object_value_boolean(span_text(text));
@@ -203,7 +204,7 @@ static bool config_file_group_key(struct config_file_reader *r, char *key, yaml_
         return config_file_refuse(r, value, "a group has no key %s", key);
     const bool is_number = decimal_u32(span_text(text), &seconds) == 0 && seconds > 0;
     group->fallback_seconds = is_number ? (int64_t)seconds : -1;
-    return is_number || strcmp(text, "manual") == 0 ||
+    return is_number || strcmp(text, "manual") == 0 || strcmp(text, "never") == 0 ||
            config_file_refuse(r, value, "fallback_seconds must be a positive number or manual");
 }
 
@@ -226,16 +227,63 @@ static struct config_file_item *config_file_add(struct config_file_reader *r,
     return item;
 }
 
+struct config_file_settings {
+    struct config_file_section *section;
+    struct hashmap *names;
+    const char *prefix; /* the keys above a nested setting; NULL at the top */
+};
+
+/* Otherwise the mapping has nested settings. */
+static bool config_file_is_reference(struct config_file_reader *r, const yaml_node_t *n)
+{
+    for (const yaml_node_pair_t *pair = n->data.mapping.pairs.start;
+         pair < n->data.mapping.pairs.top; pair++) {
+        const yaml_node_t *key = config_file_node(r, pair->key);
+        const char *text =
+            key->type == YAML_SCALAR_NODE ? (const char *)key->data.scalar.value : "";
+        if (strcmp(text, "file") == 0 || strcmp(text, "env") == 0 ||
+            strcmp(text, "optional") == 0)
+            return true;
+    }
+    return n->data.mapping.pairs.start == n->data.mapping.pairs.top;
+}
+
+/* A list is the value's words. NULL after an error. */
+static char *config_file_words(struct config_file_reader *r, const yaml_node_t *n,
+                               const char *what)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    size_t count = 0;
+    char **words = config_file_list(r, n, what, &count);
+    for (size_t i = 0; words && i < count && text.size <= CONFIG_FILE_SIZE_MAX; i++)
+        strbuf_printf(&text, "%s%s", i ? " " : "", words[i]);
+    return words ? arena_text(r->arena, text.size ? strbuf_span(&text) : SPAN("")) : NULL;
+}
+
+/* Recurses for nested settings. The limit on the name also ends an alias that contains itself.
+ */
 static bool config_file_setting(struct config_file_reader *r, char *key, yaml_node_t *value,
                                 void *arg)
 {
-    struct config_file_item *item = config_file_add(r, arg, value);
+    struct config_file_settings settings = *(struct config_file_settings *)arg;
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    strbuf_printf(&name, "%s%s%s", settings.prefix ? settings.prefix : "",
+                  settings.prefix ? "." : "", key);
+    if (name.size > CONFIG_FILE_NAME_MAX)
+        return config_file_refuse(r, value, "the name of a setting is too long");
+    if (value->type == YAML_MAPPING_NODE && !config_file_is_reference(r, value)) {
+        settings.prefix = name.data;
+        return config_file_each_pair(r, value, name.data, config_file_setting, &settings);
+    }
+    struct config_file_item *item = config_file_add(r, settings.section, value);
     if (!item)
         return false;
-    item->name = key;
+    item->name = arena_text(r->arena, strbuf_span(&name));
+    if (hashmap_set(settings.names, span_text(item->name), item))
+        return config_file_refuse(r, value, "%s is given twice", item->name);
     if (value->type == YAML_MAPPING_NODE)
         return config_file_reference(r, item, NULL, value);
-    return (item->value = config_file_text(r, value, key)) != NULL;
+    return (item->value = config_file_words(r, value, item->name)) != NULL;
 }
 
 static bool config_file_item(struct config_file_reader *r, struct config_file_section *section,
@@ -270,7 +318,8 @@ static bool config_file_section(struct config_file_reader *r,
     struct config_file_item *ordered = NULL;
     bool is_good = true;
     if (strcmp(section->name, "settings") == 0)
-        is_good = config_file_each_pair(r, n, "settings", config_file_setting, section);
+        is_good = config_file_each_pair(r, n, "settings", config_file_setting,
+                                        &(struct config_file_settings){section, &names, NULL});
     else if (section->kind && !section->kind->list)
         is_good = config_file_item(r, section, n, &names);
     else if (n->type != YAML_SEQUENCE_NODE)
@@ -314,8 +363,9 @@ static bool config_file_top_key(struct config_file_reader *r, char *key, yaml_no
     const struct object_kind *kind = NULL;
     if (strcmp(key, "cluster") == 0)
         return config_file_each_pair(r, value, key, config_file_connection_key, arg);
+    const char *noun = strcmp(key, "user") == 0 ? "enduser" : key;
     for (size_t n = 0; object_kind_at(n); n++)
-        if (object_kind_at(n)->noun && strcmp(object_kind_at(n)->noun, key) == 0)
+        if (object_kind_at(n)->noun && strcmp(object_kind_at(n)->noun, noun) == 0)
             kind = object_kind_at(n);
     if (!kind && strcmp(key, "settings") != 0 && strcmp(key, "groups") != 0)
         return config_file_refuse(

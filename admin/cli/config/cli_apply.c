@@ -84,7 +84,8 @@ static int cli_apply_add_removals(struct cli_apply *a,
                     item);
     for (struct config_file_item *item = now.items; item; item = item->next)
         if (!hashmap_find(&wanted,
-                          span_text(object_rules_fold(span_text(item->name), c->arena))))
+                          span_text(object_rules_fold(span_text(item->name), c->arena))) &&
+            !(item->former_name && hashmap_find(&wanted, span_text(item->former_name))))
             cli_apply_add(a, item, true);
     return exit_code;
 }

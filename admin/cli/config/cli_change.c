@@ -123,7 +123,7 @@ static bool cli_change_setting(struct cli_change *c, const struct config_file_it
         cli_config_call(c->command, "SettingService", "Get", &get, type, c->arena, &c->reply);
     if (!now && (c->reply.status != RPC_STATUS_NOT_FOUND || item->value)) /* a new component */
         return false;
-    if (!item->value && now && strcmp(now->value, "(secret)") == 0 && !c->sets_secrets)
+    if (!item->value && now && cli_config_is_masked(now) && !c->sets_secrets)
         return true;
     set.value = item->value;
     if (!item->value && !cli_change_resolve(c, item->references, &set.value))
@@ -137,9 +137,11 @@ static bool cli_change_setting(struct cli_change *c, const struct config_file_it
             : NULL;
     if (now && !then)
         return false;
-    const bool is_secret = !then || strcmp(then->value, "(secret)") == 0;
+    const bool is_secret = !then || cli_config_is_masked(then);
     const char *value = is_secret ? "(secret)" : then->value;
-    if (is_secret && item->value)
+    if (is_secret && item->value && strcmp(item->value, "(hidden)") == 0)
+        return true; /* a component in an export of an earlier version */
+    if (is_secret && item->value && item->value[0])
         return cli_change_refuse(c, "it is a secret: use {file: PATH} or {env: NAME}", "");
     if (!set.value[0] ? now && !now->is_set : !is_secret && strcmp(now->value, value) == 0)
         return true;
@@ -245,6 +247,39 @@ static bool cli_change_add_references(struct cli_change *c, const struct config_
     return true;
 }
 
+/* Whether the change makes a secret necessary that was not. */
+static bool cli_change_starts_using_secret(const struct cli_change_object *o)
+{
+    for (size_t i = 0; i < o->kind->field_count; i++) {
+        const struct object_field *field = &o->kind->fields[i];
+        if (field->needed_with && cli_config_needs_secret(field, o->wanted) &&
+            !cli_config_needs_secret(field, o->now))
+            return true;
+    }
+    return false;
+}
+
+/* Refuses what the server would refuse only after earlier changes have been made. */
+static bool cli_change_has_secrets(struct cli_change *c, const struct cli_change_object *o)
+{
+    CLEANUP(strbuf_done) struct strbuf cause = {0};
+    for (size_t i = 0; i < o->kind->field_count; i++) {
+        const struct object_field *field = &o->kind->fields[i];
+        if (!(field->flags & CLI_CHANGE_SECRETS) ||
+            !cli_config_needs_secret(field, o->wanted) ||
+            !object_value_is_empty(o->wanted, field->name) ||
+            (field->alternative && !object_value_is_empty(o->wanted, field->alternative)))
+            continue;
+        strbuf_printf(&cause, "%s%s%s is required", field->name,
+                      field->alternative ? " or " : "",
+                      field->alternative ? field->alternative : "");
+        if (field->needed_with)
+            strbuf_printf(&cause, " with %s", field->needed_with);
+        return cli_change_refuse(c, cause.data, ", but its reference is missing or not set");
+    }
+    return true;
+}
+
 static bool cli_change_build(struct cli_change *c, const struct config_file_item *item,
                              struct cli_change_object *o)
 {
@@ -264,9 +299,16 @@ static bool cli_change_build(struct cli_change *c, const struct config_file_item
         object_value_copy(o->wanted, item->object, o->fields[o->count++] = item->fields[i]);
     if (!cli_change_add_references(c, item, o, false))
         return false;
+    const bool is_new =
+        !o->now || *object_value_version(o->now) == 0; /* a singleton's default */
+    const bool must_have_secrets =
+        is_new || object_rules_new_destination(kind, o->now, o->wanted, c->arena);
     const bool needs_secrets = !o->now || c->sets_secrets ||
+                               cli_change_starts_using_secret(o) ||
                                object_rules_new_destination(kind, o->now, o->wanted, c->arena);
     if (needs_secrets && !cli_change_add_references(c, item, o, true))
+        return false;
+    if (must_have_secrets && needs_secrets && !cli_change_has_secrets(c, o))
         return false;
     return object_rules_check(kind, o->wanted, c->arena, &error) ||
            cli_change_refuse(c, error.text, "");

@@ -8,7 +8,7 @@
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/config/config_writer.h"
-#include "proto/rpc/object/object_rules.h"
+#include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_message.h"
 
 void *cli_config_call(struct cli_command *command, const char *service, const char *method,
@@ -44,6 +44,19 @@ bool cli_config_is_exported(const struct object_kind *kind)
     return kind->noun && strcmp(kind->noun, "enduser") != 0;
 }
 
+bool cli_config_is_masked(const Presenced__Admin__V1__Setting *setting)
+{
+    if (setting->current_name[0])
+        return setting->is_secret && setting->value[0];
+    return strcmp(setting->value, "(secret)") == 0 || strcmp(setting->value, "(hidden)") == 0;
+}
+
+bool cli_config_needs_secret(const struct object_field *secret, const void *object)
+{
+    return (secret->flags & OBJECT_REQUIRED) ||
+           (secret->needed_with && !object_value_is_empty(object, secret->needed_with));
+}
+
 /* ---- Reading a cluster ------------------------------------------------------------------ */
 
 static struct config_file_item *cli_config_append(struct config_file_item ***last, char *name,
@@ -73,7 +86,8 @@ static void cli_config_add_secret(struct config_file_item *item,
         .next = item->references,
         .field = field,
         .variable = arena_text(arena, strbuf_span(&name)),
-        .is_optional = field && !(field->flags & OBJECT_REQUIRED)};
+        .is_optional =
+            field && (field->alternative || !cli_config_needs_secret(field, item->object))};
     item->references = reference;
 }
 
@@ -90,8 +104,11 @@ int cli_config_read_settings(struct cli_command *command, struct arena *arena,
     for (size_t i = 0; all && i < all->n_settings; i++) {
         const Presenced__Admin__V1__Setting *setting = all->settings[i];
         struct config_file_item *item =
-            setting->is_set ? cli_config_append(&last, setting->name, arena) : NULL;
-        if (item && strcmp(setting->value, "(secret)") == 0)
+            setting->is_set ? cli_config_append(&last, cli_config_setting_name(setting), arena)
+                            : NULL;
+        if (item)
+            item->former_name = setting->name;
+        if (item && cli_config_is_masked(setting))
             cli_config_add_secret(item, NULL, arena);
         else if (item)
             item->value = setting->value;
@@ -126,11 +143,11 @@ int cli_config_read_groups(struct cli_command *command, struct arena *arena,
     return all ? CLI_EXIT_OK : cli_config_fail("groups", &reply);
 }
 
-/* Names the fields that differ from their defaults. */
+/* Names every field that can be set. Only named fields are compared, so one that is left out
+ * for having its default could change unnoticed. */
 static void cli_config_describe(struct config_file_item *item, const struct object_kind *kind,
                                 void *object, struct arena *arena)
 {
-    const void *standard = object_rules_new(kind, arena);
     item->kind = kind;
     item->object = object;
     item->fields = arena_zeroed(arena, kind->field_count * sizeof(char *));
@@ -141,7 +158,7 @@ static void cli_config_describe(struct config_file_item *item, const struct obje
             continue;
         if (field->flags & (OBJECT_SECRET | OBJECT_PASSWORD))
             cli_config_add_secret(item, field, arena);
-        else if (!object_value_equal(object, standard, field->name))
+        else
             item->fields[item->field_count++] = arena_text(arena, span_text(field->name));
     }
 }
@@ -202,7 +219,7 @@ static int cli_config_export(struct cli_command *command)
         struct config_file_section *section = arena_zeroed(&arena, sizeof(*section));
         if (cli_config_is_exported(kind))
             exit_code = cli_config_read_kind(command, kind, &arena, section);
-        if (!section->items || (!kind->list && section->items->field_count == 0))
+        if (!section->kind) /* an empty section stays, so that --prune covers its kind */
             continue;
         *last = section;
         last = &section->next;

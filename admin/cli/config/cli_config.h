@@ -25,6 +25,18 @@ int cli_config_read_groups(struct cli_command *command, struct arena *arena,
 int cli_config_read_kind(struct cli_command *command, const struct object_kind *kind,
                          struct arena *arena, struct config_file_section *ret_section);
 
+/* The name of a setting as it is shown and exported; an older node sends only `name`. */
+static inline char *cli_config_setting_name(const Presenced__Admin__V1__Setting *setting)
+{
+    return setting->current_name[0] ? setting->current_name : setting->name;
+}
+
+/* Whether a setting's value is the mask of a secret. An older node does not send is_secret. */
+bool cli_config_is_masked(const Presenced__Admin__V1__Setting *setting);
+
+/* Whether the object cannot do without this secret, as far as its other fields tell. */
+bool cli_config_needs_secret(const struct object_field *secret, const void *object);
+
 /* Whether the kind's objects are configuration, which is exported and pruned. End users and
  * jobs are data. */
 bool cli_config_is_exported(const struct object_kind *kind);
