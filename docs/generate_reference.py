@@ -4,7 +4,7 @@
 
 usage: docs/generate_reference.py [BUILD_DIRECTORY]      (default: build/release)
 
-Commands come from `presencectl --help`, settings and metrics from a temporary one-node cluster on
+Commands come from `presencectl --help-all`, settings and metrics from a temporary one-node cluster on
 loopback. No program prints the descriptions of the node file keys, so they are read from the
 preprocessed table in node_config.c.
 """
@@ -106,9 +106,9 @@ def man_page(keys: Sequence[NodeKey]) -> str:
 
 
 def cli_page(program: Path) -> str:
-    _, commands, *common = run(program, "--help").strip().split("\n\n")
+    _, commands, *common = run(program, "--help-all").strip().split("\n\n")
     # A command is one or two lower-case words; its arguments are upper-case or options.
-    names = re.findall(r"(?m)^  ([a-z]+(?: [a-z][a-z-]*(?= |$))?)", commands)
+    names = re.findall(r"(?m)^  ([a-z][a-z-]*(?: [a-z][a-z-]*(?= |$))?)", commands)
     nouns: dict[str, list[str]] = {}
     for name in names:
         usage, summary, *rest = run(program, *name.split(), "--help").strip().split("\n\n")
@@ -158,8 +158,9 @@ def temporary_cluster(build: Path, keys: Sequence[NodeKey]) -> Iterator[Path]:
 
 def settings_page(program: Path, socket: Path) -> str:
     listed = json.loads(run(program, "--socket", socket, "setting", "list", "-o", "json"))
-    rows = [(code(s["name"]), code(s.get("standard", "")), prose(s.get("range", "")),
-             prose(s["help"])) for s in listed["settings"]]
+    rows = [(code(s["currentName"]), code(s.get("standard", "")), prose(s.get("range", "")),
+             prose(s["help"]) + (f" Also `{s['name']}`." if s["name"] != s["currentName"] else ""))
+            for s in listed["settings"]]
     return page(
         "Cluster settings",
         "Settings are replicated and apply without a restart. Change one with\n"

@@ -226,7 +226,7 @@ static bool rebalance_check(struct rpc_call *call, const struct statedb_view *vi
         return true;
     rpc_call_fail(
         call, RPC_STATUS_FAILED_PRECONDITION, "presencectl group set NAME --mode balanced",
-        "%s has the mode none, which assigns no users", member ? group : "every group");
+        "%s has the mode manual, which assigns no users", member ? group : "every group");
     return false;
 }
 

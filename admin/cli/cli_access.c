@@ -226,7 +226,8 @@ static int cli_access_audit(struct cli_command *command)
 
 static const struct cli_flag cli_access_token_flags[] = {
     {"valid", "DURATION", "How long it is valid. Default: 90d.", NULL},
-    {"role", "ROLE", "viewer, auditor, helpdesk, operator or admin. Required.", NULL},
+    {"role", "ROLE",
+     "viewer, auditor, helpdesk, operator or admin; a token also sender. Required.", NULL},
     {0},
 };
 
@@ -244,15 +245,15 @@ static const struct cli_verb cli_access_verb_rows[] = {
      cli_access_add_token, .flags = cli_access_token_flags},
     {"apitoken", "list", "", "List the API tokens.", .run = cli_access_list,
      .data = TOKENS "List"},
-    {"apitoken", "remove", "ID", "Revoke an API token.", 0, 1, 1, cli_access_remove,
-     .data = TOKENS "Delete"},
+    {"apitoken", "remove", "ID", "Revoke an API token.", CLI_OPTION_YES, 1, 1,
+     cli_access_remove, .data = TOKENS "Delete"},
     {"admincert", "add", "HOLDER FILE --role ROLE",
      "Write a new administrator certificate and its key.", 0, 2, 2, cli_access_add_certificate,
      .flags = cli_access_token_flags + 1},
     {"admincert", "list", "", "List the issued and the revoked administrator certificates.",
      .run = cli_access_list, .data = CERTIFICATES "List"},
-    {"admincert", "remove", "ID", "Revoke an issued certificate, or lift a revocation.", 0, 1,
-     1, cli_access_remove, .data = CERTIFICATES "Delete"},
+    {"admincert", "remove", "ID", "Revoke an issued certificate, or lift a revocation.",
+     CLI_OPTION_YES, 1, 1, cli_access_remove, .data = CERTIFICATES "Delete"},
     {"admincert", "revoke", "FILE", "Revoke an administrator certificate of any CA.", 0, 1, 1,
      .run = cli_access_revoke},
     {"audit", "", "[TEXT]", "Search the audit trail, newest first.", 0, 0, 1, cli_access_audit,

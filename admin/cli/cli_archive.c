@@ -15,11 +15,13 @@ int cli_archive_keep(struct cli_command *command)
     Presenced__Admin__V1__KeepArchiveRequest request =
         PRESENCED__ADMIN__V1__KEEP_ARCHIVE_REQUEST__INIT;
     char *users[CLI_ARGS_MAX], *teams[CLI_ARGS_MAX];
+    bool has_room = false;
     request.policy = (char *)(uintptr_t)command->args[0];
     request.users = users;
     request.teams = teams;
     for (size_t i = 1; i < command->arg_count; i++) {
         char *whose = (char *)(uintptr_t)command->args[i];
+        has_room = has_room || strstr(whose, "@conference.");
         if (whose[0] == '@')
             teams[request.n_teams++] = whose + 1;
         else
@@ -31,8 +33,8 @@ int cli_archive_keep(struct cli_command *command)
         cli_command_call(command, SERVICE "Keep", &request.base,
                          &presenced__admin__v1__keep_archive_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
-        (void)printf("archives of %zu users and %zu teams: %s\n", request.n_users,
-                     request.n_teams, request.policy);
+        (void)printf("archives of %zu %s and %zu teams: %s\n", request.n_users,
+                     has_room ? "users or rooms" : "users", request.n_teams, request.policy);
     return exit_code;
 }
 

@@ -116,6 +116,11 @@ int cli_backup_make(struct cli_command *command)
     CLEANUP(strbuf_wipe) struct strbuf passphrase = {0};
     CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
     uint64_t users = 0;
+    if (strcmp(command->args[0], "-") == 0) {
+        cli_output_error("name a file; ./- is a file with that name",
+                         "a backup cannot be written to standard output");
+        return CLI_EXIT_USAGE;
+    }
     int exit_code = cli_backupfile_passphrase(command, &passphrase);
     if (exit_code == CLI_EXIT_OK)
         exit_code = cli_backupfile_create(command->args[0], strbuf_span(&passphrase), &file);

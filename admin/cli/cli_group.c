@@ -11,7 +11,7 @@
 #define SERVICE "/presenced.admin.v1.GroupService/"
 #define NODES   "/presenced.admin.v1.NodeService/"
 
-static const char *const group_modes[] = {"?", "balanced", "active-standby", "none"};
+static const char *const group_modes[] = {"?", "balanced", "active-standby", "manual"};
 
 /* ---- group add, group set --------------------------------------------------------------- */
 
@@ -28,11 +28,11 @@ static const struct settings_table group_table = {.keys = group_keys, .key_count
 static int group_read_mode(const char *text, Presenced__Admin__V1__GroupMode *ret_mode)
 {
     for (int i = 1; text && i < 4; i++)
-        if (strcmp(text, group_modes[i]) == 0)
+        if (strcmp(strcmp(text, "none") == 0 ? "manual" : text, group_modes[i]) == 0)
             *ret_mode = (Presenced__Admin__V1__GroupMode)i;
     if (!text || *ret_mode != 0)
         return 0;
-    cli_output_error("balanced, active-standby or none", "\"%s\" is not a valid mode", text);
+    cli_output_error("balanced, active-standby or manual", "\"%s\" is not a valid mode", text);
     return CLI_EXIT_USAGE;
 }
 
@@ -56,12 +56,12 @@ static int group_read_fallback(const char *text, int64_t *ret_seconds)
     CLEANUP(strbuf_done) struct strbuf why = {0};
     if (!text)
         return 0;
-    if (strcmp(text, "never") == 0) {
+    if (strcmp(text, "manual") == 0 || strcmp(text, "never") == 0) {
         *ret_seconds = -1;
         return 0;
     }
     if (settings_set(&group_table, &options, SPAN("fallback"), span_text(text), &why) < 0) {
-        cli_output_error("--fallback 5m, or never", "--fallback: %s", why.data);
+        cli_output_error("--fallback 5m, or manual", "--fallback: %s", why.data);
         return CLI_EXIT_USAGE;
     }
     *ret_seconds = (int64_t)(options.fallback_ms / 1000);

@@ -5,6 +5,7 @@
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/rpc/object/object_value.h"
 
 #define SERVICE "/presenced.admin.v1.RoomService/"
 
@@ -19,9 +20,13 @@ static const char *room_kind(const Presenced__Admin__V1__Room *room, struct strb
         bool is_so;
         const char *word;
     } words[] = {
-        {room->is_locked, "locked"},       {!room->is_persistent, "temporary"},
-        {room->is_hidden, "hidden"},       {room->is_members_only, "members only"},
-        {room->is_moderated, "moderated"}, {room->has_password, "password"},
+        {room->is_locked, "locked"},
+        {!room->is_persistent, "temporary"},
+        {room->is_hidden, "hidden"},
+        {room->is_members_only, "members only"},
+        {room->is_moderated, "moderated"},
+        {room->has_password, "password"},
+        {strcmp(room->archive, "hold") == 0, "on hold"},
     };
 
     strbuf_clear(text);
@@ -32,10 +37,29 @@ static const char *room_kind(const Presenced__Admin__V1__Room *room, struct strb
     return text->data;
 }
 
+static const char *room_relation(const Presenced__Admin__V1__RoomRelation *relation,
+                                 struct strbuf *text)
+{
+    if (!relation)
+        return "";
+    strbuf_clear(text);
+    strbuf_add_text(text, relation->affiliation);
+    for (size_t i = 0; i < relation->n_teams; i++)
+        strbuf_printf(text, ", team %s", relation->teams[i]);
+    strbuf_add_text(text, relation->is_present ? ", present" : "");
+    return text->data;
+}
+
+static char *room_flag(const struct cli_command *command, const char *name)
+{
+    const char *value = cli_command_flag(command, name);
+    return (char *)(uintptr_t)(value ? value : "");
+}
+
 static void room_rows(struct cli_table *table, const void *answer)
 {
     const Presenced__Admin__V1__ListRoomsResponse *page = answer;
-    CLEANUP(strbuf_done) struct strbuf kind = {0};
+    CLEANUP(strbuf_done) struct strbuf kind = {0}, relation = {0};
 
     for (size_t i = 0; i < page->n_rooms; i++) {
         const Presenced__Admin__V1__Room *room = page->rooms[i];
@@ -47,19 +71,23 @@ static void room_rows(struct cli_table *table, const void *answer)
             cli_output_number(text[1], room->affiliations),
             room_kind(room, &kind),
             cli_output_time(text[2], room->created_us),
+            room_relation(room->relation, &relation),
         };
         cli_output_row(table, cells);
     }
 }
 
-int cli_room_list(struct cli_command *command)
+static int cli_room_list(struct cli_command *command)
 {
-    static const char *const headers[] = {"ROOM",          "NAME", ">INSIDE",
-                                          ">AFFILIATIONS", "KIND", "CREATED"};
+    static const char *const headers[] = {"ROOM", "NAME",    ">OCCUPANTS", ">AFFILIATIONS",
+                                          "KIND", "CREATED", "USER"};
     Presenced__Admin__V1__ListRoomsRequest request =
         PRESENCED__ADMIN__V1__LIST_ROOMS_REQUEST__INIT;
 
     request.page_size = ROOM_PAGE_SIZE;
+    request.search = room_flag(command, "search");
+    request.user = room_flag(command, "user");
+    request.team = room_flag(command, "team");
     return cli_pages_print(
         command,
         &(struct cli_pages){.path = SERVICE "List",
@@ -67,11 +95,56 @@ int cli_room_list(struct cli_command *command)
                             .answer = &presenced__admin__v1__list_rooms_response__descriptor,
                             .name = "rooms",
                             .headers = headers,
-                            .header_count = 6,
+                            .header_count = request.user[0] ? 7 : 6,
                             .add_rows = room_rows});
 }
 
-/* ---- room show, room add, room affiliate ------------------------------------------------ */
+/* ---- room show, add, update, affiliate -------------------------------------------------- */
+
+/* Each option's data is its field in RoomOptions. */
+#define ROOM_OPTIONS                                                                           \
+    {"name", "TEXT", "The name that clients show.", "name"},                                   \
+        {"description", "TEXT", "Shown in lists of rooms.", "description"},                    \
+        {"subject", "TEXT", "Shown at the top of the room.", "subject"},                       \
+        {"language", "TAG", "Such as en.", "language"},                                        \
+        {"persistent", CLI_FLAG_BOOLEAN, "Keep the room when it is empty.", "persistent"},     \
+        {"listed", CLI_FLAG_BOOLEAN, "Everybody can find the room.", "listed"},                \
+        {"members-only", CLI_FLAG_BOOLEAN, "Only members may enter.", "members_only"},         \
+        {"moderated", CLI_FLAG_BOOLEAN, "Non-members need permission to write.", "moderated"}, \
+        {"non-anonymous", CLI_FLAG_BOOLEAN, "All occupants see addresses.", "non_anonymous"},  \
+        {"archived", CLI_FLAG_BOOLEAN, "Keep the messages.", "archived"},                      \
+        {"change-subject", CLI_FLAG_BOOLEAN, "Participants may change the subject.",           \
+         "change_subject"},                                                                    \
+        {"allow-invites", CLI_FLAG_BOOLEAN, "Members may invite others.", "allow_invites"},    \
+        {"private-messages", "WHO", "anyone, participants, moderators or none.",               \
+         "private_messages"},                                                                  \
+        {"max-occupants", "NUMBER", "0: the setting rooms.occupants_max.", "max_occupants"},   \
+        {"password-stdin", NULL, "Read the room's password from standard input.", NULL},       \
+    {                                                                                          \
+        "team", "TEAM", "Make a team's users members. May be repeated.", NULL                  \
+    }
+
+static const struct cli_flag room_add_flags[] = {ROOM_OPTIONS, {0}};
+static const struct cli_flag room_update_flags[] = {
+    ROOM_OPTIONS,
+    {"remove-team", "TEAM", "End a team's membership. May be repeated.", NULL},
+    {"no-password", NULL, "Remove the password.", NULL},
+    {0},
+};
+
+static void room_print_options(const Presenced__Admin__V1__Room *room)
+{
+    static const char *const headers[] = {"OPTION", "VALUE"};
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct cli_table *table = cli_output_table(headers, 2);
+
+    for (const struct cli_flag *flag = room_add_flags; flag->data; flag++)
+        cli_output_row(
+            table, (const char *[]){flag->name,
+                                    object_value_text(room->options, flag->data, 0, &arena)});
+    cli_output_print(table);
+    (void)putchar('\n');
+}
 
 static void room_print(const Presenced__Admin__V1__Room *room)
 {
@@ -81,7 +154,14 @@ static void room_print(const Presenced__Admin__V1__Room *room)
 
     cli_output_line("%s%s%s", room->room, room->name[0] ? ": " : "", room->name);
     (void)puts(room_kind(room, &kind));
+    if (room->options)
+        room_print_options(room);
     struct cli_table *table = cli_output_table(members, 3);
+    for (size_t i = 0; i < room->n_teams; i++) {
+        CLEANUP(strbuf_done) struct strbuf team = {0};
+        strbuf_printf(&team, "@%s", room->teams[i]);
+        cli_output_row(table, (const char *[]){team.data, "member", ""});
+    }
     for (size_t i = 0; i < room->n_members; i++) {
         const Presenced__Admin__V1__RoomMember *m = room->members[i];
         cli_output_row(table, (const char *[]){m->user, m->affiliation, m->nick});
@@ -107,10 +187,15 @@ static int room_call(struct cli_command *command, const char *path,
 
     if (room && !cli_command_print(command, room))
         room_print(room);
+    if (room && !room->options && command->given_count > 0) {
+        cli_output_error("upgrade the node, then use presencectl room update",
+                         "this node's version has ignored the options");
+        return CLI_EXIT_REFUSED;
+    }
     return exit_code;
 }
 
-int cli_room_show(struct cli_command *command)
+static int cli_room_show(struct cli_command *command)
 {
     Presenced__Admin__V1__GetRoomRequest request = PRESENCED__ADMIN__V1__GET_ROOM_REQUEST__INIT;
 
@@ -118,17 +203,92 @@ int cli_room_show(struct cli_command *command)
     return room_call(command, SERVICE "Get", &request.base);
 }
 
-int cli_room_add(struct cli_command *command)
+/* The options of `room add` and `room update`. */
+struct room_input {
+    struct arena arena;
+    Presenced__Admin__V1__RoomOptions options;
+    char *fields[CLI_GIVEN_MAX], *teams[CLI_GIVEN_MAX], *removed_teams[CLI_GIVEN_MAX];
+    size_t field_count, team_count, removed_count;
+};
+
+static void room_input_done(struct room_input *input)
+{
+    arena_wipe(&input->arena);
+}
+
+/* Returns 0 or an exit code. */
+static int room_input_read(const struct cli_command *command, struct room_input *input)
+{
+    struct object_error error;
+
+    presenced__admin__v1__room_options__init(&input->options);
+    for (const struct cli_given *g = command->given; g < command->given + command->given_count;
+         g++) {
+        const char *field = g->flag->data ? g->flag->data : "password";
+        char *value = (char *)(uintptr_t)g->value;
+        if (strstr(g->flag->name, "team")) {
+            if (strcmp(g->flag->name, "team") == 0)
+                input->teams[input->team_count++] = value;
+            else
+                input->removed_teams[input->removed_count++] = value;
+            continue;
+        }
+        if (!g->flag->data)
+            value = arena_zeroed(&input->arena, CLI_PASSWORD_SIZE);
+        if (strcmp(g->flag->name, "password-stdin") == 0 &&
+            cli_command_password(&(struct cli_command){.is_password_stdin = true}, "", value) !=
+                0)
+            return CLI_EXIT_USAGE;
+        if (!object_value_parse(&input->options, field, span_text(value), &input->arena,
+                                &error)) {
+            cli_output_error(NULL, "%s", error.text);
+            return CLI_EXIT_USAGE;
+        }
+        input->fields[input->field_count++] = (char *)(uintptr_t)field;
+    }
+    return CLI_EXIT_OK;
+}
+
+static int cli_room_add(struct cli_command *command)
 {
     Presenced__Admin__V1__CreateRoomRequest request =
         PRESENCED__ADMIN__V1__CREATE_ROOM_REQUEST__INIT;
+    CLEANUP(room_input_done) struct room_input input = {0};
 
+    const int exit_code = room_input_read(command, &input);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
     request.room = (char *)(uintptr_t)command->args[0];
     request.owner = (char *)(uintptr_t)command->args[1];
+    request.options = &input.options;
+    request.fields = input.fields;
+    request.n_fields = input.field_count;
+    request.teams = input.teams;
+    request.n_teams = input.team_count;
     return room_call(command, SERVICE "Create", &request.base);
 }
 
-int cli_room_affiliate(struct cli_command *command)
+static int cli_room_update(struct cli_command *command)
+{
+    Presenced__Admin__V1__UpdateRoomRequest request =
+        PRESENCED__ADMIN__V1__UPDATE_ROOM_REQUEST__INIT;
+    CLEANUP(room_input_done) struct room_input input = {0};
+
+    const int exit_code = room_input_read(command, &input);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    request.room = (char *)(uintptr_t)command->args[0];
+    request.options = &input.options;
+    request.fields = input.fields;
+    request.n_fields = input.field_count;
+    request.add_teams = input.teams;
+    request.n_add_teams = input.team_count;
+    request.remove_teams = input.removed_teams;
+    request.n_remove_teams = input.removed_count;
+    return room_call(command, SERVICE "Update", &request.base);
+}
+
+static int cli_room_affiliate(struct cli_command *command)
 {
     Presenced__Admin__V1__AffiliateRequest request =
         PRESENCED__ADMIN__V1__AFFILIATE_REQUEST__INIT;
@@ -139,12 +299,12 @@ int cli_room_affiliate(struct cli_command *command)
     return room_call(command, SERVICE "Affiliate", &request.base);
 }
 
-/* ---- room destroy ----------------------------------------------------------------------- */
+/* ---- room remove ------------------------------------------------------------------------ */
 
-int cli_room_destroy(struct cli_command *command)
+static int cli_room_destroy(struct cli_command *command)
 {
     const char *name = command->args[0];
-    const int refused = cli_command_confirm(command, "destroy room", name);
+    const int refused = cli_command_confirm(command, "remove room", name);
     if (refused != 0)
         return refused;
     Presenced__Admin__V1__DestroyRoomRequest request =
@@ -156,6 +316,33 @@ int cli_room_destroy(struct cli_command *command)
         cli_command_call(command, SERVICE "Destroy", &request.base,
                          &presenced__admin__v1__destroy_room_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
-        (void)printf("room %s destroyed\n", name);
+        (void)printf("room %s %s\n", name,
+                     strcmp(command->verb->word, "destroy") == 0 ? "destroyed" : "removed");
     return exit_code;
 }
+
+static const struct cli_flag room_list_flags[] = {
+    {"search", "TEXT", "Only rooms whose address or name contains it.", NULL},
+    {"user", "USER", "Only rooms in which the user is affiliated or present.", NULL},
+    {"team", "TEAM", "Only rooms that have the team as a member.", NULL},
+    {0},
+};
+
+static const struct cli_verb room_verbs[] = {
+    {"room", "add", "ROOM OWNER [OPTION...]", "Create a persistent room.", 0, 2, 2,
+     .run = cli_room_add, .flags = room_add_flags},
+    {"room", "update", "ROOM OPTION...", "Change a room's options and teams.", 0, 1, 1,
+     .run = cli_room_update, .flags = room_update_flags},
+    {"room", "list", "[OPTION...]", "List rooms.", 0, 0, 0, .run = cli_room_list,
+     .flags = room_list_flags},
+    {"room", "show", "ROOM", "Show a room, its affiliations and its occupants.", 0, 1, 1,
+     .run = cli_room_show},
+    {"room", "affiliate", "ROOM USER owner|admin|member|none|outcast",
+     "Set a user's affiliation with a room.", 0, 3, 3, .run = cli_room_affiliate},
+    {"room", "remove", "ROOM [--yes]", "Remove a room and its archive.", CLI_OPTION_YES, 1, 1,
+     .run = cli_room_destroy},
+    {"room", "destroy", "ROOM [--yes]", "The same as room remove.",
+     CLI_OPTION_YES | CLI_OPTION_HIDDEN, 1, 1, .run = cli_room_destroy},
+};
+
+const struct cli_verb_table cli_room_verbs = CLI_VERBS(room_verbs);

@@ -41,23 +41,35 @@ int cli_team_leave(struct cli_command *command)
 
 /* ---- team list, team show --------------------------------------------------------------- */
 
+const struct cli_flag cli_team_flags[] = {
+    {"search", "TEXT", "Only those whose name contains it.", NULL},
+    {0},
+};
+
+static char *team_search(const struct cli_command *command)
+{
+    const char *text = cli_command_flag(command, "search");
+    return (char *)(uintptr_t)(text ? text : "");
+}
+
 static void team_rows(struct cli_table *table, const void *answer)
 {
     const Presenced__Admin__V1__ListTeamsResponse *page = answer;
     for (size_t i = 0; i < page->n_teams; i++) {
         const Presenced__Admin__V1__Team *team = page->teams[i];
-        char users[CLI_OUTPUT_CELL];
-        const char *cells[] = {team->team, cli_output_number(users, team->users),
-                               team->archive};
+        char users[CLI_OUTPUT_CELL], rooms[CLI_OUTPUT_CELL];
+        const char *cells[] = {team->team, cli_output_number(users, team->users), team->archive,
+                               cli_output_number(rooms, team->rooms)};
         cli_output_row(table, cells);
     }
 }
 
 int cli_team_list(struct cli_command *command)
 {
-    static const char *const headers[] = {"TEAM", ">USERS", "ARCHIVE"};
+    static const char *const headers[] = {"TEAM", ">USERS", "ARCHIVE", ">ROOMS"};
     Presenced__Admin__V1__ListTeamsRequest request =
         PRESENCED__ADMIN__V1__LIST_TEAMS_REQUEST__INIT;
+    request.search = team_search(command);
     return cli_pages_print(
         command,
         &(struct cli_pages){.path = SERVICE "List",
@@ -65,7 +77,7 @@ int cli_team_list(struct cli_command *command)
                             .answer = &presenced__admin__v1__list_teams_response__descriptor,
                             .name = "teams",
                             .headers = headers,
-                            .header_count = 3,
+                            .header_count = 4,
                             .add_rows = team_rows});
 }
 
@@ -81,6 +93,7 @@ int cli_team_show(struct cli_command *command)
     static const char *const headers[] = {"USER"};
     Presenced__Admin__V1__ListTeamUsersRequest request =
         PRESENCED__ADMIN__V1__LIST_TEAM_USERS_REQUEST__INIT;
+    request.search = team_search(command);
     request.team = (char *)(uintptr_t)command->args[0];
     return cli_pages_print(
         command, &(struct cli_pages){
@@ -98,7 +111,8 @@ int cli_team_show(struct cli_command *command)
 int cli_team_remove(struct cli_command *command)
 {
     const char *name = command->args[0];
-    const int refused = cli_command_confirm(command, "remove team", name);
+    const int refused =
+        cli_command_confirm(command, "remove, also from its rooms, the team", name);
     if (refused != 0)
         return refused;
     Presenced__Admin__V1__RemoveTeamRequest request =
@@ -109,7 +123,11 @@ int cli_team_remove(struct cli_command *command)
     Presenced__Admin__V1__RemoveTeamResponse *answer =
         cli_command_call(command, SERVICE "Remove", &request.base,
                          &presenced__admin__v1__remove_team_response__descriptor, &exit_code);
-    if (answer && !cli_command_print(command, answer))
-        (void)printf("team %s removed\n", name);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    (void)printf("team %s removed\n", name);
+    for (size_t i = 0; i < answer->n_rooms; i++)
+        cli_output_line("room %s remains, but the team no longer makes its users members",
+                        answer->rooms[i]);
     return exit_code;
 }

@@ -192,8 +192,7 @@ static void group_propose(struct rpc_call *call, const Presenced__Admin__V1__Gro
         return;
     }
     if (ask->fallback_seconds > GROUP_FALLBACK_MAX_S || (unsigned)ask->mode > 3) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
-                      "use --fallback never for manual fallback",
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "or use --fallback manual",
                       "the mode is invalid, or the fallback delay exceeds one week");
         return;
     }

@@ -110,7 +110,7 @@ def rebalance_of_one_group_keeps_its_users():
     n1.ctl("group", "set", "pair1", "n1")
     n1.ctl("group", "add", "pair2", "n2", "--mode", "none")
     n1.ctl("bulk", "update", "--all", "--presence-server", "n2")
-    for name, words in (("pair2", "has the mode none"), ("pair3", "there is no group pair3")):
+    for name, words in (("pair2", "has the mode manual"), ("pair3", "there is no group pair3")):
         refused = n1.ctl("group", "rebalance", name, may_fail=True)
         expect(refused.returncode and words in refused.stderr, refused)
     ended(document(n1, "group", "rebalance"), unchanged=40)

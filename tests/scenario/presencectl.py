@@ -80,9 +80,8 @@ def as_parsed(*arguments, code=OK):
 @case
 def help_and_version():
     """Help needs no node; each verb stands in the list, each has its own help."""
-    listed = run("--help", code=OK).stdout
-    expect(run(code=OK).stdout == listed, "no arguments: not the help")
-    verbs = re.findall(r"^  ([a-z]+(?: [a-z][a-z-]*)?) ", listed, re.M)
+    listed = run("--help-all", code=OK).stdout
+    verbs = re.findall(r"^  ([a-z][a-z-]*(?: [a-z][a-z-]*)?) ", listed, re.M)
     expect(len(verbs) >= 16 and "user add" in verbs and "check" in verbs, verbs)
     for verb in verbs:
         shown = run(*verb.split(), "--help", code=OK).stdout
@@ -91,6 +90,46 @@ def help_and_version():
         usage = shown.splitlines()[0].removeprefix("usage: presencectl")
         expect(f"\n {usage}" in listed, "the list cuts", usage)
     expect(re.fullmatch(r"presencectl \d+\.\d+\S*\n", run("--version", code=OK).stdout), "version")
+
+
+@case
+def help_fits_a_screen_and_leads_to_every_verb():
+    short = run("--help", code=OK).stdout
+    expect(run(code=OK).stdout == short, "no arguments: not the help")
+    expect(len(short.splitlines()) < 24 and max(map(len, short.splitlines())) <= 80, short)
+    expect("  Other  " not in short, "a noun has no topic in cli_help.c:", short)
+    topics = [word for line in short.split("\n\n")[1].splitlines() for word in line[16:].split()]
+    rows = re.findall(r"^  ([a-z][a-z-]*) (.*)", run("--help-all").stdout, re.M)
+    expect(sorted(topics) == sorted({noun for noun, _ in rows}), topics)
+    for noun in topics:
+        shown = run(noun, "--help", code=OK).stdout
+        own = [row for row in rows if row[0] == noun]
+        if " VERB " in shown.splitlines()[0]:
+            expect(re.findall(r"^  ([a-z][a-z-]*) (.*)", shown, re.M) == own, shown)
+        else:
+            expect(len(own) == 1 and shown.startswith(f"usage: presencectl {noun} "), shown)
+    expect("room update ROOM" in run("room", code=USAGE).stderr, "a noun alone lists no verbs")
+
+
+@case
+def old_words_keep_working():
+    for old, new, value in (("xmpp.reach", "xmpp.recipients_per_second", "4000"),
+                            ("xmpp.work", "xmpp.cpu_ms_per_second", "300"),
+                            ("xmpp.silence", "xmpp.ping_after_idle", "9m"),
+                            ("rooms.made_max", "rooms.created_per_user_max", "7"),
+                            ("calls.credential_life", "calls.turn_credential_lifetime", "1h")):
+        ctl(OK, "setting", "set", new, value)
+        found = as_parsed("setting", "get", old)
+        expect((found["name"], found["currentName"], found["value"]) == (old, new, value), found)
+        ctl(OK, "setting", "set", old, "--default")
+        expect(not as_parsed("setting", "get", new)["isSet"], new)
+    ctl(OK, "group", "add", "words", "n1")
+    for mode, fallback in (("manual", "manual"), ("none", "never")):
+        ctl(OK, "group", "set", "words", "--mode", "balanced", "--fallback", "5m")
+        group = as_parsed("group", "set", "words", "--mode", mode, "--fallback", fallback)
+        expect((group["mode"], group["fallbackSeconds"]) == ("BY_HAND", "-1"), group)
+    ctl(OK, "group", "remove", "words", "--yes")
+    ctl(USAGE, "cluster", "backup", "-", "--passphrase-file", "/dev/null", says="standard output")
 
 
 @case

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #define CLI_COMPLETION_GENERAL                                                                 \
-    "--output --socket --node --cert --key --ca --timeout --consistent --help"
+    "--output --socket --node --cert --key --ca --timeout --consistent --help --help-all"
 
 /* Prints " --name" for the options in the usage line and in the table. */
 static void cli_completion_options(const struct cli_verb *verb)
@@ -25,7 +25,8 @@ static bool cli_completion_is_first(const struct cli_verb_table *t, size_t i)
 static void cli_completion_words(const struct cli_verb_table *t, const char *noun)
 {
     for (size_t i = 0; i < t->count; i++)
-        if (noun ? strcmp(t->verbs[i].noun, noun) == 0 : cli_completion_is_first(t, i))
+        if (!(t->verbs[i].options & CLI_OPTION_HIDDEN) &&
+            (noun ? strcmp(t->verbs[i].noun, noun) == 0 : cli_completion_is_first(t, i)))
             (void)printf(" %s", noun ? t->verbs[i].word : t->verbs[i].noun);
 }
 

@@ -10,6 +10,7 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "admin/cli/core/cli_help.h"
 #include "base/sys/build_version.h"
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
@@ -17,57 +18,7 @@
 #include "proto/rpc/rpc_json.h"
 #include "proto/rpc/rpc_status.h"
 
-enum { TIMEOUT_STANDARD_S = 60, VERBS_MAX = 512, HELP_COLUMN = 44 };
-
-/* ---- Help ----------------------------------------------------------------------------- */
-
-static const char options_help[] =
-    "Options for every command:\n"
-    "  -o, --output FORMAT   table, wide, json or yaml\n"
-    "      --socket PATH     admin socket of a node on this host\n"
-    "      --node HOST:PORT  admin listener of a node (PRESENCECTL_NODE)\n"
-    "      --cert FILE       client certificate, PEM (PRESENCECTL_CERT);\n"
-    "                        or an API token in PRESENCECTL_TOKEN\n"
-    "      --key FILE        its private key (PRESENCECTL_KEY)\n"
-    "      --ca FILE         CA of the node's certificate (PRESENCECTL_CA)\n"
-    "      --timeout SECONDS response timeout (default 60)\n"
-    "      --consistent      linearizable read: see every acknowledged change\n"
-    "  -h, --help            show help; after a command, its usage\n"
-    "      --version\n\n"
-    "Exit codes: 0 done, 1 refused, 2 usage, 3 unreachable, 4 degraded.\n";
-
-static void help_print_all(const struct cli_verb *verbs, size_t count)
-{
-    (void)printf("usage: presencectl COMMAND [OPTIONS]\n\nCommands:\n");
-    for (size_t i = 0; i < count; i++) {
-        if (verbs[i].options & CLI_OPTION_HIDDEN)
-            continue;
-        const int width = printf("  %s%s%s %s", verbs[i].noun, verbs[i].word[0] ? " " : "",
-                                 verbs[i].word, verbs[i].usage);
-        const bool is_long = width > HELP_COLUMN; /* then the help text starts a new line */
-        (void)printf("%s%*s %s\n", is_long ? "\n" : "",
-                     is_long ? HELP_COLUMN : HELP_COLUMN - width, "", verbs[i].help);
-    }
-    (void)printf("\n%s", options_help);
-}
-
-static void help_print_verb(const struct cli_verb *verb, FILE *file)
-{
-    (void)fprintf(file, "usage: presencectl %s%s%s %s\n", verb->noun, verb->word[0] ? " " : "",
-                  verb->word, verb->usage);
-}
-
-static void help_print_flags(const struct cli_verb *verb)
-{
-    enum { FLAG_COLUMN = 32 };
-    for (const struct cli_flag *flag = verb->flags; flag && flag->name; flag++) {
-        const int width = printf("  --%s %s", flag->name, flag->value ? flag->value : "");
-        const bool is_long = width > FLAG_COLUMN;
-        (void)printf("%s%*s %s\n%s", is_long ? "\n" : "",
-                     is_long ? FLAG_COLUMN : FLAG_COLUMN - width, "", flag->help,
-                     flag[1].name ? "" : "\n");
-    }
-}
+enum { TIMEOUT_STANDARD_S = 60, VERBS_MAX = 512 };
 
 /* ---- The command line ----------------------------------------------------------------- */
 
@@ -104,7 +55,7 @@ static int usage_fault(const struct cli_command *command, const char *format, ..
     va_end(arguments);
     cli_output_error(NULL, "%s", text);
     if (command->verb)
-        help_print_verb(command->verb, stderr);
+        cli_help_print_usage(command->verb, stderr);
     else
         (void)fputs("hint: presencectl --help lists the commands\n", stderr);
     return CLI_EXIT_USAGE;
@@ -268,7 +219,9 @@ static int word_add(struct cli_command *command, const struct cli_verb *verbs, s
     }
     candidates[candidate_count] = NULL;
     const char *meant = settings_nearest(span_text(argument), candidates);
-    char hint[128] = "presencectl --help lists the commands";
+    char hint[128];
+    (void)snprintf(hint, sizeof(hint), "presencectl %s%s--help lists the commands",
+                   *noun ? *noun : "", *noun ? " " : "");
     if (meant)
         (void)snprintf(hint, sizeof(hint), "did you mean \"%s\"?", meant);
     cli_output_error(hint, "unknown command \"%s%s%s\"", *noun ? *noun : "", *noun ? " " : "",
@@ -278,10 +231,14 @@ static int word_add(struct cli_command *command, const struct cli_verb *verbs, s
 
 static int command_check(const struct cli_command *command, const char *noun)
 {
+    if (!command->verb && noun) {
+        cli_help_print_verbs(&command->all_verbs, noun, stderr);
+        cli_output_error("--help after a command lists its options",
+                         "\"%s\" needs a subcommand", noun);
+        return CLI_EXIT_USAGE;
+    }
     if (!command->verb)
-        return usage_fault(command,
-                           noun ? "\"%s\" needs a subcommand" : "a command is missing%s",
-                           noun ? noun : "");
+        return usage_fault(command, "a command is missing");
     const unsigned allowed = command->verb->options;
     const struct {
         bool is_given;
@@ -349,6 +306,9 @@ int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs,
             is_plain = true;
         } else if (strcmp(argument, "-h") == 0 || strcmp(argument, "--help") == 0) {
             is_help = true;
+        } else if (strcmp(argument, "--help-all") == 0) {
+            cli_help_print_verbs(&command->all_verbs, NULL, stdout);
+            return CLI_EXIT_OK;
         } else if (strcmp(argument, "--version") == 0) {
             (void)printf("presencectl %s\n", build_version);
             return CLI_EXIT_OK;
@@ -358,18 +318,15 @@ int cli_command_parse(struct cli_command *command, const struct cli_verb *verbs,
                 return rc;
         }
     }
-    if (is_help && command->verb) {
-        help_print_verb(command->verb, stdout);
-        (void)printf("\n%s\n\n", command->verb->help);
-        help_print_flags(command->verb);
-        (void)fputs(options_help, stdout);
-        return CLI_EXIT_OK;
-    }
-    if (is_help) {
-        help_print_all(verbs, count);
-        return CLI_EXIT_OK;
-    }
-    return command_check(command, noun);
+    if (!is_help)
+        return command_check(command, noun);
+    if (command->verb)
+        cli_help_print_verb(command->verb);
+    else if (noun)
+        cli_help_print_verbs(&command->all_verbs, noun, stdout);
+    else
+        cli_help_print_topics(&command->all_verbs);
+    return CLI_EXIT_OK;
 }
 
 int cli_command_find_node(struct cli_command *command)

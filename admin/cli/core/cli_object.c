@@ -7,6 +7,7 @@
 #include "admin/cli/core/cli_object_options.h"
 #include "admin/cli/core/cli_pages.h"
 #include "base/util/cleanup.h"
+#include "presenced/admin/v1/connection_test.pb-c.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
@@ -99,27 +100,65 @@ static int verb_call(struct cli_command *command, const char *method, const void
     return exit_code;
 }
 
+static void *verb_request(const struct cli_command *command,
+                          const struct cli_object_input *input, struct arena *arena)
+{
+    const struct object_kind *kind = command->verb->data;
+    void *request = object_value_new(kind->request, arena);
+
+    if (command->arg_count > 0)
+        *object_value_name(request) = arena_text(arena, span_text(command->args[0]));
+    memcpy(object_value_at(request, "object"), &input->object, sizeof(input->object));
+    *(char ***)object_value_at(request, "fields") = input->fields;
+    *object_value_count_at(request, "fields") = input->field_count;
+    return request;
+}
+
 static int verb_change(struct cli_command *command, bool is_new)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    const struct object_kind *kind = command->verb->data;
-    void *request = object_value_new(kind->request, &arena);
     struct cli_object_input input;
 
-    const int refused = cli_object_options_read(command, kind, is_new, &arena, &input);
+    const int refused =
+        cli_object_options_read(command, command->verb->data, is_new, &arena, &input);
     if (refused != 0)
         return refused;
     if (input.field_count == 0) {
         cli_output_error("--help lists the fields", "no field to change was given");
         return CLI_EXIT_USAGE;
     }
-    if (command->arg_count > 0)
-        *object_value_name(request) = arena_text(&arena, span_text(command->args[0]));
-    memcpy(object_value_at(request, "object"), &input.object, sizeof(input.object));
-    *(char ***)object_value_at(request, "fields") = input.fields;
-    *object_value_count_at(request, "fields") = input.field_count;
-    return verb_call(command, is_new ? "Create" : "Update", request,
-                     is_new ? "added" : "updated");
+    return verb_call(command, is_new ? "Create" : "Update",
+                     verb_request(command, &input, &arena), is_new ? "added" : "updated");
+}
+
+static int verb_test(struct cli_command *command)
+{
+    static const char *const headers[] = {"SERVER", "STEP", "RESULT", "FINDING"};
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const struct object_kind *kind = command->verb->data;
+    struct cli_object_input input;
+    char path[OBJECT_PATH_SIZE];
+
+    int exit_code = cli_object_options_read(command, kind, false, &arena, &input);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ConnectionTest *test = cli_command_call(
+        command, verb_path(path, kind, "Test"), verb_request(command, &input, &arena),
+        &presenced__admin__v1__connection_test__descriptor, &exit_code);
+    if (!test)
+        return exit_code;
+    if (!cli_command_print(command, test)) {
+        struct cli_table *table = cli_output_table(headers, 4);
+        for (size_t i = 0; i < test->n_steps; i++) {
+            const Presenced__Admin__V1__ConnectionTestStep *step = test->steps[i];
+            cli_output_row(table,
+                           (const char *[]){step->server, step->name,
+                                            step->is_passed ? "pass" : "FAIL", step->text});
+        }
+        cli_output_print(table);
+    }
+    return test->is_passed ? CLI_EXIT_OK : CLI_EXIT_DEGRADED;
 }
 
 int cli_object_add(struct cli_command *command)
@@ -219,7 +258,10 @@ static const char *verb_help(const struct object_kind *kind, const char *action,
     const int size = (int)strlen(title);
     const bool is_y = title[size - 1] == 'y' && !strchr("aeou", title[size - 2]);
 
-    if (object_kind_is_singleton(kind))
+    if (strcmp(action, "Test") == 0)
+        strbuf_add_text(&help, "Test the connection, also with options that are not stored "
+                               "yet; exit 4 if it fails.");
+    else if (object_kind_is_singleton(kind))
         strbuf_printf(&help, "%s the %s.", action, title);
     else if (strcmp(action, "List") == 0)
         strbuf_printf(&help, "List the %.*s%s.", size - is_y, title, is_y ? "ies" : "s");
@@ -244,10 +286,13 @@ size_t cli_object_verbs(const struct object_kind *kind, struct arena *arena,
          .run = cli_object_show},
         {kind->noun, "update", is_single ? "OPTION..." : "NAME OPTION...", "Change", 0, names,
          names, cli_object_update, .flags = cli_object_options(kind, false, arena)},
+        {kind->noun, "test", is_single ? "[OPTION...]" : "NAME [OPTION...]", "Test", 0, names,
+         names, verb_test, .flags = cli_object_options(kind, true, arena)},
     };
     size_t count = 0;
 
-    for (size_t i = is_single ? 3 : 0; i < CLI_OBJECT_VERBS_MAX; i++) {
+    for (size_t i = is_single ? 3 : 0; i < CLI_OBJECT_VERBS_MAX - (size_t)!kind->has_test;
+         i++) {
         ret_verbs[count] = verbs[i];
         ret_verbs[count].help = verb_help(kind, verbs[i].help, arena);
         if (kind == &kinds_directory_user) /* the noun `user` has these verbs */

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verbs that every kind of configuration object has: add, show, list, update and remove.
- * Their options, help and tables come from the kind's fields (proto/rpc/object/object_kind.h).
+/* The verbs that every kind of configuration object has: add, show, list, update and remove;
+ * some have test. Their options, help and tables come from the kind's fields
+ * (proto/rpc/object/object_kind.h).
  */
 #pragma once
 
 #include "admin/cli/core/cli_command.h"
 #include "proto/rpc/object/object_kind.h"
 
-enum { CLI_OBJECT_VERBS_MAX = 5 };
+enum { CLI_OBJECT_VERBS_MAX = 6 };
 
 /* Writes the verbs of a kind with an API; returns how many. Their texts are in the arena. */
 size_t cli_object_verbs(const struct object_kind *kind, struct arena *arena,

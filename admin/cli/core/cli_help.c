@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/core/cli_help.h"
+
+#include <string.h>
+
+enum { HELP_COLUMN = 44, HELP_TOPIC_COLUMN = 16, HELP_WIDTH = 80 };
+
+/* Each noun stands between spaces. */
+static const struct {
+    const char *title, *nouns;
+} help_topics[] = {
+    {"Cluster", " setup cluster node group backup backupschedule "},
+    {"Diagnosis", " check diag dns trace log "},
+    {"Users", " user login session team domain template bulk job "},
+    {"Chat", " room message announce archive push push-app "},
+    {"Settings", " setting config completion "},
+    {"Access", " apitoken admincert appuser audit syslog "},
+    {"LDAP", " ldap ldapauth ldapfilter ldapsystem "},
+    {"Client login", " oauth oauthclient sso idp edge "},
+    {"Telephony", " telephony ucservice profile centralprofile ils remotecluster "},
+    {"Phones, SIP", " sip gateway trunk line acl tlspeer tlscontext "},
+    {"Other systems", " peer federation calendar pws "},
+};
+enum { HELP_TOPICS = sizeof(help_topics) / sizeof(help_topics[0]) };
+
+static const char options_help[] =
+    "Options for every command:\n"
+    "  -o, --output FORMAT   table, wide, json or yaml\n"
+    "      --socket PATH     admin socket of a node on this host\n"
+    "      --node HOST:PORT  admin listener of a node (PRESENCECTL_NODE)\n"
+    "      --cert FILE       client certificate, PEM (PRESENCECTL_CERT);\n"
+    "                        or an API token in PRESENCECTL_TOKEN\n"
+    "      --key FILE        its private key (PRESENCECTL_KEY)\n"
+    "      --ca FILE         CA of the node's certificate (PRESENCECTL_CA)\n"
+    "      --timeout SECONDS response timeout (default 60)\n"
+    "      --consistent      linearizable read: see every acknowledged change\n"
+    "  -h, --help            show help; after a command, its usage\n"
+    "      --help-all        list every command\n"
+    "      --version\n\n"
+    "Exit codes: 0 done, 1 refused, 2 usage, 3 unreachable, 4 degraded.\n";
+
+/* HELP_TOPICS if it has none. */
+static size_t help_topic_of(const char *noun)
+{
+    char word[64];
+    size_t topic = 0;
+
+    (void)snprintf(word, sizeof(word), " %s ", noun);
+    while (topic < HELP_TOPICS && !strstr(help_topics[topic].nouns, word))
+        topic++;
+    return topic;
+}
+
+/* The verbs of a noun are adjacent. */
+static void help_print_topic(const struct cli_verb_table *table, size_t topic)
+{
+    const char *last = "";
+    int width = 0;
+
+    for (const struct cli_verb *v = table->verbs; v < table->verbs + table->count; v++) {
+        if ((v->options & CLI_OPTION_HIDDEN) || strcmp(v->noun, last) == 0 ||
+            help_topic_of(v->noun) != topic)
+            continue;
+        last = v->noun;
+        if (width == 0)
+            width = printf("  %-*s", HELP_TOPIC_COLUMN - 2,
+                           topic < HELP_TOPICS ? help_topics[topic].title : "Other");
+        if (width + 1 + (int)strlen(last) > HELP_WIDTH)
+            width = printf("\n%*s", HELP_TOPIC_COLUMN, "") - 1;
+        width += printf(" %s", last);
+    }
+    if (width > 0)
+        (void)putchar('\n');
+}
+
+void cli_help_print_topics(const struct cli_verb_table *table)
+{
+    (void)puts("usage: presencectl NOUN [VERB] [ARGUMENTS] [OPTIONS]\n");
+    for (size_t topic = 0; topic <= HELP_TOPICS; topic++)
+        help_print_topic(table, topic);
+    (void)puts("\n"
+               "  presencectl NOUN --help       the verbs of a noun, and the general options\n"
+               "  presencectl NOUN VERB --help  the options of a command\n"
+               "  presencectl --help-all        every command\n\n"
+               "Start with: cluster status, check, user search TEXT");
+}
+
+void cli_help_print_verbs(const struct cli_verb_table *table, const char *noun, FILE *file)
+{
+    bool is_old_noun = noun != NULL; /* all its verbs are hidden */
+
+    for (const struct cli_verb *v = table->verbs; noun && v < table->verbs + table->count; v++)
+        if (strcmp(v->noun, noun) == 0 && !(v->options & CLI_OPTION_HIDDEN))
+            is_old_noun = false;
+    (void)fprintf(file, "usage: presencectl %s%s [OPTIONS]\n\nCommands:\n", noun ? noun : "",
+                  noun ? " VERB" : "COMMAND");
+    for (const struct cli_verb *v = table->verbs; v < table->verbs + table->count; v++) {
+        if (((v->options & CLI_OPTION_HIDDEN) && !is_old_noun) ||
+            (noun && strcmp(v->noun, noun) != 0))
+            continue;
+        const int width =
+            fprintf(file, "  %s%s%s %s", v->noun, v->word[0] ? " " : "", v->word, v->usage);
+        const bool is_long = width > HELP_COLUMN; /* then the help text starts a new line */
+        (void)fprintf(file, "%s%*s %s\n", is_long ? "\n" : "",
+                      is_long ? HELP_COLUMN : HELP_COLUMN - width, "", v->help);
+    }
+    if (file == stdout)
+        (void)printf("\n%s", options_help);
+}
+
+void cli_help_print_usage(const struct cli_verb *verb, FILE *file)
+{
+    (void)fprintf(file, "usage: presencectl %s%s%s %s\n", verb->noun, verb->word[0] ? " " : "",
+                  verb->word, verb->usage);
+}
+
+static void help_print_flags(const struct cli_verb *verb)
+{
+    enum { FLAG_COLUMN = 32 };
+    for (const struct cli_flag *flag = verb->flags; flag && flag->name; flag++) {
+        const int width = printf("  --%s %s", flag->name, flag->value ? flag->value : "");
+        const bool is_long = width > FLAG_COLUMN;
+        (void)printf("%s%*s %s\n%s", is_long ? "\n" : "",
+                     is_long ? FLAG_COLUMN : FLAG_COLUMN - width, "", flag->help,
+                     flag[1].name ? "" : "\n");
+    }
+}
+
+void cli_help_print_verb(const struct cli_verb *verb)
+{
+    cli_help_print_usage(verb, stdout);
+    (void)printf("\n%s\n\n", verb->help);
+    help_print_flags(verb);
+    (void)fputs(options_help, stdout);
+}
