@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "base/sys/log_output.h"
+#include "base/sys/log_ring.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -152,9 +153,28 @@ void log_write(struct strbuf *out, enum log_format format, uint64_t wall_us, con
     strbuf_add_text(out, is_json ? "}\n" : "\n");
 }
 
+/* The request of an admin call is left out, because it may hold the text of a message. The
+ * audit trail has it. */
+static void log_keep_recent(enum log_level level, const char *sentence,
+                            const struct log_field *fields)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const bool is_admin = span_is(sentence_module(sentence), "admin");
+
+    strbuf_add_text(&text, sentence);
+    for (const struct log_field *f = fields; f->kind != LOG_KIND_END; f++) {
+        if (is_admin && (strcmp(f->key, "request") == 0 || strcmp(f->key, "subject") == 0))
+            continue;
+        line_add_key(&text, LOG_LOGFMT, f->key, f->unit ? f->unit : "");
+        line_add_value(&text, LOG_LOGFMT, f);
+    }
+    log_ring_add(wallclock_us(), level, strbuf_span(&text));
+}
+
 void log_line(enum log_level level, const char *sentence, const struct log_field *fields)
 {
     CLEANUP(strbuf_done) struct strbuf line = {0};
+    log_keep_recent(level, sentence, fields);
     (void)pthread_mutex_lock(&journal.lock);
     const uint64_t lost = journal.sink ? 0 : log_output_take_lost();
     if (lost > 0)
