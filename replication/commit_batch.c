@@ -111,6 +111,7 @@ int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal
         rc = statedb_batch_commit(batch, index, term);
     if (rc < 0)
         return rc;
+    a->news.entry_count = index - a->applied;
     a->applied = index;
     return has_change;
 }

@@ -23,6 +23,7 @@ enum { COMMIT_WATCH_DELAY_MS = 100, COMMIT_WATCH_USERS_MAX = 64 };
 /* The users that a batch of entries affects. Zeroed means all users. */
 struct commit_news {
     bool is_chat_only;
+    uint64_t entry_count; /* of the batch */
     size_t user_count;
     uint64_t users[COMMIT_WATCH_USERS_MAX]; /* hashmap_hash() of each sender and recipient */
 };

@@ -144,6 +144,8 @@ static int open_replicator(struct replica *r, struct strbuf *why)
     r->received_bytes = metric_counter(
         "raft_received_bytes_total",
         "Bytes of Raft messages from other nodes, which are mostly log entries.");
+    r->applied_entries = metric_counter("raft_applied_entries_total",
+                                        "Log entries applied; a snapshot adds none.");
     loop_set_owner(r->loop, r);
     int rc = pool_new(1, FILES_QUEUE_MAX, &r->files);
     if (rc < 0)

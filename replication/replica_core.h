@@ -23,7 +23,7 @@ struct replica {
     struct pool *files; /* one thread, for snapshot files */
     struct checkpoint_install *taker;
     struct atomic_cell mail_size; /* bytes of queued messages from other nodes */
-    struct metric *received_bytes;
+    struct metric *received_bytes, *applied_entries;
 
     /* Owned by the replication thread. */
     struct replicator *replicator;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The replicator's I/O interface in a real process: threads, clocks and disks. */
 #include "base/event/loop.h"
+#include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -145,6 +146,8 @@ static void replica_io_applied(uint64_t index, void *arg)
 {
     struct replica *r = arg;
     const struct commit_news *news = r->replicator ? replicator_news(r->replicator) : NULL;
+    if (news)
+        metric_add(r->applied_entries, (int64_t)news->entry_count);
     if (commit_watch_notify(&r->listeners, index, news))
         wheel_cancel(loop_wheel(r->loop), &r->notify_all);
     else if (!wheel_is_set(&r->notify_all))

@@ -131,6 +131,7 @@ static void finish_run(struct replicator *r, struct proposalqueue *done)
     r->io.applied(r->run.applied, r->io.arg);
     replicator_group_observe(r, &r->run.news);
     r->run.news.is_chat_only = false;
+    r->run.news.entry_count = 0;
     replicator_submit_look_up(r);
     if (consensus_membership(r->consensus)->count <= 1 ||
         consensus_held_size(r->consensus) > HELD_SIZE_MAX)

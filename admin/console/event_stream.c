@@ -58,10 +58,10 @@ struct event_stream {
 
 /* ---- Sampling --------------------------------------------------------------------------- */
 
-static struct event_totals event_read_totals(const struct services_context *services)
+static struct event_totals event_read_totals(void)
 {
     return (struct event_totals){.seconds = (double)monoclock_us() / 1e6,
-                                 .commits = (double)replica_applied(services->replica),
+                                 .commits = metric_sum("presenced_raft_applied_entries_total"),
                                  .stanzas = metric_sum("presenced_stanzas_total"),
                                  .logins = metric_sum("presenced_session_logins_total"),
                                  .cpu_seconds = metric_sum("process_cpu_seconds_total")};
@@ -71,7 +71,7 @@ static void event_take_sample(struct event_stream *s,
                               const Presenced__Admin__V1__ClusterStatus *status)
 {
     Presenced__Admin__V1__MetricSample *sample = &s->samples[s->tick++ % EVENT_HISTORY];
-    const struct event_totals before = s->totals, now = event_read_totals(s->services);
+    const struct event_totals before = s->totals, now = event_read_totals();
     const double seconds = now.seconds - before.seconds;
     s->totals = now;
     presenced__admin__v1__metric_sample__init(sample);
@@ -208,7 +208,7 @@ static void *event_open(struct services_context *services)
     for (size_t n = 0; n < s->kind_count; n++)
         s->topics[n].name = object_kind_at(n)->type->short_name;
     s->topics[s->kind_count].name = "Setting";
-    s->totals = event_read_totals(services);
+    s->totals = event_read_totals();
     s->timer = (struct wheel_timer){.expired = event_tick, .arg = s};
     wheel_set(loop_wheel(services->loop), &s->timer,
               loop_now_ms(services->loop) + EVENT_INTERVAL_MS);
