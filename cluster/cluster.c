@@ -69,6 +69,7 @@ struct cluster {
     struct wheel_timer look, leave_end;
     uint64_t judged_index; /* of the last divergence logged */
     bool is_closing;
+    uint64_t opened_ms;
     uint64_t leaving_ms; /* when shutdown began; 0: not yet */
 };
 
@@ -198,6 +199,7 @@ static void cluster_publish(struct cluster *c)
     struct cluster_nodes *nodes = nodeview_picture(&c->view, &c->group, loop_now_ms(c->loop));
     nodes->is_joined = cert_renewal_is_known(&c->identity);
     leases_show(&c->leases, nodes, loop_now_ms(c->loop));
+    observed_state_await(nodes, monoclock_ms() - c->opened_ms);
     if (c->group.leader == 0) {
         CLEANUP(cluster_nodes_release) struct cluster_nodes *previous = cluster_nodes(c);
         observed_state_apply(nodes, previous, monoclock_wall_us());
@@ -465,6 +467,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
         return rc;
     }
     c->port = links_port(c->links);
+    c->opened_ms = monoclock_ms();
     c->self = (struct join_client_self){.loop = c->loop,
                                         .data_dir = config->data_dir,
                                         .node_id = config->node_id,

@@ -176,25 +176,35 @@ static void node_cluster_initialised(const char *domain, void *arg)
 
 /* ---- Signals and certificates ----------------------------------------------------------- */
 
+static void node_warn_of_expiry(const struct presence_node *node)
+{
+    const int64_t not_after_s = tlsctx_not_after(node->tls[0]);
+    if (not_after_s <= (int64_t)(wallclock_us() / 1000000))
+        log_warn("tls: the certificate has expired, so clients will refuse it",
+                 LOG_STR("file", node->config->tls.cert),
+                 LOG_U64("not_after_seconds", not_after_s));
+}
+
+/* All listeners read the same files, so the first refusal stands for the others. */
 static void node_reload_certificates(void *arg)
 {
     struct presence_node *node = arg;
-    CLEANUP(strbuf_done) struct strbuf why = {0};
-    int rc = 0;
+    CLEANUP(strbuf_done) struct strbuf why = {0}, repeated = {0};
+    bool is_refused = false;
 
     for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
-        if (tlsctx_reload(node->tls[i], &why) < 0)
-            rc = ERR_TLS;
-    if (web_server_reload(node->web, &why) < 0 || sip_server_reload(node->sip, &why) < 0 ||
-        pws_server_reload(node->pws, &why) < 0)
-        rc = ERR_TLS;
-    const int admin = admin_server_reload(node->admin, &why);
-    if (rc < 0 || admin < 0)
+        is_refused |= tlsctx_reload(node->tls[i], is_refused ? &repeated : &why) < 0;
+    is_refused |= web_server_reload(node->web, is_refused ? &repeated : &why) < 0;
+    is_refused |= sip_server_reload(node->sip, is_refused ? &repeated : &why) < 0;
+    is_refused |= pws_server_reload(node->pws, is_refused ? &repeated : &why) < 0;
+    is_refused |= admin_server_reload(node->admin, is_refused ? &repeated : &why) < 0;
+    if (is_refused)
         log_error("tls: certificate refused, keeping the previous one",
                   LOG_STR("why", strbuf_span(&why).ptr));
     else
         log_info("tls: certificate loaded",
                  LOG_U64("not_after_seconds", tlsctx_not_after(node->tls[0])));
+    node_warn_of_expiry(node);
 }
 
 static void node_reload(struct presence_node *node)
@@ -377,6 +387,7 @@ static void node_look(struct cluster_report *report, void *arg)
     const struct presence_node *node = arg;
     report->up_seconds = (monoclock_ms() - node->started_ms) / 1000;
     report->stall_ms = atomic_cell_get(&node->stall_ms);
+    node_config_console_url(node->config, report->console_url, sizeof(report->console_url));
     admin_status_look(&node->hooks, node->replica, report);
 }
 
@@ -587,6 +598,7 @@ int presence_node_run(const struct node_config *config, const char *version)
         node.exit = node_exit_of(rc);
     } else {
         log_info("node: started", LOG_STR("version", version));
+        node_warn_of_expiry(&node);
         node_quorum_overdue(&node.quorum_wait, &node);
         loop_run(node.main);
         log_info("node: stopped");

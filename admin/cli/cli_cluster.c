@@ -77,7 +77,7 @@ static void status_row(struct cli_table *table,
         capacity ? cli_output_number(room[11], capacity) : "",
         node->version,
         node->address,
-        node->state,
+        node->is_drained && strcmp(node->state, "Idle") == 0 ? "Idle (drained)" : node->state,
         /* columns of -o wide */
         node->group,
         cli_output_number(room[6], node->commit_index),
@@ -126,9 +126,9 @@ Presenced__Admin__V1__ClusterStatus *cli_cluster_ask(struct cli_command *command
 int cli_cluster_status(struct cli_command *command)
 {
     static const char *const headers[] = {
-        "NODE",       "HEALTH",    "ROLE",      ">TERM",   ">BEHIND", ">CONTACT", ">CLOCK",
+        "NODE",       "HEALTH",    "ROLE",      ">TERM",   ">LAG",    ">CONTACT", ">CLOCK",
         ">DISK FREE", ">SESSIONS", ">CAPACITY", "VERSION", "ADDRESS", "STATE",    "GROUP",
-        ">COMMITTED", ">APPLIED",  ">STARTS",   ">UP",     ">STORE",  "REASON"};
+        ">COMMITTED", ">APPLIED",  ">STARTS",   ">UP",     ">STORE",  "FINDING"};
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Presenced__Admin__V1__ClusterStatus *status = cli_cluster_ask(command, &exit_code);

@@ -10,6 +10,9 @@
 Presenced__Admin__V1__ClusterStatus *cli_cluster_ask(struct cli_command *command,
                                                      int *ret_exit);
 
+/* The verb `cluster wait`, which connects by itself. */
+int cli_cluster_wait(struct cli_command *command);
+
 /* Prints the limitations of the cluster's current topology. */
 void cli_cluster_print_notes(const Presenced__Admin__V1__ClusterStatus *status);
 

@@ -197,12 +197,6 @@ int cli_node_failover(struct cli_command *command)
                           "its users move to the other node of its group until node fallback");
 }
 
-int cli_node_fallback(struct cli_command *command)
-{
-    return cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FALLBACK,
-                          "its users return as soon as it is healthy");
-}
-
 int cli_node_recover(struct cli_command *command)
 {
     return cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__RECOVER,

@@ -62,6 +62,17 @@ static void dns_add(struct dns_list *list, const char *type, const struct strbuf
     list->records[list->count++] = record;
 }
 
+/* Adds the node's fully qualified name. A host name without a dot is in the default domain. */
+static void dns_add_name(const struct dns_list *list, const struct redirect_node *node,
+                         struct strbuf *out)
+{
+    const size_t start = out->size;
+    redirect_host(node->name, node->address, list->domain, out);
+    if (!strchr(out->data + start, '.'))
+        strbuf_printf(out, ".%s", list->domain);
+    strbuf_add_byte(out, '.');
+}
+
 static void dns_add_service(struct dns_list *list, const struct redirect *s,
                             const char *service, const char *domain, bool is_direct_tls)
 {
@@ -72,8 +83,9 @@ static void dns_add_service(struct dns_list *list, const struct redirect *s,
         if (port == 0)
             continue;
         strbuf_printf(&name, "%s.%s.", service, domain);
-        strbuf_printf(&value, "%u %u %u %s.%s.", admin_dns_priority(s, node->id),
-                      (unsigned)DNS_WEIGHT, port, node->name, list->domain);
+        strbuf_printf(&value, "%u %u %u ", admin_dns_priority(s, node->id),
+                      (unsigned)DNS_WEIGHT, port);
+        dns_add_name(list, node, &value);
         dns_add(list, "SRV", &name, &value);
     }
 }
@@ -145,7 +157,10 @@ static void dns_add_hosts(struct dns_list *list, const struct redirect *s, const
 {
     for (size_t i = 0; i < s->count; i++) {
         CLEANUP(strbuf_done) struct strbuf name = {0};
-        strbuf_printf(&name, "%s.%s.", host ? host : s->nodes[i].name, list->domain);
+        if (host)
+            strbuf_printf(&name, "%s.%s.", host, list->domain);
+        else
+            dns_add_name(list, &s->nodes[i], &name);
         dns_add_addresses(list, &s->nodes[i], &name);
     }
 }
@@ -274,7 +289,10 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
     }
     dns_add_federation(&list, &s, &domains);
     dns_add_hosts(&list, &s, NULL);
-    dns_add_hosts(&list, &s, "upload"); /* any node serves uploaded files */
+    struct cluster_settings settings;
+    (void)cluster_settings_load(&settings, replica_view(services->replica));
+    if (!settings.upload_url[0])
+        dns_add_hosts(&list, &s, "upload"); /* any node serves uploaded files */
     dns_add_uds(&list, &uds, &domains, uds.is_remote || s.count == 0);
     dns_add_edge(&list, &domains);
     Presenced__Admin__V1__ListDnsResponse answer =

@@ -11,8 +11,10 @@
 #include "cluster/cluster.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/core/services_wait.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/apply/apply_group.h"
+#include "replication/read/read.h"
 #include "replication/read/read_group.h"
 #include "replication/replica.h"
 
@@ -122,20 +124,39 @@ static void order_taken(struct rpc_call *call, const Store__Result *result)
     rpc_call_finish(call, &answer.base);
 }
 
-void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
+/* The nodes, with their states from the store: the snapshot of node states is up to half a
+ * second old. A node whose drain is still pending counts as failing over. */
+static void order_collect(struct rpc_call *call, struct admin_status_nodes *ret_nodes)
 {
-    const Presenced__Admin__V1__OrderNodeRequest *ask = (const void *)request;
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    admin_status_collect(call, ret_nodes);
+    struct cluster_node *nodes = (struct cluster_node *)(uintptr_t)ret_nodes->nodes;
+    for (size_t i = 0; i < ret_nodes->count; i++) {
+        Store__NodeRow *row = NULL;
+        if (read_node(view, nodes[i].id, &row) != 1)
+            continue;
+        nodes[i].is_down = row->is_down;
+        nodes[i].state = (enum failover_state)row->condition;
+        if (failover_is_serving(nodes[i].state) &&
+            (row->order == STORE__ORDER_KIND__ORDER_DRAIN ||
+             row->order == STORE__ORDER_KIND__ORDER_FAILOVER))
+            nodes[i].state = FAILOVER_FAILING_OVER;
+        store__node_row__free_unpacked(row, NULL);
+    }
+}
+
+static void order_place(struct rpc_call *call)
+{
+    const Presenced__Admin__V1__OrderNodeRequest *ask = (const void *)call->request;
     struct admin_status_nodes all;
     char caller[64];
-    admin_status_collect(call, &all);
+    order_collect(call, &all);
     const struct cluster_node *node = order_find(&all, ask->name);
     if (!node) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
                       "the cluster has no node %.64s", ask->name);
         return;
     }
-    if (all.leader_id == 0 && !services_propose_has_quorum(call))
-        return;
     struct order_group group = {.node_id = node->id};
     (void)read_group_table(replica_view(services_context_of(call)->replica), order_take_group,
                            &group);
@@ -157,6 +178,33 @@ void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
     log_info("admin: node operation requested", LOG_STR("peer", node->name),
              LOG_STR("by", caller), LOG_INT("order", ask->order));
     services_propose(call, &command, order_taken);
+}
+
+/* A node that has just started has neither a leader nor the current states yet. */
+static bool order_place_when_ready(struct rpc_call *call)
+{
+    const struct services_context *services = services_context_of(call);
+    CLEANUP(cluster_nodes_release)
+    struct cluster_nodes *nodes = cluster_nodes(services->cluster);
+    struct replica_status status;
+
+    replica_status(services->replica, &status);
+    if (status.leader_id == 0 && !services_propose_has_quorum(call))
+        return true;
+    if (status.last_index > 0 &&
+        (!status.is_ready || status.leader_id == 0 ||
+         (services->cluster && (!nodes || nodes->count == 0 || nodes->has_no_quorum))))
+        return false;
+    order_place(call);
+    return true;
+}
+
+void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    call->user = arena_zeroed(&call->arena, sizeof(struct services_wait));
+    services_wait_start(call, order_place_when_ready,
+                        "this node has no leader, or is still catching up");
 }
 
 /* ---- Events ----------------------------------------------------------------------------- */

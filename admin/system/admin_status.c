@@ -110,6 +110,7 @@ static void status_fill_self(const struct services_context *services,
     (void)snprintf(self->name, sizeof(self->name), "%s", services->node->name);
     (void)snprintf(self->address, sizeof(self->address), "%s", services->node->addresses[0]);
     (void)snprintf(report->version, sizeof(report->version), "%s", services->version);
+    node_config_console_url(services->node, report->console_url, sizeof(report->console_url));
     report->applied_index = status->applied_index;
     report->commit_index = status->commit_index;
     report->behind = status->commit_index > status->applied_index
@@ -227,6 +228,10 @@ static void status_fill_node(const struct cluster_node *from,
     node->sessions = report->session_count;
     node->clients = report->client_count;
     node->is_away = from->state_us && !failover_is_serving(from->state);
+    node->is_drained = failover_is_taken_out(from->state);
+    node->can_recover = leader_id != 0 && from->group[0] && failover_can_recover(from->state);
+    node->host = status_text(from->host[0] ? from->host : from->address);
+    node->console_url = status_text(report->console_url);
     node->address = status_text(from->address);
     node->store_size = report->store_size;
     node->disk_free = report->disk_free;
@@ -245,6 +250,10 @@ static void status_fill_words(struct arena *arena, const struct clusterhealth *h
                               Presenced__Admin__V1__ClusterStatus *answer)
 {
     answer->is_degraded = health->is_degraded;
+    answer->is_quorum_lost = health->is_quorum_lost;
+    answer->voters = (uint32_t)health->voter_count;
+    answer->voters_up = (uint32_t)health->voters_up;
+    answer->restart_blocker = status_text(health->restart_blocker);
     answer->reason = status_text(health->worst.text);
     answer->hint = status_text(health->worst.hint);
     answer->notes = arena_zeroed(arena, health->note_count * sizeof(void *));

@@ -85,8 +85,10 @@ void capacity_assess(struct capacity *c, const struct cluster_node *nodes, size_
         const struct cluster_node *node = &nodes[i];
         if (node->is_witness || node->is_removed || !observed_state_answers(node))
             continue;
+        cluster.used += node->report.session_count;
+        if (failover_is_taken_out(node->state)) /* its sessions move to the others */
+            continue;
         c->nodes[i] = (struct capacity_usage){node->report.session_count, c->node_sessions};
-        cluster.used += c->nodes[i].used;
         cluster.total += c->nodes[i].total;
         (void)snprintf(subject, sizeof(subject), "%s has", node->name);
         capacity_compare(c, CAPACITY_NODE, c->nodes[i], subject);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Compares client sessions with what the nodes are sized for. Each XMPP session, connected or
  * awaiting resumption, and each SIP registration counts. Witnesses and nodes that are down have
- * neither sessions nor capacity. Pure. */
+ * neither sessions nor capacity, and a drained node has no capacity. Pure. */
 #pragma once
 
 #include <stddef.h>

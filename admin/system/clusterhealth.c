@@ -136,7 +136,8 @@ static void judge_no_leader(const struct cluster_node *nodes, size_t count,
     char names[CLUSTERHEALTH_TEXT_SIZE / 2] = "";
     size_t size = 0;
     h->is_degraded = true;
-    if (judge_has_quorum(h)) {
+    h->is_quorum_lost = observed_state_lacks_quorum(nodes, count);
+    if (!h->is_quorum_lost) {
         word_set(h->worst.text, "no leader: changes are refused");
         word_set(h->worst.hint, "wait a moment; presencectl check shows what is missing");
         return;
@@ -220,6 +221,20 @@ static void judge_build(const struct cluster_node *nodes, size_t count, struct c
         }
 }
 
+static void judge_restart(const struct cluster_node *nodes, size_t count,
+                          struct clusterhealth *h)
+{
+    word_set(h->restart_blocker, "%s", h->worst.text);
+    for (size_t i = 0; i < count && !h->restart_blocker[0]; i++) {
+        if (failover_is_taken_out(nodes[i].state))
+            word_set(h->restart_blocker, "%s is drained", nodes[i].name);
+        else if (nodes[i].state != FAILOVER_NORMAL && nodes[i].state != FAILOVER_UNKNOWN &&
+                 nodes[i].state != FAILOVER_BACKUP && nodes[i].state != FAILOVER_TAKING_OVER)
+            word_set(h->restart_blocker, "%s is in the state %s", nodes[i].name,
+                     failover_state_text(nodes[i].state));
+    }
+}
+
 void clusterhealth_judge(const struct cluster_node *nodes, size_t count, bool has_leader,
                          struct clusterhealth *ret_health)
 {
@@ -247,6 +262,7 @@ void clusterhealth_judge(const struct cluster_node *nodes, size_t count, bool ha
     else
         judge_no_leader(nodes, count, ret_health);
     judge_build(nodes, count, ret_health);
+    judge_restart(nodes, count, ret_health);
 }
 
 bool clusterhealth_can_spare(const struct cluster_node *nodes, size_t count, const char *name)

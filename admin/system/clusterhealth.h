@@ -45,7 +45,8 @@ struct clusterhealth_node {
 struct clusterhealth {
     struct clusterhealth_node nodes[CLUSTER_NODES_MAX]; /* in input order */
     size_t voter_count, voters_up;
-    bool is_degraded;
+    bool is_degraded, is_quorum_lost;
+    char restart_blocker[CLUSTERHEALTH_TEXT_SIZE]; /* why no node should be restarted, or "" */
     struct clusterhealth_word worst;
     struct clusterhealth_word ungrouped; /* a node that is missing from a group; also a note */
     struct clusterhealth_word notes[CLUSTERHEALTH_NOTES_MAX];

@@ -36,17 +36,20 @@ struct cluster_report {
     struct cluster_snapshot snapshot;
     char version[CLUSTER_NAME_SIZE];
     char trouble[CLUSTER_TEXT_SIZE], hint[CLUSTER_TEXT_SIZE]; /* "": healthy */
+    char console_url[CLUSTER_TEXT_SIZE];
 };
 
 struct cluster_node {
     uint64_t id;
     char name[CLUSTER_NAME_SIZE];
     char address[CLUSTER_ADDRESS_SIZE]; /* its first address */
+    char host[CLUSTER_ADDRESS_SIZE];    /* where clients reach it; "": nowhere */
     char group[CLUSTER_GROUP_SIZE];
     bool is_witness, is_self;
     bool is_removed;           /* removed from the table, but still in the Raft group */
     bool is_member, is_voter;  /* of the Raft group, as this node knows it */
     bool is_up;                /* is this node, or our link to it is up */
+    bool is_awaited;           /* not heard from yet, because this node has just started */
     bool is_down;              /* in the log: its users are served elsewhere */
     enum failover_state state; /* as decided by the leader, with the reason */
     enum failover_reason state_reason;

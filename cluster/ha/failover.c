@@ -61,6 +61,17 @@ bool failover_is_serving(enum failover_state state)
     return (unsigned)state < FAILOVER_STATES && is_serving[state];
 }
 
+bool failover_is_taken_out(enum failover_state state)
+{
+    return state == FAILOVER_FAILING_OVER || state == FAILOVER_IDLE;
+}
+
+bool failover_can_recover(enum failover_state state)
+{
+    return state == FAILOVER_INITIALIZING || state == FAILOVER_FAILED_MODE ||
+           state == FAILOVER_FAILED_OVER_NO_SERVICES;
+}
+
 /* ---- One node --------------------------------------------------------------------------- */
 
 /* A new leader's clock may be behind the previous leader's timestamps. */

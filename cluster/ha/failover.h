@@ -110,6 +110,12 @@ void failover_step_alone(struct failover_node *node, bool is_grouped, uint64_t n
 /* Whether users may be served by a node of this state. */
 bool failover_is_serving(enum failover_state state);
 
+/* Whether an administrator has drained the node or failed it over, and it is running. */
+bool failover_is_taken_out(enum failover_state state);
+
+/* Whether the order RECOVER has an effect on a node of a group in this state. */
+bool failover_can_recover(enum failover_state state);
+
 /* Cisco's names: "Running in Backup Mode", "Peer Down"; "" for no reason. */
 const char *failover_state_text(enum failover_state state);
 const char *failover_reason_text(enum failover_reason reason);

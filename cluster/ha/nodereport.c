@@ -51,6 +51,7 @@ void nodereport_pack(const struct cluster_report *report, uint64_t now_us, struc
     wire.version = (char *)(uintptr_t)report->version;
     wire.trouble = (char *)(uintptr_t)report->trouble;
     wire.hint = (char *)(uintptr_t)report->hint;
+    wire.console_url = (char *)(uintptr_t)report->console_url;
     wire.now_us = now_us;
     wire.check_index = report->check_index;
     wire.check_hash = report->check_hash;
@@ -113,6 +114,8 @@ int nodereport_unpack(struct span message, struct cluster_report *ret_report,
     (void)snprintf(ret_report->version, sizeof(ret_report->version), "%s", wire->version);
     (void)snprintf(ret_report->trouble, sizeof(ret_report->trouble), "%s", wire->trouble);
     (void)snprintf(ret_report->hint, sizeof(ret_report->hint), "%s", wire->hint);
+    (void)snprintf(ret_report->console_url, sizeof(ret_report->console_url), "%s",
+                   wire->console_url);
     *ret_now_us = wire->now_us;
     return 0;
 }

@@ -275,6 +275,7 @@ static void nodeview_describe(const struct nodeview *v, const Store__NodeRow *ro
     (void)snprintf(ret->group, sizeof(ret->group), "%s", nodeview_group_name(v, row));
     (void)snprintf(ret->address, sizeof(ret->address), "%.45s",
                    row->n_addresses ? row->addresses[0] : "");
+    (void)snprintf(ret->host, sizeof(ret->host), "%.45s", row->client_address);
     if (!seen)
         return;
     memcpy(ret->why, seen->why, sizeof(ret->why));

@@ -10,13 +10,27 @@ bool observed_state_answers(const struct cluster_node *node)
     return node->is_self || (node->is_up && node->silent_ms <= OBSERVED_STATE_SILENT_MS);
 }
 
-static bool observed_state_lacks_quorum(const struct cluster_nodes *nodes)
+void observed_state_await(struct cluster_nodes *nodes, uint64_t up_ms)
+{
+    for (size_t i = 0; i < nodes->count; i++) {
+        struct cluster_node *node = &nodes->nodes[i];
+        const bool has_failed = !node->is_up && node->why[0];
+        node->is_awaited =
+            node->silent_ms == UINT64_MAX &&
+            up_ms < (has_failed ? OBSERVED_STATE_START_MS : OBSERVED_STATE_LINK_MS);
+    }
+}
+
+bool observed_state_lacks_quorum(const struct cluster_node *nodes, size_t count)
 {
     size_t voter_count = 0, up_count = 0;
 
-    for (size_t i = 0; i < nodes->count; i++) {
-        voter_count += nodes->nodes[i].is_voter;
-        up_count += nodes->nodes[i].is_voter && observed_state_answers(&nodes->nodes[i]);
+    for (const struct cluster_node *node = nodes; node < nodes + count; node++) {
+        const bool answers = observed_state_answers(node);
+        if (answers && !node->is_self && node->report.leader_id != 0)
+            return false;
+        voter_count += node->is_voter;
+        up_count += node->is_voter && (answers || node->is_awaited);
     }
     return voter_count > 1 && up_count * 2 <= voter_count;
 }
@@ -51,7 +65,7 @@ static void observed_state_set(const struct cluster_nodes *nodes, struct cluster
 void observed_state_apply(struct cluster_nodes *nodes, const struct cluster_nodes *previous,
                           uint64_t now_us)
 {
-    nodes->has_no_quorum = observed_state_lacks_quorum(nodes);
+    nodes->has_no_quorum = observed_state_lacks_quorum(nodes->nodes, nodes->count);
     for (size_t i = 0; nodes->has_no_quorum && i < nodes->count; i++) {
         struct cluster_node *node = &nodes->nodes[i];
         const struct cluster_node *before = observed_state_find(previous, node->id);

@@ -10,12 +10,23 @@
 
 struct placement;
 
-enum { OBSERVED_STATE_SILENT_MS = 5000 }; /* several missed reports */
+enum {
+    OBSERVED_STATE_SILENT_MS = 5000, /* several missed reports */
+    OBSERVED_STATE_START_MS = 3000,  /* after its start, a node waits for all others */
+    OBSERVED_STATE_LINK_MS = 10000,  /* and this long for those whose link has not failed */
+};
 
 /* Whether the node is this one, or is linked and sends heartbeats. */
 bool observed_state_answers(const struct cluster_node *node);
 
-/* For a node that knows no leader: if at most half of the voters answer, sets has_no_quorum and
+/* Sets is_awaited. up_ms: the time since this node opened its links. */
+void observed_state_await(struct cluster_nodes *nodes, uint64_t up_ms);
+
+/* For a node that knows no leader: whether at most half of the voters answer or are awaited,
+ * and no node that answers follows a leader. */
+bool observed_state_lacks_quorum(const struct cluster_node *nodes, size_t count);
+
+/* If so, sets has_no_quorum and
  * replaces the states. previous: the last result, for the times of the states; may be NULL. */
 void observed_state_apply(struct cluster_nodes *nodes, const struct cluster_nodes *previous,
                           uint64_t now_us);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/ha/redirect.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -80,7 +81,7 @@ static const struct redirect_node *redirect_any(const struct redirect *s, struct
 bool redirect_is_away(const struct redirect *s)
 {
     const struct placement_node *self = redirect_find_node(s, s->self);
-    if (!self || (self->state != FAILOVER_FAILING_OVER && self->state != FAILOVER_IDLE))
+    if (!self || !failover_is_taken_out(self->state))
         return false;
     for (size_t i = 0; i < s->placement.count; i++)
         if (failover_is_serving(s->placement.nodes[i].state))
@@ -146,4 +147,14 @@ void redirect_format(const struct redirect_node *node, bool is_direct_tls, struc
     const bool is_v6 = strchr(node->address, ':') != NULL;
     strbuf_printf(out, is_v6 ? "[%s]:%u" : "%s:%u", node->address,
                   (unsigned)(is_direct_tls ? node->tls_port : node->port));
+}
+
+void redirect_host(const char *name, const char *address, const char *domain,
+                   struct strbuf *out)
+{
+    struct in_addr literal;
+    if (strchr(address, ':') || inet_pton(AF_INET, address, &literal) == 1)
+        strbuf_printf(out, "%s.%s", name, domain);
+    else
+        strbuf_add_text(out, address);
 }

@@ -69,3 +69,8 @@ size_t redirect_open(const struct redirect *s,
 
 /* Adds host:port, as in XEP-0198 and RFC 6120, 4.9.3.19. */
 void redirect_format(const struct redirect_node *node, bool is_direct_tls, struct strbuf *out);
+
+/* Adds a node's name for places that cannot take an IP address, such as SRV records: its client
+ * address if that is a host name, otherwise NAME.DOMAIN. */
+void redirect_host(const char *name, const char *address, const char *domain,
+                   struct strbuf *out);

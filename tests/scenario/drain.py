@@ -38,7 +38,6 @@ def fall_back(made, node):
     wait_for(f"users for {node.name}",
              lambda: not any(n.get("isAway") for one in made.nodes
                              for n in made.status(one)["nodes"]), 20)
-    time.sleep(0.2)  # its workers hear of it one after the other
 
 
 @case

@@ -358,6 +358,18 @@ int cli_command_find_node(struct cli_command *command)
 
 /* ---- Calling -------------------------------------------------------------------------- */
 
+void cli_command_report(const struct cli_command *command, const struct cli_reply *reply)
+{
+    const char *message = reply->message.data ? reply->message.data : "";
+    const char *hint = reply->hint.data ? reply->hint.data : "";
+    if (command->format == CLI_JSON || command->format == CLI_YAML)
+        cli_output_json(json_pack("{s:{s:s,s:s,s:s}}", "error", "code",
+                                  rpc_status_name(reply->status), "message", message, "hint",
+                                  hint),
+                        command->format);
+    cli_output_error(hint, "%s", message);
+}
+
 void *cli_command_call(struct cli_command *command, const char *path,
                        const ProtobufCMessage *request,
                        const ProtobufCMessageDescriptor *answer, int *ret_exit)
@@ -367,14 +379,7 @@ void *cli_command_call(struct cli_command *command, const char *path,
     if (reply.status == RPC_STATUS_OK)
         return STEAL(reply.answer);
 
-    const char *message = reply.message.data ? reply.message.data : "";
-    const char *hint = reply.hint.data ? reply.hint.data : "";
-    if (command->format == CLI_JSON || command->format == CLI_YAML)
-        cli_output_json(json_pack("{s:{s:s,s:s,s:s}}", "error", "code",
-                                  rpc_status_name(reply.status), "message", message, "hint",
-                                  hint),
-                        command->format);
-    cli_output_error(hint, "%s", message);
+    cli_command_report(command, &reply);
     *ret_exit =
         reply.status == RPC_STATUS_UNAVAILABLE || reply.status == RPC_STATUS_DEADLINE_EXCEEDED
             ? CLI_EXIT_UNREACHABLE

@@ -82,6 +82,7 @@ struct cli_verb {
     const void *data;
     /* Alternative to flags for a computed list, allocated in the arena. */
     const struct cli_flag *(*make_flags)(struct arena *arena);
+    void (*explain)(void); /* prints a further paragraph of its help; may be NULL */
 };
 
 #define CLI_VERBS(array)                                                                       \
@@ -106,6 +107,9 @@ int cli_command_find_node(struct cli_command *command);
 void *cli_command_call(struct cli_command *command, const char *path,
                        const ProtobufCMessage *request,
                        const ProtobufCMessageDescriptor *answer, int *ret_exit);
+
+/* Prints a failed reply, also as JSON or YAML if that is selected. */
+void cli_command_report(const struct cli_command *command, const struct cli_reply *reply);
 
 /* CLEANUP() function for such a response. */
 void cli_command_release(void *answer);

@@ -130,6 +130,8 @@ void cli_help_print_verb(const struct cli_verb *verb)
 {
     cli_help_print_usage(verb, stdout);
     (void)printf("\n%s\n\n", verb->help);
+    if (verb->explain)
+        verb->explain();
     help_print_flags(verb);
     (void)fputs(options_help, stdout);
 }

@@ -520,6 +520,34 @@ const char *node_config_client_address(const struct node_config *config)
     return has_name ? config->host : config->addresses[0];
 }
 
+const char *node_config_url_host(const struct node_config *config,
+                                 const struct node_config_listener *listener, const char *local)
+{
+    const bool is_any = is_any_address(listener->address);
+    if (!is_any && strcmp(listener->address, config->addresses[0]) != 0)
+        return listener->address;
+    if (config->host[0])
+        return config->host;
+    return is_any || (local && strchr(listener->bind, ' ')) ? local : listener->address;
+}
+
+static bool is_loopback_address(const char *address)
+{
+    return strncmp(address, "127.", 4) == 0 || strcmp(address, "::1") == 0;
+}
+
+void node_config_console_url(const struct node_config *config, char *ret_url, size_t size)
+{
+    const struct node_config_listener *admin = &config->listeners.admin;
+    const char *host = node_config_url_host(config, admin, config->addresses[0]);
+    const int length =
+        snprintf(ret_url, size, strchr(host, ':') ? "https://[%s]:%u/" : "https://%s:%u/", host,
+                 (unsigned)admin->port);
+    if (!admin->is_enabled || admin->port == 0 || (size_t)length >= size ||
+        (is_loopback_address(admin->address) && !is_loopback_address(config->addresses[0])))
+        ret_url[0] = '\0';
+}
+
 const char *node_config_kind_name(const struct node_config *config)
 {
     return kinds[config->kind];

@@ -135,6 +135,16 @@ size_t node_config_link_addresses(const struct node_config *config,
  * the services listener. The host name, if any, replaces the node's first address. Borrowed. */
 const char *node_config_client_address(const struct node_config *config);
 
+/* The host for a URL that leads to a listener: the host name if it stands for the listener's
+ * address, otherwise that address. Without a host name, a wildcard or dual-stack listener has
+ * `local`, the address that the client has reached; that may be NULL. Borrowed. */
+const char *node_config_url_host(const struct node_config *config,
+                                 const struct node_config_listener *listener,
+                                 const char *local);
+
+/* Writes the URL of the console; "" if its listener is off, or on loopback unlike the node. */
+void node_config_console_url(const struct node_config *config, char *ret_url, size_t size);
+
 /* "central" or "telephony". */
 const char *node_config_kind_name(const struct node_config *config);
 

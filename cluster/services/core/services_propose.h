@@ -10,7 +10,8 @@ struct services_context;
 
 /* What works without a quorum, besides restarting the missing nodes. */
 #define SERVICES_PROPOSE_RECOVERY_HINT                                                         \
-    "if permanently lost, stop this node and run: presenced --recover-lost-majority NODE_FILE"
+    "only if permanently lost, and no node has a leader, stop this node and run: "             \
+    "presenced --recover-lost-majority NODE_FILE"
 
 /* Proposes a command. Once it is applied here, done gets the borrowed result and must complete
  * the call. If it is refused or its outcome is unknown, the call fails instead. */

@@ -23,10 +23,8 @@ bool profile_file_url(struct strbuf *out, const struct node_config *node,
         has_tls ? &node->listeners.profiles : &node->listeners.profiles_http;
     if (!listener->is_enabled)
         return false;
-    const bool is_wildcard =
-        strcmp(listener->address, "0.0.0.0") == 0 || strcmp(listener->address, "::") == 0;
     http_params_origin(out, has_tls ? "https" : "http",
-                       is_wildcard ? local_address : listener->address, listener->port);
+                       node_config_url_host(node, listener, local_address), listener->port);
     strbuf_printf(out, "/SP%s" PROFILE_FILE_SUFFIX,
                   !profile || profile->is_default ? "Default" : profile->uuid);
     return true;

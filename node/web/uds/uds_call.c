@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/node_config.h"
 #include "proto/http/http_params.h"
 #include "proto/rpc/object/object_value.h"
 #include "replication/replica.h"
@@ -15,7 +16,10 @@ struct uds_call *uds_call_new(struct httpd_request *request, struct web_context 
     call->context = context;
     call->arena = &request->message.arena;
     call->view = replica_view(context->replica);
-    http_params_origin(&base, "https", request->local_address, request->local_port);
+    http_params_origin(&base, "https",
+                       node_config_url_host(context->node, &context->node->listeners.services,
+                                            request->local_address),
+                       request->local_port);
     strbuf_add_text(&base, UDS_CALL_ROOT);
     call->base = arena_text(call->arena, strbuf_span(&base));
     return call;

@@ -53,7 +53,7 @@ void c2s_web_uri(const struct c2s *c, const struct redirect_node *node, const ch
     if (edge_policy_has(&c->peer, EDGE_OUTSIDE))
         strbuf_add_text(&host, edge_policy_read(im_view(config->im), &arena)->host);
     else if (node) /* the node's name in the output of `presencectl dns` */
-        strbuf_printf(&host, "%s.%s", node->name, config->domain);
+        redirect_host(node->name, node->address, config->domain, &host);
     else
         strbuf_add_text(&host, config->domain);
     const bool is_websocket = strcmp(path, C2S_WEB_PATH) == 0;

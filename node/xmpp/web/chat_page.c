@@ -2,6 +2,7 @@
 #include "node/xmpp/web/chat_page.h"
 
 #include "base/util/cleanup.h"
+#include "cluster/ha/redirect.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/topology.h"
 #include "cluster/services/edge/edge_policy.h"
@@ -90,7 +91,7 @@ static int chat_read_site(const struct c2s_config *config, const struct sockaddr
                            ret_site);
     for (size_t i = 0; i < topology.count; i++) {
         CLEANUP(strbuf_done) struct strbuf name = {0};
-        strbuf_printf(&name, "%s.%s", topology.nodes[i].name, config->domain);
+        redirect_host(topology.nodes[i].name, topology.nodes[i].address, config->domain, &name);
         chat_add_host(&ret_site->nodes, name.data, port, arena);
     }
     return rc < 0 ? rc

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/support/unit.h"
 
+#include <string.h>
+
 #include "cluster/ha/observed_state.h"
 #include "cluster/ha/placement.h"
 
@@ -52,11 +54,50 @@ static void an_election_changes_no_state(void **state)
     assert_true(observed_state_find(&nodes, 3)->is_down);
 }
 
+static void a_starting_node_waits_for_its_links(void **state)
+{
+    static const struct {
+        const char *name, *why;
+        uint64_t up_ms;
+        bool is_lost;
+    } rows[] = {
+        {"refused, at the start", "connection refused", OBSERVED_STATE_START_MS - 1, false},
+        {"still refused", "connection refused", OBSERVED_STATE_START_MS, true},
+        {"still connecting", "", OBSERVED_STATE_LINK_MS - 1, false},
+        {"never connected", "", OBSERVED_STATE_LINK_MS, true},
+    };
+    static struct cluster_nodes nodes;
+    (void)state;
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        make_nodes(&nodes, 2);
+        nodes.nodes[1].silent_ms = UINT64_MAX;
+        memcpy(nodes.nodes[1].why, rows[i].why, strlen(rows[i].why));
+        observed_state_await(&nodes, rows[i].up_ms);
+        if (observed_state_lacks_quorum(nodes.nodes, nodes.count) != rows[i].is_lost)
+            fail_msg("%s", rows[i].name);
+    }
+}
+
+static void another_nodes_leader_proves_a_quorum(void **state)
+{
+    static struct cluster_nodes nodes;
+    (void)state;
+
+    make_nodes(&nodes, 5);
+    nodes.nodes[3].is_up = nodes.nodes[4].is_up = false;
+    assert_true(observed_state_lacks_quorum(nodes.nodes, nodes.count));
+    nodes.nodes[2].report.leader_id = 5;
+    assert_false(observed_state_lacks_quorum(nodes.nodes, nodes.count));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_survivor_of_a_pair_serves_all_users),
         cmocka_unit_test(an_election_changes_no_state),
+        cmocka_unit_test(a_starting_node_waits_for_its_links),
+        cmocka_unit_test(another_nodes_leader_proves_a_quorum),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
