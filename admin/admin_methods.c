@@ -26,6 +26,8 @@
 #include "admin/system/admin_setting.h"
 #include "admin/system/admin_status.h"
 #include "admin/system/capacity_alarm.h"
+#include "admin/system/check_monitor.h"
+#include "admin/system/diag_module.h"
 #include "admin/system/disk_monitor.h"
 #include "admin/system/restore_module.h"
 #include "admin/users/admin_announcement.h"
@@ -219,6 +221,7 @@ static const struct services_module *const modules[] = {
     &restore_module,       &disk_monitor_module,
     &backup_module,        &upload_restore_module,
     &upload_repair_module, &admin_message_module,
+    &diag_module,          &check_monitor_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

@@ -93,7 +93,7 @@ static void federation_check_node(struct check_report *c, const char *ca_file)
         check_report_add(c, "federation.port", CHECK_REPORT_WARN,
                          "see listeners.federation in node.yaml",
                          "this node accepts no streams from other servers");
-    else if (metric_sum("federation_ports_closed") > 0)
+    else if (metric_sum("presenced_federation_ports_closed") > 0)
         check_report_add(c, "federation.port", CHECK_REPORT_FAIL,
                          "the log says why; see listeners.federation in node.yaml",
                          "a federation port could not be opened");

@@ -1,485 +1,160 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_check.h"
 
-#include <arpa/inet.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <linux/magic.h>
-#include <poll.h>
-#include <stdio.h>
-#include <sys/resource.h>
-#include <sys/stat.h>
-#include <sys/statfs.h>
-#include <unistd.h>
-
-#include "admin/core/admin_hooks.h"
-#include "admin/system/admin_status.h"
-#include "admin/system/check_certs.h"
-#include "admin/system/check_dns.h"
-#include "admin/system/clusterhealth.h"
-#include "base/event/pool.h"
-#include "base/sys/metric.h"
-#include "base/sys/monoclock.h"
+#include "admin/core/admin_fanout.h"
+#include "admin/system/check_merge.h"
+#include "admin/system/check_monitor.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "base/util/mem.h"
-#include "base/util/strbuf.h"
-#include "cluster/cluster.h"
 #include "cluster/services/config/node_config.h"
-#include "cluster/services/core/check_report.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/services/core/services_module.h"
-#include "cluster/services/directory/directory_account.h"
-#include "presenced/admin/v1/admin.pb-c.h"
-#include "replication/replica.h"
+#include "proto/rpc/check_family.h"
 
-enum {
-    CONNECT_MS = 1000,   /* timeout for connecting to our own ports */
-    FSYNC_SLOW_MS = 100, /* threshold for a synced write, which every commit needs */
-    CLOCK_WARN_MS = 500, /* jump of the wall clock since the start */
-    CLOCK_FAIL_MS = 2000,
-    FILES_MIN = 4096, /* recommended minimum for the open files limit */
+enum { CHECK_DEADLINE_MS = 45000 }; /* a node may wait for several servers in turn */
+
+typedef Presenced__Admin__V1__RunChecksResponse check_findings;
+
+/* In the call's arena. This node and the others run their checks at the same time. */
+struct check_call {
+    check_run_set families; /* that this node runs */
+    check_findings own;
+    struct admin_fanout_answers others;
+    size_t open_count;
+    int rc;
 };
 
-#define PASS CHECK_REPORT_PASS
-#define WARN CHECK_REPORT_WARN
-#define FAIL CHECK_REPORT_FAIL
-
-/* One run. */
-struct admin_check {
-    struct pool_job job; /* must stay first */
-    struct check_report report;
-    const Presenced__Admin__V1__RunChecksRequest *ask;
-    char *domain; /* NULL: not initialised */
-    struct admin_status_nodes all;
-    struct clusterhealth health;
-};
-
-static struct admin_check *admin_check_of(struct check_report *report)
+static Presenced__Admin__V1__Finding *check_silent(struct rpc_call *call,
+                                                   const struct admin_fanout_answer *node)
 {
-    return (void *)((char *)report - offsetof(struct admin_check, report));
+    CLEANUP(strbuf_done) struct strbuf seen = {0}, fix = {0};
+    Presenced__Admin__V1__Finding *finding = arena_zeroed(&call->arena, sizeof(*finding));
+    const bool is_old = node->outcome == ADMIN_FANOUT_TOO_OLD;
+
+    strbuf_printf(&seen, "%s was not checked: %s", node->node, node->why);
+    strbuf_printf(&fix,
+                  is_old ? "until %s is upgraded, run presencectl check on it"
+                         : "see whether %s is running: presencectl cluster status",
+                  node->node);
+    presenced__admin__v1__finding__init(finding);
+    finding->id = arena_text(&call->arena, SPAN("node.answers"));
+    finding->family = arena_text(&call->arena, SPAN("node"));
+    finding->state = is_old ? CHECK_REPORT_WARN : CHECK_REPORT_FAIL;
+    finding->node = (char *)(uintptr_t)node->node;
+    finding->seen = arena_text(&call->arena, strbuf_span(&seen));
+    finding->fix = arena_text(&call->arena, strbuf_span(&fix));
+    return finding;
 }
 
-/* ---- config --------------------------------------------------------------------------- */
-
-static void check_config(struct check_report *c)
+static void check_part_ended(struct rpc_call *call)
 {
-    const struct node_config *node = c->services->node;
-    struct node_config *fresh = NULL;
-    CLEANUP(strbuf_done) struct strbuf faults = {0};
-    if (node_config_read(node->file, &fresh, &faults) < 0) {
-        check_report_add(c, "config.file", FAIL, "fix the file before the next start", "%.*s",
-                         (int)strcspn(faults.data ? faults.data : "", "\n"),
-                         faults.data ? faults.data : "");
-    } else {
-        CLEANUP(strbuf_done) struct strbuf then = {0};
-        CLEANUP(strbuf_done) struct strbuf now = {0};
-        node_config_print(node, &then);
-        node_config_print(fresh, &now);
-        if (span_equal(strbuf_span(&then), strbuf_span(&now)))
-            check_report_add(c, "config.file", PASS, NULL,
-                             "%s matches the running configuration", node->file);
-        else
-            check_report_add(c, "config.file", WARN, "restart the node to apply it",
-                             "%s has changed since the node started", node->file);
-    }
-    node_config_free(fresh);
-
-    struct stat info;
-    if (stat(node->tls.key, &info) == 0 && (info.st_mode & (S_IROTH | S_IWOTH)))
-        check_report_add(c, "config.key_mode", WARN, "chmod o-rwx the key file",
-                         "%s is world-readable", node->tls.key);
-    else
-        check_report_add(c, "config.key_mode", PASS, NULL,
-                         "the private key is not world-readable");
-}
-
-/* ---- ports ---------------------------------------------------------------------------- */
-
-static void close_socket(const int *fd)
-{
-    if (*fd >= 0)
-        (void)close(*fd);
-}
-
-static bool socket_address(const char *address, uint16_t port, struct sockaddr_storage *ret,
-                           socklen_t *ret_size)
-{
-    struct sockaddr_in *v4 = (struct sockaddr_in *)(void *)ret;
-    struct sockaddr_in6 *v6 = (struct sockaddr_in6 *)(void *)ret;
-    *ret = (struct sockaddr_storage){0};
-    if (inet_pton(AF_INET, address, &v4->sin_addr) == 1) {
-        v4->sin_family = AF_INET;
-        v4->sin_port = htons(port);
-        *ret_size = sizeof(*v4);
-        return true;
-    }
-    v6->sin6_family = AF_INET6;
-    v6->sin6_port = htons(port);
-    *ret_size = sizeof(*v6);
-    return inet_pton(AF_INET6, address, &v6->sin6_addr) == 1;
-}
-
-/* Tries to connect to the port. Returns 0 or an errno. */
-static int port_try(const char *address, uint16_t port)
-{
-    struct sockaddr_storage where;
-    socklen_t size = 0;
-    if (!socket_address(address, port, &where, &size))
-        return EINVAL;
-    CLEANUP(close_socket)
-    const int fd =
-        socket(where.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP);
-    if (fd < 0)
-        return errno;
-    if (connect(fd, (struct sockaddr *)&where, size) == 0)
-        return 0;
-    if (errno != EINPROGRESS)
-        return errno;
-    struct pollfd wait = {.fd = fd, .events = POLLOUT};
-    if (poll(&wait, 1, CONNECT_MS) != 1)
-        return ETIMEDOUT;
-    int result = 0;
-    socklen_t result_size = sizeof(result);
-    (void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &result, &result_size);
-    return result;
-}
-
-static void check_port(struct check_report *c, const char *id, const char *what,
-                       const struct node_config_listener *listener, uint16_t port)
-{
-    if (!listener->is_enabled || port == 0)
+    struct check_call *c = call->user;
+    if (--c->open_count > 0)
         return;
-    const int rc = port_try(listener->address, port);
-    if (rc == 0)
-        check_report_add(c, id, PASS, NULL, "%s answers on %s port %u", what, listener->address,
-                         port);
-    else
-        check_report_add(c, id, FAIL,
-                         "check the log; ss -ltnp shows which process holds the port",
-                         "%s does not answer on %s port %u: %s", what, listener->address, port,
-                         strerror(rc));
-}
-
-static void check_ports(struct check_report *c)
-{
-    const struct node_config *node = c->services->node;
-    if (node->role == NODE_CONFIG_FULL) {
-        check_port(c, "ports.xmpp", "XMPP", &node->listeners.xmpp,
-                   (uint16_t)node->listeners.xmpp.port);
-        check_port(c, "ports.xmpps", "XMPP over TLS", &node->listeners.xmpps,
-                   (uint16_t)node->listeners.xmpps.port);
-        check_port(c, "ports.web", "XMPP over WebSocket and BOSH", &node->listeners.web,
-                   (uint16_t)node->listeners.web.port);
-    }
-    check_port(c, "ports.admin", "administration", &node->listeners.admin,
-               c->services->admin_port);
-    if (c->services->cluster)
-        check_port(c, "ports.link", "the link port", &node->listeners.link,
-                   cluster_port(c->services->cluster));
-}
-
-/* ---- clock, disk, limits -------------------------------------------------------------- */
-
-static void check_clock(struct check_report *c)
-{
-    const struct admin_check *run = admin_check_of(c);
-    const int64_t wall_ms = (int64_t)(wallclock_us() - c->services->started_us) / 1000;
-    const int64_t boot_ms = (int64_t)(monoclock_ms() - c->services->started_ms);
-    const int64_t jump_ms = wall_ms > boot_ms ? wall_ms - boot_ms : boot_ms - wall_ms;
-    check_report_add(c, "clock.jump",
-                     jump_ms > CLOCK_FAIL_MS   ? FAIL
-                     : jump_ms > CLOCK_WARN_MS ? WARN
-                                               : PASS,
-                     "run a time service such as chrony",
-                     "the clock has jumped by %lld ms since the node started",
-                     (long long)jump_ms);
-
-    const struct cluster_node *worst = &run->all.nodes[0];
-    for (size_t i = 1; i < run->all.count; i++)
-        if (llabs(run->all.nodes[i].clock_ahead_ms) > llabs(worst->clock_ahead_ms))
-            worst = &run->all.nodes[i];
-    const long long apart_ms = llabs(worst->clock_ahead_ms);
-    if (run->all.count > 1)
-        check_report_add(c, "clock.nodes",
-                         apart_ms > CLOCK_FAIL_MS   ? FAIL
-                         : apart_ms > CLOCK_WARN_MS ? WARN
-                                                    : PASS,
-                         "run a time service such as chrony on every node",
-                         "the node clocks differ by at most %lld ms (%s)", apart_ms,
-                         worst->name);
-}
-
-static int64_t synced_write_ms(const char *directory)
-{
-    char path[NODE_CONFIG_PATH_SIZE + 32];
-    (void)snprintf(path, sizeof(path), "%s/.check-%ld", directory, (long)getpid());
-    CLEANUP(close_socket)
-    const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (fd < 0)
-        return -errno;
-    static const char page[4096];
-    const uint64_t before_ms = monoclock_ms();
-    int64_t result = 0;
-    if (write(fd, page, sizeof(page)) != (ssize_t)sizeof(page) || fdatasync(fd) != 0)
-        result = errno ? -errno : -EIO;
-    (void)unlink(path);
-    return result < 0 ? result : (int64_t)(monoclock_ms() - before_ms);
-}
-
-static void check_disk(struct check_report *c)
-{
-    const char *directory = c->services->node->data_dir;
-    struct replica_status status;
-    replica_status(c->services->replica, &status);
-    const bool is_low = status.disk_free < status.free_space_min;
-    const bool is_near = status.disk_free < status.free_space_min * 2;
-    check_report_add(c, "disk.free",
-                     is_low    ? FAIL
-                     : is_near ? WARN
-                               : PASS,
-                     "free up disk space for data_dir",
-                     "%llu MiB free, writes stop below %llu MiB",
-                     (unsigned long long)status.disk_free >> 20,
-                     (unsigned long long)status.free_space_min >> 20);
-
-    const int64_t took_ms = synced_write_ms(directory);
-    if (took_ms < 0)
-        check_report_add(c, "disk.write", FAIL, "check the owner and mode of data_dir",
-                         "%s cannot be written: %s", directory, strerror((int)-took_ms));
-    else
-        check_report_add(c, "disk.write", took_ms > FSYNC_SLOW_MS ? WARN : PASS,
-                         "every write waits this long: use a faster disk",
-                         "a synced write takes %lld ms", (long long)took_ms);
-
-    struct statfs fs;
-    const bool is_known = statfs(directory, &fs) == 0;
-    if (is_known && (fs.f_type == TMPFS_MAGIC || fs.f_type == NFS_SUPER_MAGIC))
-        check_report_add(c, "disk.kind", WARN, "put data_dir on a local disk",
-                         "data_dir is on %s", fs.f_type == TMPFS_MAGIC ? "tmpfs" : "NFS");
-    else
-        check_report_add(c, "disk.kind", PASS, NULL, "data_dir is on a disk");
-}
-
-static void check_limits(struct check_report *c)
-{
-    struct rlimit files = {0};
-    (void)getrlimit(RLIMIT_NOFILE, &files);
-    check_report_add(c, "limits.files", files.rlim_cur < FILES_MIN ? WARN : PASS,
-                     "raise LimitNOFILE in the unit", "%llu open files allowed",
-                     (unsigned long long)files.rlim_cur);
-}
-
-/* ---- raft, node: on the admin loop ---------------------------------------------------- */
-
-/* Checks that there is a quorum, and that it would survive one more failure. */
-static void check_quorum(struct check_report *c)
-{
-    const struct admin_check *run = admin_check_of(c);
-    const size_t voters = run->health.voter_count, up = run->health.voters_up;
-    if (!run->domain || voters == 0)
-        return;
-    const size_t needed = voters / 2 + 1;
-    check_report_add(c, "raft.quorum",
-                     up < needed                  ? FAIL
-                     : up == needed && voters > 2 ? WARN
-                                                  : PASS,
-                     up < needed
-                         ? run->health.worst.hint
-                         : "one more failure loses the quorum: restart the nodes that are down",
-                     "%zu of %zu voters are up, the quorum is %zu", up, voters, needed);
-    if (run->all.count == 2 && up >= needed)
-        check_report_add(c, "raft.failover", WARN,
-                         "add a third node, or a witness: presencectl node token",
-                         CLUSTERHEALTH_PAIR_TEXT);
-}
-
-static void check_spool(struct check_report *c)
-{
-    const double count = metric_sum("presenced_spool_messages");
-    if (count > 0)
-        check_report_add(c, "raft.spool", WARN,
-                         "keep this node's data_dir until the quorum has returned",
-                         "%.0f messages (%.1f MiB) are only in this node's spool", count,
-                         metric_sum("presenced_spool_bytes") / (1 << 20));
-}
-
-static void check_raft(struct check_report *c)
-{
-    const struct admin_check *run = admin_check_of(c);
-    struct replica_status status;
-    replica_status(c->services->replica, &status);
-    if (status.is_failed)
-        check_report_add(c, "raft.store", FAIL,
-                         "check the log, repair the disk, restart the node",
-                         "the store has failed");
-    check_report_add(c, "raft.leader", status.is_ready ? PASS : FAIL, run->health.worst.hint,
-                     "%s",
-                     status.is_ready ? "there is a leader" : "no leader: changes are refused");
-    check_report_add(c, "raft.cluster", run->domain ? PASS : FAIL,
-                     "presencectl cluster init --domain DOMAIN", "%s%s",
-                     run->domain ? "the cluster serves " : "the cluster is not initialised",
-                     run->domain ? run->domain : "");
-    check_quorum(c);
-    check_spool(c);
-}
-
-static void check_others(struct check_report *c)
-{
-    const struct admin_check *run = admin_check_of(c);
-    const char *version = c->services->version;
-    size_t healthy = 0;
-    for (size_t i = 0; i < run->all.count; i++) {
-        const struct cluster_node *node = &run->all.nodes[i];
-        const struct clusterhealth_node *health = &run->health.nodes[i];
-        if (health->state == CLUSTERHEALTH_OK)
-            healthy++;
-        else if (!node->is_self)
-            check_report_add(c, "node.others",
-                             health->state == CLUSTERHEALTH_DOWN ? FAIL : WARN,
-                             health->why.hint, "%s: %s", node->name, health->why.text);
-        if (node->report.version[0] && strcmp(node->report.version, c->services->version) != 0)
-            version = node->report.version;
-    }
-    if (run->all.count < 2)
-        return;
-    if (healthy == run->all.count)
-        check_report_add(c, "node.others", PASS, NULL, "all %zu nodes are healthy", healthy);
-    if (version == c->services->version)
-        check_report_add(c, "node.versions", PASS, NULL, "all nodes run %s", version);
-    else
-        check_report_add(c, "node.versions", WARN,
-                         "finish the upgrade: run one version on all nodes",
-                         "this node runs %s, another runs %s", c->services->version, version);
-}
-
-static void check_node(struct check_report *c)
-{
-    const struct admin_check *run = admin_check_of(c);
-    check_others(c);
-    if (run->health.ungrouped.text[0])
-        check_report_add(c, "node.groups", WARN, run->health.ungrouped.hint, "%s",
-                         run->health.ungrouped.text);
-    static const char *const fix = "check the log; restart the node if this persists";
-    struct admin_hooks_check rows[ADMIN_HOOKS_CHECKS_MAX] = {0};
-    const struct admin_hooks *hooks = c->services->hooks;
-    const size_t count =
-        hooks->checks ? hooks->checks(rows, ADMIN_HOOKS_CHECKS_MAX, hooks->arg) : 0;
-    for (size_t i = 0; i < count; i++)
-        check_report_add(c, "node.health", rows[i].is_ok ? PASS : FAIL, fix, "%s: %s",
-                         rows[i].name, rows[i].text[0] ? rows[i].text : "ok");
-}
-
-/* ---- Running -------------------------------------------------------------------------- */
-
-static const struct check_report_family families[] = {
-    {"raft", check_raft, true},      {"node", check_node, true},
-    {"config", check_config, false}, {"certs", check_certs_run, false},
-    {"ports", check_ports, false},   {"dns", check_dns_run, false},
-    {"clock", check_clock, false},   {"disk", check_disk, false},
-    {"limits", check_limits, false},
-};
-enum { FAMILY_COUNT = sizeof(families) / sizeof(families[0]) };
-
-/* The nth family, those of the modules last; NULL after the last. */
-static const struct check_report_family *check_family_at(size_t n)
-{
-    if (n < FAMILY_COUNT)
-        return &families[n];
-    n -= FAMILY_COUNT;
-    for (size_t i = 0; services_module_at(i); i++) {
-        if (n < services_module_at(i)->check_count)
-            return &services_module_at(i)->checks[n];
-        n -= services_module_at(i)->check_count;
-    }
-    return NULL;
-}
-
-static bool check_is_wanted(const struct admin_check *run, const char *family)
-{
-    for (size_t i = 0; i < run->ask->n_families; i++)
-        if (strcmp(run->ask->families[i], family) == 0)
-            return true;
-    return run->ask->n_families == 0;
-}
-
-static void check_run_those(struct admin_check *run, bool is_on_loop)
-{
-    const bool has_directory =
-        run->domain && run->report.services->node->role == NODE_CONFIG_FULL;
-    const struct check_report_family *family = NULL;
-    for (size_t i = 0; (family = check_family_at(i)) && (i < FAMILY_COUNT || has_directory);
-         i++)
-        if (family->is_on_loop == is_on_loop && check_is_wanted(run, family->name))
-            family->run(&run->report);
-}
-
-static void check_work(struct pool_job *job)
-{
-    check_run_those((struct admin_check *)(void *)job, false);
-}
-
-static void check_worked(struct message *message, void *owner)
-{
-    struct admin_check *run = (struct admin_check *)(void *)message;
-    (void)owner;
-    Presenced__Admin__V1__RunChecksResponse answer =
-        PRESENCED__ADMIN__V1__RUN_CHECKS_RESPONSE__INIT;
-    answer.findings = run->report.findings;
-    answer.n_findings = run->report.count;
-    rpc_call_finish(run->report.call, &answer.base);
-    free(run);
-}
-
-static void check_discarded(struct message *message)
-{
-    free(message);
-}
-
-/* The families on the loop have finished; the others run on the check thread. */
-static void check_submit(struct check_report *report)
-{
-    struct admin_check *run = admin_check_of(report);
-    struct rpc_call *call = report->call;
-    const int rc = pool_submit(report->services->check_pool, &run->job);
-    if (rc < 0) {
-        free(run);
+    if (c->rc < 0) {
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
-                      "the thread pool is busy: %s", err_name(rc));
+                      "too many checks are waiting: %s", err_name(c->rc));
+        return;
     }
+    check_findings **nodes = arena_zeroed(&call->arena, (c->others.count + 1) * sizeof(void *));
+    Presenced__Admin__V1__Finding **silent =
+        arena_zeroed(&call->arena, (c->others.count + 1) * sizeof(void *));
+    size_t count = 0, silent_count = 0;
+
+    nodes[count++] = &c->own;
+    for (size_t i = 0; i < c->others.count; i++)
+        if (c->others.nodes[i].response)
+            nodes[count++] = c->others.nodes[i].response;
+        else
+            silent[silent_count++] = check_silent(call, &c->others.nodes[i]);
+    const check_findings merged = check_merge_nodes(nodes, count, &call->arena);
+
+    check_findings answer = merged;
+    answer.n_findings += silent_count;
+    answer.findings = arena_zeroed(&call->arena, (answer.n_findings + 1) * sizeof(void *));
+    memcpy(answer.findings, merged.findings, merged.n_findings * sizeof(void *));
+    memcpy(answer.findings + merged.n_findings, silent, silent_count * sizeof(void *));
+    rpc_call_finish(call, &answer.base);
+}
+
+static void check_ran_here(int rc, const struct check_report *report, void *arg)
+{
+    struct rpc_call *call = arg;
+    struct check_call *c = call->user;
+
+    c->rc = rc;
+    if (rc == 0)
+        check_monitor_record(report->services, c->families, report);
+    c->own.findings = arena_zeroed(&call->arena, (report->count + 1) * sizeof(void *));
+    for (size_t i = 0; i < report->count; i++) {
+        Presenced__Admin__V1__Finding *copy = arena_zeroed(&call->arena, sizeof(*copy));
+        *copy = *report->findings[i];
+        copy->family = arena_text(&call->arena, span_text(copy->family));
+        copy->seen = arena_text(&call->arena, span_text(copy->seen));
+        copy->fix = arena_text(&call->arena, span_text(copy->fix));
+        c->own.findings[c->own.n_findings++] = copy;
+    }
+    check_part_ended(call);
+}
+
+static void check_ran_elsewhere(struct rpc_call *call, struct admin_fanout_answers answers)
+{
+    ((struct check_call *)call->user)->others = answers;
+    check_part_ended(call);
+}
+
+static void check_ask_others(struct rpc_call *call, check_run_set families, const char *node)
+{
+    Presenced__Admin__V1__RunChecksRequest ask = PRESENCED__ADMIN__V1__RUN_CHECKS_REQUEST__INIT;
+    char *names[sizeof(families) * 8];
+
+    ask.families = names;
+    for (size_t n = 0; check_family_at(n); n++)
+        if (families >> n & 1)
+            names[ask.n_families++] = (char *)(uintptr_t)check_family_at(n)->name;
+    admin_fanout_ask(call, &(struct admin_fanout){.request = &ask.base,
+                                                  .node = node,
+                                                  .with_witnesses = true,
+                                                  .deadline_ms = CHECK_DEADLINE_MS,
+                                                  .done = check_ran_elsewhere});
+}
+
+/* Fails the call for an unknown family, unless a newer node has forwarded it. */
+static bool check_read_families(struct rpc_call *call,
+                                const Presenced__Admin__V1__RunChecksRequest *ask,
+                                check_run_set *ret_families)
+{
+    *ret_families = ask->n_families ? 0 : check_run_all();
+    for (size_t i = 0; i < ask->n_families; i++) {
+        CLEANUP(strbuf_done) struct strbuf names = {0};
+        *ret_families |= check_run_family(ask->families[i]);
+        if (check_run_family(ask->families[i]) || admin_fanout_is_forwarded(call))
+            continue;
+        for (size_t n = 0; check_family_at(n); n++)
+            strbuf_printf(&names, "%s%s", n ? " " : "", check_family_at(n)->name);
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, names.data, "unknown check \"%.40s\"",
+                      ask->families[i]);
+        return false;
+    }
+    return true;
 }
 
 void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__RunChecksRequest *ask = (const void *)request;
-    for (size_t i = 0; i < ask->n_families; i++) {
-        CLEANUP(strbuf_done) struct strbuf names = {0};
-        bool is_known = false;
-        for (size_t k = 0; check_family_at(k); k++) {
-            const char *name = check_family_at(k)->name;
-            is_known = is_known || strcmp(ask->families[i], name) == 0;
-            if (!names.data || !strstr(names.data, name))
-                strbuf_printf(&names, "%s%s", k ? " " : "", name);
-        }
-        if (!is_known) {
-            rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, names.data,
-                          "unknown check \"%.40s\"", ask->families[i]);
-            return;
-        }
-    }
     struct services_context *services = services_context_of(call);
-    struct admin_check *run = mem_zeroed(1, sizeof(*run));
-    run->job.done = (struct message){.deliver = check_worked, .discard = check_discarded};
-    run->job.work = check_work;
-    run->job.home = services->loop;
-    run->report.call = call;
-    run->report.services = services;
-    run->report.released = check_submit;
-    run->ask = ask;
-    run->domain = (char *)(uintptr_t)directory_account_domain(call);
-    admin_status_collect(call, &run->all);
-    clusterhealth_judge(run->all.nodes, run->all.count, run->all.leader_id != 0, &run->health);
-    check_report_hold(&run->report);
-    check_run_those(run, true);
-    check_report_release(&run->report);
+    struct check_call *c = call->user = arena_zeroed(&call->arena, sizeof(*c));
+    bool is_here = true;
+
+    if (!check_read_families(call, ask, &c->families) ||
+        (!ask->is_local && !admin_fanout_select(call, ask->node, &is_here)))
+        return;
+    check_run_set elsewhere = ask->is_local ? 0 : c->families;
+    if (is_here && services->node->role == NODE_CONFIG_FULL)
+        elsewhere &= ~check_run_cluster_wide();
+    c->open_count = 1 + (elsewhere != 0);
+    if (!is_here)
+        c->families = 0;
+    if (elsewhere)
+        check_ask_others(call, elsewhere, ask->node);
+    check_run_start(services, c->families, check_ran_here, call);
 }

@@ -4,10 +4,12 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
+#include "admin/system/expiry_list.h"
 #include "base/net/tlspem.h"
 #include "base/net/tlssni.h"
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
+#include "cluster/ha/redirect.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
@@ -20,8 +22,23 @@ static void certs_free_context(SSL_CTX **context)
     SSL_CTX_free(*context);
 }
 
-/* Warns of a missing intermediate. If only the leaf is served, a client needs its issuer as a
- * trust anchor, which is plausible if this machine trusts that issuer. */
+/* Whether it has a policy of the CA/Browser Forum. Such a CA never signs with its root. */
+static bool check_certs_is_public(const X509 *leaf)
+{
+    CERTIFICATEPOLICIES *policies =
+        X509_get_ext_d2i(leaf, NID_certificate_policies, NULL, NULL);
+    bool is_public = false;
+    for (int i = 0; i < sk_POLICYINFO_num(policies); i++) {
+        char oid[64] = "";
+        (void)OBJ_obj2txt(oid, sizeof(oid), sk_POLICYINFO_value(policies, i)->policyid, 1);
+        is_public |= span_has_prefix(span_text(oid), SPAN("2.23.140.1."));
+    }
+    CERTIFICATEPOLICIES_free(policies);
+    return is_public;
+}
+
+/* Warns of a missing intermediate if only the leaf is served. An issuer that this machine does
+ * not know is taken for a private root, which clients have as a trust anchor. */
 static void check_certs_chain(struct check_report *c, SSL_CTX *context, X509 *leaf)
 {
     const struct node_config *node = c->services->node;
@@ -38,50 +55,90 @@ static void check_certs_chain(struct check_report *c, SSL_CTX *context, X509 *le
     X509 *issuer = NULL;
     if (store && X509_STORE_CTX_init(store, SSL_CTX_get_cert_store(context), leaf, NULL) == 1)
         (void)X509_STORE_CTX_get1_issuer(&issuer, store, leaf);
-    if (!issuer || X509_self_signed(issuer, 0) != 1)
+    if (issuer ? X509_self_signed(issuer, 0) != 1 : check_certs_is_public(leaf))
         check_report_add(
             c, "certs.chain", CHECK_REPORT_WARN, "append the issuer's certificate to tls.cert",
             "tls.cert has only the node's own certificate; an intermediate may be missing");
+    else if (!issuer)
+        check_report_add(c, "certs.chain", CHECK_REPORT_PASS, NULL,
+                         "tls.cert has no chain, so clients must trust its issuer directly");
     X509_free(issuer);
     X509_STORE_CTX_free(store);
     ERR_clear_error();
 }
 
-static void check_expiry(struct check_report *c, const X509 *certificate)
+/* The certificates that this node serves: tls.cert first, then those of tls.sni_dir. */
+struct certs_served {
+    X509 *leaves[1 + TLSSNI_CERTIFICATES_MAX];
+    size_t count;
+};
+
+static void certs_add_served(const char *file, X509 *leaf, void *arg)
 {
-    int days = 0, seconds = 0;
-    if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0) {
-        check_report_add(c, "certs.not_before", CHECK_REPORT_FAIL,
-                         "set the clock, or make a new certificate",
-                         "the certificate is not valid yet");
-        return;
-    }
-    (void)ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(certificate));
-    const char *fix = "renew the certificate; it is taken up without a restart";
-    if (days < 0 || seconds < 0)
-        check_report_add(c, "certs.expiry", CHECK_REPORT_FAIL, fix,
-                         "the certificate has expired");
-    else if (days < 1)
-        check_report_add(c, "certs.expiry", CHECK_REPORT_FAIL, fix,
-                         "the certificate expires within a day");
-    else if (days < 7)
-        check_report_add(c, "certs.expiry", CHECK_REPORT_WARN, fix,
-                         "the certificate expires in %d days", days);
-    else
-        check_report_add(c, "certs.expiry", CHECK_REPORT_PASS, NULL, "valid for %d days more",
-                         days);
+    struct certs_served *served = arg;
+    (void)file;
+    if (X509_up_ref(leaf) == 1)
+        served->leaves[served->count++] = leaf;
 }
 
-static bool check_certs_covers(const struct services_context *services, X509 *certificate,
-                               const char *host)
+static void certs_free_served(struct certs_served *served)
 {
-    const char *directory = services->node->tls.sni_dir;
-    return X509_check_host(certificate, host, 0, 0, NULL) == 1 ||
-           (directory[0] && tlssni_covers(directory, host));
+    for (size_t i = 0; i < served->count; i++)
+        X509_free(served->leaves[i]);
+}
+
+/* A client that connects to an IP address sends no SNI, and gets tls.cert. */
+static bool check_certs_covers(const struct certs_served *served, const char *host)
+{
+    for (size_t i = 0; i < served->count; i++)
+        if (X509_check_host(served->leaves[i], host, 0, 0, NULL) == 1)
+            return true;
+    return X509_check_ip_asc(served->leaves[0], host, 0) == 1;
+}
+
+static void check_certs_host(struct check_report *c, const struct certs_served *served,
+                             const char *host, const char *use)
+{
+    if (check_certs_covers(served, host))
+        check_report_add(c, "certs.host", CHECK_REPORT_PASS, NULL, "a certificate covers %s",
+                         host);
+    else
+        check_report_add(c, "certs.host", CHECK_REPORT_WARN,
+                         "add it to the certificate's subjectAltName, or put a host name that "
+                         "the certificate covers first in the node file's addresses",
+                         "no certificate covers %s, which clients are given %s", host, use);
+}
+
+/* The names of this node that clients are given. domain is NULL without a cluster. */
+static void check_certs_hosts(struct check_report *c, const struct certs_served *served,
+                              const char *domain)
+{
+    const struct node_config *node = c->services->node;
+    const struct node_config_listener *web[] = {&node->listeners.services,
+                                                &node->listeners.profiles};
+    const char *address = node_config_client_address(node), *previous = address;
+    CLEANUP(strbuf_done) struct strbuf host = {0};
+
+    if (!address[0])
+        return;
+    check_certs_host(c, served, address, "in URLs and as their server");
+    for (size_t i = 0; i < sizeof(web) / sizeof(web[0]); i++) {
+        const char *name = node_config_url_host(node, web[i], NULL);
+        if (!web[i]->is_enabled || !name || !strcmp(name, address) || !strcmp(name, previous))
+            continue;
+        check_certs_host(c, served, name, "in the URLs of UDS");
+        previous = name;
+    }
+    if (!domain || node->kind != NODE_CONFIG_CENTRAL)
+        return;
+    redirect_host(node->name, address, domain, &host);
+    if (strcmp(host.data, address) != 0)
+        check_certs_host(c, served, host.data, "for WebSocket and BOSH, and in SRV records");
 }
 
 /* With the setting upload.url, a proxy with its own certificate may serve the files. */
-static void check_certs_upload(struct check_report *c, X509 *certificate, const char *domain)
+static void check_certs_upload(struct check_report *c, const struct certs_served *served,
+                               const char *domain)
 {
     const struct services_context *services = c->services;
     CLEANUP(strbuf_done) struct strbuf host = {0};
@@ -92,7 +149,7 @@ static void check_certs_upload(struct check_report *c, X509 *certificate, const 
         settings.upload_max == 0 || settings.upload_day_max == 0)
         return;
     strbuf_printf(&host, "upload.%s", domain);
-    if (check_certs_covers(services, certificate, host.data))
+    if (check_certs_covers(served, host.data))
         check_report_add(c, "certs.upload", CHECK_REPORT_PASS, NULL, "a certificate covers %s",
                          host.data);
     else
@@ -101,7 +158,8 @@ static void check_certs_upload(struct check_report *c, X509 *certificate, const 
                          "no certificate covers %s, so file uploads fail", host.data);
 }
 
-static void check_certs_rooms(struct check_report *c, X509 *certificate, const char *domain)
+static void check_certs_rooms(struct check_report *c, const struct certs_served *served,
+                              const char *domain)
 {
     const struct services_context *services = c->services;
     CLEANUP(strbuf_done) struct strbuf host = {0};
@@ -109,7 +167,7 @@ static void check_certs_rooms(struct check_report *c, X509 *certificate, const c
 
     (void)cluster_settings_load(&settings, replica_view(services->replica));
     strbuf_printf(&host, READ_ROOM_SERVICE "%s", domain);
-    if (settings.federation.is_enabled && !check_certs_covers(services, certificate, host.data))
+    if (settings.federation.is_enabled && !check_certs_covers(served, host.data))
         check_report_add(c, "certs.rooms", CHECK_REPORT_WARN,
                          "add the name to the certificate's subjectAltName",
                          "no certificate covers %s, so most other servers cannot use its rooms",
@@ -118,16 +176,12 @@ static void check_certs_rooms(struct check_report *c, X509 *certificate, const c
 
 /* A missing certificate is a failure for the default domain, and a warning for the others,
  * which may still be being set up. */
-static void check_certs_domains(struct check_report *c, X509 *certificate)
+static void check_certs_domains(struct check_report *c, const struct certs_served *served,
+                                struct directory_domain_list domains)
 {
-    CLEANUP(arena_done) struct arena arena = {0};
-    const struct services_context *services = c->services;
-    const struct directory_domain_list domains =
-        directory_domain_all(replica_view(services->replica), &arena);
-
     for (size_t i = 0; i < domains.count; i++) {
         const char *domain = domains.names[i];
-        if (check_certs_covers(services, certificate, domain))
+        if (check_certs_covers(served, domain))
             check_report_add(c, "certs.domain", CHECK_REPORT_PASS, NULL,
                              "a certificate covers %s", domain);
         else
@@ -138,14 +192,15 @@ static void check_certs_domains(struct check_report *c, X509 *certificate)
     }
     if (domains.count == 0)
         return;
-    check_certs_upload(c, certificate, domains.names[0]);
-    check_certs_rooms(c, certificate, domains.names[0]);
+    check_certs_upload(c, served, domains.names[0]);
+    check_certs_rooms(c, served, domains.names[0]);
 }
 
 void check_certs_run(struct check_report *c)
 {
     const struct node_config *node = c->services->node;
     CLEANUP(strbuf_done) struct strbuf why = {0};
+    CLEANUP(certs_free_served) struct certs_served served = {.count = 0};
     CLEANUP(certs_free_context) SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     if (!context)
         abort(); /* out of memory */
@@ -159,7 +214,21 @@ void check_certs_run(struct check_report *c)
     check_report_add(c, "certs.key", CHECK_REPORT_PASS, NULL,
                      "the key belongs to the certificate");
     check_certs_chain(c, context, certificate);
-    check_expiry(c, certificate);
+    if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0)
+        check_report_add(c, "certs.not_before", CHECK_REPORT_FAIL,
+                         "set the clock, or make a new certificate",
+                         "the certificate is not valid yet");
+    expiry_list_check_node(c);
+    certs_add_served(node->tls.cert, certificate, &served);
+    if (node->tls.sni_dir[0] &&
+        tlssni_walk(node->tls.sni_dir, certs_add_served, &served, &why) < 0)
+        check_report_add(c, "certs.files", CHECK_REPORT_FAIL, "see tls.sni_dir in node.yaml",
+                         "%s", why.data);
+    if (node->role != NODE_CONFIG_FULL)
+        return;
+    const struct directory_domain_list domains =
+        directory_domain_all(replica_view(c->services->replica), &c->arena);
+    check_certs_hosts(c, &served, domains.count ? domains.names[0] : NULL);
     if (node->kind == NODE_CONFIG_CENTRAL)
-        check_certs_domains(c, certificate);
+        check_certs_domains(c, &served, domains);
 }

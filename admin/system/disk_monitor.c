@@ -105,13 +105,15 @@ static void disk_check_room(struct check_report *check)
     struct replica_status status;
 
     replica_status(check->services->replica, &status);
-    const uint64_t needed = status.free_space_min + status.store_size / 3;
-    const bool is_short = status.disk_free < needed;
+    const uint64_t needed = status.store_size / 3;
+    const uint64_t usable =
+        status.disk_free > status.free_space_min ? status.disk_free - status.free_space_min : 0;
+    const bool is_short = usable < needed;
     check_report_add(check, "disk.compaction", is_short ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
                      is_short ? "enlarge the file system of data_dir" : NULL,
                      "compacting the archive needs up to %" PRIu64
-                     " MiB of free space, and %" PRIu64 " MiB are free",
-                     needed >> 20, status.disk_free >> 20);
+                     " MiB of free space, and %" PRIu64 " MiB are free above the reserve",
+                     needed >> 20, usable >> 20);
 }
 
 static void disk_check(struct check_report *check)

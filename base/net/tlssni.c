@@ -17,6 +17,7 @@
 /* Each certificate is held in its own SSL_CTX, with its chain and key. */
 struct sni_set {
     SSL_CTX *holders[TLSSNI_CERTIFICATES_MAX];
+    char *files[TLSSNI_CERTIFICATES_MAX];
     size_t count;
 };
 
@@ -25,8 +26,10 @@ static int sni_index; /* written once, before its first use */
 
 static void sni_set_free(struct sni_set **set)
 {
-    for (size_t i = 0; *set && i < (*set)->count; i++)
+    for (size_t i = 0; *set && i < (*set)->count; i++) {
         SSL_CTX_free((*set)->holders[i]);
+        free((*set)->files[i]);
+    }
     free(*set);
 }
 
@@ -103,6 +106,7 @@ static int sni_add(struct sni_set *set, const char *directory, const char *name,
     if (!holder)
         abort(); /* out of memory */
     strbuf_printf(&certificate, "%s/%s", directory, name);
+    set->files[set->count - 1] = mem_text(certificate.data, certificate.size);
     strbuf_printf(&key, "%.*s.key", (int)(certificate.size - strlen(".pem")), certificate.data);
     return tlspem_load_files(certificate.data, key.data, holder, why);
 }
@@ -140,13 +144,15 @@ int tlssni_load(const char *directory, SSL_CTX *ctx, struct strbuf *ret_why)
     return 0;
 }
 
-bool tlssni_covers(const char *directory, const char *host)
+int tlssni_walk(const char *directory, void (*each)(const char *file, X509 *leaf, void *arg),
+                void *arg, struct strbuf *ret_why)
 {
-    CLEANUP(strbuf_done) struct strbuf why = {0};
-    struct sni_set *set = mem_zeroed(1, sizeof(*set));
-    const bool is_covered = sni_read(directory, set, &why) == 0 && sni_find(set, host);
-    sni_set_free(&set);
-    return is_covered;
+    CLEANUP(sni_set_free) struct sni_set *set = mem_zeroed(1, sizeof(*set));
+    const int rc = sni_read(directory, set, ret_why);
+
+    for (size_t i = 0; rc == 0 && i < set->count; i++)
+        each(set->files[i], SSL_CTX_get0_certificate(set->holders[i]), arg);
+    return rc;
 }
 
 uint64_t tlssni_fingerprint(const char *directory)

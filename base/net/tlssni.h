@@ -24,5 +24,7 @@ void tlssni_present(SSL *ssl, const char *host);
 /* A value that changes when a file in the directory is added, changed or removed. */
 uint64_t tlssni_fingerprint(const char *directory);
 
-/* Whether a certificate of the directory covers a host name. Blocks on the disk. */
-bool tlssni_covers(const char *directory, const char *host);
+/* Calls `each` with the file name and the leaf of every certificate; both are borrowed. Returns
+ * as tlssni_load(). Blocks on the disk. */
+int tlssni_walk(const char *directory, void (*each)(const char *file, X509 *leaf, void *arg),
+                void *arg, struct strbuf *ret_why);

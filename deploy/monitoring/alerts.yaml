@@ -118,3 +118,62 @@ groups:
         for: 1h
         labels: {severity: info}
         annotations: {summary: "The nodes of {{ $labels.job }} run different versions."}
+      - alert: PresencedCheckFailed
+        expr: max by (job, check) (presenced_check_state{check!~"ldap.directory|ldap.authentication"}) == 2
+        for: 10m
+        labels: {severity: critical}
+        annotations: {summary: "The check {{ $labels.check }} fails in {{ $labels.job }}; run presencectl check."}
+      - alert: PresencedCheckWarning
+        expr: max by (job, check) (presenced_check_state{check!~"ldap.sync|ldap.schedule|jobs.failed|node.drained|raft.spool"}) == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "The check {{ $labels.check }} warns in {{ $labels.job }}; run presencectl check."}
+      - alert: PresencedNodeDrained
+        expr: max by (job, node) (presenced_cluster_node_state{state=~"Idle|Failing Over"}) == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.node }} has been drained for an hour."}
+      - alert: PresencedLdapUnreachable
+        expr: max by (job, instance) (presenced_check_state{check=~"ldap.directory|ldap.authentication"}) == 2
+        for: 6m
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} can use none of the servers of an LDAP directory."}
+      - alert: PresencedLdapSyncFailing
+        expr: max by (job) (presenced_check_state{check="ldap.sync"}) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "An LDAP sync of {{ $labels.job }} has failed, or has never run."}
+      - alert: PresencedLdapSyncUnscheduled
+        expr: max by (job) (presenced_check_state{check="ldap.schedule"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations: {summary: "An LDAP directory of {{ $labels.job }} has no sync schedule."}
+      - alert: PresencedJobFailed
+        expr: max by (job) (presenced_check_state{check="jobs.failed"}) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "A job of {{ $labels.job }} has failed."}
+      - alert: PresencedSpoolNotEmpty
+        expr: presenced_spool_messages > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} holds messages that no other node has."}
+      - alert: PresencedSpoolRefusing
+        expr: increase(presenced_spool_refused_total[10m]) > 0
+        labels: {severity: critical}
+        annotations: {summary: "{{ $labels.instance }} refuses messages because its spool is full or unwritable."}
+      - alert: PresencedFederationFailing
+        expr: sum by (job) (increase(presenced_federation_stanzas_failed_total[30m])) > 10
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "Stanzas of {{ $labels.job }} for other XMPP servers keep bouncing."}
+      - alert: PresencedPushFailing
+        expr: sum by (job) (rate(presenced_push_notifications_total{outcome="failed"}[15m])) / sum by (job) (rate(presenced_push_notifications_total[15m])) > 0.2
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "More than 20% of the push notifications of {{ $labels.job }} fail."}
+      - alert: PresencedCalendarFailing
+        expr: sum by (job) (rate(presenced_calendar_polls_total{result="failed"}[15m])) / sum by (job) (rate(presenced_calendar_polls_total[15m])) > 0.2
+        for: 30m
+        labels: {severity: warning}
+        annotations: {summary: "More than 20% of the calendar polls of {{ $labels.job }} fail."}

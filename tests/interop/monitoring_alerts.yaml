@@ -274,3 +274,142 @@ tests:
         exp_alerts:
           - exp_labels: {job: presenced, severity: critical}
             exp_annotations: {summary: "presenced is on standby: no peering, push or backups."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_check_state{job="presenced",instance="a",check="certs.expiry"}', values: 2x90}
+      - {series: 'presenced_check_state{job="presenced",instance="a",check="disk.free"}', values: 1x90}
+      - {series: 'presenced_check_state{job="presenced",instance="a",check="ldap.directory"}', values: 2x90}
+    alert_rule_test:
+      - {alertname: PresencedCheckFailed, eval_time: 0m}
+      - alertname: PresencedCheckFailed
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, check: certs.expiry, severity: critical}
+            exp_annotations: {summary: "The check certs.expiry fails in presenced; run presencectl check."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_check_state{job="presenced",instance="a",check="credentials.expiry"}', values: 1x90}
+      - {series: 'presenced_check_state{job="presenced",instance="a",check="disk.free"}', values: 0x90}
+      - {series: 'presenced_check_state{job="presenced",instance="a",check="node.drained"}', values: 1x90}
+    alert_rule_test:
+      - {alertname: PresencedCheckWarning, eval_time: 0m}
+      - alertname: PresencedCheckWarning
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, check: credentials.expiry, severity: warning}
+            exp_annotations: {summary: "The check credentials.expiry warns in presenced; run presencectl check."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_cluster_node_state{job="presenced",instance="a",node="n2",state="Idle"}', values: 1x90}
+      - {series: 'presenced_cluster_node_state{job="presenced",instance="a",node="n1",state="Idle"}', values: 0x60 1x30}
+      - {series: 'presenced_cluster_node_state{job="presenced",instance="a",node="n3",state="Normal"}', values: 1x90}
+    alert_rule_test:
+      - {alertname: PresencedNodeDrained, eval_time: 0m}
+      - alertname: PresencedNodeDrained
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, node: n2, severity: warning}
+            exp_annotations: {summary: "n2 has been drained for an hour."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_check_state{job="presenced",instance="a",check="ldap.authentication"}', values: 2x90}
+      - {series: 'presenced_check_state{job="presenced-other",instance="b",check="ldap.directory"}', values: 1x90}
+    alert_rule_test:
+      - {alertname: PresencedLdapUnreachable, eval_time: 0m}
+      - alertname: PresencedLdapUnreachable
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: a, severity: critical}
+            exp_annotations: {summary: "a can use none of the servers of an LDAP directory."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_check_state{job="presenced",instance="a",check="ldap.sync"}', values: 1x90}
+      - {series: 'presenced_check_state{job="presenced-other",instance="b",check="ldap.sync"}', values: 0x90}
+    alert_rule_test:
+      - {alertname: PresencedLdapSyncFailing, eval_time: 0m}
+      - alertname: PresencedLdapSyncFailing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "An LDAP sync of presenced has failed, or has never run."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_check_state{job="presenced",instance="a",check="ldap.schedule"}', values: 1x90}
+      - {series: 'presenced_check_state{job="presenced-other",instance="b",check="ldap.schedule"}', values: 0x90}
+    alert_rule_test:
+      - {alertname: PresencedLdapSyncUnscheduled, eval_time: 0m}
+      - alertname: PresencedLdapSyncUnscheduled
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "An LDAP directory of presenced has no sync schedule."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_check_state{job="presenced",instance="a",check="jobs.failed"}', values: 1x90}
+      - {series: 'presenced_check_state{job="presenced-other",instance="b",check="jobs.failed"}', values: 0x90}
+    alert_rule_test:
+      - {alertname: PresencedJobFailed, eval_time: 0m}
+      - alertname: PresencedJobFailed
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "A job of presenced has failed."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_spool_messages{job="presenced",instance="a"}', values: 7x90}
+      - {series: 'presenced_spool_messages{job="presenced-other",instance="b"}', values: 0x75 7x15}
+    alert_rule_test:
+      - {alertname: PresencedSpoolNotEmpty, eval_time: 0m}
+      - alertname: PresencedSpoolNotEmpty
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: a, severity: warning}
+            exp_annotations: {summary: "a holds messages that no other node has."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_spool_refused_total{job="presenced",instance="a"}', values: 0+1x90}
+      - {series: 'presenced_spool_refused_total{job="presenced-other",instance="b"}', values: 5x90}
+    alert_rule_test:
+      - {alertname: PresencedSpoolRefusing, eval_time: 0m}
+      - alertname: PresencedSpoolRefusing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, instance: a, severity: critical}
+            exp_annotations: {summary: "a refuses messages because its spool is full or unwritable."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_federation_stanzas_failed_total{job="presenced",instance="a"}', values: 0+1x90}
+      - {series: 'presenced_federation_stanzas_failed_total{job="presenced-other",instance="b"}', values: 0x70 3x20}
+    alert_rule_test:
+      - {alertname: PresencedFederationFailing, eval_time: 0m}
+      - alertname: PresencedFederationFailing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "Stanzas of presenced for other XMPP servers keep bouncing."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_push_notifications_total{job="presenced",instance="a",outcome="failed"}', values: 0+5x90}
+      - {series: 'presenced_push_notifications_total{job="presenced",instance="a",outcome="sent"}', values: 0+5x90}
+      - {series: 'presenced_push_notifications_total{job="presenced-other",instance="b",outcome="failed"}', values: 0+1x90}
+      - {series: 'presenced_push_notifications_total{job="presenced-other",instance="b",outcome="sent"}', values: 0+50x90}
+    alert_rule_test:
+      - {alertname: PresencedPushFailing, eval_time: 0m}
+      - alertname: PresencedPushFailing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "More than 20% of the push notifications of presenced fail."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_calendar_polls_total{job="presenced",instance="a",result="failed"}', values: 0+5x90}
+      - {series: 'presenced_calendar_polls_total{job="presenced",instance="a",result="read"}', values: 0+5x90}
+      - {series: 'presenced_calendar_polls_total{job="presenced-other",instance="b",result="failed"}', values: 0+1x90}
+      - {series: 'presenced_calendar_polls_total{job="presenced-other",instance="b",result="read"}', values: 0+50x90}
+    alert_rule_test:
+      - {alertname: PresencedCalendarFailing, eval_time: 0m}
+      - alertname: PresencedCalendarFailing
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "More than 20% of the calendar polls of presenced fail."}

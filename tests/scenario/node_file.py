@@ -80,6 +80,12 @@ def chains_in_any_order_and_a_missing_intermediate():
         expect("0 failed" in said and "intermediate" not in said, said)
         (pki / "n1.pem").write_text((issuer / "n1.pem").read_text())
         said = node.ctl("check", "certs", may_fail=True).stdout
+        expect("intermediate" not in said, "an unknown issuer may be a private root:", said)
+        make_certificate(issuer, "n1", "/CN=n1",
+                         f"subjectAltName=DNS:{DOMAIN}\ncertificatePolicies=2.23.140.1.2.1")
+        for name in ("n1.pem", "n1.key"):
+            (pki / name).write_text((issuer / name).read_text())
+        said = node.ctl("check", "certs", may_fail=True).stdout
         expect("an intermediate may be missing" in said, said)
 
 
@@ -113,7 +119,7 @@ def host_name_and_dual_stack():
                     return b"stream" in client.recv(1000)
                 return False
             wait_for(f"stream at {address}", answers)
-        wait_for("AAAA record", lambda: f"n1.{DOMAIN}. 3600 IN AAAA ::1" in node.ctl("dns").stdout)
+        wait_for("AAAA record", lambda: f"localhost.{DOMAIN}. 3600 IN AAAA ::1" in node.ctl("dns").stdout)
         expect("IN A localhost" not in node.ctl("dns").stdout, "a name in an A record")
 
 

@@ -95,7 +95,8 @@ class Server:
             make_certificate(self.pki, "admin", "/CN=test/OU=admin",
                              "extendedKeyUsage=clientAuth")
         make_certificate(self.pki, name, f"/CN={name}.{DOMAIN}",
-                         f"subjectAltName=DNS:{DOMAIN},DNS:upload.{DOMAIN},IP:{self.address}")
+                         f"subjectAltName=DNS:{DOMAIN},DNS:upload.{DOMAIN},DNS:{name}.{DOMAIN},"
+                         f"IP:{self.address}")
         self.config = self.folder / "node.yaml"
         self.write_config(extra)
 

@@ -14,7 +14,7 @@ void check_report_add(struct check_report *report, const char *id,
 {
     if (report->count == CHECK_REPORT_FINDINGS_MAX)
         return;
-    struct arena *arena = &report->call->arena;
+    struct arena *arena = &report->arena;
     char text[400];
     va_list args;
     va_start(args, format);

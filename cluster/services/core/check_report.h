@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The findings of one run of `presencectl check`. Checks come in families; each module lists
- * its own (services_module.h), and admin/system/admin_check.c runs them.
+ * its own (services_module.h), and admin/system/check_run.c runs them. Every family has a row
+ * in proto/rpc/check_family.h.
  *
  * Threads: a report belongs to the admin loop until its last hold is released, and then to the
  * check thread. */
@@ -18,10 +19,11 @@ struct services_context;
 enum { CHECK_REPORT_FINDINGS_MAX = 512 }; /* further findings are dropped */
 
 struct check_report {
-    struct rpc_call *call; /* the findings live in its arena */
+    struct arena arena; /* holds the findings */
     struct services_context *services;
     Presenced__Admin__V1__Finding *findings[CHECK_REPORT_FINDINGS_MAX];
     size_t count, hold_count;
+    bool is_bind_rejected; /* by an LDAP server, which may lock the account after a few */
     void (*released)(struct check_report *report); /* the last hold has ended */
 };
 

@@ -16,6 +16,7 @@ enum {
     JOB_POLL_MS = 200,
     JOB_SLOTS = 1 + JOB_RUN_CONCURRENT_MAX, /* the first is for jobs that run one at a time */
     JOB_UPLOAD_IDLE_S = 600,
+    JOB_FAILURE_SHOWN_S = 24 * 3600,
 };
 
 struct job_scheduler {
@@ -110,6 +111,53 @@ static void job_scheduler_free(void *state)
     free(s);
 }
 
+struct job_review {
+    struct check_report *report;
+    const Presenced__Admin__V1__Job *failed;
+    bool is_repeated;
+};
+
+static bool job_find_repetition(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__Job *job = object;
+    struct job_review *r = arg;
+    r->is_repeated = !job->dry_run && job->finished_us > r->failed->finished_us &&
+                     job_store_is(job, JOB_SUCCEEDED) && !strcmp(job->type, r->failed->type) &&
+                     !strcmp(job->subject, r->failed->subject);
+    return !r->is_repeated;
+}
+
+/* The finding ldap.sync reports the syncs. */
+static bool job_report_failure(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__Job *job = object;
+    struct job_review review = {.report = arg, .failed = job};
+    CLEANUP(strbuf_done) struct strbuf fix = {0};
+
+    if (job->dry_run || strcmp(job->type, "ldap-sync") == 0 ||
+        job->finished_us + JOB_FAILURE_SHOWN_S * UINT64_C(1000000) < wallclock_us())
+        return true;
+    (void)object_store_list(replica_view(review.report->services->replica), &kinds_ldap_job,
+                            SPAN(""), span_text(job->name), job_find_repetition, &review);
+    strbuf_printf(&fix, "presencectl job show %s, then repeat the job", job->name);
+    if (!review.is_repeated)
+        check_report_add(review.report, "jobs.failed", CHECK_REPORT_WARN, fix.data,
+                         "the job %s (%s) failed: %s", job->name, job->type, job->message);
+    return true;
+}
+
+static void job_check(struct check_report *c)
+{
+    const size_t before = c->count;
+    (void)object_store_list_by(replica_view(c->services->replica), &kinds_ldap_job, "state",
+                               SPAN(JOB_FAILED), job_report_failure, c);
+    if (c->count == before)
+        check_report_add(c, "jobs.failed", CHECK_REPORT_PASS, NULL,
+                         "no job has failed in the last day");
+}
+
+static const struct check_report_family job_checks[] = {{.name = "jobs", .run = job_check}};
+
 static const struct rpc_method job_methods[] = {
     SERVICES_METHOD("JobService", "Get", object_request, job, VIEWER, job_api_get),
     SERVICES_METHOD("JobService", "List", list_objects_request, job_list, VIEWER, job_api_list),
@@ -119,8 +167,6 @@ static const struct rpc_method job_methods[] = {
 };
 
 const struct services_module job_module = {
-    SERVICES_METHODS(job_methods),
-    .open = job_scheduler_open,
-    .close = job_scheduler_close,
-    .free = job_scheduler_free,
+    SERVICES_METHODS(job_methods), SERVICES_CHECKS(job_checks), .open = job_scheduler_open,
+    .close = job_scheduler_close,  .free = job_scheduler_free,
 };

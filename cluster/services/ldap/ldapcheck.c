@@ -51,15 +51,21 @@ static void ldapcheck_servers(struct check_report *c, const struct ldapcheck_tar
     int results[LDAPCHECK_SERVERS_MAX] = {0};
     size_t probed = 0, failed = 0;
     const size_t count = t->connection.server_count;
-    for (; probed < count && probed < LDAPCHECK_SERVERS_MAX && monoclock_ms() < deadline_ms;
+    bool is_rejected = false; /* another bind would count towards a lockout of the account */
+    for (; probed < count && probed < LDAPCHECK_SERVERS_MAX && monoclock_ms() < deadline_ms &&
+           !is_rejected;
          probed++) {
         results[probed] = ldapcheck_probe(t, probed, &conns[probed]);
         failed += results[probed] < 0;
+        is_rejected = results[probed] == ERR_DENIED;
     }
+    c->is_bind_rejected |= is_rejected;
     for (size_t i = 0; i < probed; i++) {
         const char *uri = t->connection.servers[i];
         if (results[i] < 0)
-            check_report_add(c, t->id, failed < count ? CHECK_REPORT_WARN : CHECK_REPORT_FAIL,
+            check_report_add(c, t->id,
+                             failed < (is_rejected ? probed : count) ? CHECK_REPORT_WARN
+                                                                     : CHECK_REPORT_FAIL,
                              t->fix, "%s: %s", t->title, strbuf_span(&conns[i].error).ptr);
         else if (t->connection.is_plaintext && uri[strlen("ldap")] == ':')
             check_report_add(c, t->id, CHECK_REPORT_WARN, "use ldaps:// or --plaintext false",
@@ -69,7 +75,7 @@ static void ldapcheck_servers(struct check_report *c, const struct ldapcheck_tar
                              "%s: %s accepts the bind and the search", t->title, uri);
         ldapconn_done(&conns[i]);
     }
-    if (probed < count)
+    if (probed < count && !is_rejected)
         check_report_add(c, t->id, CHECK_REPORT_WARN, "fix the servers that do not respond",
                          "%s: no time was left to probe %zu servers", t->title, count - probed);
 }
@@ -105,6 +111,18 @@ static void ldapcheck_last_sync(struct check_report *c, const struct statedb_vie
                          ldapschedule_write_time(state->last_success_us, arena));
 }
 
+static void ldapcheck_schedule(struct check_report *c,
+                               const Presenced__Admin__V1__LdapDirectory *d,
+                               struct arena *arena)
+{
+    const char *update = ldapcheck_join(arena, "presencectl ldap update", d->name);
+    if (ldapschedule_interval_us(d) == 0)
+        check_report_add(c, "ldap.schedule", CHECK_REPORT_WARN,
+                         ldapcheck_join(arena, update, "--sync-interval 1 --sync-unit day"),
+                         "directory %s has no sync schedule, so users who leave stay enabled",
+                         d->name);
+}
+
 void ldapcheck_run(struct check_report *c)
 {
     const struct statedb_view *view = replica_view(c->services->replica);
@@ -121,6 +139,7 @@ void ldapcheck_run(struct check_report *c)
             d->search_base, LDAPSOURCE_CONNECTION(d)};
         ldapcheck_servers(c, &target, deadline_ms);
         ldapcheck_last_sync(c, view, d, &arena);
+        ldapcheck_schedule(c, d, &arena);
     }
     const Presenced__Admin__V1__LdapAuthentication *a = ldapsource_authentication(view, &arena);
     if (a && a->n_servers > 0) {

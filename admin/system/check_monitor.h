@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Runs the checks in the background, one family at a time at the periods of check_family.h, and
+ * exports the worst state of each finding's ID as presenced_check_state. Cluster-wide families
+ * run on the leader only.
+ *
+ * A family whose password a server has rejected is not repeated until the LDAP configuration
+ * changes or six hours have passed, because the server might lock the account.
+ *
+ * Threads: the admin loop. */
+#pragma once
+
+#include "admin/system/check_run.h"
+#include "cluster/services/core/services_module.h"
+
+extern const struct services_module check_monitor_module;
+
+/* Exports the result of a run that an administrator asked for. */
+void check_monitor_record(struct services_context *services, check_run_set families,
+                          const struct check_report *report);

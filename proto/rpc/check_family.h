@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The families of CheckService.Run, for the server and for the help of presencectl. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+
+enum {
+    CHECK_FAMILY_LOCAL_S = 60,   /* reads only the node's own memory and files */
+    CHECK_FAMILY_REMOTE_S = 300, /* writes to the disk, or contacts a server */
+    CHECK_FAMILY_SCAN_S = 3600,  /* reads every user */
+};
+
+struct check_family {
+    const char *name, *help;
+    bool is_cluster_wide; /* every node would find the same, so one node runs it */
+    unsigned period_s;    /* of its runs in the background */
+};
+
+/* The nth family, in the order of a report; NULL after the last. */
+static inline const struct check_family *check_family_at(size_t n)
+{
+    static const struct check_family all[] = {
+        {"raft", "Leader, quorum and spool", false, CHECK_FAMILY_LOCAL_S},
+        {"node", "Health, versions and groups; drained nodes", false, CHECK_FAMILY_LOCAL_S},
+        {"config", "The node file and the key's mode", false, CHECK_FAMILY_REMOTE_S},
+        {"certs", "Each node's certificates and their names", false, CHECK_FAMILY_LOCAL_S},
+        {"credentials", "Expiry of API tokens and the cluster's certificates", false,
+         CHECK_FAMILY_LOCAL_S},
+        {"ports", "The listeners", false, CHECK_FAMILY_REMOTE_S},
+        {"dns", "The SRV records for clients", true, CHECK_FAMILY_REMOTE_S},
+        {"clock", "Jumps, and offsets between nodes", false, CHECK_FAMILY_LOCAL_S},
+        {"disk", "Free space, speed and forecast", false, CHECK_FAMILY_REMOTE_S},
+        {"limits", "The limit on open files", false, CHECK_FAMILY_LOCAL_S},
+        {"capacity", "Sessions against capacity", true, CHECK_FAMILY_LOCAL_S},
+        {"backup", "Scheduled backups", true, CHECK_FAMILY_LOCAL_S},
+        {"restore", "The state of a restored cluster", true, CHECK_FAMILY_LOCAL_S},
+        {"jobs", "Jobs that failed in the last day", true, CHECK_FAMILY_REMOTE_S},
+        {"audit", "Sending the audit trail to syslog", true, CHECK_FAMILY_LOCAL_S},
+        {"users", "Names that two users share", true, CHECK_FAMILY_SCAN_S},
+        {"auth", "SASL mechanisms that lock users out; OAuth", true, CHECK_FAMILY_SCAN_S},
+        {"ldap", "LDAP servers, syncs and their schedules", false, CHECK_FAMILY_REMOTE_S},
+        {"sso", "The identity provider", false, CHECK_FAMILY_REMOTE_S},
+        {"telephony", "Telephony clusters and their users", true, CHECK_FAMILY_SCAN_S},
+        {"phone", "Presence gateways and the publish trunk", true, CHECK_FAMILY_SCAN_S},
+        {"calendar", "Calendar servers", true, CHECK_FAMILY_REMOTE_S},
+        {"peers", "Peer clusters", true, CHECK_FAMILY_LOCAL_S},
+        {"ils", "The Intercluster Lookup Service", true, CHECK_FAMILY_REMOTE_S},
+        {"federation", "Streams with other XMPP servers", false, CHECK_FAMILY_REMOTE_S},
+        {"push", "Push notifications", true, CHECK_FAMILY_LOCAL_S},
+        {"pws", "The Presence Web Service", false, CHECK_FAMILY_REMOTE_S},
+        {"edge", "Remote access", true, CHECK_FAMILY_REMOTE_S},
+    };
+    return n < sizeof(all) / sizeof(all[0]) ? &all[n] : NULL;
+}
