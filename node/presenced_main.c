@@ -104,6 +104,7 @@ static int read_and_run(enum main_verb verb, const char *file, const char *confi
     raise_file_limit();
     (void)allocator_tune();
     (void)signal(SIGPIPE, SIG_IGN); /* survive a closed log pipe */
+    log_set_priorities(log_output_is_journal());
     log_output_start();
     const int status = presence_node_run(config, build_version);
     log_output_stop();

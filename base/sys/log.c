@@ -25,6 +25,7 @@ struct module_level {
 static struct {
     pthread_mutex_t lock; /* guards the fields down to the blank line */
     enum log_format format;
+    bool has_priorities;
     char node[LOG_NODE_MAX + 1];
     void (*sink)(struct span line, void *arg);
     void *sink_arg;
@@ -171,16 +172,27 @@ static void log_keep_recent(enum log_level level, const char *sentence,
     log_ring_add(wallclock_us(), level, strbuf_span(&text));
 }
 
+/* sd-daemon(3). The caller holds the lock. */
+static void line_add_priority(struct strbuf *out, enum log_level level)
+{
+    static const char *const prefixes[] = {"<7>", "<6>", "<4>", "<3>"};
+    if (journal.has_priorities)
+        strbuf_add_text(out, prefixes[level]);
+}
+
 void log_line(enum log_level level, const char *sentence, const struct log_field *fields)
 {
     CLEANUP(strbuf_done) struct strbuf line = {0};
     log_keep_recent(level, sentence, fields);
     (void)pthread_mutex_lock(&journal.lock);
     const uint64_t lost = journal.sink ? 0 : log_output_take_lost();
-    if (lost > 0)
+    if (lost > 0) {
+        line_add_priority(&line, LOG_LEVEL_WARN);
         log_write(&line, journal.format, wallclock_us(), journal.node, LOG_LEVEL_WARN,
                   "log: lines were dropped because their reader was too slow",
                   (const struct log_field[]){LOG_U64("count", lost), LOG_END});
+    }
+    line_add_priority(&line, level);
     log_write(&line, journal.format, wallclock_us(), journal.node, level, sentence, fields);
     if (journal.sink)
         journal.sink(strbuf_span(&line), journal.sink_arg);
@@ -295,6 +307,13 @@ void log_set_format(enum log_format format)
 {
     (void)pthread_mutex_lock(&journal.lock);
     journal.format = format;
+    (void)pthread_mutex_unlock(&journal.lock);
+}
+
+void log_set_priorities(bool is_on)
+{
+    (void)pthread_mutex_lock(&journal.lock);
+    journal.has_priorities = is_on;
     (void)pthread_mutex_unlock(&journal.lock);
 }
 

@@ -84,7 +84,8 @@ void log_walk_levels(void (*each)(const char *module, enum log_level level, void
                      void *arg);
 
 void log_set_format(enum log_format format); /* default: logfmt */
-void log_set_node(const char *name);         /* copied; NULL: lines carry no node */
+void log_set_priorities(bool is_on); /* lines begin with the journal's "<6>"; default: no */
+void log_set_node(const char *name); /* copied; NULL: lines carry no node */
 
 /* Sets the output function; NULL: standard error. It is called once per line, newline included,
  * with the log's lock held, so it must not log. */

@@ -6,6 +6,9 @@
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -92,6 +95,18 @@ void log_output_stop(void)
     deadline.tv_sec++;
     if (is_started && pthread_timedjoin_np(output.thread, NULL, &deadline) != 0)
         (void)pthread_detach(output.thread);
+}
+
+bool log_output_is_journal(void)
+{
+    const char *stream = getenv("JOURNAL_STREAM");
+    struct stat about;
+    char own[2 * sizeof("18446744073709551615")];
+    if (!stream || fstat(STDERR_FILENO, &about) < 0)
+        return false;
+    (void)snprintf(own, sizeof(own), "%ju:%ju", (uintmax_t)about.st_dev,
+                   (uintmax_t)about.st_ino);
+    return strcmp(own, stream) == 0;
 }
 
 void log_output_write(struct span line)

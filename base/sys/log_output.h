@@ -7,6 +7,7 @@
  * Threads: any; start and stop from the main thread. */
 #pragma once
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/util/span.h"
@@ -17,6 +18,10 @@ enum { LOG_OUTPUT_QUEUE_MAX = 1 << 20 }; /* bytes */
 void log_output_start(void);
 /* Waits up to a second for the queue to be written. */
 void log_output_stop(void);
+
+/* Whether standard error is the systemd journal. A child process inherits JOURNAL_STREAM even
+ * if its output is redirected, so the device and inode in it must match (systemd.exec(5)). */
+bool log_output_is_journal(void);
 
 void log_output_write(struct span line);
 
