@@ -5,6 +5,7 @@
 
 #include "admin/access/access_credential.h"
 #include "admin/access/access_login.h"
+#include "admin/access/audit_syslog.h"
 #include "admin/access/audit_trail.h"
 #include "admin/bulk/bulk_module.h"
 #include "admin/console/event_stream.h"
@@ -33,7 +34,9 @@
 #include "admin/users/admin_announcement.h"
 #include "admin/users/admin_archive.h"
 #include "admin/users/admin_import.h"
+#include "admin/users/admin_logins.h"
 #include "admin/users/admin_message.h"
+#include "admin/users/admin_person.h"
 #include "admin/users/admin_room.h"
 #include "admin/users/admin_roster.h"
 #include "admin/users/admin_sessions.h"
@@ -220,8 +223,10 @@ static const struct services_module *const modules[] = {
     &user_purge_module,    &capacity_alarm_module,
     &restore_module,       &disk_monitor_module,
     &backup_module,        &upload_restore_module,
-    &upload_repair_module, &admin_message_module,
-    &diag_module,          &check_monitor_module,
+    &upload_repair_module, &audit_syslog_module,
+    &admin_logins_module,  &admin_person_module,
+    &admin_message_module, &diag_module,
+    &check_monitor_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

@@ -4,7 +4,9 @@
 #include <stdio.h>
 
 #include "base/util/err.h"
+#include "node/auth/auth_penalty.h"
 #include "node/auth/auth_service.h"
+#include "node/auth/credentials.h"
 #include "node/calendar/calendar_thread.h"
 #include "node/node_xep0227.h"
 #include "node/presence_node_core.h"
@@ -98,7 +100,9 @@ static void node_login(struct admin_hooks_login *login, void *arg)
                                          .name = span_text(login->user),
                                          .secret = span_text(login->password),
                                          .peer = &login->peer,
-                                         .is_console_code = login->is_sso};
+                                         .is_console_code = login->is_sso,
+                                         .protocol = LOGIN_EVENT_CONSOLE,
+                                         .defers_success = true};
     if (node_phase_of(node) != NODE_SERVING) {
         login->checked(login, 503, "the node is starting or stopping");
         return;
@@ -106,6 +110,27 @@ static void node_login(struct admin_hooks_login *login, void *arg)
     if (!node->admin_auth)
         node->admin_auth = auth_service_new(node->credentials, loop_current());
     (void)auth_service_check(node->admin_auth, &request, node_login_checked, login);
+}
+
+static void node_throttles(struct admin_hooks_throttles *query, void *arg)
+{
+    const struct presence_node *node = arg;
+    struct auth_penalty_row rows[ADMIN_HOOKS_THROTTLES_MAX];
+    for (size_t i = 0; i < query->count; i++)
+        memcpy(rows[i].address, query->rows[i].address, sizeof(rows[i].address));
+    query->count = node_phase_of(node) != NODE_SERVING
+                       ? 0
+                       : auth_penalty_list(credentials_throttle(node->credentials),
+                                           span_text(query->account), query->lifts,
+                                           loop_now_ms(loop_current()), rows, query->count,
+                                           ADMIN_HOOKS_THROTTLES_MAX);
+    for (size_t i = 0; i < query->count; i++) {
+        query->rows[i] =
+            (struct admin_hooks_throttle){.failures = rows[i].failures,
+                                          .wait_ms = rows[i].wait_ms,
+                                          .is_whole_address = rows[i].is_whole_address};
+        memcpy(query->rows[i].address, rows[i].address, sizeof(rows[i].address));
+    }
 }
 
 struct admin_hooks node_hooks_make(struct presence_node *node)
@@ -121,5 +146,6 @@ struct admin_hooks node_hooks_make(struct presence_node *node)
                                 .list_sip = node_list_sip,
                                 .ask_pws = node_ask_pws,
                                 .ask_calendar = node_ask_calendar,
+                                .throttles = node_throttles,
                                 .login = node_login};
 }

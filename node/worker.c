@@ -148,7 +148,7 @@ static void worker_connected(int fd, const struct sockaddr_storage *peer, void *
         return;
     }
     if (port->listener_kind == C2S_LISTENER_COUNT) {
-        component_open(w->components, fd, worker_admission_left, admission);
+        component_open(w->components, fd, peer, worker_admission_left, admission);
         return;
     }
     c2s_open(w->c2s, fd, peer, port->listener_kind, worker_admission_left, admission);

@@ -6,6 +6,7 @@
 #include <openssl/sha.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <uv.h>
 
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
@@ -17,6 +18,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant.h"
+#include "cluster/services/login/login_event.h"
 #include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/http/http_params.h"
@@ -43,6 +45,28 @@ static void access_caller_refuse(struct rpc_caller *caller, const char *what, co
 {
     caller->role = RPC_ROLE_ANYONE;
     (void)snprintf(caller->refusal, sizeof(caller->refusal), "%s%s", what, why);
+}
+
+struct sockaddr_storage access_caller_peer(const struct rpc_caller *caller)
+{
+    struct sockaddr_storage peer = {0};
+    const char *address = caller->address[0] ? caller->address : "127.0.0.1";
+    if (uv_ip4_addr(address, 0, (struct sockaddr_in *)&peer) != 0)
+        (void)uv_ip6_addr(address, 0, (struct sockaddr_in6 *)&peer);
+    return peer;
+}
+
+/* Reports a refused token or certificate. The audit trail has the calls of accepted ones. */
+static void access_caller_report(const struct rpc_caller *caller, const char *mechanism,
+                                 enum login_reason reason)
+{
+    const struct sockaddr_storage peer = access_caller_peer(caller);
+    login_event_report(&(struct login_event){.protocol = LOGIN_EVENT_API,
+                                             .reason = reason,
+                                             .peer = &peer,
+                                             .name = span_text(caller->name),
+                                             .mechanism = mechanism,
+                                             .why = caller->refusal});
 }
 
 static const Presenced__Admin__V1__AdminCredential *
@@ -113,8 +137,13 @@ static void access_caller_certificate(const struct statedb_view *view,
         why = known->role[0] ? "it has expired" : "it is revoked";
     else if (!why && role <= RPC_ROLE_ANYONE)
         why = "its subject has no role as OU (viewer, auditor, helpdesk, operator or admin)";
-    if (why)
-        access_caller_refuse(caller, refused, why);
+    if (!why)
+        return;
+    access_caller_refuse(caller, refused, why);
+    access_caller_report(caller, "certificate",
+                         !known           ? LOGIN_REASON_TOKEN_INVALID
+                         : known->role[0] ? LOGIN_REASON_TOKEN_EXPIRED
+                                          : LOGIN_REASON_TOKEN_REVOKED);
 }
 
 /* ---- API tokens ------------------------------------------------------------------------- */
@@ -130,12 +159,15 @@ static void access_caller_token(const struct statedb_view *view, struct span tok
     if (!known || known->secret_hash.len != sizeof(hash) ||
         CRYPTO_memcmp(known->secret_hash.data, hash, sizeof(hash)) != 0) {
         access_caller_refuse(caller, "the API token is unknown, expired or revoked", "");
+        access_caller_report(caller, "token", LOGIN_REASON_TOKEN_INVALID);
         return;
     }
     access_caller_accept(caller, rpc_table_token_role_parse(span_text(known->role)), "token ",
                          known->holder);
-    if (known->expires_us <= wallclock_us())
+    if (known->expires_us <= wallclock_us()) {
         access_caller_refuse(caller, "the API token has expired", "");
+        access_caller_report(caller, "token", LOGIN_REASON_TOKEN_EXPIRED);
+    }
 }
 
 /* ---- Sessions: MAC, nonce, expiry "." user in base64 ------------------------------------- */

@@ -11,6 +11,7 @@
 #pragma once
 
 #include <openssl/ssl.h>
+#include <sys/socket.h>
 
 #include "admin/access/access_trust.h"
 #include "proto/rpc/rpc_call.h"
@@ -30,6 +31,9 @@ enum {
 void access_caller_identify(const struct statedb_view *view, struct access_trust *trust,
                             const SSL *ssl, const struct httpmsg *request,
                             struct rpc_caller *caller);
+
+/* The caller's IP address; 127.0.0.1 for the admin socket. */
+struct sockaddr_storage access_caller_peer(const struct rpc_caller *caller);
 
 /* Appends a session token. False if the cluster has no CA yet, or the user is gone. */
 bool access_caller_new_session(const struct statedb_view *view, struct span user,

@@ -49,13 +49,19 @@ static admin_credential *credential_new(struct rpc_call *call, char *holder, cha
 }
 
 /* Validates the request and returns a new credential, or fails the call and returns NULL. */
-static admin_credential *credential_begin(struct rpc_call *call, char *holder, char *role)
+static admin_credential *credential_begin(struct rpc_call *call, char *holder, char *role,
+                                          uint64_t valid_s)
 {
     bool is_plain = holder[0] && strlen(holder) <= CLUSTER_CA_NAME_MAX;
     for (const char *c = holder; *c; c++)
         is_plain = is_plain && (unsigned char)*c >= ' ' && *c != 0x7f;
     if (!services_context_has_directory(call))
         return NULL;
+    if (valid_s > CREDENTIAL_VALID_MAX_S) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "a token or certificate is valid for at most 10 years");
+        return NULL;
+    }
     const bool is_token = call->method->data == &kinds_access_token;
     if (is_plain && (is_token ? rpc_table_token_role_parse
                               : rpc_table_role_parse)(span_text(role)) > RPC_ROLE_ANYONE)
@@ -96,15 +102,10 @@ static void credential_create_token(struct rpc_call *call, const ProtobufCMessag
 {
     enum { DIGITS = ACCESS_CALLER_ID_SIZE + ACCESS_CALLER_SECRET_SIZE };
     const Presenced__Admin__V1__CreateApiTokenRequest *ask = (const void *)request;
-    admin_credential *c = credential_begin(call, ask->holder, ask->role);
+    admin_credential *c = credential_begin(call, ask->holder, ask->role, ask->valid_seconds);
     char random[DIGITS / 2];
     if (!c)
         return;
-    if (ask->valid_seconds > CREDENTIAL_VALID_MAX_S) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "a token is valid for at most 10 years");
-        return;
-    }
     c->token = arena_zeroed(&call->arena, sizeof(ACCESS_CALLER_TOKEN_PREFIX) + DIGITS);
     char *digits = stpcpy(c->token, ACCESS_CALLER_TOKEN_PREFIX);
     entropy_fill(random, sizeof(random));
@@ -145,7 +146,7 @@ static void credential_create_certificate(struct rpc_call *call,
     CLEANUP(read_node_authority_done) Store__AuthorityRow *row = NULL;
     CLEANUP(strbuf_wipe) struct strbuf signing = {0}, key = {0}, pem = {0}, why = {0};
     struct cluster_ca *ca = NULL;
-    admin_credential *c = credential_begin(call, ask->holder, ask->role);
+    admin_credential *c = credential_begin(call, ask->holder, ask->role, ask->valid_seconds);
     if (!c)
         return;
     if (read_node_authority(credential_view(call), &row) < 1 ||
@@ -158,9 +159,9 @@ static void credential_create_certificate(struct rpc_call *call,
         strbuf_add_text(&signing, ask->signing_request);
     else
         cluster_ca_request(&signing, &key);
-    const int rc = cluster_ca_sign_admin(ca, rpc_table_role_parse(span_text(c->role)),
-                                         c->holder, strbuf_span(&signing),
-                                         (int64_t)(c->created_us / 1000000), &pem, &why);
+    const int rc = cluster_ca_sign_admin(
+        ca, rpc_table_role_parse(span_text(c->role)), c->holder, strbuf_span(&signing),
+        (int64_t)(c->created_us / 1000000), (int64_t)ask->valid_seconds, &pem, &why);
     cluster_ca_free(ca);
     if (rc < 0 || !credential_describe(c, pem.data, &call->arena)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "it cannot be signed: %s",

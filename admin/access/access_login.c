@@ -2,7 +2,6 @@
 #include "admin/access/access_login.h"
 
 #include <stdio.h>
-#include <uv.h>
 
 #include "admin/access/access_caller.h"
 #include "admin/core/admin_hooks.h"
@@ -15,6 +14,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/grant/grant.h"
+#include "cluster/services/login/login_event.h"
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/sso/sso_site.h"
 #include "presenced/admin/v1/access.pb-c.h"
@@ -48,44 +48,68 @@ static bool login_allows_password(const struct statedb_view *view, const char *u
            (sso->recovery_login && sso_site_is_recovery_user(view, span_text(user)));
 }
 
-static void login_checked(struct admin_hooks_login *check, unsigned status, const char *text)
+/* Reports the outcome for a user whose credentials were accepted. */
+static void login_report(const struct admin_hooks_login *check, const char *user,
+                         enum login_reason reason)
 {
-    struct rpc_call *call = ((struct login_call *)check)->call;
+    login_event_report(
+        &(struct login_event){.protocol = LOGIN_EVENT_CONSOLE,
+                              .reason = reason,
+                              .peer = &check->peer,
+                              .name = span_text(check->is_sso ? "" : check->user),
+                              .account = user,
+                              .mechanism = check->is_sso ? "one-time" : "password"});
+}
+
+static void login_admit(struct admin_hooks_login *check, struct rpc_call *call,
+                        const char *user)
+{
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    const enum rpc_role role =
-        status == 200 ? directory_user_role(view, span_text(text)) : RPC_ROLE_UNSET;
+    const enum rpc_role role = directory_user_role(view, span_text(user));
     CLEANUP(strbuf_wipe) struct strbuf token = {0};
     struct cluster_settings settings;
     (void)cluster_settings_load(&settings, view);
-    if (status == 200 && check->is_sso) { /* for the audit trail: the request names no user */
-        (void)snprintf(call->caller.name, sizeof(call->caller.name), "%s", text);
+    if (check->is_sso) { /* for the audit trail: the request names no user */
+        (void)snprintf(call->caller.name, sizeof(call->caller.name), "%s", user);
         utf8_repair(call->caller.name);
     }
-    if (status == 401)
-        rpc_call_fail(call, RPC_STATUS_UNAUTHENTICATED, NULL, "%s", text);
-    else if (status == 200 && check->credentials_index &&
-             grant_stamp_now(view, span_text(text)).credentials_index !=
-                 check->credentials_index)
+    if (check->credentials_index &&
+        grant_stamp_now(view, span_text(user)).credentials_index != check->credentials_index) {
+        login_report(check, user, LOGIN_REASON_WRONG_PASSWORD);
         rpc_call_fail(call, RPC_STATUS_UNAUTHENTICATED, NULL,
                       "the password has changed during the login");
-    else if (status != 200)
-        rpc_call_fail(call,
-                      status == 429 ? RPC_STATUS_RESOURCE_EXHAUSTED : RPC_STATUS_UNAVAILABLE,
-                      "try again later", "%s", text);
-    else if (role == RPC_ROLE_UNSET)
+    } else if (role == RPC_ROLE_UNSET) {
+        login_report(check, user, LOGIN_REASON_NO_ROLE);
         rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, "presencectl user role USER ROLE",
-                      "%s has no administrative role", text);
-    else if (!check->is_sso && !login_allows_password(view, text, &call->arena))
+                      "%s has no administrative role", user);
+    } else if (!check->is_sso && !login_allows_password(view, user, &call->arena)) {
+        login_report(check, user, LOGIN_REASON_NOT_ALLOWED);
         rpc_call_fail(
             call, RPC_STATUS_PERMISSION_DENIED, "log in by single sign-on",
             "a password works only for an admin's local recovery login, if that is on");
-    else if (!access_caller_new_session(view, span_text(text),
-                                        wallclock_us() + settings.admin_session_ms * 1000,
-                                        &token))
+    } else if (!access_caller_new_session(view, span_text(user),
+                                          wallclock_us() + settings.admin_session_ms * 1000,
+                                          &token)) {
+        login_report(check, user, LOGIN_REASON_UNAVAILABLE);
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "the cluster has no CA yet");
+    } else {
+        login_report(check, user, LOGIN_REASON_NONE);
+        login_answer(call, user, role, strbuf_span(&token));
+    }
+}
+
+static void login_checked(struct admin_hooks_login *check, unsigned status, const char *text)
+{
+    struct rpc_call *call = ((struct login_call *)check)->call;
+    if (status == 200)
+        login_admit(check, call, text);
+    else if (status == 401)
+        rpc_call_fail(call, RPC_STATUS_UNAUTHENTICATED, NULL, "%s", text);
     else
-        login_answer(call, text, role, strbuf_span(&token));
+        rpc_call_fail(call,
+                      status == 429 ? RPC_STATUS_RESOURCE_EXHAUSTED : RPC_STATUS_UNAVAILABLE,
+                      "try again later", "%s", text);
 }
 
 static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
@@ -93,8 +117,6 @@ static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
     const Presenced__Admin__V1__LoginRequest *ask = (const void *)request;
     const struct admin_hooks *hooks = services_context_of(call)->hooks;
     struct login_call *login = arena_zeroed(&call->arena, sizeof(*login));
-    struct sockaddr_storage *peer = &login->check.peer;
-    const char *address = call->caller.address[0] ? call->caller.address : "127.0.0.1";
     if (!services_context_has_directory(call))
         return;
     login->call = call;
@@ -103,9 +125,8 @@ static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
         (struct admin_hooks_login){.user = is_sso ? ask->sso_secret : ask->user,
                                    .password = is_sso ? ask->sso_token : ask->password,
                                    .is_sso = is_sso,
+                                   .peer = access_caller_peer(&call->caller),
                                    .checked = login_checked};
-    if (uv_ip4_addr(address, 0, (struct sockaddr_in *)peer) != 0)
-        (void)uv_ip6_addr(address, 0, (struct sockaddr_in6 *)peer);
     if (hooks->login)
         hooks->login(&login->check, hooks->arg);
     else

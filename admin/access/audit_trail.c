@@ -2,20 +2,25 @@
 #include "admin/access/audit_trail.h"
 
 #include <inttypes.h>
+#include <jansson.h>
 #include <stdio.h>
 
 #include "admin/access/audit_request.h"
+#include "admin/access/audit_summary.h"
+#include "admin/access/audit_syslog.h"
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/jobs/job_store.h"
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/object/object_store.h"
 #include "presenced/admin/v1/access.pb-c.h"
@@ -25,7 +30,11 @@
 
 enum {
     AUDIT_RETRY_MS = 500,
-    AUDIT_ANONYMOUS_BURST = 100,
+    AUDIT_ANONYMOUS_STEP_MS = 60000,
+    AUDIT_ANONYMOUS_KINDS = 3,
+    AUDIT_SUPPRESSED_MS = 600000,
+    AUDIT_IMPORT_MS = 600000, /* the longest that an import's record waits for its last part */
+    AUDIT_IMPORT_USERS_SIZE = 2000,
     AUDIT_PAGE = 100,
     AUDIT_PAGE_MAX = 1000,
     AUDIT_PAGE_BYTES = 512 * 1024,
@@ -48,7 +57,16 @@ struct audit_trail {
     struct wheel_timer timer;
     struct metric *dropped;
     uint64_t last_us;
-    uint64_t anonymous_due_ms; /* rate limit: when the anonymous records so far have drained */
+    uint64_t anonymous_due_ms[AUDIT_ANONYMOUS_KINDS]; /* when the records so far have drained */
+    uint64_t suppressed_count;
+    struct wheel_timer suppressed_timer;
+    struct audit_import { /* the parts so far, while the timer is set */
+        struct wheel_timer timer;
+        struct rpc_caller caller;
+        size_t rows;
+        bool is_dry_run;
+        struct strbuf users;
+    } import;
     bool is_closed;
 };
 
@@ -107,36 +125,49 @@ static void audit_flush(struct wheel_timer *timer, void *arg)
         return;
     }
     (void)cluster_settings_load(&settings, view);
+    const bool has_syslog = audit_syslog_is_enabled(view);
     for (const struct audit_entry *e = t->first; e && !object_batch_is_full(&batch);
-         e = e->next)
+         e = e->next) {
         object_batch_put(&batch, &kinds_access_audit, &e->record, OBJECT_BATCH_PUT)
             ->row->expires_us = e->record.time_us + settings.audit_retention_ms * 1000;
-    t->flight_count = batch.count;
+        if (has_syslog)
+            audit_syslog_stage(&batch, &e->record);
+        t->flight_count++;
+    }
     services_propose_for(t->services, object_batch_command(&batch), audit_written, t);
 }
 
-static bool audit_is_within_rate(struct audit_trail *t)
+static bool audit_is_within_rate(struct audit_trail *t, const char *operation)
 {
-    const uint64_t now_ms = loop_now_ms(t->services->loop),
-                   step_ms = 1000 / AUDIT_TRAIL_ANONYMOUS_PER_S;
-    if (t->anonymous_due_ms > now_ms + AUDIT_ANONYMOUS_BURST * step_ms)
-        return false;
-    t->anonymous_due_ms =
-        (t->anonymous_due_ms > now_ms ? t->anonymous_due_ms : now_ms) + step_ms;
-    return true;
+    const uint64_t now_ms = loop_now_ms(t->services->loop);
+    uint64_t *due_ms = &t->anonymous_due_ms[strcmp(operation, "AuthService/Login") == 0 ? 0
+                                            : strstr(operation, "Service/")             ? 1
+                                                                                        : 2];
+    if (*due_ms <=
+        now_ms + (uint64_t)(AUDIT_TRAIL_ANONYMOUS_BURST - 1) * AUDIT_ANONYMOUS_STEP_MS) {
+        *due_ms = (*due_ms > now_ms ? *due_ms : now_ms) + AUDIT_ANONYMOUS_STEP_MS;
+        return true;
+    }
+    if (t->suppressed_count++ == 0 && !t->is_closed)
+        wheel_set(loop_wheel(t->services->loop), &t->suppressed_timer,
+                  now_ms + AUDIT_SUPPRESSED_MS);
+    return false;
+}
+
+bool audit_trail_covers(const struct rpc_method *method)
+{
+    return strstr(method->path, "AuthService/Log") || method->role > RPC_ROLE_AUDITOR ||
+           method->role == RPC_ROLE_SENDER;
 }
 
 static bool audit_is_wanted(const struct rpc_method *method, const struct rpc_caller *caller,
                             enum rpc_status status)
 {
-    if (!rpc_table_allows(
-            method, caller->role)) /* not audited: the console's GetIdentity before login */
+    /* Not audited: the console's GetIdentity before login. */
+    if (!rpc_table_allows(method, caller->role))
         return caller->role > RPC_ROLE_ANYONE ||
                !strstr(method->path, "AuthService/GetIdentity");
-    if (strstr(method->path, "AuthService/Log"))
-        return true;
-    return (method->role > RPC_ROLE_AUDITOR || method->role == RPC_ROLE_SENDER) &&
-           (!method->is_piece || status != RPC_STATUS_OK);
+    return audit_trail_covers(method) && (!method->is_piece || status != RPC_STATUS_OK);
 }
 
 /* path and subject are for the log; request is JSON. */
@@ -146,7 +177,7 @@ static void audit_store(struct services_context *services,
 {
     struct audit_trail *t = services_module_state(services, &audit_trail_module);
     if (event->caller.role == RPC_ROLE_ANYONE && event->status != RPC_STATUS_OK &&
-        !audit_is_within_rate(t)) {
+        !audit_is_within_rate(t, event->operation)) {
         metric_add(t->dropped, 1);
         return;
     }
@@ -179,6 +210,100 @@ static void audit_store(struct services_context *services,
     t->last = e;
     t->count++;
     audit_wake(t, 0);
+}
+
+static void audit_store_suppressed(struct wheel_timer *timer, void *arg)
+{
+    struct audit_trail *t = arg;
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct audit_trail_event event = {.operation = "Audit/suppressed",
+                                            .caller = {.name = "anonymous"}};
+
+    (void)timer;
+    if (t->suppressed_count > 0)
+        audit_store(t->services, &event, event.operation, "",
+                    audit_request_argument(
+                        "count", decimal_text(&arena, t->suppressed_count).ptr, &arena));
+    t->suppressed_count = 0;
+}
+
+/* Stores the record of a table that came in parts. Takes over the request's reference. */
+static void audit_store_table(struct services_context *services, const char *path,
+                              const struct rpc_caller *caller, const char *users, size_t rows,
+                              json_t *request)
+{
+    const struct audit_trail_event event = {
+        .operation = strrchr(path, '.') + 1, .caller = *caller, .users = users};
+
+    (void)json_object_set_new(request, "rows", json_sprintf("(%zu items)", rows));
+    CLEANUP(mem_release) char *text = json_dumps(request, JSON_COMPACT);
+    json_decref(request);
+    audit_store(services, &event, path, "", text ? text : "");
+}
+
+static void audit_store_import(struct wheel_timer *timer, void *arg)
+{
+    struct audit_trail *t = arg;
+    struct audit_import *import = &t->import;
+
+    (void)timer;
+    wheel_cancel(loop_wheel(t->services->loop), &import->timer);
+    audit_store_table(t->services, "/presenced.admin.v1.UserService/Import", &import->caller,
+                      import->users.data, import->rows,
+                      json_pack("{s:b}", "isDryRun", import->is_dry_run));
+    import->rows = 0;
+    strbuf_done(&import->users);
+}
+
+/* Each part of an import takes effect, so its record is written even if the last one never
+ * comes. Returns whether the call is counted in that record. */
+static bool audit_add_import(struct audit_trail *t, const struct rpc_call *call,
+                             enum rpc_status status)
+{
+    const Presenced__Admin__V1__ImportUsersRequest *ask = (const void *)call->request;
+    struct audit_import *import = &t->import;
+    struct loop *loop = t->services->loop;
+
+    if (wheel_is_set(&import->timer) &&
+        (status != RPC_STATUS_OK || import->is_dry_run != (bool)ask->is_dry_run ||
+         strcmp(import->caller.name, call->caller.name) != 0 ||
+         strcmp(import->caller.address, call->caller.address) != 0))
+        audit_store_import(NULL, t);
+    if (status != RPC_STATUS_OK || t->is_closed ||
+        (!ask->more && !wheel_is_set(&import->timer)))
+        return false;
+    import->caller = call->caller;
+    import->is_dry_run = ask->is_dry_run;
+    import->rows += ask->n_rows;
+    if (call->users && import->users.size + strlen(call->users) < AUDIT_IMPORT_USERS_SIZE)
+        strbuf_printf(&import->users, "%s%s", import->users.size ? " " : "", call->users);
+    if (!ask->more) {
+        audit_store_import(NULL, t);
+        return true;
+    }
+    log_info("admin: part of an import ended", LOG_STR("caller", call->caller.name),
+             LOG_U64("rows", ask->n_rows));
+    if (!wheel_is_set(&import->timer))
+        wheel_set(loop_wheel(loop), &import->timer, loop_now_ms(loop) + AUDIT_IMPORT_MS);
+    return true;
+}
+
+/* A bulk upload has no effect until its last part queues the job, so only that one is recorded.
+ * Returns whether the call needs no further record. */
+static bool audit_add_upload(struct services_context *services, const struct rpc_call *call)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    const Presenced__Admin__V1__Job *job =
+        ask->job[0] && !ask->more
+            ? job_store_read(replica_view(services->replica), ask->job, &arena)
+            : NULL;
+
+    if (job)
+        audit_store_table(services, call->method->path, &call->caller, NULL, job->total,
+                          json_pack("{s:s,s:s,s:b}", "job", job->name, "subject", job->subject,
+                                    "dryRun", job->dry_run));
+    return job || ask->more;
 }
 
 static void audit_add(struct services_context *services, const struct rpc_method *method,
@@ -215,6 +340,13 @@ void audit_trail_add(struct services_context *services, const struct rpc_method 
 void audit_trail_add_call(struct services_context *services, const struct rpc_call *call,
                           enum rpc_status status)
 {
+    const ProtobufCMessageDescriptor *type = call->request ? call->request->descriptor : NULL;
+    if (type == &presenced__admin__v1__import_users_request__descriptor &&
+        audit_add_import(services_module_state(services, &audit_trail_module), call, status))
+        return;
+    if (type == &presenced__admin__v1__bulk_rows_request__descriptor &&
+        status == RPC_STATUS_OK && audit_add_upload(services, call))
+        return;
     audit_add(services, call->method, &call->caller, call->request, call->users, status,
               call->failure);
 }
@@ -260,8 +392,11 @@ static bool audit_visit(const void *object, void *arg)
         return true;
     rpc_message_pack(&r->base, &bytes);
     s->size += bytes.size;
-    if (rpc_message_unpack(r->base.descriptor, strbuf_span(&bytes), s->arena, &copy) == 0)
-        s->list.records[s->list.n_records++] = (audit_record *)copy;
+    if (rpc_message_unpack(r->base.descriptor, strbuf_span(&bytes), s->arena, &copy) < 0)
+        return true;
+    audit_record *record = s->list.records[s->list.n_records++] = (audit_record *)copy;
+    record->summary = audit_summary_of(record, s->arena);
+    s->size += strlen(record->summary);
     return true;
 }
 
@@ -296,6 +431,8 @@ static void *audit_open(struct services_context *services)
     struct audit_trail *t = mem_zeroed(1, sizeof(*t));
     t->services = services;
     t->timer = (struct wheel_timer){.expired = audit_flush, .arg = t};
+    t->suppressed_timer = (struct wheel_timer){.expired = audit_store_suppressed, .arg = t};
+    t->import.timer = (struct wheel_timer){.expired = audit_store_import, .arg = t};
     t->dropped =
         metric_counter("audit_records_dropped_total", "Audit records that were not stored.");
     return t;
@@ -306,6 +443,10 @@ static void audit_close(void *state)
     struct audit_trail *t = state;
     t->is_closed = true;
     wheel_cancel(loop_wheel(t->services->loop), &t->timer);
+    wheel_cancel(loop_wheel(t->services->loop), &t->suppressed_timer);
+    audit_store_suppressed(NULL, t);
+    if (wheel_is_set(&t->import.timer))
+        audit_store_import(NULL, t);
     audit_flush(NULL, t);
 }
 

@@ -2,8 +2,13 @@
 /* The audit trail: replicated records of the admin API's changes, reads of users' data, logins
  * and refusals, kept for audit.retention. A node proposes a record right after its call has
  * ended. Records are queued in memory while the store accepts no writes, for example without a
- * quorum. Records beyond the queue's limit, or beyond the rate limit for unauthenticated
- * callers, are dropped and counted.
+ * quorum. Records beyond the queue's limit are dropped and counted.
+ *
+ * Refusals of unauthenticated callers are limited to AUDIT_TRAIL_ANONYMOUS_BURST and then one a
+ * minute, for console logins, for other API calls and for the other interfaces each. So a flood
+ * does not become Raft writes. One record, ten minutes later, counts those that were left out.
+ *
+ * The parts of one import or bulk upload share a record.
  *
  * Threads: the admin loop. */
 #pragma once
@@ -11,9 +16,12 @@
 #include "cluster/services/core/services_module.h"
 #include "proto/rpc/rpc_call.h"
 
-enum { AUDIT_TRAIL_QUEUE_MAX = 10000, AUDIT_TRAIL_ANONYMOUS_PER_S = 5 };
+enum { AUDIT_TRAIL_QUEUE_MAX = 10000, AUDIT_TRAIL_ANONYMOUS_BURST = 20 };
 
 extern const struct services_module audit_trail_module;
+
+/* Whether the calls of a method are recorded even if the caller has its role. */
+bool audit_trail_covers(const struct rpc_method *method);
 
 /* Records a finished or refused call, if it is of a kind listed above. request and message may
  * be NULL. */

@@ -6,48 +6,25 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "admin/cli/cli_audit.h"
+#include "admin/cli/cli_login.h"
 #include "admin/cli/config/cli_change.h"
 #include "admin/cli/core/cli_pages.h"
-#include "base/sys/monoclock.h"
-#include "base/sys/settings.h"
+#include "admin/cli/core/cli_time.h"
 #include "base/util/cleanup.h"
-#include "base/util/decimal.h"
 #include "presenced/admin/v1/access.pb-c.h"
-#include "proto/rpc/rpc_json.h"
 
 #define TOKENS       "/presenced.admin.v1.ApiTokenService/"
 #define CERTIFICATES "/presenced.admin.v1.AdminCertificateService/"
 #define CREDENTIAL   &presenced__admin__v1__admin_credential__descriptor
 
-enum { CLI_ACCESS_PEM_MAX = 64 * 1024, CLI_ACCESS_AUDIT_ROWS = 50 };
+enum { CLI_ACCESS_PEM_MAX = 64 * 1024 };
 
 static char *cli_access_option(const struct cli_command *command, const char *name)
 {
     const char *value = cli_command_flag(command, name);
     return (char *)(uintptr_t)(value ? value : "");
 }
-
-/* Parses a duration option; 0 if it is absent. On error, prints it and returns false. */
-static bool cli_access_seconds(const struct cli_command *command, const char *name,
-                               uint64_t *ret)
-{
-    struct duration {
-        uint64_t ms;
-    } value = {0};
-    static const struct settings_key key =
-        SETTINGS_DURATION(struct duration, ms, "duration", "1s", "1s", "3653d", "");
-    static const struct settings_table table = {.keys = &key, .key_count = 1};
-    CLEANUP(strbuf_done) struct strbuf why = {0};
-    const char *text = cli_command_flag(command, name);
-    if (text && settings_set(&table, &value, SPAN("duration"), span_text(text), &why) < 0) {
-        cli_output_error(NULL, "--%s: %s", name, why.data);
-        return false;
-    }
-    *ret = value.ms / 1000;
-    return true;
-}
-
-/* ---- Credentials ------------------------------------------------------------------------ */
 
 static int cli_access_add_token(struct cli_command *command)
 {
@@ -56,7 +33,7 @@ static int cli_access_add_token(struct cli_command *command)
     int exit_code = CLI_EXIT_OK;
     request.holder = (char *)(uintptr_t)command->args[0];
     request.role = cli_access_option(command, "role");
-    if (!cli_access_seconds(command, "valid", &request.valid_seconds))
+    if (!cli_time_seconds(command, "valid", &request.valid_seconds))
         return CLI_EXIT_USAGE;
     CLEANUP(cli_command_release)
     Presenced__Admin__V1__AdminCredential *made =
@@ -73,6 +50,8 @@ static int cli_access_add_certificate(struct cli_command *command)
         PRESENCED__ADMIN__V1__CREATE_ADMIN_CERTIFICATE_REQUEST__INIT;
     const char *path = command->args[1];
     int exit_code = CLI_EXIT_OK;
+    if (!cli_time_seconds(command, "valid", &request.valid_seconds))
+        return CLI_EXIT_USAGE;
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
         cli_output_error(NULL, "cannot create %s: %s", path, strerror(errno));
@@ -165,65 +144,6 @@ static int cli_access_revoke(struct cli_command *command)
     return cli_access_finish(command, CERTIFICATES "Revoke", &request.base, false);
 }
 
-/* ---- The audit trail -------------------------------------------------------------------- */
-
-static void cli_access_add_record(struct cli_table *table, json_t *records,
-                                  const Presenced__Admin__V1__AuditRecord *r)
-{
-    char time[CLI_OUTPUT_CELL];
-    if (table)
-        cli_output_row(table, (const char *[]){cli_output_time(time, r->time_us), r->caller,
-                                               r->method, r->code, r->request, r->users,
-                                               r->node, r->address, r->message});
-    else
-        (void)json_array_append_new(records, rpc_json_of(&r->base));
-}
-
-static int cli_access_audit(struct cli_command *command)
-{
-    static const char *const headers[] = {"TIME",  "CALLER", "METHOD",  "RESULT", "REQUEST",
-                                          "USERS", "NODE",   "ADDRESS", "REASON"};
-    CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__ListAuditRecordsRequest request =
-        PRESENCED__ADMIN__V1__LIST_AUDIT_RECORDS_REQUEST__INIT;
-    const char *limit = cli_command_flag(command, "limit");
-    uint32_t left = CLI_ACCESS_AUDIT_ROWS;
-    uint64_t since_s = 0;
-    int exit_code = CLI_EXIT_OK;
-    if (limit && (decimal_u32(span_text(limit), &left) < 0 || left == 0)) {
-        cli_output_error(NULL, "--limit must be a positive number");
-        return CLI_EXIT_USAGE;
-    }
-    if (!cli_access_seconds(command, "since", &since_s))
-        return CLI_EXIT_USAGE;
-    request.since_us = since_s ? wallclock_us() - since_s * 1000000 : 0;
-    request.caller = cli_access_option(command, "caller");
-    request.method = cli_access_option(command, "method");
-    request.text = arena_text(&arena, span_text(command->arg_count ? command->args[0] : ""));
-    request.refused_only = cli_command_flag(command, "refused") != NULL;
-    struct cli_table *table =
-        command->format > CLI_WIDE
-            ? NULL
-            : cli_output_table(headers, command->format == CLI_WIDE ? 9 : 6);
-    json_t *records = json_array();
-    do {
-        request.page_size = left;
-        CLEANUP(cli_command_release)
-        Presenced__Admin__V1__AuditRecordList *page = cli_command_call(
-            command, "/presenced.admin.v1.AuditRecordService/List", &request.base,
-            &presenced__admin__v1__audit_record_list__descriptor, &exit_code);
-        for (size_t i = 0; page && i < page->n_records && left > 0; i++, left--)
-            cli_access_add_record(table, records, page->records[i]);
-        request.page_token = arena_text(&arena, span_text(page ? page->next_page_token : ""));
-    } while (left > 0 && request.page_token[0]);
-    if (table)
-        cli_output_print(table);
-    else if (exit_code == CLI_EXIT_OK)
-        cli_output_json(json_pack("{sO}", "records", records), command->format);
-    json_decref(records);
-    return exit_code;
-}
-
 static const struct cli_flag cli_access_token_flags[] = {
     {"valid", "DURATION", "How long it is valid. Default: 90d.", NULL},
     {"role", "ROLE",
@@ -231,12 +151,9 @@ static const struct cli_flag cli_access_token_flags[] = {
     {0},
 };
 
-static const struct cli_flag cli_access_audit_flags[] = {
-    {"caller", "TEXT", "Only callers that contain it.", NULL},
-    {"method", "TEXT", "Only methods that contain it, such as UserService.", NULL},
-    {"refused", NULL, "Only what was refused or failed.", NULL},
-    {"since", "DURATION", "Only the last 2h, 7d, ...", NULL},
-    {"limit", "NUMBER", "The most records to print. Default: 50.", NULL},
+static const struct cli_flag cli_access_certificate_flags[] = {
+    {"valid", "DURATION", "How long it is valid. Default: 365d.", NULL},
+    {"role", "ROLE", "viewer, auditor, helpdesk, operator or admin. Required.", NULL},
     {0},
 };
 
@@ -249,15 +166,20 @@ static const struct cli_verb cli_access_verb_rows[] = {
      cli_access_remove, .data = TOKENS "Delete"},
     {"admincert", "add", "HOLDER FILE --role ROLE",
      "Write a new administrator certificate and its key.", 0, 2, 2, cli_access_add_certificate,
-     .flags = cli_access_token_flags + 1},
+     .flags = cli_access_certificate_flags},
     {"admincert", "list", "", "List the issued and the revoked administrator certificates.",
      .run = cli_access_list, .data = CERTIFICATES "List"},
     {"admincert", "remove", "ID", "Revoke an issued certificate, or lift a revocation.",
      CLI_OPTION_YES, 1, 1, cli_access_remove, .data = CERTIFICATES "Delete"},
-    {"admincert", "revoke", "FILE", "Revoke an administrator certificate of any CA.", 0, 1, 1,
-     .run = cli_access_revoke},
-    {"audit", "", "[TEXT]", "Search the audit trail, newest first.", 0, 0, 1, cli_access_audit,
-     .flags = cli_access_audit_flags},
+    {"admincert", "revoke", "FILE", "Revoke an administrator certificate of any CA.",
+     CLI_OPTION_YES, 1, 1, .run = cli_access_revoke},
+    {"audit", "", "[TEXT]", "Search the audit trail, newest first.", 0, 0, 1, cli_audit_run,
+     .flags = cli_audit_flags},
+    {"login", "list", "[--user USER] [--failed] [--address ADDRESS]",
+     "List recent logins and failures on all nodes.", .run = cli_login_list,
+     .flags = cli_login_flags},
+    {"login", "unblock", "USER", "End the delay after a user's failed logins.", 0, 1, 1,
+     .run = cli_login_unblock},
 };
 
 const struct cli_verb_table cli_access_verbs = CLI_VERBS(cli_access_verb_rows);

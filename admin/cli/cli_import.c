@@ -26,14 +26,14 @@ struct import_state {
     size_t row_count, row_bytes;
 };
 
-static void import_send(struct import_state *s)
+static void import_send(struct import_state *s, bool has_more)
 {
     struct cli_import_report *r = s->report;
     if (s->row_count == 0 || r->exit_code != CLI_EXIT_OK)
         return;
     CLEANUP(cli_command_release)
     Presenced__Admin__V1__ImportUsersResponse *answer =
-        cli_import_report_create(r, s->rows, s->row_count);
+        cli_import_report_create(r, s->rows, s->row_count, has_more);
     if (!answer)
         return;
     r->created += answer->created;
@@ -95,14 +95,16 @@ static void import_table(struct cli_import_report *r, const char *file)
     r->exit_code = cli_table_file_open(&s->command, &layout, &table);
     const size_t before = r->created + r->existing + r->refused;
     for (int rc; r->exit_code == CLI_EXIT_OK && (rc = table_reader_next(&table)) != 0;) {
+        if (s->row_count == ROWS_A_CALL || s->row_bytes >= BYTES_A_CALL)
+            import_send(s, true);
+        if (r->exit_code != CLI_EXIT_OK)
+            break;
         if (rc < 0)
             cli_import_report_refuse(r, table.line, "", "INVALID_ARGUMENT", table.error.data);
         else
             import_add(s, &table);
-        if (s->row_count == ROWS_A_CALL || s->row_bytes >= BYTES_A_CALL)
-            import_send(s);
     }
-    import_send(s);
+    import_send(s, false);
     if (r->exit_code == CLI_EXIT_OK && before == r->created + r->existing + r->refused)
         cli_output_error(NULL, "%s: warning: the file has no users", file);
     if (isatty(STDERR_FILENO))

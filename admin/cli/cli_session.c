@@ -49,7 +49,7 @@ int cli_session_list(struct cli_command *command)
         .name = "sessions",
         .more_key = "hasMore",
         .headers = headers,
-        .header_count = command->format == CLI_WIDE ? 11 : 8,
+        .header_count = command->format == CLI_WIDE ? 11 : 9,
         .add_rows = session_add_rows,
     };
     return cli_pages_print(command, &pages);

@@ -12,7 +12,7 @@
 
 #define SERVICE "/presenced.admin.v1.UserService/"
 
-enum { PAGE_SIZE = 500 };
+enum { PAGE_SIZE = 1000 };
 
 /* ---- add, update, passwd -------------------------------------------------------------------
  */
@@ -85,10 +85,21 @@ int cli_user_passwd(struct cli_command *command)
     return user_change(command, SERVICE "SetPassword", false);
 }
 
-/* ---- list, show, remove --------------------------------------------------------------- */
+/* ---- list, remove --------------------------------------------------------------------- */
 
 const struct cli_flag cli_user_view_flags[] = {
     {"entry", .help = "The directory entry instead of the account's state."},
+    {0},
+};
+
+const struct cli_flag cli_user_list_flags[] = {
+    {"entry", .help = "The directory entries instead of the accounts' state."},
+    {"state", "STATE",
+     "active, blocked, disabled, ldap-missing, not-home-cluster, im-disabled or no-password.",
+     NULL},
+    {"role", "ROLE", "Only users with this role; also any and none.", NULL},
+    {"sort", "ORDER", "address (the default), name or last-seen.", NULL},
+    {"descending", .help = "Reverse the order."},
     {0},
 };
 
@@ -97,25 +108,53 @@ static void user_rows(struct cli_table *table, const void *answer)
     const Presenced__Admin__V1__ListUsersResponse *page = answer;
     for (size_t i = 0; i < page->n_users; i++) {
         const Presenced__Admin__V1__User *user = page->users[i];
-        char room[3][CLI_OUTPUT_CELL];
+        char room[4][CLI_OUTPUT_CELL];
         const char *cells[] = {
             user->user,
-            user->is_disabled ? "disabled" : "active",
+            user->state[0]      ? user->state
+            : user->is_disabled ? "disabled"
+                                : "active",
             cli_output_number(room[0], user->contacts),
             cli_output_number(room[1], user->waiting_messages),
             cli_output_time(room[2], user->created_us),
+            user->name,
+            user->mail,
+            user->number,
+            user->department,
+            user->role,
+            user->ldap_directory[0] ? user->ldap_directory : "local",
+            user->last_seen_us ? cli_output_time(room[3], user->last_seen_us) : "never",
         };
         cli_output_row(table, cells);
     }
 }
 
-static int user_list(struct cli_command *command, const char *search)
+static char *user_option(const struct cli_command *command, const char *name)
 {
-    static const char *const headers[] = {"USER", "STATE", ">CONTACTS", ">WAITING", "CREATED"};
+    const char *value = cli_command_flag(command, name);
+    return (char *)(uintptr_t)(value ? value : "");
+}
+
+int cli_user_list(struct cli_command *command)
+{
+    static const char *const headers[] = {"USER",       "STATE", ">CONTACTS", ">WAITING",
+                                          "CREATED",    "NAME",  "MAIL",      "NUMBER",
+                                          "DEPARTMENT", "ROLE",  "SOURCE",    "LAST SEEN"};
     Presenced__Admin__V1__ListUsersRequest request =
         PRESENCED__ADMIN__V1__LIST_USERS_REQUEST__INIT;
+
+    if (cli_command_flag(command, "entry") && command->given_count > 1) {
+        cli_output_error(NULL, "--entry takes a search text, but no other option");
+        return CLI_EXIT_USAGE;
+    }
+    if (cli_command_flag(command, "entry"))
+        return cli_object_list(command);
     request.page_size = PAGE_SIZE;
-    request.search = (char *)(uintptr_t)search;
+    request.search = (char *)(uintptr_t)(command->arg_count ? command->args[0] : "");
+    request.state = user_option(command, "state");
+    request.role = user_option(command, "role");
+    request.sort = user_option(command, "sort");
+    request.descending = cli_command_flag(command, "descending") != NULL;
     return cli_pages_print(
         command,
         &(struct cli_pages){.path = SERVICE "List",
@@ -123,51 +162,8 @@ static int user_list(struct cli_command *command, const char *search)
                             .answer = &presenced__admin__v1__list_users_response__descriptor,
                             .name = "users",
                             .headers = headers,
-                            .header_count = 5,
+                            .header_count = command->format == CLI_WIDE ? 12 : 6,
                             .add_rows = user_rows});
-}
-
-int cli_user_list(struct cli_command *command)
-{
-    return cli_command_flag(command, "entry") ? cli_object_list(command)
-                                              : user_list(command, "");
-}
-
-int cli_user_search(struct cli_command *command)
-{
-    return user_list(command, command->args[0]);
-}
-
-int cli_user_show(struct cli_command *command)
-{
-    if (cli_command_flag(command, "entry"))
-        return cli_object_show(command);
-    Presenced__Admin__V1__GetUserRequest request = PRESENCED__ADMIN__V1__GET_USER_REQUEST__INIT;
-    request.user = (char *)(uintptr_t)command->args[0];
-    int exit_code = CLI_EXIT_OK;
-    CLEANUP(cli_command_release)
-    Presenced__Admin__V1__User *user =
-        cli_command_call(command, SERVICE "Get", &request.base,
-                         &presenced__admin__v1__user__descriptor, &exit_code);
-    if (!user || cli_command_print(command, user))
-        return exit_code;
-    char created[CLI_OUTPUT_CELL];
-    (void)printf("user        %s\nstate       %s\ncreated     %s\nsessions    %u\n"
-                 "contacts    %u\nwaiting     %u messages\nmechanisms ",
-                 user->user, user->is_disabled ? "disabled" : "active",
-                 cli_output_time(created, user->created_us), user->sessions, user->contacts,
-                 user->waiting_messages);
-    for (size_t i = 0; i < user->n_mechanisms; i++)
-        (void)printf(" %s", user->mechanisms[i]);
-    (void)printf("\nlast seen   %s\n",
-                 user->last_seen_us ? cli_output_time(created, user->last_seen_us) : "never");
-    cli_output_line("name        %s", user->name);
-    (void)printf("role        %s\narchive     %s\n", user->role[0] ? user->role : "none",
-                 user->archive);
-    for (size_t i = 0; i < user->n_teams; i++)
-        (void)printf("%s%s", i ? ", " : "teams       ", user->teams[i]);
-    (void)printf("%s", user->n_teams ? "\n" : "");
-    return CLI_EXIT_OK;
 }
 
 const struct cli_flag cli_user_rename_flags[] = {
@@ -263,6 +259,8 @@ static int user_alter(struct cli_command *command, const char *path,
         command, path, request, &presenced__admin__v1__user__descriptor, &exit_code);
     if (user && !cli_command_print(command, user))
         (void)printf("%s: %s\n", user->user, sentence);
+    if (user && user->warning[0])
+        cli_output_error(NULL, "warning: %s", user->warning);
     return exit_code;
 }
 

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/users/admin_sessions.h"
 
+#include "admin/core/admin_fanout.h"
 #include "admin/core/admin_hooks.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
@@ -16,9 +18,12 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
+enum { SESSIONS_DEADLINE_MS = 1000 }; /* the list is useful without other nodes' details */
+
 struct session_ask {
     struct admin_hooks_ask ask; /* must stay first */
     struct rpc_call *call;
+    uint64_t stored_count;
     void (*counted)(struct rpc_call *call, const struct admin_hooks_ask *ask);
 };
 
@@ -95,15 +100,20 @@ static char *session_text(struct arena *arena, const char *text)
     return arena_text(arena, span_text(text ? text : ""));
 }
 
-/* The name of a node; "" if it no longer exists. */
-static char *session_node(struct rpc_call *call, uint64_t node_id)
+/* Sets the node's name. The clients of a node that is down or removed are not connected. */
+static void session_set_node(struct rpc_call *call, Presenced__Admin__V1__Session *session,
+                             uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
-    if (read_node(replica_view(services_context_of(call)->replica), node_id, &row) < 1)
-        return session_text(&call->arena, "");
-    char *name = session_text(&call->arena, row->name);
+    const struct services_context *services = services_context_of(call);
+    if (read_node(replica_view(services->replica), node_id, &row) < 1) {
+        session->is_online = false;
+        return;
+    }
+    session->node = session_text(&call->arena, row->name);
+    if (row->is_down && strcmp(row->name, services->node->name) != 0)
+        session->is_online = false;
     store__node_row__free_unpacked(row, NULL);
-    return name;
 }
 
 static Presenced__Admin__V1__Session *session_describe(struct rpc_call *call,
@@ -117,7 +127,6 @@ static Presenced__Admin__V1__Session *session_describe(struct rpc_call *call,
     memcpy(session->session_id.data, row->id, sizeof(row->id));
     session->user = session_text(arena, row->user);
     session->resource = session_text(arena, row->resource);
-    session->node = session_node(call, row->node_id);
     session->protocol = session_text(arena, row->protocol);
     session->address = session_text(arena, row->address);
     session->tls = session_text(arena, row->tls);
@@ -126,6 +135,7 @@ static Presenced__Admin__V1__Session *session_describe(struct rpc_call *call,
     session->since_us = row->since_us;
     session->is_online = row->is_online;
     session->unacked = row->unacked_count;
+    session_set_node(call, session, row->node_id);
     return session;
 }
 
@@ -140,8 +150,70 @@ static bool session_add_stored(const Store__SessionRow *row, void *arg)
     if (row->session_id.len == sizeof(session.id)) {
         memcpy(session.id, row->session_id.data, sizeof(session.id));
         admin_hooks_add(arg, &session);
+        ((struct session_ask *)arg)->stored_count++;
     }
     return true;
+}
+
+static struct span session_id(const Presenced__Admin__V1__Session *session)
+{
+    return span_of(session->session_id.data, session->session_id.len);
+}
+
+/* Only a session's own node knows its connection, so that node's row replaces the mirror's. */
+static void sessions_merge(Presenced__Admin__V1__ListSessionsResponse *page,
+                           const struct admin_fanout_answer *node)
+{
+    const Presenced__Admin__V1__ListSessionsResponse *other = node->response;
+    struct hashmap rows = {0};
+
+    for (size_t i = 0; other && i < other->n_sessions; i++)
+        (void)hashmap_set(&rows, session_id(other->sessions[i]), other->sessions[i]);
+    for (size_t i = 0; i < page->n_sessions; i++) {
+        Presenced__Admin__V1__Session *own = hashmap_find(&rows, session_id(page->sessions[i]));
+        if (own)
+            page->sessions[i] = own;
+        else if (node->outcome == ADMIN_FANOUT_DOWN &&
+                 strcmp(page->sessions[i]->node, node->node) == 0)
+            page->sessions[i]->is_online = false;
+    }
+    hashmap_done(&rows);
+}
+
+static void sessions_merged(struct rpc_call *call, struct admin_fanout_answers answers)
+{
+    Presenced__Admin__V1__ListSessionsResponse *page = call->user;
+    for (size_t i = 0; i < answers.count; i++)
+        sessions_merge(page, &answers.nodes[i]);
+    page->n_silent_nodes = admin_fanout_silent(call, answers, &page->silent_nodes);
+    rpc_call_finish(call, &page->base);
+}
+
+static void sessions_answer(struct rpc_call *call, const struct session_ask *self)
+{
+    const struct admin_hooks_ask *ask = &self->ask;
+    Presenced__Admin__V1__ListSessionsResponse *page = object_value_new(
+        &presenced__admin__v1__list_sessions_response__descriptor, &call->arena);
+    bool has_others = false;
+
+    page->sessions = arena_zeroed(&call->arena, (ask->row_count + 1) * sizeof(void *));
+    for (size_t i = 0; i < ask->row_count; i++) {
+        Presenced__Admin__V1__Session *session = session_describe(call, &ask->rows[i]);
+        const bool is_own = strcmp(session->node, services_context_of(call)->node->name) == 0;
+        has_others = has_others || !is_own;
+        if (is_own || !admin_fanout_is_forwarded(call))
+            page->sessions[page->n_sessions++] = session;
+    }
+    page->total = self->stored_count > ask->row_count ? self->stored_count : ask->row_count;
+    page->has_more = ask->has_more;
+    if (ask->has_more)
+        page->next_page_token = session_text(&call->arena, ask->rows[ask->row_count - 1].key);
+    call->user = page;
+    if (has_others)
+        admin_fanout_ask(call, &(struct admin_fanout){.done = sessions_merged,
+                                                      .deadline_ms = SESSIONS_DEADLINE_MS});
+    else
+        rpc_call_finish(call, &page->base);
 }
 
 static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
@@ -155,19 +227,10 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
                        ? read_sessions_of(view, span_text(ask->user), session_add_stored, ask)
                        : read_sessions(view, session_add_stored, ask);
     admin_hooks_sort(ask);
-    if (rc < 0) {
+    if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
-    } else {
-        Presenced__Admin__V1__ListSessionsResponse answer =
-            PRESENCED__ADMIN__V1__LIST_SESSIONS_RESPONSE__INIT;
-        answer.sessions = arena_zeroed(&call->arena, (ask->row_count + 1) * sizeof(void *));
-        for (size_t i = 0; i < ask->row_count; i++)
-            answer.sessions[answer.n_sessions++] = session_describe(call, &ask->rows[i]);
-        answer.has_more = ask->has_more;
-        if (ask->has_more)
-            answer.next_page_token = ask->rows[ask->row_count - 1].key;
-        rpc_call_finish(call, &answer.base);
-    }
+    else
+        sessions_answer(call, (struct session_ask *)(void *)ask);
     admin_hooks_ask_done(ask);
     free(ask);
 }

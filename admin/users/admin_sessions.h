@@ -2,8 +2,9 @@
 /* SessionService handlers (services_context.h): list and end sessions.
  *
  * Live sessions come from the node's workers; other sessions in the store are waiting to be
- * resumed. Ending covers both: the workers close the streams, and commands then end whatever
- * remains in the store, so that nothing can be resumed. */
+ * resumed. The other nodes add the connections of their own sessions. Ending covers both: the
+ * workers close the streams, and commands then end whatever remains in the store, so that
+ * nothing can be resumed. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"

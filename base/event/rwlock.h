@@ -10,6 +10,12 @@ struct rwlock {
     pthread_rwlock_t lock;
 };
 
+/* For a static lock, in place of rwlock_init(). */
+#define RWLOCK_INITIALIZER                                                                     \
+    {                                                                                          \
+        PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP                                      \
+    }
+
 static inline void rwlock_init(struct rwlock *l)
 {
     pthread_rwlockattr_t attributes;

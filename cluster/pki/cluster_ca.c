@@ -218,10 +218,11 @@ static int64_t cluster_ca_seconds(const ASN1_TIME *time)
 
 /* Creates a certificate for a request's key, without a subject yet. */
 static int cluster_ca_begin(const struct cluster_ca *a, struct span request, int64_t now_s,
-                            X509 **ret_certificate, struct strbuf *why)
+                            int64_t valid_s, X509 **ret_certificate, struct strbuf *why)
 {
     const int64_t end_s = cluster_ca_seconds(X509_get0_notAfter(a->certificate));
-    const int64_t until_s = now_s + (int64_t)CLUSTER_CA_LEAF_DAYS * CLUSTER_CA_DAY_S;
+    const int64_t until_s =
+        now_s + (valid_s ? valid_s : (int64_t)CLUSTER_CA_LEAF_DAYS * CLUSTER_CA_DAY_S);
     CLEANUP(pem_release_key) EVP_PKEY *key = NULL;
 
     if (end_s <= now_s)
@@ -288,7 +289,7 @@ int cluster_ca_sign_node(const struct cluster_ca *a, const struct cluster_ca_nod
 
     int rc = cluster_ca_check_node(node, why);
     if (rc == 0)
-        rc = cluster_ca_begin(a, request, now_s, &x, why);
+        rc = cluster_ca_begin(a, request, now_s, 0, &x, why);
     if (rc < 0)
         return rc;
     cluster_ca_name_node(x, node);
@@ -316,8 +317,8 @@ static bool cluster_ca_is_person(const char *name)
 }
 
 int cluster_ca_sign_admin(const struct cluster_ca *a, enum rpc_role role, const char *name,
-                          struct span request, int64_t now_s, struct strbuf *ret_certificate,
-                          struct strbuf *why)
+                          struct span request, int64_t now_s, int64_t valid_s,
+                          struct strbuf *ret_certificate, struct strbuf *why)
 {
     CLEANUP(pem_release_certificate) X509 *x = NULL;
 
@@ -326,7 +327,7 @@ int cluster_ca_sign_admin(const struct cluster_ca *a, enum rpc_role role, const 
                                       "helpdesk, operator, admin");
     if (!cluster_ca_is_person(name))
         return cluster_ca_refuse(why, "an administrator's name must have 1 to 63 bytes");
-    const int rc = cluster_ca_begin(a, request, now_s, &x, why);
+    const int rc = cluster_ca_begin(a, request, now_s, valid_s, &x, why);
     if (rc < 0)
         return rc;
     cluster_ca_add_name(X509_get_subject_name(x), NID_organizationalUnitName,

@@ -72,10 +72,10 @@ int cluster_ca_sign_node(const struct cluster_ca *a, const struct cluster_ca_nod
                          struct span request, int64_t now_s, struct strbuf *ret_certificate,
                          struct strbuf *why);
 
-/* role: viewer or more. */
+/* role: viewer or more. valid_s 0: CLUSTER_CA_LEAF_DAYS. No certificate outlasts the CA. */
 int cluster_ca_sign_admin(const struct cluster_ca *a, enum rpc_role role, const char *name,
-                          struct span request, int64_t now_s, struct strbuf *ret_certificate,
-                          struct strbuf *why);
+                          struct span request, int64_t now_s, int64_t valid_s,
+                          struct strbuf *ret_certificate, struct strbuf *why);
 
 /* ---- Certificates --------------------------------------------------------------------- */
 

@@ -23,7 +23,7 @@ install(FILES deploy/systemd/presenced.tmpfiles DESTINATION lib/tmpfiles.d RENAM
 install(DIRECTORY proto/rpc/presenced proto/rpc/grpc DESTINATION share/presenced/proto)
 install(FILES deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json
         DESTINATION share/presenced/monitoring)
-install(DIRECTORY deploy/examples DESTINATION share/presenced)
+install(DIRECTORY deploy/examples deploy/fail2ban DESTINATION share/presenced)
 
 # Installs the output of a command. It runs at installation, when the prefix is known.
 function(install_output path command)

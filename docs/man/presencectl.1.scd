@@ -118,8 +118,19 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 	Change a password. It is refused if an LDAP directory checks the password; *user update --local*
 	makes such a user local.
 
-*user list* [--entry], *user show* _USER_ [--entry]
-	List all users, or show one. --entry prints the directory entry instead of the account's state.
+*user list* [_TEXT_] [--state _STATE_] [--role _ROLE_] [--sort _ORDER_] [--descending] [--entry]
+	List all users, or those that *user search* finds. The state _blocked_ selects all who cannot log in.
+	_ORDER_ is address, name or last-seen.
+	With --entry it prints the directory entries instead of the accounts' state.
+
+*user show* _USER_ [--entry]
+	Show whether a user can log in and if not why, with the user's devices, rooms and recent logins on all nodes.
+
+*login list* [--user _USER_] [--failed] [--address _ADDRESS_] [--limit _NUMBER_]
+	List the recent logins and failures of all nodes, also those under unknown names.
+
+*login unblock* _USER_
+	End the delay after a user's failed logins, on all nodes.
 
 *user search* _TEXT_
 	List the users with this name, mail address or number. The beginning of each word is enough, and so is the end of a number.
@@ -324,14 +335,17 @@ and *update*.
 *apitoken add* _HOLDER_ --role _ROLE_ [--valid _90d_], *apitoken list*, *apitoken remove* _ID_
 	Print a new token for the admin API, list the tokens, or revoke one.
 
-*admincert add* _HOLDER_ _FILE_ --role _ROLE_, *admincert list*, *admincert remove* _ID_
+*admincert add* _HOLDER_ _FILE_ --role _ROLE_ [--valid _365d_], *admincert list*, *admincert remove* _ID_
 	The same for client certificates. _FILE_ gets the certificate and its key.
 
 *admincert revoke* _FILE_
 	Revoke an administrator certificate of any CA.
 
-*audit* [_TEXT_] [--caller _TEXT_] [--method _TEXT_] [--refused] [--since _DURATION_]
-	Search the audit trail, newest first.
+*audit* [_TEXT_] [--caller _TEXT_] [--method _TEXT_] [--refused] [--since _TIME_] [--until _TIME_] [--format _FORMAT_]
+	Search the audit trail, newest first, or export it as jsonl or csv. _TIME_ is a duration before now, a date, or a date and a time.
+
+*syslog show*, *syslog update* _OPTION_...
+	Show or set the syslog server that gets the audit trail.
 
 *completion* _SHELL_
 	Print a completion script.

@@ -3,6 +3,7 @@
 
 #include "cluster/services/directory/directory_appuser.h"
 #include "cluster/services/directory/directory_user.h"
+#include "cluster/services/login/login_event.h"
 #include "cluster/services/oauth/oauth_sharing.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
@@ -30,6 +31,7 @@ static int account_of_user(const struct statedb_view *view,
                               .directory_uri = user->directory_uri,
                               .directory = {user->name, user->ldap_directory, user->ldap_id},
                               .credentials_index = row->credentials_index,
+                              .blocker = login_reason_of_entry(user),
                               .is_disabled = row->is_disabled,
                               .is_im_enabled = user->home_cluster && user->im_enabled,
                               .uses_ldap = user->ldap_directory[0] &&
@@ -110,4 +112,25 @@ const struct scram_verifier *auth_account_verifier(const struct auth_account *ac
             return &account->verifiers[next - 1];
     }
     return NULL;
+}
+
+enum login_reason auth_account_password_failure(const struct auth_account *account,
+                                                enum scram_verifier_kind kind)
+{
+    if (!account)
+        return LOGIN_REASON_UNKNOWN_USER;
+    if (account->blocker == LOGIN_REASON_LDAP_MISSING)
+        return account->blocker;
+    if (!account->uses_ldap && !account->verifier_kinds)
+        return LOGIN_REASON_NO_PASSWORD;
+    return kind && !auth_account_verifier(account, kind) ? LOGIN_REASON_MECHANISM
+                                                         : LOGIN_REASON_WRONG_PASSWORD;
+}
+
+void auth_account_report_delegated(struct login_event *event,
+                                   const struct auth_account *account)
+{
+    event->account = account ? account->name : NULL;
+    event->mechanism = "application";
+    login_event_report_as(event, account ? account->blocker : LOGIN_REASON_UNKNOWN_USER);
 }

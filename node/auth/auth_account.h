@@ -10,6 +10,7 @@
 
 #include "base/util/arena.h"
 #include "cluster/services/ldap/ldapauth.h"
+#include "cluster/services/login/login_reason.h"
 #include "proto/auth/scram_verifier.h"
 
 enum auth_account_key {
@@ -24,6 +25,7 @@ struct auth_account {
     const char *directory_uri;
     struct ldapauth_user directory; /* user_id is set for local users too */
     uint64_t credentials_index;     /* changes with the password */
+    enum login_reason blocker;      /* of an end user: login_reason_of_entry() */
     bool is_disabled;
     bool is_im_enabled;      /* of an application user: has the role presence-api */
     bool has_axl_role;       /* of an application user */
@@ -43,3 +45,13 @@ int auth_account_map(const struct statedb_view *view, const char *user_id,
 /* The verifier of a kind, or for kind 0 the cheapest one. NULL if there is none. */
 const struct scram_verifier *auth_account_verifier(const struct auth_account *account,
                                                    enum scram_verifier_kind kind);
+
+/* Reports a login that an application makes for a user, without the user's credentials.
+ * account: NULL if the name is nobody's. */
+struct login_event;
+void auth_account_report_delegated(struct login_event *event,
+                                   const struct auth_account *account);
+
+/* Why a password was not accepted. account: NULL if there is none. kind: of SCRAM, else 0. */
+enum login_reason auth_account_password_failure(const struct auth_account *account,
+                                                enum scram_verifier_kind kind);

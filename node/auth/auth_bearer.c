@@ -72,6 +72,7 @@ static bool bearer_matches_name(struct auth_check *check)
 static void bearer_spent(bool is_first, void *arg)
 {
     auth_service_finish(arg, is_first ? AUTH_ACCEPTED : AUTH_REFUSED,
+                        is_first ? LOGIN_REASON_NONE : LOGIN_REASON_TOKEN_INVALID,
                         "The one-time password was already used");
 }
 
@@ -89,13 +90,14 @@ static void bearer_verify(struct wheel_timer *timer, void *arg)
     if (check->token.unknown_key && bearer_waits_for_key(check))
         return;
     if (verdict == AUTH_ACCEPTED && !bearer_matches_name(check)) {
-        auth_service_finish(check, AUTH_REFUSED, "The token belongs to another user");
+        auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_TOKEN_INVALID,
+                            "The token belongs to another user");
     } else if (verdict == AUTH_ACCEPTED && is_one_time) {
         check->is_pinned = true;
         single_use_spend(check->service->single_use, check->token.claims.id, bearer_spent,
                          check);
     } else {
-        auth_service_finish(check, verdict, check->token.reason);
+        auth_service_finish(check, verdict, check->token.cause, check->token.reason);
     }
 }
 

@@ -34,7 +34,10 @@ static void password_finish(struct auth_check *check, bool is_right)
     if (check->request.peer)
         (is_right ? auth_penalty_succeeded : auth_penalty_failed)(
             s->shared->penalty, check->key, &check->peer, loop_now_ms(s->loop));
+    const struct auth_account *account = check->has_account ? &check->token.account : NULL;
     auth_service_finish(check, is_right ? AUTH_ACCEPTED : AUTH_REFUSED,
+                        is_right ? LOGIN_REASON_NONE
+                                 : auth_account_password_failure(account, 0),
                         "The user name or password is wrong");
 }
 
@@ -93,7 +96,8 @@ static void password_hash(struct auth_check *check)
     if (rc == 0 && pool_submit(s->shared->pool, &job->job) == 0)
         return;
     password_job_free(&job->job.done);
-    auth_service_finish(check, AUTH_UNAVAILABLE, "The server cannot check passwords now");
+    auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_UNAVAILABLE,
+                        "The server cannot check passwords now");
 }
 
 static void password_bound(enum ldapauth_result result, void *arg)
@@ -103,7 +107,8 @@ static void password_bound(enum ldapauth_result result, void *arg)
     if (result == LDAPAUTH_ACCEPTED || result == LDAPAUTH_REJECTED)
         password_checked(check, result == LDAPAUTH_ACCEPTED);
     else
-        auth_service_finish(check, AUTH_UNAVAILABLE, "The LDAP directory is not available");
+        auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_LDAP_UNAVAILABLE,
+                            "The LDAP directory is not available");
 }
 
 static void password_verify(struct wheel_timer *timer, void *arg)
@@ -124,8 +129,8 @@ static void password_verify(struct wheel_timer *timer, void *arg)
         password_hash(check);
 }
 
-/* Finds the account and its key. All names of one user share the key, and so one throttle. */
-static int password_find_account(struct auth_check *check)
+/* All names of one user share the key, and so one throttle. */
+int auth_password_find_account(struct auth_check *check)
 {
     const struct auth_request *request = &check->request;
     enum auth_account_key key = request->is_address ? AUTH_ACCOUNT_ADDRESS : AUTH_ACCOUNT_LOGIN;
@@ -161,10 +166,12 @@ void auth_password_begin(struct auth_check *check)
     struct loop *loop = check->service->loop;
     uint64_t delay_ms = 0;
     check->timer.expired = password_verify;
-    if (password_find_account(check) < 0)
-        auth_service_finish(check, AUTH_UNAVAILABLE, "The store cannot be read");
+    if (auth_password_find_account(check) < 0)
+        auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_UNAVAILABLE,
+                            "The store cannot be read");
     else if (check->request.peer && password_throttle(check, &delay_ms) < 0)
-        auth_service_finish(check, AUTH_THROTTLED, "Too many failed logins; try again later");
+        auth_service_finish(check, AUTH_THROTTLED, LOGIN_REASON_THROTTLED,
+                            "Too many failed logins; try again later");
     else if (delay_ms > 0)
         wheel_set(loop_wheel(loop), &check->timer, loop_now_ms(loop) + delay_ms);
     else

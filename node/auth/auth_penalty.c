@@ -227,6 +227,14 @@ void auth_penalty_failed(struct auth_penalty *g, struct span account,
     rwlock_leave(&g->lock);
 }
 
+static void guess_forgive(struct auth_penalty *g, struct span key, uint64_t now_ms)
+{
+    struct guess_entry *pair = guess_touch(g, key, now_ms);
+    pair->failures = 0;
+    pair->next_ms = 0;
+    pair->succeeded_ms = now_ms ? now_ms : 1;
+}
+
 void auth_penalty_succeeded(struct auth_penalty *g, struct span account,
                             const struct sockaddr_storage *peer, uint64_t now_ms)
 {
@@ -234,9 +242,57 @@ void auth_penalty_succeeded(struct auth_penalty *g, struct span account,
     bool is_exempt = false;
     rwlock_write(&g->lock);
     guess_keys(g, account, peer, &key, &is_exempt);
-    struct guess_entry *pair = guess_touch(g, strbuf_span(&key), now_ms);
-    pair->failures = 0;
-    pair->next_ms = 0;
-    pair->succeeded_ms = now_ms ? now_ms : 1;
+    guess_forgive(g, strbuf_span(&key), now_ms);
     rwlock_leave(&g->lock);
+}
+
+/* Fills in the row for its address. False if the next failure there would cost no delay. */
+static bool guess_describe(struct auth_penalty *g, struct span key, uint64_t now_ms,
+                           struct auth_penalty_row *row)
+{
+    const struct guess_entry *pair = guess_find(g, key, now_ms);
+    const struct guess_entry *address =
+        is_trusted(g, row->address) || (pair && pair->succeeded_ms)
+            ? NULL
+            : guess_find(g, span_first(key, ADDRESS_SIZE), now_ms);
+    if (pair && pair->failures < AUTH_PENALTY_PAIR_FREE)
+        pair = NULL;
+    if (address && address->failures < AUTH_PENALTY_ADDRESS_FREE)
+        address = NULL;
+    row->is_whole_address = !pair || guess_wait(address, now_ms) > guess_wait(pair, now_ms);
+    const struct guess_entry *worst = row->is_whole_address ? address : pair;
+    row->failures = worst ? worst->failures : 0;
+    row->wait_ms = guess_wait(worst, now_ms);
+    return worst != NULL;
+}
+
+size_t auth_penalty_list(struct auth_penalty *g, struct span account, bool lifts,
+                         uint64_t now_ms, struct auth_penalty_row *rows, size_t count,
+                         size_t max)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    size_t kept = 0;
+
+    rwlock_write(&g->lock);
+    for (const struct guess_entry *e = g->newest; e && count < max; e = e->older)
+        if (e->failures &&
+            span_equal(span_from(span_of(e->key, e->key_size), ADDRESS_SIZE), account))
+            memcpy(rows[count++].address, e->key, ADDRESS_SIZE);
+    for (size_t i = 0; i < count; i++) {
+        struct auth_penalty_row row = rows[i];
+        bool is_new = true;
+        cidr_customer(row.address);
+        for (size_t k = 0; k < kept; k++)
+            is_new = is_new && memcmp(rows[k].address, row.address, ADDRESS_SIZE) != 0;
+        strbuf_clear(&key);
+        strbuf_add(&key, span_of(row.address, ADDRESS_SIZE));
+        strbuf_add(&key, account);
+        if (!is_new || !guess_describe(g, strbuf_span(&key), now_ms, &row))
+            continue;
+        rows[kept++] = row;
+        if (lifts)
+            guess_forgive(g, strbuf_span(&key), now_ms);
+    }
+    rwlock_leave(&g->lock);
+    return kept;
 }

@@ -54,3 +54,19 @@ void auth_penalty_failed(struct auth_penalty *g, struct span account,
                          const struct sockaddr_storage *peer, uint64_t now_ms);
 void auth_penalty_succeeded(struct auth_penalty *g, struct span account,
                             const struct sockaddr_storage *peer, uint64_t now_ms);
+
+/* What delays an account's logins from one address. */
+struct auth_penalty_row {
+    uint8_t address[16]; /* as cidr_address(); for IPv6 the network */
+    uint64_t wait_ms;    /* until the next attempt is checked */
+    unsigned failures;
+    bool is_whole_address; /* the failures are those of all accounts */
+};
+
+/* Lists the delays of an account, at most max, and returns their count. It looks at the
+ * addresses from which the account has failed, and at those of the first `count` rows: an
+ * attempt that is refused at once leaves no trace here. With `lifts` they end as after a
+ * successful login, so other accounts at those addresses stay delayed. */
+size_t auth_penalty_list(struct auth_penalty *g, struct span account, bool lifts,
+                         uint64_t now_ms, struct auth_penalty_row *rows, size_t count,
+                         size_t max);

@@ -2,7 +2,6 @@
 #include "node/auth/auth_service.h"
 
 #include "base/event/loop.h"
-#include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/edge/edge_policy.h"
@@ -98,14 +97,33 @@ static void auth_check_discard(struct message *message)
     (void)message; /* auth_service_free() releases it */
 }
 
+static struct login_event auth_check_event(const struct auth_check *check,
+                                           enum login_reason reason, const char *text)
+{
+    static const char *const mechanisms[] = {[AUTH_PASSWORD] = "password",
+                                             [AUTH_BEARER] = "token",
+                                             [AUTH_ONE_TIME] = "one-time",
+                                             [AUTH_APPLICATION] = "password",
+                                             [AUTH_CLIENT] = "client-secret"};
+    const struct auth_request *request = &check->request;
+    const char *account = check->key.size ? check->key.ptr : check->token.account.name;
+    return (struct login_event){.protocol = request->protocol,
+                                .reason = reason,
+                                .peer = request->peer,
+                                .name = request->is_console_code ? SPAN_NONE : request->name,
+                                .account = check->has_account ? account : NULL,
+                                .mechanism = mechanisms[request->method],
+                                .why = text};
+}
+
 void auth_service_finish(struct auth_check *check, enum auth_verdict verdict,
-                         const char *reason)
+                         enum login_reason reason, const char *text)
 {
     const struct auth_account *account = &check->token.account;
     const bool is_token =
         check->request.method == AUTH_BEARER || check->request.method == AUTH_ONE_TIME;
     if (verdict != AUTH_ACCEPTED)
-        check->result = (struct auth_result){.verdict = verdict, .reason = reason};
+        check->result = (struct auth_result){.verdict = verdict, .reason = text};
     else if (account->is_disabled)
         check->result =
             (struct auth_result){AUTH_DISABLED, .reason = "The account is disabled"};
@@ -118,10 +136,14 @@ void auth_service_finish(struct auth_check *check, enum auth_verdict verdict,
                                              .credentials_index = account->credentials_index,
                                              .account = account,
                                              .claims = is_token ? &check->token.claims : NULL};
-    if (check->result.verdict != AUTH_ACCEPTED && check->request.peer &&
-        check->request.secret.size)
-        log_info("auth: refused", LOG_STR("account", check->has_account ? account->name : ""),
-                 LOG_STR("reason", check->result.reason));
+    if (check->result.verdict == AUTH_DISABLED)
+        reason = account->blocker ? account->blocker : LOGIN_REASON_DISABLED;
+    check->result.event =
+        auth_check_event(check, reason, is_token ? check->result.reason : NULL);
+    /* A request without credentials only asks for the challenge. */
+    if (reason ? check->request.secret.size || check->request.name.size
+               : !check->request.defers_success)
+        login_event_report(&check->result.event);
     check->is_pinned = true;
     loop_later(check->service->loop, &check->answer);
 }
@@ -167,24 +189,24 @@ struct auth_check *auth_service_check(struct auth_service *service,
                                       auth_service_done_fn done, void *arg)
 {
     struct auth_check *check = auth_check_new(service, request, done, arg);
+    const bool is_token = request->method == AUTH_BEARER || request->method == AUTH_ONE_TIME;
+    const char *forbidden = auth_edge_refusal(request);
+    check->request.name = arena_copy(&check->arena, span_first(request->name, AUTH_NAME_MAX));
+    if (!is_token && request->name.size && (forbidden || request->secret.size == 0))
+        (void)auth_password_find_account(check); /* for the event */
     if (request->secret.size == 0) {
-        auth_service_finish(check, AUTH_REFUSED, "A password or token is required");
-        return check;
+        auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_BAD_REQUEST,
+                            "A password or token is required");
+    } else if (forbidden) {
+        auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_NOT_ALLOWED, forbidden);
+    } else if (request->secret.size > AUTH_SERVICE_SECRET_MAX ||
+               request->name.size > AUTH_NAME_MAX) {
+        auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_BAD_REQUEST,
+                            "The name, password or token is too long");
+    } else {
+        check->request.secret = arena_copy(&check->arena, request->secret);
+        (is_token ? auth_bearer_begin : auth_password_begin)(check);
     }
-    if (auth_edge_refusal(request)) {
-        auth_service_finish(check, AUTH_REFUSED, auth_edge_refusal(request));
-        return check;
-    }
-    if (request->secret.size > AUTH_SERVICE_SECRET_MAX || request->name.size > AUTH_NAME_MAX) {
-        auth_service_finish(check, AUTH_REFUSED, "The name, password or token is too long");
-        return check;
-    }
-    check->request.name = arena_copy(&check->arena, request->name);
-    check->request.secret = arena_copy(&check->arena, request->secret);
-    if (request->method == AUTH_BEARER || request->method == AUTH_ONE_TIME)
-        auth_bearer_begin(check);
-    else
-        auth_password_begin(check);
     return check;
 }
 

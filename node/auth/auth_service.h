@@ -6,7 +6,8 @@
  * with the replicated keys, so they need neither a quorum nor the directory.
  *
  * Failed passwords are throttled by one table per node (auth_penalty.h), whichever interface
- * they come through. Empty passwords and disabled users are always refused.
+ * they come through. Empty passwords and disabled users are always refused. The outcome
+ * is reported as a login event if the request names a protocol.
  *
  * Threads: one service per loop; call everything on that loop. The callback never runs inside
  * auth_service_check(). */
@@ -17,6 +18,7 @@
 #include <sys/socket.h>
 
 #include "base/util/span.h"
+#include "cluster/services/login/login_event.h"
 
 struct services_context;
 struct auth_account;
@@ -53,6 +55,8 @@ struct auth_request { /* copied by auth_service_check() */
     /* With AUTH_ONE_TIME: secret is the code of a console login, and name its PKCE verifier. */
     bool is_console_code;
     bool is_oauth_login; /* the password was given to the authorization endpoint */
+    enum login_event_protocol protocol;
+    bool defers_success; /* the caller makes further checks, and then reports result->event */
 };
 
 enum auth_verdict {
@@ -72,6 +76,7 @@ struct auth_result { /* borrowed for the callback */
     uint64_t credentials_index;         /* of an end user; changes with the password */
     const struct auth_account *account; /* if accepted (auth_account.h) */
     const struct jwt_claims *claims;    /* of an accepted token, else NULL */
+    struct login_event event;           /* with the reason that the client must not learn */
 };
 
 typedef void (*auth_service_done_fn)(const struct auth_result *result, void *arg);

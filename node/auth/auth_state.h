@@ -53,9 +53,14 @@ struct auth_check {
 };
 
 /* Ends a check; its callback runs after the current one. An accepted account is still refused
- * if it is disabled. */
+ * if it is disabled. verdict and text are for the client, and reason for the administrator. */
 void auth_service_finish(struct auth_check *check, enum auth_verdict verdict,
-                         const char *reason);
+                         enum login_reason reason, const char *text);
+
+/* Sets the account, has_account and key from the request's name. Returns as
+ * auth_account_find().
+ */
+int auth_password_find_account(struct auth_check *check);
 
 /* Start a check of their kind; each leads to auth_service_finish(). */
 void auth_password_begin(struct auth_check *check);

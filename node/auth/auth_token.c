@@ -103,10 +103,11 @@ static const struct jwt_key *token_find_key(const char *id, void *arg)
 }
 
 static enum auth_verdict token_verdict(struct token_check *check, enum auth_verdict verdict,
-                                       const char *reason)
+                                       enum login_reason cause, const char *reason)
 {
     const bool has_failed = check->store_rc < 0;
     check->token->reason = has_failed ? "The store cannot be read" : reason;
+    check->token->cause = has_failed ? LOGIN_REASON_UNAVAILABLE : cause;
     return has_failed ? AUTH_UNAVAILABLE : verdict;
 }
 
@@ -168,29 +169,38 @@ static int token_check_grant(const struct token_check *check)
     return grant_check(check->view, &grant);
 }
 
-static enum auth_verdict token_check_subject(struct token_check *check)
+static int token_find_subject(const struct token_check *check)
 {
     const struct jwt_claims *claims = &check->token->claims;
     struct auth_account *account = &check->token->account;
     const enum auth_account_key key =
         check->type == JWT_TOKEN_APP_SESSION ? AUTH_ACCOUNT_APPLICATION : AUTH_ACCOUNT_ADDRESS;
-    check->store_rc = check->is_foreign
-                          ? auth_account_map(check->view, claims->user_id,
-                                             claims->directory_uri, check->arena, account)
-                          : auth_account_find(check->view, key, span_text(claims->subject),
-                                              check->arena, account);
+    return check->is_foreign ? auth_account_map(check->view, claims->user_id,
+                                                claims->directory_uri, check->arena, account)
+                             : auth_account_find(check->view, key, span_text(claims->subject),
+                                                 check->arena, account);
+}
+
+static enum auth_verdict token_check_subject(struct token_check *check)
+{
+    check->store_rc = token_find_subject(check);
     if (check->store_rc <= 0)
-        return token_verdict(check, AUTH_REFUSED, "The token's user is not in this cluster");
+        return token_verdict(check, AUTH_REFUSED, LOGIN_REASON_UNKNOWN_USER,
+                             "The token's user is not in this cluster");
     const int state = check->store_rc = token_check_grant(check);
     if (state == GRANT_DISABLED)
-        return token_verdict(check, AUTH_DISABLED, "The account is disabled");
+        return token_verdict(check, AUTH_DISABLED,
+                             check->token->account.blocker ? check->token->account.blocker
+                                                           : LOGIN_REASON_DISABLED,
+                             "The account is disabled");
     if (state == GRANT_OUTDATED)
-        return token_verdict(check, AUTH_REFUSED,
+        return token_verdict(check, AUTH_REFUSED, LOGIN_REASON_TOKEN_REVOKED,
                              check->is_foreign ? "The token is older than the account"
                                                : "The user's credentials have changed");
     if (state != GRANT_VALID || !token_has_origin(check))
-        return token_verdict(check, AUTH_REFUSED, "The token has been revoked");
-    return token_verdict(check, AUTH_ACCEPTED, "");
+        return token_verdict(check, AUTH_REFUSED, LOGIN_REASON_TOKEN_REVOKED,
+                             "The token has been revoked");
+    return token_verdict(check, AUTH_ACCEPTED, LOGIN_REASON_NONE, "");
 }
 
 enum auth_verdict auth_token_verify(struct auth_keyring *keyring, enum jwt_token_type type,
@@ -203,18 +213,24 @@ enum auth_verdict auth_token_verify(struct auth_keyring *keyring, enum jwt_token
                                             monoclock_wall_us() / 1000000, arena};
     *ret_token = (struct auth_token){0};
     const int rc = jwt_token_parse(text, type, &reader, &ret_token->claims);
-    if (rc == ERR_TIMEOUT)
-        return token_verdict(&check, AUTH_EXPIRED, "The token has expired");
+    if (rc == ERR_TIMEOUT) {
+        (void)token_find_subject(&check);
+        return token_verdict(&check, AUTH_EXPIRED, LOGIN_REASON_TOKEN_EXPIRED,
+                             "The token has expired");
+    }
     if (ret_token->unknown_key)
-        return token_verdict(&check, AUTH_REFUSED, "The token was made with an unknown key");
+        return token_verdict(&check, AUTH_REFUSED, LOGIN_REASON_TOKEN_INVALID,
+                             "The token was made with an unknown key");
     if (rc < 0 || (check.is_foreign && type != JWT_TOKEN_ACCESS))
-        return token_verdict(&check, AUTH_REFUSED, "The token is not valid");
+        return token_verdict(&check, AUTH_REFUSED, LOGIN_REASON_TOKEN_INVALID,
+                             "The token is not valid");
     if (type == JWT_TOKEN_ACCESS) { /* for auth_token_derive_claims() */
         ret_token->claims.source_key = check.signing.id;
         ret_token->claims.source_cluster = check.signing.cluster;
     }
     if (token_is_local_oauth(&check) && !oauth_keys_is_enabled(check.view))
-        return token_verdict(&check, AUTH_REFUSED, "OAuth is disabled in this cluster");
+        return token_verdict(&check, AUTH_REFUSED, LOGIN_REASON_NOT_ALLOWED,
+                             "OAuth is disabled in this cluster");
     return token_check_subject(&check);
 }
 

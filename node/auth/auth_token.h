@@ -19,8 +19,9 @@ void auth_token_keyring_free(struct auth_keyring *keyring); /* NULL is allowed *
 
 struct auth_token {
     struct jwt_claims claims;
-    struct auth_account account; /* the subject, in this cluster */
+    struct auth_account account; /* the subject, in this cluster; also of an expired token */
     const char *reason;          /* a constant sentence; never NULL */
+    enum login_reason cause;     /* the same for the login event */
     const char *unknown_key;     /* the key ID, if that is why it was refused; else NULL */
 };
 

@@ -25,6 +25,7 @@ struct credentials_context {
     struct auth_service *auth;
     struct hashmap checks; /* number -> struct credentials_check that is not answered yet */
     uint64_t number;
+    const struct login_event *refusal; /* credentials_refusal() */
 };
 
 /* One request of a SASL exchange; owned by the loop until answered or cancelled. */
@@ -221,8 +222,16 @@ static void check_authenticated(const struct auth_result *result, void *arg)
             : sasl_exchange_verdict(x, check->question, verdict);
     if (next == SASL_EXCHANGE_FAILURE && !x->why && result->verdict >= AUTH_DISABLED)
         x->why = result->reason;
+    struct credentials_context *context = check->context;
     check->auth = NULL;
+    context->refusal = result->event.reason ? &result->event : NULL;
     check_deliver(check, next);
+    context->refusal = NULL;
+}
+
+const struct login_event *credentials_refusal(const struct credentials_context *context)
+{
+    return context->refusal;
 }
 
 static void check_secret(struct credentials_check *check)

@@ -14,6 +14,7 @@
 #include "proto/auth/sasl_exchange.h"
 
 struct auth_service;
+struct login_event;
 struct credentials;
 struct credentials_check;
 struct credentials_context;
@@ -48,6 +49,9 @@ void credentials_offer(const struct credentials_context *context,
 
 /* The exchange has advanced: serve or send its action `next`. The check is now invalid. */
 typedef void (*credentials_answered_fn)(enum sasl_exchange_action next, void *arg);
+
+/* During that callback: why a password or token was refused. NULL for any other answer. */
+const struct login_event *credentials_refusal(const struct credentials_context *context);
 
 /* Serves the NEED_... action that the exchange has just returned, asynchronously and after at
  * least delay_ms (auth_penalty.h). x is borrowed until the answer or a cancel. */

@@ -14,6 +14,7 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
+#include "cluster/services/login/login_event.h"
 #include "node/im/core/im.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/xmpp/core/stream_channel.h"
@@ -45,6 +46,7 @@ struct component_service {
 struct component {
     struct component_service *service;
     struct component *next;
+    struct sockaddr_storage peer;
     struct bytestream *stream; /* NULL once it is closed */
     struct xml_reader *reader;
     struct stream_channel *channel; /* set after the handshake */
@@ -178,6 +180,19 @@ static bool component_secret(const struct component *c, char ret_proof[COMPONENT
     return true;
 }
 
+static void component_report(const struct component *c, enum login_reason reason)
+{
+    CLEANUP(strbuf_done) struct strbuf account = {0};
+    if (reason != LOGIN_REASON_UNKNOWN_USER)
+        strbuf_printf(&account, "component:%s", c->domain);
+    login_event_report(&(struct login_event){.protocol = LOGIN_EVENT_COMPONENT,
+                                             .reason = reason,
+                                             .peer = &c->peer,
+                                             .name = span_text(c->domain),
+                                             .account = account.data,
+                                             .mechanism = "handshake"});
+}
+
 static void component_greet(struct component *c, const struct xml_reader_event *opened)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
@@ -200,8 +215,10 @@ static void component_greet(struct component *c, const struct xml_reader_event *
     c->has_header = true;
     stream_header_component(&out, domain, span_text(c->id));
     bytestream_write(c->stream, strbuf_span(&out));
-    if (!component_secret(c, c->proof))
+    if (!component_secret(c, c->proof)) {
+        component_report(c, LOGIN_REASON_UNKNOWN_USER);
         component_end(c, STREAM_ERROR_HOST_UNKNOWN, NULL);
+    }
 }
 
 static void component_apply_limits(struct component *c)
@@ -223,7 +240,7 @@ static void component_prove(struct component *c, const struct xml_reader_event *
     if (!xml_node_is(event->node, "handshake", XMPP_NS_COMPONENT) ||
         given.size != sizeof(c->proof) ||
         CRYPTO_memcmp(given.ptr, c->proof, sizeof(c->proof)) != 0) {
-        log_warn("component: wrong secret", LOG_STR("domain", c->domain));
+        component_report(c, LOGIN_REASON_WRONG_PASSWORD);
         component_end(c, STREAM_ERROR_NOT_AUTHORIZED, NULL);
         return;
     }
@@ -238,6 +255,7 @@ static void component_prove(struct component *c, const struct xml_reader_event *
     c->channel = channel;
     wheel_cancel(loop_wheel(s->config.loop), &c->patience);
     component_apply_limits(c);
+    component_report(c, LOGIN_REASON_NONE);
     log_info("component: connected", LOG_STR("domain", c->domain));
 }
 
@@ -310,7 +328,8 @@ static void component_timed_out(struct wheel_timer *timer, void *arg)
 
 /* ---- Service ----------------------------------------------------------------------------- */
 
-void component_open(struct component_service *s, int fd, void (*ended)(void *arg), void *arg)
+void component_open(struct component_service *s, int fd, const struct sockaddr_storage *peer,
+                    void (*ended)(void *arg), void *arg)
 {
     static const struct bytestream_events events = {.received = component_received,
                                                     .closed = component_closed};
@@ -321,6 +340,7 @@ void component_open(struct component_service *s, int fd, void (*ended)(void *arg
     *c = (struct component){
         .service = s,
         .next = s->first,
+        .peer = *peer,
         .reader = xml_reader_new(&xml_reader_limits_unauthenticated, salt),
         .patience = {.expired = component_timed_out, .arg = c},
         .later = {.expired = component_later, .arg = c},

@@ -13,6 +13,7 @@
 #include "node/xmpp/c2s/c2s.h"
 
 struct component_service;
+struct sockaddr_storage;
 
 enum {
     COMPONENT_BURST_S = 16, /* burst size, in seconds of its rate */
@@ -36,4 +37,5 @@ void component_service_refresh(struct component_service *s, const struct c2s_lim
 void component_service_close(struct component_service *s, void (*closed)(void *arg), void *arg);
 
 /* Takes ownership of an accepted socket. ended() is called once when the connection is gone. */
-void component_open(struct component_service *s, int fd, void (*ended)(void *arg), void *arg);
+void component_open(struct component_service *s, int fd, const struct sockaddr_storage *peer,
+                    void (*ended)(void *arg), void *arg);

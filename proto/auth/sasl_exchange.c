@@ -127,6 +127,7 @@ void sasl_exchange_done(struct sasl_exchange *x)
     exchange_reset(x);
     strbuf_done(&x->output);
     strbuf_done(&x->from);
+    strbuf_done(&x->name);
     *x = (struct sasl_exchange){0};
 }
 
@@ -189,6 +190,8 @@ static enum sasl_exchange_action exchange_asks(struct sasl_exchange *x,
 static bool take_identities(struct sasl_exchange *x, struct span name, bool is_address,
                             struct span authzid, enum sasl_exchange_action *ret_failure)
 {
+    if (!is_address)
+        strbuf_add(&x->name, name);
     if (!(is_address ? sasl_identity_take_address : sasl_identity_take_name)(x, name)) {
         *ret_failure = exchange_failed(x, SASL_CONDITION_NOT_AUTHORIZED, "Invalid user name");
         return false;
@@ -338,6 +341,7 @@ static enum sasl_exchange_action exchange_begin(struct sasl_exchange *x,
     const bool was_idle = x->state == SASL_EXCHANGE_IDLE;
     exchange_reset(x);
     x->mechanism = NULL;
+    strbuf_clear(&x->name);
     x->user = SPAN_NONE;
     x->user_domain = x->offer.domain;
     if (x->tries < SASL_EXCHANGE_TRIES_MAX)

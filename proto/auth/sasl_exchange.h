@@ -96,6 +96,7 @@ struct sasl_exchange {
     enum scram_verifier_kind kind; /* with NEED_CREDENTIALS */
     struct span user;              /* prepared local part; borrowed from user_text */
     struct span user_domain;       /* the user's, which may differ from the stream's */
+    struct strbuf name;            /* the user name as the client sent it; may be empty */
     struct strbuf output;
     struct strbuf password;               /* with NEED_PLAIN_CHECK; wiped by the next call */
     enum hashed_token_kind token;         /* with NEED_TOKEN, and for sasl_exchange_proves() */

@@ -307,6 +307,10 @@ class UpgradeSite(contextlib.ExitStack):
         self.n1.ctl("backup", "run")
         self.n1.ctl("cluster", "verify", target, "--passphrase-file", secret)
 
+    def add_syslog_server(self):
+        """Release 0.2.0 has none. Without a host, nothing is sent."""
+        self.n1.ctl("syslog", "update", "--facility", "16")
+
     def check_every_kind_has_a_sample(self):
         """A kind that the release lacks needs its sample after the upgrade."""
         found = [objects_of(node) for node in self.contents]

@@ -239,6 +239,8 @@ int cli_object_list(struct cli_command *command)
         headers[columns.count] = header;
     }
     request.page_size = 1000;
+    if (command->arg_count > 0)
+        request.search = (char *)(uintptr_t)command->args[0];
     return cli_pages_print(command, &(struct cli_pages){.path = verb_path(path, kind, "List"),
                                                         .request = &request.base,
                                                         .answer = kind->list,
@@ -279,7 +281,8 @@ size_t cli_object_verbs(const struct object_kind *kind, struct arena *arena,
     const struct cli_verb verbs[CLI_OBJECT_VERBS_MAX] = {
         {kind->noun, "add", "NAME [OPTION...]", "Add", 0, 1, 1, cli_object_add,
          .flags = cli_object_options(kind, true, arena)},
-        {kind->noun, "list", "", "List", 0, 0, 0, .run = cli_object_list},
+        {kind->noun, "list", "", "List", 0, 0, kind == &kinds_directory_user,
+         .run = cli_object_list},
         {kind->noun, "remove", "NAME [--yes]", "Remove", CLI_OPTION_YES, 1, 1,
          .run = verb_remove},
         {kind->noun, "show", is_single ? "" : "NAME", "Show", 0, names, names,

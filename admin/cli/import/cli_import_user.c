@@ -134,7 +134,7 @@ static void import_user_create(struct cli_import_user *u, struct strbuf *ret_ref
     row.password = u->password.data;
     CLEANUP(cli_command_release)
     Presenced__Admin__V1__ImportUsersResponse *answer =
-        cli_import_report_create(u->report, &rows, 1);
+        cli_import_report_create(u->report, &rows, 1, false);
     if (answer && answer->n_refused > 0) {
         strbuf_add_text(ret_refusal, answer->refused[0]->reason);
     } else if (answer) {

@@ -19,7 +19,7 @@ static bool appuser_has_good_password(struct object_edit *edit,
 {
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, edit->view);
+    directory_password_settings(edit->view, NULL, &settings);
     return directory_password_check(&settings, span_text(user->password), user->name, "",
                                     &edit->error);
 }

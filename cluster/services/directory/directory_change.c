@@ -44,7 +44,8 @@ static bool change_has_good_password(struct object_edit *edit,
 
     if (!user->password[0])
         return true;
-    (void)cluster_settings_load(&settings, edit->view);
+    const Presenced__Admin__V1__EndUser *stored = edit->former ? edit->former : user;
+    directory_password_settings(edit->view, stored->address, &settings);
     return directory_password_check(&settings, span_text(user->password), user->name,
                                     user->address, &edit->error);
 }

@@ -10,18 +10,23 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/term_table.h"
+#include "proto/rpc/object/object_rules.h"
+#include "replication/read/read.h"
 #include "replication/read/read_object.h"
 #include "replication/read/read_peer.h"
 #include "replication/state/statedb.h"
 
+enum { INDEX_NAME_MAX = 64 }; /* bytes that decide the order */
 enum { INDEX_QUEUE_MAX = 1024, INDEX_USER_ID = 1 /* the unique index of the field `name` */ };
 
-/* One allocation: this, the address, and the terms. Each is padded to the terms' alignment. */
+/* One allocation: this, the address, the name in lower case, and the aligned terms. */
 struct index_record {
     uint64_t peer;
     uint32_t size, terms_at;
     unsigned flags;
+    struct directory_login_facts login;
     char address[];
 };
 
@@ -66,7 +71,14 @@ static struct index_record *index_make_record(const struct directory_index_user 
                                               struct span address, struct arena *arena)
 {
     struct directory_terms terms;
-    size_t at = index_padded(offsetof(struct index_record, address) + address.size + 1);
+    const char *name =
+        user->peer
+            ? ""
+            : object_rules_fold(
+                  span_text(directory_user_full_name(user->entry, user->person, arena)), arena);
+    const size_t name_size = strnlen(name, INDEX_NAME_MAX);
+    size_t at =
+        index_padded(offsetof(struct index_record, address) + address.size + name_size + 2);
     size_t size = at;
 
     directory_terms_of(user->entry, user->person, arena, &terms);
@@ -77,7 +89,9 @@ static struct index_record *index_make_record(const struct directory_index_user 
     record->size = (uint32_t)size;
     record->terms_at = (uint32_t)at;
     record->flags = user->flags;
+    record->login = user->login;
     memcpy(record->address, address.ptr, address.size);
+    memcpy(record->address + address.size + 1, name, name_size);
     for (size_t i = 0; i < terms.count; i++) {
         struct term *term = (void *)((char *)record + at);
         term->offset = (uint32_t)at;
@@ -269,17 +283,19 @@ void directory_index_free(struct directory_index *index)
 
 struct index_hit {
     const struct index_record *record;
-    const char *term; /* "" unless the order is by term */
-    unsigned rank;
+    const char *term; /* "" unless the order is by term or name */
+    uint64_t rank;
+    bool is_descending;
     size_t peer; /* its place in the list of peers */
 };
 
 struct index_search {
     const struct directory_index_query *query;
+    const struct statedb_view *view;
     struct read_peer_list peers; /* if the order is by clause */
     struct index_hit *hits;
     size_t count, wanted, capacity;
-    uint64_t total;
+    uint64_t total, passed;
     bool is_cut; /* hits[wanted - 1] is a bound */
 };
 
@@ -322,6 +338,10 @@ static const struct term *index_meets_all(const struct index_record *record,
 static int index_compare(const void *one, const void *other)
 {
     const struct index_hit *a = one, *b = other;
+    if (a->is_descending) {
+        a = other;
+        b = one;
+    }
     if (a->rank != b->rank)
         return a->rank < b->rank ? -1 : 1;
     if (a->peer != b->peer)
@@ -339,21 +359,42 @@ static void index_cut(struct index_search *s)
         s->count = s->wanted;
 }
 
+static uint64_t index_last_seen(const struct index_search *s, const struct index_record *record)
+{
+    Store__UserRow *account = NULL;
+    if (read_user(s->view, span_text(record->address), &account) != 1)
+        return 0;
+    const uint64_t seen_us = account->last_seen_us;
+    store__user_row__free_unpacked(account, NULL);
+    return seen_us;
+}
+
 static void index_consider(struct index_search *s, size_t clause,
                            const struct index_record *record)
 {
     const struct directory_index_query *q = s->query;
     const struct term *term = index_meets_all(record, &q->clauses[clause]);
-    struct index_hit hit = {.record = record, .term = ""};
+    struct index_hit hit = {.record = record, .term = "", .is_descending = q->is_descending};
 
-    if (!term || span_compare(span_text(record->address), q->after) <= 0)
+    if (!term || (q->without_roles >> record->login.role & 1U) ||
+        (q->without_states >> directory_login_state(record->login, q->policy) & 1U))
         return;
     for (size_t i = 0; i < clause; i++)
         if (index_meets_all(record, &q->clauses[i]))
             return;
+    if (span_compare(span_text(record->address), q->after) <= 0) {
+        s->passed++;
+        return;
+    }
     s->total++;
-    if (q->order != DIRECTORY_INDEX_BY_ADDRESS)
-        hit.rank = 2 * (unsigned)clause + (record->peer != 0);
+    if (q->order == DIRECTORY_INDEX_BY_CLAUSE || q->order == DIRECTORY_INDEX_BY_TERM)
+        hit.rank = 2 * clause + (record->peer != 0);
+    if (q->order == DIRECTORY_INDEX_BY_LAST_SEEN)
+        hit.rank = index_last_seen(s, record);
+    if (q->order == DIRECTORY_INDEX_BY_NAME) {
+        const char *name = record->address + strlen(record->address) + 1;
+        hit.term = name[0] ? name : record->address;
+    }
     while (hit.peer < s->peers.count && s->peers.rows[hit.peer]->id != record->peer)
         hit.peer++;
     if (q->order == DIRECTORY_INDEX_BY_TERM)
@@ -412,7 +453,7 @@ int directory_index_search(const struct statedb_view *view,
                            struct directory_index_result *ret_result)
 {
     struct directory_index *index = index_of(view);
-    struct index_search s = {.query = query};
+    struct index_search s = {.query = query, .view = view};
 
     *ret_result = (struct directory_index_result){0};
     if (!index)
@@ -431,6 +472,7 @@ int directory_index_search(const struct statedb_view *view,
         index_walk(index, &s, i);
     index_cut(&s);
     ret_result->total = s.total;
+    ret_result->passed = s.passed;
     ret_result->count = s.count > query->start ? s.count - query->start : 0;
     ret_result->addresses = arena_zeroed(arena, (ret_result->count + 1) * sizeof(struct span));
     for (size_t i = 0; i < ret_result->count; i++)

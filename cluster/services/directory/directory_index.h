@@ -11,6 +11,7 @@
 #pragma once
 
 #include "base/event/pool.h"
+#include "cluster/services/directory/directory_login.h"
 #include "cluster/services/directory/directory_terms.h"
 
 struct directory_index;
@@ -28,6 +29,7 @@ struct directory_index_user {
     const Store__Person *person; /* may be NULL */
     uint64_t peer;               /* 0: a local user */
     unsigned flags;
+    struct directory_login_facts login; /* of a local user */
 };
 
 struct directory_index_source {
@@ -54,12 +56,14 @@ int directory_index_submit(const struct statedb_view *view, struct pool_job *job
 
 enum { DIRECTORY_INDEX_CLAUSES_MAX = 1 + DIRECTORY_TERMS_TEXT_CLAUSES };
 
-/* In all but the first, users are sorted by the first clause that they meet, and local users
+/* By clause and by term, users are sorted by the first clause that they meet, and local users
  * come before those of peers. */
 enum directory_index_order {
     DIRECTORY_INDEX_BY_ADDRESS,
-    DIRECTORY_INDEX_BY_CLAUSE, /* then by peer and address */
-    DIRECTORY_INDEX_BY_TERM,   /* then by the term that meets the clause's first condition */
+    DIRECTORY_INDEX_BY_CLAUSE,    /* then by peer and address */
+    DIRECTORY_INDEX_BY_TERM,      /* then by the term that meets the clause's first condition */
+    DIRECTORY_INDEX_BY_NAME,      /* directory_user_full_name(); without one, the address */
+    DIRECTORY_INDEX_BY_LAST_SEEN, /* reads the account of each match */
 };
 
 /* Finds the users who meet any clause that has conditions. */
@@ -67,7 +71,11 @@ struct directory_index_query {
     struct directory_terms_clause clauses[DIRECTORY_INDEX_CLAUSES_MAX];
     unsigned without;  /* leaves out users with one of these flags */
     struct span after; /* and addresses up to this one */
+    /* Bits by enum login_reason and enum rpc_role: leaves out users with these. */
+    uint32_t without_states, without_roles;
+    struct directory_login_policy policy; /* for the states */
     enum directory_index_order order;
+    bool is_descending;
     uint64_t start;
     size_t max;
 };
@@ -76,6 +84,7 @@ struct directory_index_result {
     struct span *addresses;
     size_t count;
     uint64_t total;     /* regardless of start and max */
+    uint64_t passed;    /* further matches, up to the query's `after` */
     uint64_t waited_us; /* for the index to become current */
 };
 

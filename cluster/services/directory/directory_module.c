@@ -5,6 +5,8 @@
 #include "cluster/services/directory/directory_change.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_name.h"
+#include "cluster/services/directory/directory_password.h"
+#include "cluster/services/directory/directory_search_rpc.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/object/object_edit.h"
@@ -47,6 +49,7 @@ static const struct object_hooks directory_hooks[] = {
      .read = directory_read_user,
      .explain = directory_explain_user,
      .list = directory_user_list,
+     .search = directory_search_rpc_entries,
      .key_field = "address",
      .stage = directory_change_stage,
      .remove = directory_remove_user},
@@ -55,7 +58,7 @@ static const struct object_hooks directory_hooks[] = {
 };
 
 static const struct check_report_family directory_checks[] = {
-    {"users", directory_name_report, false}};
+    {"users", directory_name_report, false}, {"users", directory_password_report, false}};
 
 const struct services_module directory_module = {SERVICES_HOOKS(directory_hooks),
                                                  SERVICES_CHECKS(directory_checks)};

@@ -1,12 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The policy for new local passwords: the settings password.length_min and
- * password.reject_name. It judges a password as SASLprep leaves it, and accepts one that
- * SASLprep refuses, because hashing reports that. Threads: any. */
+/* The policy for new local passwords: the settings password.length_min,
+ * password.admin_length_min and password.reject_name. It judges a password as SASLprep leaves
+ * it, and accepts one that SASLprep refuses, because hashing reports that. Threads: any. */
 #pragma once
 
 #include "proto/rpc/object/object_value.h"
 
+struct check_report;
 struct cluster_settings;
+struct statedb_view;
+
+/* Loads the settings with the minimum length that applies to one account: the user with this
+ * address or, for NULL, an application user. */
+void directory_password_settings(const struct statedb_view *view, const char *address,
+                                 struct cluster_settings *ret_settings);
+
+/* The finding users.passwords. It advises, but passes without a policy too. */
+void directory_password_report(struct check_report *report);
 
 /* Whether the password is allowed for the account with this user ID and IM address. Either may
  * be empty. Otherwise ret_error names the rule. */

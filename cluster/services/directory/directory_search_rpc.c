@@ -3,8 +3,13 @@
 
 #include <stdlib.h>
 
+#include "base/util/decimal.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/object/object_rpc.h"
 #include "replication/replica.h"
+
+enum { SEARCH_PAGE = 100, SEARCH_PAGE_MAX = 1000, SEARCH_ENTRIES_MAX = 200 };
 
 /* In the call's arena. */
 struct search_call {
@@ -24,15 +29,32 @@ static void search_call_work(struct pool_job *job)
     s->rc = directory_index_search(s->view, &s->query, &s->arena, &s->result);
 }
 
+/* Such a list continues after an address, so it skips nobody while users come and go. Other
+ * orders continue at a position. */
+static bool search_is_by_address(const struct directory_index_query *query)
+{
+    return query->order == DIRECTORY_INDEX_BY_ADDRESS && !query->is_descending;
+}
+
 static void search_call_worked(struct message *message, void *owner)
 {
     const struct search_call *s = (struct search_call *)message;
+    const struct directory_index_result *found = &s->result;
+    const uint64_t end = s->query.start + found->count;
     struct arena arena = s->arena;
+    struct span token = SPAN("");
     (void)owner;
+    if (found->count > 0 && end < found->total)
+        token = search_is_by_address(&s->query) ? found->addresses[found->count - 1]
+                                                : decimal_text(&arena, end);
     if (s->rc < 0)
         rpc_call_fail(s->call, rpc_status_of_err(s->rc), NULL, "the store cannot be read");
     else
-        s->found(s->call, &s->result);
+        s->found(s->call,
+                 &(struct directory_search_rpc_page){.addresses = found->addresses,
+                                                     .count = found->count,
+                                                     .total = found->total + found->passed,
+                                                     .next_token = arena_text(&arena, token)});
     arena_done(&arena);
 }
 
@@ -43,33 +65,118 @@ static void search_call_discarded(struct message *message)
     abort();
 }
 
-void directory_search_rpc_find(struct rpc_call *call, size_t max, directory_search_rpc_fn found)
+static bool search_take_state(struct directory_index_query *query, const char *text)
 {
-    const Presenced__Admin__V1__ListUsersRequest *ask = (const void *)call->request;
+    static const enum login_reason states[] = {
+        LOGIN_REASON_NONE,     LOGIN_REASON_DISABLED,    LOGIN_REASON_LDAP_MISSING,
+        LOGIN_REASON_NOT_HOME, LOGIN_REASON_IM_DISABLED, LOGIN_REASON_NO_PASSWORD};
+    if (strcmp(text, "blocked") == 0)
+        query->without_states = 1U << LOGIN_REASON_NONE;
+    for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++)
+        if (strcmp(text, directory_login_state_name(states[i])) == 0)
+            query->without_states = ~(1U << states[i]);
+    return !text[0] || query->without_states;
+}
+
+static bool search_take_role(struct directory_index_query *query, const char *text)
+{
+    const enum rpc_role role = rpc_table_role_parse(span_text(text));
+    if (strcmp(text, "any") == 0)
+        query->without_roles = 1U << RPC_ROLE_UNSET;
+    else if (role > RPC_ROLE_ANYONE || strcmp(text, "none") == 0)
+        query->without_roles = ~(1U << role);
+    return !text[0] || query->without_roles;
+}
+
+/* Sets the filters, the order and the page. Returns what is wrong with the request, or NULL. */
+static const char *search_take(struct directory_index_query *query,
+                               const Presenced__Admin__V1__ListUsersRequest *ask)
+{
+    if (strlen(ask->search) > DIRECTORY_TERMS_TEXT_MAX)
+        return "the search text is longer than 256 bytes";
+    if (!search_take_state(query, ask->state))
+        return "the state must be active, blocked, disabled, ldap-missing, not-home-cluster, "
+               "im-disabled or no-password";
+    if (!search_take_role(query, ask->role))
+        return "the role must be viewer, auditor, helpdesk, operator, admin, any or none";
+    if (strcmp(ask->sort, "name") == 0)
+        query->order = DIRECTORY_INDEX_BY_NAME;
+    else if (strcmp(ask->sort, "last-seen") == 0)
+        query->order = DIRECTORY_INDEX_BY_LAST_SEEN;
+    else if (ask->sort[0] && strcmp(ask->sort, "address") != 0)
+        return "the order must be address, name or last-seen";
+    query->is_descending = ask->descending;
+    query->without = DIRECTORY_INDEX_REMOTE | (ask->is_disabled ? DIRECTORY_INDEX_ENABLED : 0U);
+    query->max = !ask->page_size                    ? SEARCH_PAGE
+                 : ask->page_size < SEARCH_PAGE_MAX ? ask->page_size
+                                                    : SEARCH_PAGE_MAX;
+    query->after = span_text(search_is_by_address(query) ? ask->page_token : "");
+    if (!search_is_by_address(query) && ask->page_token[0] &&
+        decimal_u64(span_text(ask->page_token), &query->start) < 0)
+        return "the page token is not from a list in this order";
+    return NULL;
+}
+
+void directory_search_rpc_find(struct rpc_call *call,
+                               const Presenced__Admin__V1__ListUsersRequest *ask,
+                               directory_search_rpc_fn found)
+{
     const struct services_context *services = services_context_of(call);
+    const struct statedb_view *view = replica_view(services->replica);
     struct search_call *s = arena_zeroed(&call->arena, sizeof(*s));
 
-    if (strlen(ask->search) > DIRECTORY_TERMS_TEXT_MAX) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "the search text is longer than %d bytes", DIRECTORY_TERMS_TEXT_MAX);
-        return;
-    }
     *s = (struct search_call){
         .job = {.done = {.deliver = search_call_worked, .discard = search_call_discarded},
                 .work = search_call_work,
                 .home = services->loop},
         .call = call,
-        .view = replica_view(services->replica),
-        .query = {.without = DIRECTORY_INDEX_REMOTE |
-                             (ask->is_disabled ? DIRECTORY_INDEX_ENABLED : 0U),
-                  .after = span_text(ask->page_token),
-                  .max = max},
+        .view = view,
+        .query = {.policy = directory_login_policy(view)},
         .found = found};
-    directory_terms_want_text(s->query.clauses, span_text(ask->search), &call->arena);
+    const char *wrong = search_take(&s->query, ask);
+    if (wrong) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s", wrong);
+        return;
+    }
+    if (ask->search[0])
+        directory_terms_want_text(s->query.clauses, span_text(ask->search), &call->arena);
+    else
+        directory_terms_want_all(s->query.clauses, &call->arena);
     for (size_t i = 0; ask->prefix[0] && i < DIRECTORY_TERMS_TEXT_CLAUSES; i++)
-        directory_terms_want_value(&s->query.clauses[i], DIRECTORY_TERMS_ADDRESS,
-                                   span_text(ask->prefix), false, &call->arena);
+        if (s->query.clauses[i].first)
+            directory_terms_want_value(&s->query.clauses[i], DIRECTORY_TERMS_ADDRESS,
+                                       span_text(ask->prefix), false, &call->arena);
     if (directory_index_submit(s->view, &s->job, span_text(call->caller.name)) < 0)
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
                       "too many searches are waiting");
+}
+
+static void search_entries_found(struct rpc_call *call,
+                                 const struct directory_search_rpc_page *page)
+{
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    Presenced__Admin__V1__EndUserList answer = PRESENCED__ADMIN__V1__END_USER_LIST__INIT;
+
+    answer.objects = arena_zeroed(&call->arena, (page->count + 1) * sizeof(void *));
+    for (size_t i = 0; i < page->count; i++) {
+        Presenced__Admin__V1__EndUser *entry = NULL;
+        if (directory_user_by_address(view, page->addresses[i], &call->arena, &entry) == 1)
+            answer.objects[answer.n_objects++] =
+                object_rpc_public(call, &kinds_directory_user, entry);
+    }
+    answer.next_page_token = page->next_token;
+    rpc_call_finish(call, &answer.base);
+}
+
+void directory_search_rpc_entries(struct rpc_call *call)
+{
+    const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)call->request;
+    Presenced__Admin__V1__ListUsersRequest users =
+        PRESENCED__ADMIN__V1__LIST_USERS_REQUEST__INIT;
+
+    users.page_size = ask->page_size < SEARCH_ENTRIES_MAX ? ask->page_size : SEARCH_ENTRIES_MAX;
+    users.page_token = ask->page_token;
+    users.prefix = ask->prefix;
+    users.search = ask->search;
+    directory_search_rpc_find(call, &users, search_entries_found);
 }

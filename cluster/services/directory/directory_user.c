@@ -477,3 +477,14 @@ enum rpc_role directory_user_role(const struct statedb_view *view, struct span u
     store__user_row__free_unpacked(row, NULL);
     return role > RPC_ROLE_ANYONE ? role : RPC_ROLE_UNSET;
 }
+
+char *directory_user_full_name(const Presenced__Admin__V1__EndUser *entry,
+                               const Store__Person *person, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    if (person && person->name[0])
+        return arena_text(arena, span_text(person->name));
+    strbuf_printf(&name, "%s%s%s", entry->first_name,
+                  entry->first_name[0] && entry->last_name[0] ? " " : "", entry->last_name);
+    return arena_text(arena, strbuf_span(&name));
+}

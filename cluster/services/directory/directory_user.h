@@ -94,3 +94,7 @@ const char *directory_user_fold_address(struct span name, struct arena *arena);
 
 /* The role of an enabled user, or RPC_ROLE_UNSET. */
 enum rpc_role directory_user_role(const struct statedb_view *view, struct span user);
+
+/* The name that lists show and sort by; may be empty. person may be NULL. */
+char *directory_user_full_name(const Presenced__Admin__V1__EndUser *entry,
+                               const Store__Person *person, struct arena *arena);

@@ -21,13 +21,10 @@
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.pb-c.h"
-#include "proto/rpc/object/object_rules.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
-
-enum { PAGE_SIZE_STANDARD = 100, PAGE_SIZE_MAX = 1000 };
 
 static void user_row_free(Store__UserRow **row)
 {
@@ -35,22 +32,6 @@ static void user_row_free(Store__UserRow **row)
 }
 
 /* ---- Reading -------------------------------------------------------------------------- */
-
-static Presenced__Admin__V1__User *user_make(struct arena *arena, struct span name,
-                                             const Store__UserRow *row)
-{
-    Presenced__Admin__V1__User *user = arena_zeroed(arena, sizeof(*user));
-    presenced__admin__v1__user__init(user);
-    user->user = arena_text(arena, name);
-    user->is_disabled = row->is_disabled;
-    user->created_us = row->created_us;
-    user->contacts = row->roster_count;
-    user->waiting_messages = row->inbox_count;
-    user->role = arena_text(arena, span_text(row->role));
-    user->last_seen_us = row->last_seen_us;
-    user->name = arena_text(arena, span_text(row->person ? row->person->name : ""));
-    return user;
-}
 
 static bool user_count_session(const Store__SessionRow *row, void *arg)
 {
@@ -60,15 +41,41 @@ static bool user_count_session(const Store__SessionRow *row, void *arg)
     return true;
 }
 
-static void user_add_details(struct rpc_call *call, Presenced__Admin__V1__User *user)
+/* NULL if the directory entry cannot be read. */
+static Presenced__Admin__V1__User *user_make(struct rpc_call *call, struct span name,
+                                             const Store__UserRow *row,
+                                             struct directory_login_policy policy)
 {
-    (void)read_sessions_of(replica_view(services_context_of(call)->replica),
-                           span_text(user->user), user_count_session, &user->sessions);
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    struct arena *arena = &call->arena;
+    Presenced__Admin__V1__User *user = arena_zeroed(arena, sizeof(*user));
+    Presenced__Admin__V1__EndUser *entry = NULL;
+
+    if (directory_user_of_account(view, name, row, arena, &entry) != 1)
+        return NULL;
+    const enum login_reason state =
+        directory_login_state(directory_login_facts(entry, row), policy);
+    presenced__admin__v1__user__init(user);
+    user->user = arena_text(arena, name);
+    user->is_disabled = row->is_disabled;
+    user->created_us = row->created_us;
+    user->contacts = row->roster_count;
+    user->waiting_messages = row->inbox_count;
+    user->role = arena_text(arena, span_text(row->role));
+    user->last_seen_us = row->last_seen_us;
+    user->name = directory_user_full_name(entry, row->person, arena);
+    user->state = arena_text(arena, span_text(directory_login_state_name(state)));
+    user->user_id = entry->name;
+    user->mail = entry->mail;
+    user->department = entry->department;
+    user->number = entry->telephone_number[0] ? entry->telephone_number : entry->mobile_number;
+    user->ldap_directory = entry->ldap_directory;
+    (void)read_sessions_of(view, name, user_count_session, &user->sessions);
     directory_team_rpc_fill(call, user);
+    return user;
 }
 
-/* Answers with the user's current stored state. */
-static void user_answer(struct rpc_call *call, const char *name)
+Presenced__Admin__V1__User *directory_user_rpc_read(struct rpc_call *call, const char *name)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     CLEANUP(user_row_free) Store__UserRow *row = NULL;
@@ -76,110 +83,59 @@ static void user_answer(struct rpc_call *call, const char *name)
     if (found != 1) {
         rpc_call_fail(call, found < 0 ? rpc_status_of_err(found) : RPC_STATUS_NOT_FOUND,
                       "presencectl user list", "there is no user %s", name);
-        return;
+        return NULL;
     }
-    Presenced__Admin__V1__User *user = user_make(&call->arena, span_text(name), row);
-
-    char **list = arena_zeroed(&call->arena, (row->n_verifiers + 1) * sizeof(*list));
+    Presenced__Admin__V1__User *user =
+        user_make(call, span_text(name), row, directory_login_policy(view));
+    if (!user) {
+        rpc_call_fail(call, rpc_status_of_err(ERR_CORRUPT), NULL, "the store cannot be read");
+        return NULL;
+    }
+    user->mechanisms = arena_zeroed(&call->arena, (row->n_verifiers + 1) * sizeof(char *));
     for (size_t i = 0; i < row->n_verifiers; i++) {
         const int kind = (int)row->verifiers[i]->kind;
         if (kind >= 1 && kind <= SCRAM_VERIFIER_KINDS)
-            list[user->n_mechanisms++] =
+            user->mechanisms[user->n_mechanisms++] =
                 (char *)(uintptr_t)scram_verifier_kind_name((enum scram_verifier_kind)kind);
     }
-    user->mechanisms = list;
-    user_add_details(call, user);
-    rpc_call_finish(call, &user->base);
+    return user;
 }
 
 void directory_user_rpc_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__GetUserRequest *ask = (const void *)request;
     const char *name = directory_account_jid(call, ask->user);
-    if (name)
-        user_answer(call, name);
+    const Presenced__Admin__V1__User *user = name ? directory_user_rpc_read(call, name) : NULL;
+    if (user)
+        rpc_call_finish(call, &user->base);
 }
 
-struct user_page {
-    struct span prefix;
-    struct arena *arena;
-    bool is_disabled; /* list only disabled users */
-    struct span last; /* the last user scanned */
-    Presenced__Admin__V1__User **users;
-    size_t count, seen, max;
-    bool has_more;
-};
-
-static bool user_page_add(struct span name, const Store__UserRow *row, void *arg)
-{
-    struct user_page *page = arg;
-    if (!span_has_prefix(name, page->prefix))
-        return false;
-    if (page->seen++ == page->max) {
-        page->has_more = true;
-        return false;
-    }
-    page->last = arena_copy(page->arena, name);
-    if (page->is_disabled && !row->is_disabled)
-        return true;
-    page->users[page->count++] = user_make(page->arena, name, row);
-    return true;
-}
-
-static void user_page_finish(struct rpc_call *call, const struct user_page *page)
-{
-    Presenced__Admin__V1__ListUsersResponse answer =
-        PRESENCED__ADMIN__V1__LIST_USERS_RESPONSE__INIT;
-    for (size_t i = 0; i < page->count; i++)
-        user_add_details(call, page->users[i]);
-    answer.users = page->users;
-    answer.n_users = page->count;
-    if (page->has_more)
-        answer.next_page_token = (char *)(uintptr_t)page->last.ptr;
-    rpc_call_finish(call, &answer.base);
-}
-
-static void user_page_found(struct rpc_call *call, const struct directory_index_result *found)
+static void user_page_found(struct rpc_call *call, const struct directory_search_rpc_page *page)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    struct user_page page = {
-        .users = arena_zeroed(&call->arena, (found->count + 1) * sizeof(void *)),
-        .has_more = found->total > found->count};
+    const struct directory_login_policy policy = directory_login_policy(view);
+    Presenced__Admin__V1__ListUsersResponse answer =
+        PRESENCED__ADMIN__V1__LIST_USERS_RESPONSE__INIT;
 
-    for (size_t i = 0; i < found->count; i++) {
+    answer.users = arena_zeroed(&call->arena, (page->count + 1) * sizeof(void *));
+    for (size_t i = 0; i < page->count; i++) {
         CLEANUP(user_row_free) Store__UserRow *row = NULL;
-        page.last = found->addresses[i];
-        if (read_user(view, page.last, &row) == 1)
-            page.users[page.count++] = user_make(&call->arena, page.last, row);
+        Presenced__Admin__V1__User *user =
+            read_user(view, page->addresses[i], &row) == 1
+                ? user_make(call, page->addresses[i], row, policy)
+                : NULL;
+        if (user)
+            answer.users[answer.n_users++] = user;
     }
-    user_page_finish(call, &page);
+    answer.next_page_token = page->next_token;
+    answer.total = page->total;
+    rpc_call_finish(call, &answer.base);
 }
 
 void directory_user_rpc_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListUsersRequest *ask = (const void *)request;
-    if (!services_context_has_users(call))
-        return;
-    const size_t requested = ask->page_size ? ask->page_size : PAGE_SIZE_STANDARD;
-    const char *prefix = object_rules_fold(span_text(ask->prefix), &call->arena);
-    struct user_page page = {.prefix = span_text(prefix),
-                             .arena = &call->arena,
-                             .is_disabled = ask->is_disabled,
-                             .max = requested < PAGE_SIZE_MAX ? requested : PAGE_SIZE_MAX};
-    if (ask->search[0]) {
-        directory_search_rpc_find(call, page.max, user_page_found);
-        return;
-    }
-    page.users = arena_zeroed(&call->arena, page.max * sizeof(void *));
-    const struct span after = services_context_page_start(call, ask->page_token, prefix);
-    const int rc =
-        read_users(replica_view(services_context_of(call)->replica),
-                   after.size ? after : SPAN_NONE, page.max + 1, user_page_add, &page);
-    if (rc < 0) {
-        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
-        return;
-    }
-    user_page_finish(call, &page);
+    if (services_context_has_users(call))
+        directory_search_rpc_find(call, (const void *)request, user_page_found);
 }
 
 /* ---- Create and SetPassword ----------------------------------------------------------- */
@@ -228,6 +184,7 @@ struct user_change {
     Store__UserPut__Mode mode;
     const char *name;
     struct password_hash password;
+    bool was_admin;
 };
 
 Store__UserPut *directory_user_rpc_row(struct arena *arena, Store__UserPut__Mode mode,
@@ -267,6 +224,37 @@ static bool user_fail_if_remote(struct rpc_call *call, const char *user)
     return peer != NULL;
 }
 
+static bool user_find_admin(struct span name, const Store__UserRow *row, void *arg)
+{
+    bool *has_admin = arg;
+    (void)name;
+    *has_admin =
+        !row->is_disabled && rpc_table_role_parse(span_text(row->role)) == RPC_ROLE_ADMIN;
+    return !*has_admin;
+}
+
+/* Answers with the user's stored state, and warns if the change removed the last admin. */
+static void user_answer(struct rpc_call *call, const struct user_change *change)
+{
+    const struct statedb_view *view = replica_view(services_context_of(call)->replica);
+    Presenced__Admin__V1__User *user = directory_user_rpc_read(call, change->name);
+    CLEANUP(strbuf_done) struct strbuf warning = {0};
+    bool has_admin = false;
+
+    if (!user)
+        return;
+    if (change->was_admin &&
+        read_users(view, SPAN_NONE, SIZE_MAX, user_find_admin, &has_admin) >= 0 && !has_admin) {
+        strbuf_printf(&warning,
+                      "%s was the last user with the role admin, so nobody can log in to the "
+                      "console as an administrator. To name one, run on a node: presencectl "
+                      "user role USER admin",
+                      user->user);
+        user->warning = warning.data;
+    }
+    rpc_call_finish(call, &user->base);
+}
+
 static void user_changed(struct rpc_call *call, const Store__Result *result)
 {
     const struct user_change *change = call->user;
@@ -290,7 +278,7 @@ static void user_changed(struct rpc_call *call, const Store__Result *result)
                       "%s was changed by someone else", change->name);
         return;
     default:
-        user_answer(call, change->name);
+        user_answer(call, change);
     }
 }
 
@@ -329,7 +317,7 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
     struct object_error error;
     Presenced__Admin__V1__EndUser *entry = NULL;
     const struct statedb_view *view = replica_view(services->replica);
-    (void)cluster_settings_load(&settings, view);
+    directory_password_settings(view, name, &settings);
     (void)directory_user_by_address(view, span_text(name), &call->arena, &entry);
     if ((entry && mode != STORE__USER_PUT__MODE__CREATE &&
          !directory_ldap_allows_password(view, entry, &error)) ||
@@ -367,6 +355,8 @@ static void user_propose(struct rpc_call *call, const char *name, const Store__C
 {
     struct user_change *change = arena_zeroed(&call->arena, sizeof(*change));
     change->name = name;
+    change->was_admin = directory_user_role(replica_view(services_context_of(call)->replica),
+                                            span_text(name)) == RPC_ROLE_ADMIN;
     call->user = change;
     services_propose(call, command, user_changed);
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "cluster/services/core/password_hash.h"
+#include "presenced/admin/v1/admin.pb-c.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
@@ -13,6 +14,9 @@ void directory_user_rpc_get(struct rpc_call *call, const ProtobufCMessage *reque
 void directory_user_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request);
 void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *request);
 void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request);
+
+/* The user with this address as Get returns it; otherwise fails the call and returns NULL. */
+Presenced__Admin__V1__User *directory_user_rpc_read(struct rpc_call *call, const char *name);
 
 /* Deletes the account with this address and completes the call with reply (NULL: a
  * RemoveUserResponse). */

@@ -42,6 +42,8 @@ struct object_hooks {
                 void *ret_object);
     int (*list)(const struct statedb_view *view, struct span after, object_store_fn each,
                 void *arg);
+    /* Serves a List call that has a search text. Admin loop. */
+    void (*search)(struct rpc_call *call);
     /* Replaces the API's error for a name that read did not find. */
     void (*explain)(const struct statedb_view *view, struct span name, struct arena *arena,
                     struct object_error *ret_error);

@@ -83,9 +83,8 @@ void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, con
     return NULL;
 }
 
-/* A copy without secrets, in the call's arena. */
-static void *object_call_public(struct rpc_call *call, const struct object_kind *kind,
-                                const void *object)
+void *object_rpc_public(struct rpc_call *call, const struct object_kind *kind,
+                        const void *object)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     const struct object_hooks *hooks = object_edit_hooks(kind);
@@ -115,7 +114,7 @@ void object_rpc_reply(struct rpc_call *call, const struct object_edit *edit)
          object_edit_read(edit->view, edit->kind, span_text(uuid), &call->arena, &stored) == 1))
         object = stored;
     object_call_note(call, edit->kind, object);
-    void *reply = object_call_public(call, edit->kind, object);
+    void *reply = object_rpc_public(call, edit->kind, object);
     if (edit->notice)
         (void)object_value_parse(reply, "notice", span_text(edit->notice), &call->arena,
                                  &(struct object_error){0});
@@ -129,7 +128,7 @@ static void object_call_get(struct rpc_call *call, const ProtobufCMessage *reque
     const struct object_kind *kind = call->method->data;
     const void *object = object_rpc_read(call, kind, *object_value_name(request));
     if (object)
-        rpc_call_finish(call, object_call_public(call, kind, object));
+        rpc_call_finish(call, object_rpc_public(call, kind, object));
 }
 
 struct object_page {
@@ -152,7 +151,7 @@ static bool object_page_add(const void *object, void *arg)
     if (page->has_more)
         return false;
     page->objects[page->count] =
-        object_call_public(page->call, page->call->method->data, object);
+        object_rpc_public(page->call, page->call->method->data, object);
     page->size += protobuf_c_message_get_packed_size(page->objects[page->count++]);
     return true;
 }
@@ -171,6 +170,15 @@ static void object_call_list(struct rpc_call *call, const ProtobufCMessage *requ
 
     if (!services_context_has_directory(call))
         return;
+    if (ask->search[0] && object_edit_hooks(kind)->search) {
+        object_edit_hooks(kind)->search(call);
+        return;
+    }
+    if (ask->search[0]) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "use prefix",
+                      "only users can be searched");
+        return;
+    }
     page.objects = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const int rc =
         object_edit_list(object_call_view(call), kind,

@@ -28,3 +28,7 @@ void *object_rpc_read(struct rpc_call *call, const struct object_kind *kind, con
 /* The object that the call's request would store, with the checks of Update if it exists and
  * of Create otherwise. Changes nothing. Fails the call and returns NULL if a check fails. */
 const void *object_rpc_try(struct rpc_call *call, const struct object_kind *kind);
+
+/* A copy as the API returns it, without secrets, in the call's arena. */
+void *object_rpc_public(struct rpc_call *call, const struct object_kind *kind,
+                        const void *object);

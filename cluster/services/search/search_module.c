@@ -33,8 +33,10 @@ static int search_read_remote(const struct statedb_view *view, struct span addre
 
     if (!entry || !peer_user_is_searchable(entry))
         return 0;
-    *ret_user = (struct directory_index_user){peer_user_of_entry(entry, arena), entry->person,
-                                              peer, DIRECTORY_INDEX_REMOTE};
+    *ret_user = (struct directory_index_user){.entry = peer_user_of_entry(entry, arena),
+                                              .person = entry->person,
+                                              .peer = peer,
+                                              .flags = DIRECTORY_INDEX_REMOTE};
     return 1;
 }
 
@@ -63,6 +65,8 @@ static int search_read(const struct statedb_view *view, struct span address,
         .flags = (account->is_disabled ? DIRECTORY_INDEX_DISABLED : DIRECTORY_INDEX_ENABLED) |
                  (account->is_im_disabled ? DIRECTORY_INDEX_NO_IM : 0U)};
     rc = directory_user_of_account(view, address, account, arena, &ret_user->entry);
+    if (rc == 1)
+        ret_user->login = directory_login_facts(ret_user->entry, account);
     store__user_row__free_unpacked(account, NULL);
     return rc;
 }

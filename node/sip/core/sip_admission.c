@@ -12,6 +12,8 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/directory/directory_domain.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/login/login_event.h"
 #include "cluster/services/telephony/phone/phone_admission.h"
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/auth/auth_penalty.h"
@@ -185,11 +187,45 @@ static int admission_find_digest(const struct sip_admission *a, struct sip_incom
     return ERR_NOT_FOUND;
 }
 
+/* The user whom a digest names, in the order of phone_users_credential(); or NULL. */
+static const Presenced__Admin__V1__EndUser *admission_find_user(struct sip_incoming *request,
+                                                                const struct sip_digest *digest)
+{
+    CLEANUP(strbuf_done) struct strbuf address = {0};
+    const struct statedb_view *view = replica_view(request->context->replica);
+    Presenced__Admin__V1__EndUser *user = NULL;
+
+    strbuf_printf(&address, "%.*s@%.*s", SPAN_ARG(digest->username), SPAN_ARG(digest->realm));
+    if (span_index(digest->username, '@') == digest->username.size)
+        (void)directory_user_find(view, strbuf_span(&address), &request->arena, &user);
+    if (!user)
+        (void)directory_user_find(view, digest->username, &request->arena, &user);
+    return user;
+}
+
+/* address: NULL if the name has no usable SIP password; the event then says why. */
+static void admission_report(struct sip_incoming *request, const struct sip_digest *digest,
+                             const struct sockaddr_storage *peer, const char *address,
+                             enum login_reason reason)
+{
+    const Presenced__Admin__V1__EndUser *user =
+        address ? NULL : admission_find_user(request, digest);
+    if (!address && reason == LOGIN_REASON_WRONG_PASSWORD)
+        reason = !user                         ? LOGIN_REASON_UNKNOWN_USER
+                 : directory_user_has_im(user) ? LOGIN_REASON_NO_SIP_PASSWORD
+                                               : login_reason_of_entry(user);
+    login_event_report(&(struct login_event){.protocol = LOGIN_EVENT_SIP,
+                                             .reason = reason,
+                                             .peer = peer,
+                                             .name = digest->username,
+                                             .account = user ? user->address : address,
+                                             .mechanism = "digest"});
+}
+
 static bool admission_check_password(struct sip_admission *a, struct sip_incoming *request,
                                      const struct sip_digest *digest,
                                      const struct sockaddr_storage *peer)
 {
-    CLEANUP(strbuf_done) struct strbuf source = {0};
     struct auth_penalty *throttle = credentials_throttle(a->context->credentials);
     struct phone_credential credential = {.md5 = ""};
     const uint64_t now_ms = loop_now_ms(a->context->loop);
@@ -199,20 +235,19 @@ static bool admission_check_password(struct sip_admission *a, struct sip_incomin
     const struct span account = user ? span_text(user) : digest->username;
     if (auth_penalty_ask_within(throttle, account, peer, now_ms, 0, &delay_ms) < 0) {
         metric_add(a->throttled, 1);
+        admission_report(request, digest, peer, user, LOGIN_REASON_THROTTLED);
         return admission_refuse(request, 503, "Too many failed logins from this address");
     }
     const char *ha1 = digest->algorithm == SIP_DIGEST_MD5 ? credential.md5 : credential.sha256;
     if (sip_digest_verify(digest, request->message->method_name, span_text(ha1)) && user) {
         auth_penalty_succeeded(throttle, account, peer, now_ms);
+        admission_report(request, digest, peer, user, LOGIN_REASON_NONE);
         request->sender = arena_copy(&request->arena, account);
         return true;
     }
     auth_penalty_failed(throttle, account, peer, now_ms);
     metric_add(a->failures, 1);
-    sip_hop_format(&source, &request->source);
-    log_info("sip: authentication failed", LOG_SPAN("user", digest->username),
-             LOG_STR("source", source.data),
-             LOG_STR("why", user ? "wrong password" : "no such user with a SIP password"));
+    admission_report(request, digest, peer, user, LOGIN_REASON_WRONG_PASSWORD);
     return admission_challenge(a, request, false);
 }
 
@@ -262,7 +297,8 @@ static bool admission_certifies(X509 *certificate, struct span user, struct aren
     return is_named;
 }
 
-static bool admission_by_certificate(struct sip_incoming *request, SSL *ssl)
+static bool admission_by_certificate(struct sip_incoming *request, SSL *ssl,
+                                     const struct sockaddr_storage *peer)
 {
     struct span user;
     X509 *certificate = ssl ? SSL_get0_peer_certificate(ssl) : NULL;
@@ -271,6 +307,11 @@ static bool admission_by_certificate(struct sip_incoming *request, SSL *ssl)
         sip_target_find(request, &request->message->from.uri, &user) != SIP_TARGET_USER ||
         !admission_certifies(certificate, user, &request->arena))
         return false;
+    login_event_report(&(struct login_event){.protocol = LOGIN_EVENT_SIP,
+                                             .peer = peer,
+                                             .name = user,
+                                             .account = arena_text(&request->arena, user),
+                                             .mechanism = "certificate"});
     request->sender = user;
     return true;
 }
@@ -309,7 +350,7 @@ static bool admission_take_user(struct sip_admission *a, struct sip_incoming *re
                                 const struct sockaddr_storage *peer)
 {
     struct span from;
-    if (!admission_by_certificate(request, ssl) && !admission_by_digest(a, request, peer))
+    if (!admission_by_certificate(request, ssl, peer) && !admission_by_digest(a, request, peer))
         return false;
     if (sip_target_find(request, &request->message->from.uri, &from) != SIP_TARGET_USER ||
         !span_equal(from, request->sender))

@@ -49,7 +49,8 @@ static void axl_authenticate_user(struct axl_call *call)
         .method = AUTH_PASSWORD,
         .name = span_text(user),
         .secret = span_text(axl_call_child_text(call->arguments, "password")),
-        .peer = &call->request->peer};
+        .peer = &call->request->peer,
+        .protocol = LOGIN_EVENT_AXL};
     (void)auth_service_check(call->context->auth, &request, axl_user_checked, call);
 }
 

@@ -83,6 +83,8 @@ static void axl_authenticated(const struct auth_result *result, void *arg)
         return;
     }
     caller->role = axl_role_of(call, result->user);
+    login_event_report_as(&result->event, caller->role == RPC_ROLE_UNSET ? LOGIN_REASON_NO_ROLE
+                                                                         : LOGIN_REASON_NONE);
     (void)snprintf(caller->name, sizeof(caller->name), "AXL user %s", result->user);
     if (caller->role == RPC_ROLE_UNSET) {
         call->audited_operation = "AXL/login";
@@ -103,7 +105,10 @@ static void axl_handle(struct httpd_request *request)
 {
     const struct axl_service *service = request->context;
     struct axl_call *call = axl_call_new(request, service->context);
-    const struct auth_request check = {.method = AUTH_APPLICATION, .peer = &request->peer};
+    const struct auth_request check = {.method = AUTH_APPLICATION,
+                                       .peer = &request->peer,
+                                       .protocol = LOGIN_EVENT_AXL,
+                                       .defers_success = true};
     call->sql_pool = service->sql_pool;
     (void)auth_service_check_header(service->context->auth, &check,
                                     httpmsg_find(&request->message, "authorization"),

@@ -71,8 +71,8 @@ static void session_start(struct epas_call *call, enum jwt_token_type type,
         session_fail(call, "The cluster has no session key yet; try again");
         return;
     }
-    log_info("epas: logged in", LOG_STR("user", account->name),
-             LOG_STR("application", claims.application ? claims.application : ""));
+    log_debug("epas: session started", LOG_STR("user", account->name),
+              LOG_STR("application", claims.application ? claims.application : ""));
     xml_builder_open(&call->out, "epas:success");
     xml_builder_leaf(&call->out, "epas:session-key", key);
     xml_builder_open(&call->out, "epas:service-versions");
@@ -91,6 +91,10 @@ static void session_user_checked(const struct auth_result *result, void *arg)
 
 static void session_application_checked(const struct auth_result *result, void *arg)
 {
+    if (result->verdict == AUTH_ACCEPTED)
+        login_event_report_as(&result->event, result->account->is_im_enabled
+                                                  ? LOGIN_REASON_NONE
+                                                  : LOGIN_REASON_NO_ROLE);
     if (result->verdict != AUTH_ACCEPTED)
         session_fail(arg, result->reason);
     else if (!result->account->is_im_enabled)
@@ -103,9 +107,17 @@ static void session_login_by_application(struct epas_call *call, struct span nam
                                          const char *key)
 {
     struct auth_account user;
-    if (session_read_key(call, JWT_TOKEN_APP_SESSION, key) != AUTH_ACCEPTED)
+    struct login_event event = {
+        .protocol = LOGIN_EVENT_EPASSOAP, .peer = &call->http->peer, .name = name};
+    if (session_read_key(call, JWT_TOKEN_APP_SESSION, key) != AUTH_ACCEPTED) {
+        login_event_report_as(&event,
+                              call->session.cause ? call->session.cause : LOGIN_REASON_NO_ROLE);
         session_fail(call, "The app-session-id is not valid");
-    else if (auth_account_find(call->view, AUTH_ACCOUNT_LOGIN, name, call->arena, &user) != 1)
+        return;
+    }
+    const int rc = auth_account_find(call->view, AUTH_ACCOUNT_LOGIN, name, call->arena, &user);
+    auth_account_report_delegated(&event, rc == 1 ? &user : NULL);
+    if (rc != 1)
         session_fail(call, "There is no such user");
     else if (user.is_disabled || !user.is_im_enabled)
         session_fail(call, "The user is disabled or not enabled for IM and Presence");
@@ -143,7 +155,8 @@ void epas_session_login(struct epas_call *call)
 {
     struct auth_request request = {
         .name = span_text(epas_call_text(call, session_child(call, "username"))),
-        .peer = &call->http->peer};
+        .peer = &call->http->peer,
+        .protocol = LOGIN_EVENT_EPASSOAP};
     struct auth_account account;
     xml_builder_attr(&call->out, "cup-version", SPAN(PRESENCED_RELEASE));
     if (session_child(call, "app-session-id")) {
@@ -159,6 +172,7 @@ void epas_session_login(struct epas_call *call)
                                          call->arena, &account) != 0;
     if (!request.needs_im)
         request.method = AUTH_APPLICATION;
+    request.defers_success = !request.needs_im;
     (void)auth_service_check(
         call->web->auth, &request,
         request.needs_im ? session_user_checked : session_application_checked, call);

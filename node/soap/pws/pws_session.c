@@ -250,6 +250,10 @@ static void pws_session_start(struct pws_call *call, const struct auth_account *
 static void pws_session_password_checked(const struct auth_result *result, void *arg)
 {
     struct pws_call *call = arg;
+    if (result->verdict == AUTH_ACCEPTED)
+        login_event_report_as(&result->event, result->account->is_im_enabled
+                                                  ? LOGIN_REASON_NONE
+                                                  : LOGIN_REASON_NO_ROLE);
     if (result->verdict == AUTH_THROTTLED)
         pws_call_fail(call, PWS_THROTTLED, result->reason);
     else if (result->verdict != AUTH_ACCEPTED)
@@ -268,7 +272,9 @@ void pws_session_login_application(struct pws_call *call)
     const struct auth_request request = {.method = AUTH_APPLICATION,
                                          .name = call->request.user,
                                          .secret = call->request.password,
-                                         .peer = &call->http->peer};
+                                         .peer = &call->http->peer,
+                                         .protocol = LOGIN_EVENT_PWS,
+                                         .defers_success = true};
     (void)auth_service_check(call->service->web.auth, &request, pws_session_password_checked,
                              call);
 }
@@ -278,6 +284,10 @@ void pws_session_login_user(struct pws_call *call)
     struct auth_account user;
     const int rc = auth_account_find(pws_call_view(call), AUTH_ACCOUNT_LOGIN,
                                      call->request.user, call->arena, &user);
+    struct login_event event = {
+        .protocol = LOGIN_EVENT_PWS, .peer = &call->http->peer, .name = call->request.user};
+    if (rc >= 0)
+        auth_account_report_delegated(&event, rc == 1 ? &user : NULL);
     if (rc != 1) {
         pws_call_fail(call, rc < 0 ? PWS_LOGIN_ERROR : PWS_BAD_USER, NULL);
         return;

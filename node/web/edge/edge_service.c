@@ -211,7 +211,8 @@ static void edge_config_checked(const struct auth_result *result, void *arg)
 static void edge_serve_config(struct httpd_request *request)
 {
     const struct edge_service *service = request->context;
-    const struct auth_request check = {.method = AUTH_PASSWORD, .peer = &request->peer};
+    const struct auth_request check = {
+        .method = AUTH_PASSWORD, .peer = &request->peer, .protocol = LOGIN_EVENT_REMOTE_ACCESS};
     if (edge_is_remote_call(request))
         (void)auth_service_check_header(service->web->auth, &check,
                                         httpmsg_find(&request->message, "authorization"),

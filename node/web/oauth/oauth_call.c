@@ -101,7 +101,8 @@ static void oauth_call_check_secret(struct oauth_call *call, struct span secret,
     const struct auth_request request = {.method = AUTH_CLIENT,
                                          .name = span_text(call->client->name),
                                          .secret = secret,
-                                         .peer = &call->http->peer};
+                                         .peer = &call->http->peer,
+                                         .protocol = LOGIN_EVENT_OAUTH};
     (void)auth_service_check(call->web->auth, &request, done, call);
 }
 

@@ -57,6 +57,17 @@ static void grant_issue(struct oauth_call *call, bool has_refresh_token, uint64_
                                refresh, "scope", claims.scope));
 }
 
+static void grant_report(const struct oauth_call *call, const char *mechanism,
+                         enum login_reason reason, const char *why)
+{
+    login_event_report(&(struct login_event){.protocol = LOGIN_EVENT_OAUTH,
+                                             .reason = reason,
+                                             .peer = &call->http->peer,
+                                             .account = call->token.account.name,
+                                             .mechanism = mechanism,
+                                             .why = why});
+}
+
 /* Verifies the parameter into call->token, or replies with an error and returns false. */
 static bool grant_verify(struct oauth_call *call, const char *name, enum jwt_token_type type)
 {
@@ -69,6 +80,8 @@ static bool grant_verify(struct oauth_call *call, const char *name, enum jwt_tok
     const enum auth_verdict verdict =
         auth_token_verify(auth_service_keyring(call->web->auth), type, span_text(text),
                           call->arena, &call->token);
+    if (verdict != AUTH_ACCEPTED)
+        grant_report(call, name, call->token.cause, call->token.reason);
     if (verdict == AUTH_UNAVAILABLE)
         oauth_call_fail(call, 503, "temporarily_unavailable", call->token.reason);
     else if (verdict != AUTH_ACCEPTED)
@@ -126,8 +139,16 @@ static void grant_replayed(struct oauth_call *call)
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     log_warn("oauth: refresh token reused", LOG_STR("user", call->token.account.name),
              LOG_STR("client", call->client->name));
+    grant_report(call, "refresh_token", LOGIN_REASON_TOKEN_REVOKED,
+                 "The token was already used");
     grant_revocation_stage_id(&batch, call->token.claims.id, 0);
     oauth_call_commit(call, &batch, grant_refuse_replay);
+}
+
+static void grant_renew(struct oauth_call *call, bool has_refresh_token, uint64_t generation)
+{
+    grant_report(call, "refresh_token", LOGIN_REASON_NONE, NULL);
+    grant_issue(call, has_refresh_token, generation);
 }
 
 static void grant_rotated(struct oauth_call *call)
@@ -138,7 +159,7 @@ static void grant_rotated(struct oauth_call *call)
         generation == 0)
         oauth_call_fail(call, 503, "temporarily_unavailable", "The store cannot be read");
     else
-        grant_issue(call, true, generation);
+        grant_renew(call, true, generation);
 }
 
 static void grant_refresh(struct oauth_call *call)
@@ -156,7 +177,7 @@ static void grant_refresh(struct oauth_call *call)
         call->refused = grant_replayed;
         oauth_call_commit(call, &batch, grant_rotated);
     } else {
-        grant_issue(call, false, 0);
+        grant_renew(call, false, 0);
     }
 }
 
@@ -173,10 +194,12 @@ static void grant_by_refresh_token(struct oauth_call *call)
     (void)cluster_settings_load(&settings, call->view);
     const struct jwt_claims *claims = &call->token.claims;
     const uint64_t first_s = claims->generation ? claims->login_ms / 1000 : claims->issued_s;
-    if (first_s + settings.oauth_refresh_token_ms / 1000 <= monoclock_wall_us() / 1000000)
+    if (first_s + settings.oauth_refresh_token_ms / 1000 <= monoclock_wall_us() / 1000000) {
+        grant_report(call, "refresh_token", LOGIN_REASON_TOKEN_EXPIRED, NULL);
         grant_refuse(call, "The token has expired");
-    else
+    } else {
         grant_refresh(call);
+    }
 }
 
 static void grant_dispatch(struct oauth_call *call)

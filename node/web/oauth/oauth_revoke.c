@@ -115,7 +115,8 @@ static void revoke_user_checked(const struct auth_result *result, void *arg)
 void oauth_revoke_user(struct httpd_request *request)
 {
     struct oauth_call *call = oauth_call_new(request);
-    const struct auth_request login = {.method = AUTH_APPLICATION, .peer = &request->peer};
+    const struct auth_request login = {
+        .method = AUTH_APPLICATION, .peer = &request->peer, .protocol = LOGIN_EVENT_OAUTH};
     if (oauth_call_is_cross_site(call)) { /* CSRF: a browser would add cached credentials */
         oauth_call_fail(call, 403, "access_denied", "The request came from another site");
         return;

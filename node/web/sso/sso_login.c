@@ -90,6 +90,20 @@ static bool sso_record_test(struct sso_login *login)
     return true;
 }
 
+static void sso_report(const struct sso_login *login, enum login_reason reason)
+{
+    login_event_report(&(struct login_event){.protocol = LOGIN_EVENT_SSO,
+                                             .reason = reason,
+                                             .peer = &login->call->http->peer,
+                                             .name = span_text(login->claims.user),
+                                             .account = login->account.name,
+                                             .mechanism = !login->provider ? NULL
+                                                          : sso_site_is_saml(login->provider)
+                                                              ? "saml"
+                                                              : "oidc",
+                                             .why = login->claims.refusal});
+}
+
 void sso_login_refuse(struct sso_login *login, int status, const char *shown)
 {
     CLEANUP(strbuf_done) struct strbuf reference = {0};
@@ -100,6 +114,7 @@ void sso_login_refuse(struct sso_login *login, int status, const char *shown)
              LOG_STR("provider", login->provider ? login->provider->name : ""),
              LOG_STR("request", login->id ? login->id : ""), LOG_STR("address", address),
              LOG_STR("reason", login->claims.refusal));
+    sso_report(login, login->reason ? login->reason : LOGIN_REASON_SSO_REFUSED);
     metric_add(login->call->web->sso->refused, 1);
     if (sso_record_test(login))
         return;
@@ -141,6 +156,7 @@ static void sso_spent(bool is_first, void *arg)
     log_info("sso: logged in", LOG_STR("provider", login->provider->name),
              LOG_STR("user", login->account.name),
              LOG_STR("purpose", sso_purpose_names[login->purpose]));
+    sso_report(login, LOGIN_REASON_NONE);
     metric_add(login->call->web->sso->accepted, 1);
     sso_set_cookie(login, span_text(login->id), "");
     login->call->form = span_text(login->query);
@@ -186,6 +202,8 @@ void sso_login_accept(struct sso_login *login)
                           claims->user, login->provider->user_field);
     else if (login->account.is_disabled)
         sso_claims_refuse(claims, "The account %.300s is disabled", login->account.name);
+    if (rc == 0 || login->account.is_disabled)
+        login->reason = rc == 0 ? LOGIN_REASON_UNKNOWN_USER : login->account.blocker;
     if (claims->refusal[0])
         sso_login_refuse(login, rc < 0 ? 503 : 403, claims->refusal);
     else

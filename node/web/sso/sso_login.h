@@ -29,7 +29,8 @@ struct sso_login {
     const char *query;    /* the parameters of the request that began the login */
     struct sso_claims claims;
     struct auth_account account;
-    void *state; /* private to the protocol */
+    enum login_reason reason; /* of a refusal, if the account is its cause */
+    void *state;              /* private to the protocol */
 };
 
 /* Returns NULL after replying, if the store cannot be read. */

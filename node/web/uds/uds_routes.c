@@ -106,7 +106,8 @@ static void uds_admit(struct uds_service *service, struct uds_call *call,
                       enum uds_access access)
 {
     const struct span header = httpmsg_find(&call->request->message, "authorization");
-    const struct auth_request check = {.method = AUTH_PASSWORD, .peer = &call->request->peer};
+    const struct auth_request check = {
+        .method = AUTH_PASSWORD, .peer = &call->request->peer, .protocol = LOGIN_EVENT_UDS};
     struct cluster_settings settings;
     uint8_t address[CIDR_ADDRESS_SIZE];
     if (cluster_settings_load(&settings, call->view) < 0) {

@@ -423,7 +423,9 @@ static void c2s_offer(struct span domain, struct xmpp_stream_offer *ret_offer, v
     struct c2s *c = arg;
     if (!c->sign_in)
         c->sign_in = c2s_sasl_new(&c->service->config.sign_in, c->stream, domain, &c->peer,
-                                  c->web || c->listener_kind == C2S_LISTENER_BOSH,
+                                  c->listener_kind == C2S_LISTENER_BOSH ? LOGIN_EVENT_BOSH
+                                  : c->web                              ? LOGIN_EVENT_WEBSOCKET
+                                                                        : LOGIN_EVENT_XMPP,
                                   &c2s_sign_in_events, c);
     c2s_sasl_offer(c->sign_in, ret_offer);
     ret_offer->has_registration = c->service->config.admin &&

@@ -4,12 +4,12 @@
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
 #include "base/sys/entropy.h"
-#include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/edge/edge_policy.h"
+#include "node/auth/auth_account.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/credentials.h"
 #include "node/auth/fast_token.h"
@@ -38,6 +38,7 @@ struct c2s_sasl {
     const struct c2s_sasl_service *service;
     const struct bytestream *stream;
     struct sockaddr_storage peer;
+    enum login_event_protocol protocol;
     const struct c2s_sasl_events *events;
     void *arg;
     struct sasl_exchange exchange;
@@ -57,6 +58,7 @@ struct c2s_sasl {
     uint64_t login_index;
     struct fast_token_grant grant;
     bool has_grant;
+    bool is_reported; /* its failure */
 
     X509 *certificate;
     struct arena identity_arena;
@@ -98,13 +100,16 @@ static void c2s_sasl_later_dropped(struct message *message);
 
 struct c2s_sasl *c2s_sasl_new(const struct c2s_sasl_service *service, struct bytestream *stream,
                               struct span domain, const struct sockaddr_storage *peer,
-                              bool is_page, const struct c2s_sasl_events *events, void *arg)
+                              enum login_event_protocol protocol,
+                              const struct c2s_sasl_events *events, void *arg)
 {
+    const bool is_page = protocol != LOGIN_EVENT_XMPP;
     struct c2s_sasl *s = mem_zeroed(1, sizeof(*s));
     *s = (struct c2s_sasl){
         .service = service,
         .stream = stream,
         .peer = *peer,
+        .protocol = protocol,
         .events = events,
         .arg = arg,
         .later = {.deliver = c2s_sasl_later_ran, .discard = c2s_sasl_later_dropped},
@@ -181,6 +186,64 @@ uint64_t c2s_sasl_login_index(const struct c2s_sasl *s)
     return s->login_index;
 }
 
+/* Reports the attempt's outcome, once. account: NULL if the name is nobody's. */
+static void c2s_sasl_report(struct c2s_sasl *s, enum login_reason reason, const char *account,
+                            const char *why)
+{
+    const struct sasl_exchange *x = &s->exchange;
+    const char *tls = bytestream_tls_version(s->stream);
+    if (reason && s->is_reported)
+        return;
+    s->is_reported = true;
+    login_event_report(&(struct login_event){
+        .protocol = s->protocol,
+        .reason = reason,
+        .peer = &s->peer,
+        .name = strbuf_span(&x->name),
+        .account = account,
+        .mechanism = x->mechanism,
+        .why = why,
+        .condition = x->condition ? sasl_condition_name(x->condition) : NULL,
+        .tls = tls || s->protocol == LOGIN_EVENT_XMPP ? tls : "HTTPS"});
+}
+
+/* The reason of a failure that the authentication service has not seen. */
+static enum login_reason c2s_sasl_reason(const struct sasl_exchange *x,
+                                         const struct auth_account *account)
+{
+    if (x->is_guess)
+        return auth_account_password_failure(account, x->kind);
+    if (x->condition == SASL_CONDITION_TEMPORARY_AUTH_FAILURE)
+        return LOGIN_REASON_UNAVAILABLE;
+    if (x->condition == SASL_CONDITION_INVALID_MECHANISM)
+        return LOGIN_REASON_MECHANISM;
+    if (x->condition == SASL_CONDITION_CREDENTIALS_EXPIRED)
+        return LOGIN_REASON_TOKEN_EXPIRED;
+    if (x->why) /* the exchange explains only what is wrong with a message */
+        return LOGIN_REASON_BAD_REQUEST;
+    if (!account)
+        return LOGIN_REASON_UNKNOWN_USER;
+    return account->blocker ? account->blocker : LOGIN_REASON_TOKEN_INVALID;
+}
+
+/* reason: LOGIN_REASON_NONE to derive it from the exchange. */
+static void c2s_sasl_report_failure(struct c2s_sasl *s, enum login_reason reason)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf address = {0};
+    struct auth_account account = {0};
+
+    if (s->is_reported)
+        return;
+    c2s_sasl_account(s, &address);
+    const bool is_known =
+        auth_account_find(replica_view(s->service->replica), AUTH_ACCOUNT_ADDRESS,
+                          strbuf_span(&address), &arena, &account) == 1;
+    c2s_sasl_report(s,
+                    reason ? reason : c2s_sasl_reason(&s->exchange, is_known ? &account : NULL),
+                    account.name, s->exchange.why);
+}
+
 static void c2s_sasl_token_checked(enum sasl_exchange_action next, bool is_old, void *arg)
 {
     struct c2s_sasl *s = arg;
@@ -205,6 +268,7 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
         s->wanted = 0;
     if (need == SASL_EXCHANGE_NEED_BEARER && edge_policy_has(&s->peer, EDGE_NO_TOKEN) &&
         jwt_token_is_signed(strbuf_span(&s->exchange.password))) { /* in CISCO-VTG-TOKEN */
+        c2s_sasl_report_failure(s, LOGIN_REASON_NOT_ALLOWED);
         c2s_sasl_follow(s, sasl_exchange_bearer(&s->exchange, s->exchange.question,
                                                 SASL_EXCHANGE_WRONG, SPAN_NONE,
                                                 "OAuth tokens are not accepted from outside"));
@@ -230,6 +294,7 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
         return;
     }
     /* Too many throttled attempts are already waiting: fail temporarily. */
+    c2s_sasl_report_failure(s, LOGIN_REASON_THROTTLED);
     const uint8_t nonce[SASL_EXCHANGE_NONCE_SIZE] = {0};
     const uint64_t question = s->exchange.question;
     c2s_sasl_follow(
@@ -242,7 +307,10 @@ static void c2s_sasl_serve(struct c2s_sasl *s, enum sasl_exchange_action need)
 static void c2s_sasl_answered(enum sasl_exchange_action action, void *arg)
 {
     struct c2s_sasl *s = arg;
+    const struct login_event *refusal = credentials_refusal(s->service->credentials);
     s->check = NULL;
+    if (refusal) /* now, because a client may leave before OAUTHBEARER's last step */
+        c2s_sasl_report(s, refusal->reason, refusal->account, refusal->why);
     c2s_sasl_follow(s, action);
 }
 
@@ -258,16 +326,13 @@ static void c2s_sasl_refuse(struct c2s_sasl *s)
         auth_penalty_failed(s->service->penalty, strbuf_span(&account), &s->peer,
                             loop_now_ms(s->service->loop));
     metric_add(s->service->metrics->refused, 1);
-    log_info("sign_in: refused", LOG_SPAN("user", strbuf_span(&account)),
-             LOG_STR("mechanism", x->mechanism),
-             LOG_STR("condition", sasl_condition_name(x->condition)), LOG_STR("why", x->why));
+    c2s_sasl_report_failure(s, LOGIN_REASON_NONE);
     s->events->refused(s->arg, x->condition, x->why, x->is_exhausted);
 }
 
 static void c2s_sasl_succeed(struct c2s_sasl *s)
 {
     const struct sasl_exchange *x = &s->exchange;
-    const char *tls = bytestream_tls_version(s->stream);
     CLEANUP(strbuf_done) struct strbuf account = {0};
 
     c2s_sasl_account(s, &account);
@@ -276,8 +341,7 @@ static void c2s_sasl_succeed(struct c2s_sasl *s)
         auth_penalty_succeeded(s->service->penalty, strbuf_span(&account), &s->peer,
                                loop_now_ms(s->service->loop));
     metric_add(s->service->metrics->signed_in, 1);
-    log_info("sign_in: signed in", LOG_SPAN("user", strbuf_span(&account)),
-             LOG_STR("mechanism", x->mechanism), LOG_STR("tls", tls ? tls : "HTTPS"));
+    c2s_sasl_report(s, LOGIN_REASON_NONE, account.data, NULL);
     s->events->succeeded(s->arg, strbuf_span(&account),
                          x->output.size ? strbuf_span(&x->output) : SPAN_NONE,
                          s->has_grant ? &s->grant : NULL);
@@ -388,6 +452,7 @@ void c2s_sasl_start(struct c2s_sasl *s, struct span mechanism, struct span paylo
     strbuf_add(&s->agent, span_first(w->agent, USER_AGENT_ID_MAX));
     s->wanted = c2s_sasl_wanted(s, w->request);
     s->count = w->count;
+    s->is_reported = false;
     s->is_invalidated = w->is_invalidated;
     sasl_exchange_expect(&s->exchange, w->from);
     const bool is_token = options && c2s_sasl_has_fast(s) && hashed_token_find(mechanism);

@@ -13,6 +13,7 @@
 
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "cluster/services/login/login_event.h"
 #include "proto/auth/sasl_condition.h"
 
 struct bytestream;
@@ -49,11 +50,12 @@ struct c2s_sasl_events {
 };
 
 /* stream is queried for its TLS state on demand and must outlive this object. domain:
- * normalized; copied. is_page: a browser client over HTTPS, which cannot do channel binding.
- * Some of those pick the strongest mechanism regardless, so none with binding is offered. */
+ * normalized; copied. Over WebSocket and BOSH, browsers cannot do channel binding.
+ * Some clients pick the strongest mechanism regardless, so none with binding is offered. */
 struct c2s_sasl *c2s_sasl_new(const struct c2s_sasl_service *service, struct bytestream *stream,
                               struct span domain, const struct sockaddr_storage *peer,
-                              bool is_page, const struct c2s_sasl_events *events, void *arg);
+                              enum login_event_protocol protocol,
+                              const struct c2s_sasl_events *events, void *arg);
 
 /* No events follow. Accepts NULL. */
 void c2s_sasl_free(struct c2s_sasl *s);

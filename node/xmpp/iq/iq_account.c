@@ -121,7 +121,7 @@ static void account_change_start(struct xmpp_iq *iq, struct span password)
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ALLOWED); /* LDAP manages the password */
         return;
     }
-    (void)cluster_settings_load(&settings, xmpp_iq_view(iq)); /* defaults on a read error */
+    directory_password_settings(xmpp_iq_view(iq), f->user, &settings);
     if (!directory_password_check(&settings, password,
                                   account.name ? account.directory.user_id : "", f->user,
                                   &error)) {

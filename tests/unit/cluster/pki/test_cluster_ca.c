@@ -151,7 +151,7 @@ static void administrator_has_a_role_and_is_no_node(void **state)
     struct fixture *f = *state;
     struct node_subject name;
     assert_int_equal(cluster_ca_sign_admin(f->authority, RPC_ROLE_OPERATOR, "J\xc3\xbcrgen",
-                                           strbuf_span(&f->request), now, &f->out, &f->why),
+                                           strbuf_span(&f->request), now, 0, &f->out, &f->why),
                      0);
     CLEANUP(pem_release_certificate) X509 *x = pem_read_certificate(strbuf_span(&f->out));
     assert_subject(x, "OU = operator, CN = J\\C3\\BCrgen");
@@ -171,7 +171,8 @@ static void administrator_has_a_role_and_is_no_node(void **state)
         {RPC_ROLE_ADMIN, "0123456789012345678901234567890123456789012345678901234567890123"}};
     for (size_t i = 0; i < COUNT_OF(bad); i++)
         assert_int_equal(cluster_ca_sign_admin(f->authority, bad[i].role, bad[i].name,
-                                               strbuf_span(&f->request), now, &f->out, &f->why),
+                                               strbuf_span(&f->request), now, 0, &f->out,
+                                               &f->why),
                          ERR_INVALID);
 }
 

@@ -248,6 +248,25 @@ static void networks_have_a_limit(void **state)
     auth_penalty_free(g);
 }
 
+static void a_lift_frees_one_account_of_a_throttled_address(void **state)
+{
+    struct auth_penalty *g = auth_penalty_new();
+    const struct sockaddr_storage peer = peer_at("192.0.2.1");
+    struct auth_penalty_row rows[4] = {{.address = {[10] = 0xff, 0xff, 192, 0, 2, 1}}};
+    (void)state;
+    for (int i = 0; i < AUTH_PENALTY_ADDRESS_FREE; i++)
+        auth_penalty_failed(g, SPAN("bob@demo.example"), &peer, 1);
+    assert_int_equal(auth_penalty_list(g, ALICE, false, 1, rows, 0, 4), 0);
+    assert_int_equal(auth_penalty_list(g, ALICE, true, 1, rows, 1, 4), 1);
+    assert_true(rows[0].is_whole_address);
+    assert_int_equal(rows[0].wait_ms, 1000);
+    assert_int_equal(asked(g, ALICE, "192.0.2.1", 1), 0);
+    assert_int_equal(asked(g, SPAN("carol@demo.example"), "192.0.2.1", 1), 1000);
+    assert_int_equal(auth_penalty_list(g, SPAN("bob@demo.example"), false, 1, rows, 1, 4), 1);
+    assert_false(rows[0].is_whole_address);
+    auth_penalty_free(g);
+}
+
 int main(void)
 {
     const struct CMUnitTest fixed[] = {
@@ -260,6 +279,7 @@ int main(void)
         cmocka_unit_test(a_customer_s_whole_network_counts_as_one),
         cmocka_unit_test(the_table_is_bounded),
         cmocka_unit_test(networks_have_a_limit),
+        cmocka_unit_test(a_lift_frees_one_account_of_a_throttled_address),
     };
     struct CMUnitTest tests[COUNT_OF(fixed) + COUNT_OF(trust_cases)];
 

@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/access/audit_summary.h"
+
+#include <jansson.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
+#include "proto/rpc/object/kinds_directory.h"
+
+/* `rest` follows the verb. Each part in brackets has one placeholder, and is left out if that
+ * has no value, as in the record of a caller who lacks the role. {field} is a field of the
+ * request, {#field} the length of a list, and {@field} the IM addresses of the record's users,
+ * or else the field. */
+struct summary_row {
+    const char *method;
+    const char *when; /* NULL, a field that must be set, or "field=value"; the first row wins */
+    const char *infinitive, *past, *rest;
+};
+
+static const struct summary_row summary_rows[] = {
+    {"AdminCertificateService/Create", NULL, "issue", "issued",
+     " an administrator certificate[ to {holder}][ with the role {role}]"},
+    {"AdminCertificateService/Delete", NULL, "remove", "removed",
+     " the administrator certificate or revocation[ {name}]"},
+    {"AdminCertificateService/Revoke", NULL, "revoke", "revoked",
+     " an administrator certificate"},
+    {"AnnouncementService/Send", "text", "send", "sent", " an announcement[: {text}]"},
+    {"AnnouncementService/Send", "kind", "remove", "removed", " an announcement"},
+    {"AnnouncementService/Send", NULL, "change", "changed", " an announcement"},
+    {"ApiTokenService/Create", NULL, "create", "created",
+     " an API token[ for {holder}][ with the role {role}]"},
+    {"ApiTokenService/Delete", NULL, "revoke", "revoked", " the API token[ {name}]"},
+    {"ApiTokenService/List", NULL, "list", "listed", " the API tokens"},
+    {"AdminCertificateService/List", NULL, "list", "listed", " the administrator certificates"},
+    {"ArchiveService/Keep", NULL, "set", "set",
+     " the archive policy[ {policy}][ for {@}][ for the teams {teams}][ for the rooms "
+     "{rooms}]"},
+    {"ArchiveService/Purge", NULL, "purge", "purged", " the archive[ of {@user}]"},
+    {"Audit/suppressed", NULL, "send", "sent",
+     "[ {count}] further unauthenticated requests, which were refused"},
+    {"AuthService/Login", "ssoToken", "log in", "logged in", " by single sign-on"},
+    {"AuthService/Login", NULL, "log in", "logged in", "[ as {user}]"},
+    {"AuthService/Logout", NULL, "log out", "logged out", ""},
+    {"AXL/executeSQLQuery", NULL, "run", "ran", " an SQL query[: {sql}]"},
+    {"AXL/login", NULL, "log in", "logged in", " to AXL"},
+    {"BackupService/BeginRestore", NULL, "begin", "began", " to restore a backup"},
+    {"BackupService/ContinueRestore", NULL, "upload", "uploaded", " a part of a backup"},
+    {"BackupService/Open", NULL, "make", "made", " a backup for download"},
+    {"BackupService/Read", NULL, "download", "downloaded", " a part of a backup"},
+    {"BulkService/ConvertAddresses", NULL, "start", "started",
+     " a conversion of IM addresses[ from {fromDomain}][ to {toDomain}][ by {scheme}]"},
+    {"BulkService/ExportContacts", NULL, "export", "exported", " contact lists"},
+    {"BulkService/ImportContacts", NULL, "start", "started",
+     " an import of[ {#rows}] contacts[ from {subject}]"},
+    {"BulkService/ImportLines", NULL, "start", "started",
+     " an import of[ {#rows}] lines[ from {subject}]"},
+    {"BulkService/InsertUsers", NULL, "start", "started",
+     " an import of[ {#rows}] users[ from {subject}]"},
+    {"BulkService/RebalanceUsers", NULL, "start", "started",
+     " a rebalancing of users[ in the group {group}]"},
+    {"BulkService/RenameUsers", NULL, "start", "started",
+     " a renaming of[ {#rows}] users[ from {subject}]"},
+    {"BulkService/SetSipCredentials", NULL, "start", "started",
+     " an import of[ {#rows}] SIP passwords[ from {subject}]"},
+    {"BulkService/UpdateUsers", NULL, "start", "started",
+     " a bulk update of users[: {fields}]"},
+    {"CalendarService/GetUser", NULL, "read", "read", " the calendar state[ of {@user}]"},
+    {"CalendarService/Refresh", NULL, "poll", "polled", " the calendar[ of {@user}]"},
+    {"ClusterService/Initialize", NULL, "create", "created", " the cluster[ for {domain}]"},
+    {"DiagService/ListLogs", NULL, "read", "read", " the log[ of {node}]"},
+    {"DiagService/ListNodes", NULL, "collect", "collected", " the node files and metrics"},
+    {"GroupDescriptionService/Set", NULL, "describe", "described",
+     " the redundancy group[ {name}]"},
+    {"GroupService/Change", NULL, "change", "changed", " the redundancy group[ {name}]"},
+    {"GroupService/Create", NULL, "add", "added",
+     " the redundancy group[ {name}][ with {nodes}]"},
+    {"GroupService/Remove", NULL, "remove", "removed", " the redundancy group[ {name}]"},
+    {"IlsClusterService/Remove", NULL, "remove", "removed", " the ILS cluster[ {name}]"},
+    {"IlsClusterService/Sync", NULL, "sync", "synced", " with the ILS network"},
+    {"JobService/Cancel", NULL, "cancel", "cancelled", " the job[ {name}]"},
+    {"LdapService/CancelSync", NULL, "cancel", "cancelled",
+     " the sync of the LDAP directory[ {name}]"},
+    {"LdapService/Sync", NULL, "start", "started", " a sync of the LDAP directory[ {name}]"},
+    {"LineService/SetState", NULL, "set", "set",
+     " the line[ {name}][ to {state}][, do not disturb {dnd}]"},
+    {"LoginService/List", NULL, "list", "listed",
+     " recent logins[ of {@user}][ from {address}]"},
+    {"LoginService/Unblock", NULL, "unblock", "unblocked", " the logins[ of {@user}]"},
+    {"LogService/SetLevel", NULL, "set", "set", " the log level[ of {module}][ to {level}]"},
+    {"MessageService/Send", NULL, "send", "sent",
+     " a message[ to {user}][ to the team {team}][ to the room {room}]"},
+    {"NodeService/CreateToken", NULL, "create", "created", " a join token"},
+    {"NodeService/Join", NULL, "join", "joined", " this node to a cluster[ at {addresses}]"},
+    {"NodeService/Order", "order=DRAIN", "drain", "drained", " the node[ {name}]"},
+    {"NodeService/Order", "order=FAILOVER", "fail over", "failed over", " the node[ {name}]"},
+    {"NodeService/Order", "order=FALLBACK", "return", "returned",
+     " the users to the node[ {name}]"},
+    {"NodeService/Order", "order=RECOVER", "recover", "recovered", " the node[ {name}]"},
+    {"NodeService/Order", NULL, "change", "changed", " the state of a node"},
+    {"NodeService/Remove", NULL, "remove", "removed", " the node[ {name}]"},
+    {"OAuth/revoke", NULL, "revoke", "revoked", " the OAuth tokens[ of {@user_id}]"},
+    {"OauthService/RevokeTokens", NULL, "revoke", "revoked",
+     " the OAuth tokens[ of {@user}][ for {clientId}]"},
+    {"OauthService/RotateKeys", "revoke", "replace", "replaced",
+     " the token keys, ending all tokens"},
+    {"OauthService/RotateKeys", NULL, "rotate", "rotated", " the token keys"},
+    {"PeerService/Add", NULL, "add", "added", " the peer cluster[ {name}][ at {address}]"},
+    {"PeerService/CreateToken", NULL, "create", "created", " a peering token"},
+    {"PeerService/MoveUser", NULL, "move", "moved",
+     " the user[ {@user}][ to the peer cluster {peer}]"},
+    {"PeerService/Remove", NULL, "remove", "removed", " the peer cluster[ {name}]"},
+    {"PeerService/Sync", NULL, "sync", "synced", " with the peer cluster[ {name}]"},
+    {"PhonePresenceService/Readdress", NULL, "change", "changed",
+     " the address of the telephony cluster[ {name}][ to {address}]"},
+    {"PushDeviceService/Remove", NULL, "remove", "removed", " the push devices[ of {@user}]"},
+    {"PwsService/Logout", NULL, "end", "ended",
+     " the Presence Web Service sessions[ of {application}][ for {@user}]"},
+    {"RestoreService/BeginIsolated", NULL, "begin", "began",
+     " to restore a backup in isolation"},
+    {"RestoreService/GetReport", NULL, "read", "read", " the report of the restore"},
+    {"RestoreService/TakeOver", NULL, "take over", "took over", " from the original cluster"},
+    {"RoomService/Affiliate", NULL, "set", "set",
+     " the affiliation[ of {@user}] with the room[ {room}][ to {affiliation}]"},
+    {"RoomService/Create", NULL, "add", "added", " the room[ {room}][ with the owner {owner}]"},
+    {"RoomService/Destroy", NULL, "remove", "removed", " the room[ {room}]"},
+    {"RoomService/Update", NULL, "change", "changed", " the room[ {room}][: {fields}]"},
+    {"RosterService/Link", NULL, "make", "made", " contacts of two users[: {@}]"},
+    {"RosterService/List", NULL, "list", "listed", " the contacts[ of {@user}]"},
+    {"ScheduledBackupService/Cancel", NULL, "cancel", "cancelled",
+     " the run of the backup schedule[ {schedule}]"},
+    {"ScheduledBackupService/RestoreUpload", NULL, "restore", "restored", " an uploaded file"},
+    {"ScheduledBackupService/Start", NULL, "start", "started",
+     " the backup schedule[ {schedule}]"},
+    {"ScheduledBackupService/Verify", NULL, "start", "started",
+     " a verification of the backup schedule[ {schedule}]"},
+    {"SessionService/End", "revoke", "revoke", "revoked",
+     " the sessions and tokens[ of {@user}][ at {resource}]"},
+    {"SessionService/End", NULL, "end", "ended", " the sessions[ of {@user}][ at {resource}]"},
+    {"SettingService/Set", "value", "set", "set", "[ {name}][ to {value}]"},
+    {"SettingService/Set", "name", "reset", "reset", "[ {name}] to its default"},
+    {"SettingService/Set", NULL, "change", "changed", " a setting"},
+    {"SsoService/ExportMetadata", NULL, "export", "exported", " the SAML metadata"},
+    {"SsoService/StartTest", NULL, "start", "started", " a test login[ at {provider}]"},
+    {"TeamService/Change", NULL, "change", "changed",
+     " the team[ {team}][, adding {joining}][, removing {leaving}]"},
+    {"TeamService/Remove", NULL, "remove", "removed", " the team[ {team}]"},
+    {"TelephonyClusterService/ExportTokenKeys", NULL, "export", "exported", " the token keys"},
+    {"TelephonyClusterService/Sync", NULL, "sync", "synced",
+     " with the telephony cluster[ {name}]"},
+    {"UserService/Create", NULL, "add", "added", " the user[ {@user}]"},
+    {"UserService/Export", "isArchiveOnly", "export", "exported", " the archive[ of {@user}]"},
+    {"UserService/Export", NULL, "export", "exported", " the data[ of {@user}]"},
+    {"UserService/Import", NULL, "import", "imported", " a list of[ {#rows}] users"},
+    {"UserService/Remove", "erase", "remove and erase", "removed and erased",
+     " the user[ {@user}]"},
+    {"UserService/Remove", NULL, "remove", "removed", " the user[ {@user}]"},
+    {"UserService/Restore", NULL, "import", "imported", " the data[ of {@user}]"},
+    {"UserService/SetDisabled", "isDisabled", "disable", "disabled", " the user[ {@user}]"},
+    {"UserService/SetDisabled", "user", "enable", "enabled", " the user[ {@user}]"},
+    {"UserService/SetDisabled", NULL, "disable or enable", "disabled or enabled", " a user"},
+    {"UserService/SetPassword", NULL, "set", "set", " the password[ of {@user}]"},
+    {"UserService/SetRole", NULL, "set", "set", " the role[ of {@user}][ to {role}]"},
+    {"UserService/Trace", NULL, "trace", "traced", " the messages[ of {subject}]"},
+};
+
+/* For the methods of all object kinds. % is the kind's title. */
+static const struct summary_row summary_object_rows[] = {
+    {"Create", NULL, "add", "added", " the %[ {@name}]"},
+    {"Delete", NULL, "remove", "removed", " the %[ {@name}]"},
+    {"Get", NULL, "read", "read", " the %[ {@name}]"},
+    {"List", NULL, "list", "listed", " each %"},
+    {"Test", NULL, "test", "tested", " the connection of the %[ {@name}]"},
+    {"Update", NULL, "change", "changed", " the %[ {@name}][: {fields}]"},
+};
+
+struct summary {
+    const Presenced__Admin__V1__AuditRecord *record;
+    const json_t *request;          /* NULL: none, or cut */
+    const struct object_kind *kind; /* of an object's method */
+};
+
+/* An object's name may be in the object alone. */
+static const json_t *summary_field(const struct summary *s, struct span name)
+{
+    const json_t *value = json_object_getn(s->request, name.ptr, name.size);
+    return value ? value
+                 : json_object_getn(json_object_get(s->request, "object"), name.ptr, name.size);
+}
+
+static bool summary_applies(const struct summary *s, const struct summary_row *row)
+{
+    if (!row->when)
+        return true;
+    const struct span when = span_text(row->when);
+    const size_t equals = span_index(when, '=');
+    const json_t *value = summary_field(s, span_first(when, equals));
+    if (equals == when.size)
+        return value && !json_is_false(value);
+    return json_is_string(value) &&
+           span_is(span_from(when, equals + 1), json_string_value(value));
+}
+
+static const struct summary_row *summary_find(struct summary *s, const char *method)
+{
+    const struct span service = span_of(method, strcspn(method, "/"));
+
+    for (size_t i = 0; i < sizeof(summary_rows) / sizeof(summary_rows[0]); i++)
+        if (strcmp(summary_rows[i].method, method) == 0 && summary_applies(s, &summary_rows[i]))
+            return &summary_rows[i];
+    for (size_t n = 0; method[service.size] && (s->kind = object_kind_at(n)); n++) {
+        if (!s->kind->noun || !span_is(service, s->kind->service))
+            continue;
+        for (size_t i = 0; i < sizeof(summary_object_rows) / sizeof(summary_object_rows[0]);
+             i++)
+            if (strcmp(summary_object_rows[i].method, method + service.size + 1) == 0)
+                return &summary_object_rows[i];
+    }
+    return NULL;
+}
+
+static void summary_add_value(const struct summary *s, struct span name, struct strbuf *out)
+{
+    const bool is_user = name.ptr[0] == '@', is_count = name.ptr[0] == '#';
+    const json_t *value = summary_field(s, span_from(name, is_user || is_count));
+    const char *text = json_string_value(value);
+
+    if (is_user && s->kind && object_kind_is_singleton(s->kind))
+        return;
+    if (is_user && s->record->users[0] && (!s->kind || s->kind == &kinds_directory_user)) {
+        for (const char *c = s->record->users; *c; c++)
+            strbuf_add(out, *c == ' ' ? SPAN(", ") : span_of(c, 1));
+    } else if (is_count && text && text[0]) { /* "(12 items)" */
+        strbuf_add(out, span_of(text + 1, strspn(text + 1, "0123456789")));
+    } else if (text) {
+        strbuf_add_text(out, text);
+    }
+    for (size_t i = 0; !(is_user && out->size) && i < json_array_size(value); i++)
+        if (json_is_string(json_array_get(value, i)))
+            strbuf_printf(out, "%s%s", i ? ", " : "",
+                          json_string_value(json_array_get(value, i)));
+}
+
+/* part: the text between two brackets. */
+static void summary_add_part(const struct summary *s, struct span part, struct strbuf *out)
+{
+    CLEANUP(strbuf_done) struct strbuf value = {0};
+    const size_t open = span_index(part, '{'), close = span_index(part, '}');
+
+    summary_add_value(s, span_from(span_first(part, close), open + 1), &value);
+    if (value.size == 0)
+        return;
+    strbuf_add(out, span_first(part, open));
+    strbuf_add(out, strbuf_span(&value));
+    strbuf_add(out, span_from(part, close + 1));
+}
+
+char *audit_summary_of(const Presenced__Admin__V1__AuditRecord *record, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    json_t *request = json_loads(record->request, 0, NULL);
+    struct summary s = {.record = record, .request = request};
+    const struct summary_row *row = summary_find(&s, record->method);
+    const bool is_done = strcmp(record->code, "OK") == 0;
+
+    if (!row)
+        strbuf_printf(&out, "%s %s", is_done ? "called" : "could not call", record->method);
+    else
+        strbuf_printf(&out, "%s%s", is_done ? "" : "could not ",
+                      is_done ? row->past : row->infinitive);
+    for (const char *c = row ? row->rest : ""; *c; c++) {
+        if (*c == '[') {
+            const struct span part = span_of(c + 1, strcspn(c + 1, "]"));
+            summary_add_part(&s, part, &out);
+            c += part.size + 1;
+        } else {
+            strbuf_add(&out, *c == '%' && s.kind ? span_text(s.kind->title) : span_of(c, 1));
+        }
+    }
+    if (json_is_true(json_object_get(request, "dryRun")) ||
+        json_is_true(json_object_get(request, "isDryRun")))
+        strbuf_add_text(&out, " (dry run)");
+    json_decref(request);
+    return arena_text(arena, strbuf_span(&out));
+}
+
+bool audit_summary_knows(const char *method)
+{
+    return summary_find(&(struct summary){0}, method) != NULL;
+}

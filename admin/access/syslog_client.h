@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Audit records as syslog messages (RFC 5424), and their delivery over TLS (RFC 5425).
+ *
+ * Syslog has no acknowledgements. So each batch gets a connection of its own, and counts as
+ * delivered only when the server has closed that in order, after the client's close_notify. A
+ * server that ends with unread data resets the connection instead.
+ *
+ * Threads: any. */
+#pragma once
+
+#include <openssl/ssl.h>
+
+#include "base/util/strbuf.h"
+#include "presenced/admin/v1/access.pb-c.h"
+
+/* Appends one frame. Its message is the record as JSON, in ASCII. */
+void syslog_client_frame(const Presenced__Admin__V1__AuditRecord *record, unsigned facility,
+                         struct strbuf *out);
+
+/* A TLS client that verifies the server's chain and name. The caller frees it. NULL and why if
+ * a certificate or the key is unusable. */
+SSL *syslog_client_new(const Presenced__Admin__V1__AuditSyslog *config, struct strbuf *why);
+
+/* Sends frames over a connected socket. It blocks without a deadline: shutdown() from another
+ * thread ends it, and the result is then meaningless. */
+bool syslog_client_send(SSL *ssl, int fd, struct span frames, struct strbuf *why);

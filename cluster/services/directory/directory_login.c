@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_login.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/object/object_store.h"
+#include "proto/rpc/object/kinds_ldap.h"
+#include "proto/rpc/object/kinds_sso.h"
+#include "proto/rpc/object/kinds_telephony.h"
+
+struct directory_login_facts directory_login_facts(const Presenced__Admin__V1__EndUser *entry,
+                                                   const Store__UserRow *account)
+{
+    return (struct directory_login_facts){
+        .blocker = (uint8_t)login_reason_of_entry(entry),
+        .role = (uint8_t)rpc_table_role_parse(span_text(account->role)),
+        .has_password = account->n_verifiers > 0,
+        .is_synced = entry->ldap_directory[0]};
+}
+
+static bool login_note_any(const void *object, void *arg)
+{
+    (void)object;
+    *(bool *)arg = true;
+    return false;
+}
+
+struct directory_login_policy directory_login_policy(const struct statedb_view *view)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const struct span name = SPAN(OBJECT_SINGLETON_NAME);
+    const Presenced__Admin__V1__LdapAuthentication *ldap = NULL;
+    const Presenced__Admin__V1__SingleSignOn *sso = NULL;
+    struct directory_login_policy policy = {
+        .has_ldap_bind =
+            object_store_read(view, &kinds_ldap_authentication, name, &arena, &ldap) == 1 &&
+            ldap->enabled,
+        .has_tokens = object_store_read(view, &kinds_sso_settings, name, &arena, &sso) == 1 &&
+                      sso->provider[0]};
+
+    (void)object_store_list(view, &kinds_telephony_cluster, SPAN(""), SPAN(""), login_note_any,
+                            &policy.has_tokens);
+    return policy;
+}
+
+enum login_reason directory_login_state(struct directory_login_facts facts,
+                                        struct directory_login_policy policy)
+{
+    if (facts.blocker)
+        return (enum login_reason)facts.blocker;
+    return facts.has_password || (facts.is_synced && policy.has_ldap_bind) || policy.has_tokens
+               ? LOGIN_REASON_NONE
+               : LOGIN_REASON_NO_PASSWORD;
+}
+
+const char *directory_login_state_name(enum login_reason state)
+{
+    return state ? login_reason_row(state)->code : "active";
+}

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/login/login_reason.h"
+
+static const struct login_reason_row reasons[LOGIN_REASON_COUNT] = {
+    [LOGIN_REASON_NONE] = {"", "", ""},
+    [LOGIN_REASON_WRONG_PASSWORD] =
+        {"wrong-password", "wrong password",
+         "Look for a device with an old password, or set a new one."},
+    [LOGIN_REASON_UNKNOWN_USER] =
+        {"unknown-user", "unknown user",
+         "Correct the name or the domain in the client, or add the user."},
+    [LOGIN_REASON_NO_PASSWORD] = {"no-password", "no password is set", "Set a password."},
+    [LOGIN_REASON_NO_SIP_PASSWORD] =
+        {"no-sip-password", "no SIP password for this name",
+         "Set a SIP password; it is separate from the login password."},
+    [LOGIN_REASON_DISABLED] = {"disabled", "the account is disabled", "Enable the user."},
+    [LOGIN_REASON_LDAP_MISSING] = {"ldap-missing", "missing or disabled in LDAP",
+                                   "Restore the entry in the LDAP directory, then sync."},
+    [LOGIN_REASON_NOT_HOME] =
+        {"not-home-cluster", "this is not the home cluster",
+         "Use the user's home cluster, or make this one the home cluster."},
+    [LOGIN_REASON_IM_DISABLED] = {"im-disabled", "not enabled for IM and Presence",
+                                  "Enable the user for IM and Presence."},
+    [LOGIN_REASON_THROTTLED] = {"throttled", "too many failed logins",
+                                "Stop the device that fails, then unblock the user."},
+    [LOGIN_REASON_LDAP_UNAVAILABLE] =
+        {"ldap-unavailable", "the LDAP server is unreachable",
+         "Have an operator check the LDAP connection; the password may be right."},
+    [LOGIN_REASON_UNAVAILABLE] =
+        {"unavailable", "the node could not check the login",
+         "Try again; if it persists, have an operator check the cluster."},
+    [LOGIN_REASON_TOKEN_EXPIRED] = {"token-expired", "the token has expired",
+                                    "Log in again to get a new token."},
+    [LOGIN_REASON_TOKEN_REVOKED] =
+        {"token-revoked", "the token was revoked",
+         "Log in again; a new password or a revocation ends all tokens."},
+    [LOGIN_REASON_TOKEN_INVALID] = {"token-invalid", "the token is unknown or no longer valid",
+                                    "Log in again to get a new token."},
+    [LOGIN_REASON_MECHANISM] = {"mechanism-unavailable", "this mechanism is not possible",
+                                "Let the client use another one; LDAP passwords need PLAIN."},
+    [LOGIN_REASON_NOT_ALLOWED] = {"not-allowed", "policy forbids this kind of login",
+                                  "Use single sign-on, or connect from inside the network."},
+    [LOGIN_REASON_NO_ROLE] = {"no-role", "the account lacks the role",
+                              "Have an administrator give it the role."},
+    [LOGIN_REASON_SSO_REFUSED] =
+        {"sso-refused", "single sign-on failed",
+         "Have an operator read the cause in the log and test the identity provider."},
+    [LOGIN_REASON_BAD_REQUEST] = {"bad-request", "the request was malformed",
+                                  "Check the account settings of the client."},
+};
+
+const struct login_reason_row *login_reason_row(enum login_reason reason)
+{
+    return &reasons[reason];
+}
+
+enum login_reason login_reason_of_entry(const Presenced__Admin__V1__EndUser *user)
+{
+    if (user->disabled)
+        return user->ldap_missing ? LOGIN_REASON_LDAP_MISSING : LOGIN_REASON_DISABLED;
+    if (!user->home_cluster)
+        return LOGIN_REASON_NOT_HOME;
+    return user->im_enabled ? LOGIN_REASON_NONE : LOGIN_REASON_IM_DISABLED;
+}

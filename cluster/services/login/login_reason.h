@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Why a login failed: the one table behind the log, the API and the manual. Clients are never
+ * told these reasons, because they reveal which users exist. Pure. */
+#pragma once
+
+#include "presenced/admin/v1/directory.pb-c.h"
+
+enum login_reason {
+    LOGIN_REASON_NONE, /* it succeeded */
+    LOGIN_REASON_WRONG_PASSWORD,
+    LOGIN_REASON_UNKNOWN_USER,
+    LOGIN_REASON_NO_PASSWORD,
+    LOGIN_REASON_NO_SIP_PASSWORD,
+    LOGIN_REASON_DISABLED,
+    LOGIN_REASON_LDAP_MISSING,
+    LOGIN_REASON_NOT_HOME,
+    LOGIN_REASON_IM_DISABLED,
+    LOGIN_REASON_THROTTLED,
+    LOGIN_REASON_LDAP_UNAVAILABLE,
+    LOGIN_REASON_UNAVAILABLE,
+    LOGIN_REASON_TOKEN_EXPIRED,
+    LOGIN_REASON_TOKEN_REVOKED,
+    LOGIN_REASON_TOKEN_INVALID,
+    LOGIN_REASON_MECHANISM,
+    LOGIN_REASON_NOT_ALLOWED,
+    LOGIN_REASON_NO_ROLE,
+    LOGIN_REASON_SSO_REFUSED,
+    LOGIN_REASON_BAD_REQUEST,
+    LOGIN_REASON_COUNT
+};
+
+struct login_reason_row {
+    const char *code;   /* stable: programs read it */
+    const char *text;   /* a few words */
+    const char *advice; /* a sentence */
+};
+
+/* The row of LOGIN_REASON_NONE has empty texts. */
+const struct login_reason_row *login_reason_row(enum login_reason reason);
+
+/* What in a directory entry forbids an IM login, whatever the credentials; or NONE. */
+enum login_reason login_reason_of_entry(const Presenced__Admin__V1__EndUser *user);
