@@ -109,6 +109,26 @@ def log_out(page):
 
 
 @case
+def messages_from_the_admin_api_are_shown():
+    n1 = site().n1
+    n1.add_users("oncall")
+    n1.ctl("room", "add", "alerts", "oncall")
+    n1.ctl("message", "send", "sent while offline", "--user", "oncall")
+    with page_of("oncall") as page:
+        chat.join_room(page, "aler", "alerts")
+        n1.ctl("message", "send", MARKUP, "--room", "alerts")
+        chat.has_once(page, [MARKUP])
+        n1.ctl("room", "update", "alerts", "--subject", "Incident 7")
+        page.see("converse-muc-heading", "Incident 7")
+        n1.ctl("message", "send", "disk full", "--user", "oncall")
+        page.see(".unread-msgs .open-headline", DOMAIN)
+        chat.picture(page, "server-message-in-room")
+        page.click(".open-headline")
+        chat.picture(page, "server-messages")
+        chat.has_once(page, ["sent while offline", "disk full"])
+
+
+@case
 def files_have_a_policy_and_can_be_turned_off():
     s = site()
     url = chat.url(s.n1.address)

@@ -45,12 +45,37 @@ function keepMenusWorking(core: Core): void {
   };
 }
 
+/** Converse makes a new feed for each message from the server, so it shows only the first. It also
+ * tries to make the server a contact, and does not mark the feed as unread. */
+function showServerMessages(core: Core): void {
+  const { chatboxes } = core.api, { create } = chatboxes;
+  let last = Promise.resolve<Model | null>(null);
+  chatboxes.create = (jid, attributes, model) => {
+    if (attributes.type !== "headline") return create(jid, attributes, model);
+    last = last.catch(() => null).then(async () => await chatboxes.get(jid) ?? create(jid, attributes, model));
+    return last;
+  };
+
+  const { prototype } = core.exports.Message, { setContact } = prototype;
+  prototype.setContact = function (this: Model) {
+    return this.get("from")?.includes("@") ? setContact.call(this) : undefined;
+  };
+
+  core.api.listen.on("message", ({ chatbox }: { chatbox?: Model }) => {
+    if (chatbox?.get("type") !== "headline" || !chatbox.get("hidden")) return;
+    const row = document.querySelector(`.list-item[data-headline-jid="${CSS.escape(chatbox.get("jid") ?? "")}"]`);
+    row?.classList.add("unread-msgs");
+    row?.addEventListener("click", () => row.classList.remove("unread-msgs"), { once: true });
+  });
+}
+
 export function adjust(core: Core): void {
   const { api } = core;
   keepDoNotDisturb(core);
   notifyWithoutFocus(core);
   preferBusyResource(core);
   keepMenusWorking(core);
+  showServerMessages(core);
   // Converse's login page, which shows while it connects, has pictures from other sites.
   for (const name of ["login-form", "footer", "brand-logo", "controlbox-navbar"])
     api.elements.define(`converse-${name}`, class extends core.exports.CustomElement {});

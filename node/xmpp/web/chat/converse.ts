@@ -36,7 +36,7 @@ export interface Core {
   session: Model;
   exports: {
     CustomElement: new () => View;
-    Message: { prototype: object };
+    Message: { prototype: { setContact: () => unknown } };
     Presence: { prototype: { getHighestPriorityResource: () => Model | undefined } };
   };
   state: {
@@ -44,6 +44,10 @@ export interface Core {
     roster?: { get(jid: string): Model | undefined };
   };
   api: {
+    chatboxes: {
+      create: (jid: string, attributes: { type?: string }, model: unknown) => Promise<Model | null>;
+      get(jid: string): Promise<Model | undefined>;
+    };
     chats: { open(jid: string, attributes: object, force: boolean): Promise<unknown> };
     connection: { get(): Connection };
     contacts: { add(attributes: { jid: string; name: string }): Promise<unknown> };
