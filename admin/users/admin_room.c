@@ -315,6 +315,8 @@ bool admin_room_is_done(struct rpc_call *call, const char *room, const Store__Re
         {"held", "presencectl archive keep standard ROOM-ADDRESS ends the hold",
          "its archive is on hold"},
         {"homed-at-peer", "run the command on that cluster", "it belongs to a peer cluster"},
+        {"member-by-team", "presencectl team leave, or the affiliation outcast",
+         "the user is a member through a team"},
         {"no-such-team", "presencectl team list", "a team does not exist"},
         {"too-many-teams", NULL, "a room has at most 100 teams"},
         {"too-many-rooms", NULL, "a team is a member of at most 1,000 rooms"},

@@ -184,7 +184,6 @@ const char *packet_refusal(const char *reason)
         {"no-such-occupant", "item-not-found"},
         {"no-voice", "forbidden"},
         {"not-allowed", "forbidden"},
-        {"held", "forbidden"},
         {"banned", "forbidden"},
         {"too-many-members", "resource-constraint"},
     };

@@ -2,6 +2,7 @@
 #include "node/xmpp/muc/muc_iq_admin.h"
 
 #include "base/util/arena.h"
+#include "base/util/hashmap.h"
 #include "node/im/core/im.h"
 #include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_session_state.h"
@@ -9,6 +10,7 @@
 #include "proto/xmpp/muc/muc_admin.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/read/read_room.h"
+#include "replication/read/read_team.h"
 
 #define LISTS_NO_ERROR STANZA_ERROR_CONDITIONS
 
@@ -58,14 +60,56 @@ static bool lists_occupant(const Store__RoomOccupantRow *row, void *arg)
     return true;
 }
 
+enum { LISTS_TEAM_USERS_MAX = 10000 };
+
+/* The users of a room's teams who have no affiliation of their own. Clients need them in the
+ * member list, for example to encrypt for them. */
+struct lists_teams {
+    struct xmpp_iq *iq;
+    struct lists_walk *walk;
+    struct hashmap seen;
+    size_t left;
+};
+
+static bool lists_team_user(struct span user, void *arg)
+{
+    struct lists_teams *t = arg;
+    Store__RoomMemberRow *own = NULL, row = STORE__ROOM_MEMBER_ROW__INIT;
+
+    if (t->left == 0 || hashmap_set(&t->seen, arena_copy(t->iq->arena, user), t))
+        return t->left > 0;
+    t->left--;
+    row.affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_MEMBER;
+    if (read_room_member(xmpp_iq_view(t->iq), address_bare(&t->iq->to), user, &own) == 0)
+        (void)lists_member(user, &row, t->walk);
+    store__room_member_row__free_unpacked(own, NULL);
+    return true;
+}
+
+static int lists_add_teams(struct xmpp_iq *iq, struct lists_walk *walk)
+{
+    struct lists_teams teams = {.iq = iq, .walk = walk, .left = LISTS_TEAM_USERS_MAX};
+    Store__RoomRow *row = NULL;
+    int rc = read_room(xmpp_iq_view(iq), address_bare(&iq->to), &row);
+
+    for (size_t i = 0; rc >= 0 && row && i < row->n_teams; i++)
+        rc = read_team_users(xmpp_iq_view(iq), row->teams[i], SPAN_NONE, lists_team_user,
+                             &teams);
+    store__room_row__free_unpacked(row, NULL);
+    hashmap_done(&teams.seen);
+    return rc;
+}
+
 static void lists_show(struct xmpp_iq *iq, const struct muc_admin_item *wanted)
 {
     const struct span room = address_bare(&iq->to);
     struct lists_walk walk = {iq->arena, muc_admin_list(iq->arena), wanted, true};
-    const int rc = wanted->has_role
-                       ? read_room_occupants(xmpp_iq_view(iq), room, lists_occupant, &walk)
-                       : read_room_members(xmpp_iq_view(iq), room, lists_member, &walk);
+    int rc = wanted->has_role
+                 ? read_room_occupants(xmpp_iq_view(iq), room, lists_occupant, &walk)
+                 : read_room_members(xmpp_iq_view(iq), room, lists_member, &walk);
 
+    if (rc >= 0 && !wanted->has_role && wanted->affiliation == MUC_MEMBER)
+        rc = lists_add_teams(iq, &walk);
     if (rc < 0)
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
     else

@@ -98,6 +98,13 @@ static bool room_is_good(struct apply *a, const Store__RoomChange *c)
     return true;
 }
 
+static bool room_is_member_by_team(struct apply *a, const struct room_change *ch,
+                                   struct span user)
+{
+    return ch->room.row->n_teams > 0 && !apply_roomrow_member(a, ch->room.name, user) &&
+           apply_roomrow_has_team_of(a, ch->room.name, user);
+}
+
 static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
                                         const Store__RoomStep *s)
 {
@@ -110,6 +117,8 @@ static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
         return "is-domain";
     if (!room_privilege_may_affiliate(ch->by, former, s->affiliation))
         return "not-allowed";
+    if (s->affiliation == ROOM_PRIVILEGE_NONE && room_is_member_by_team(a, ch, address))
+        return "member-by-team";
     if (s->affiliation == ROOM_PRIVILEGE_OUTCAST && span_equal(address, ch->user))
         return "self";
     if (s->nick[0] && apply_roomrow_is_reserved(a, ch->room.name, s->nick, address))
@@ -145,10 +154,8 @@ static const char *room_check_register(struct apply *a, struct room_change *ch,
     if (ch->by.affiliation == ROOM_PRIVILEGE_NONE && ch->room.row->config->is_members_only)
         return "members-only";
     /* A registration would outlast the user's membership of the team. */
-    if (ch->room.row->config->is_members_only &&
-        !apply_roomrow_member(a, ch->room.name, ch->user) &&
-        apply_roomrow_has_team_of(a, ch->room.name, ch->user))
-        return "not-allowed";
+    if (ch->room.row->config->is_members_only && room_is_member_by_team(a, ch, ch->user))
+        return "member-by-team";
     if (apply_roomrow_is_reserved(a, ch->room.name, s->nick, ch->user) ||
         (of.count > 0 && !span_equal(apply_bare(span_text(of.rows[0]->address)), ch->user)))
         return "nick-conflict";
@@ -178,9 +185,9 @@ static const char *room_check_step(struct apply *a, struct room_change *ch,
     case STORE__ROOM_STEP__KIND__REGISTER:
         return room_check_register(a, ch, s);
     case STORE__ROOM_STEP__KIND__UNREGISTER:
-        return ch->by.affiliation < ROOM_PRIVILEGE_MEMBER || span_is_none(ch->user)
-                   ? "not-member"
-                   : NULL;
+        if (ch->by.affiliation < ROOM_PRIVILEGE_MEMBER || span_is_none(ch->user))
+            return "not-member";
+        return room_is_member_by_team(a, ch, ch->user) ? "member-by-team" : NULL;
     case STORE__ROOM_STEP__KIND__RETRACT:
         if (ch->by.role != ROOM_PRIVILEGE_MODERATOR)
             return "not-allowed";

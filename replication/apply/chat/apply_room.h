@@ -24,6 +24,7 @@
  *   last-owner        the room must keep an owner
  *   too-many-rooms    in the cluster, for the session, or for a team
  *   too-many-teams    in the room
+ *   member-by-team    such a membership cannot be ended, or made permanent by registering
  *   no-such-team      a team to add does not exist
  *   held              a hold forbids destruction, retractions and turning the archive off
  *   too-many-members  in the room, including outcasts */

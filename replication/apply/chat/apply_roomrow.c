@@ -351,6 +351,8 @@ void apply_roomrow_put_member(struct apply *a, struct apply_roomrow *room, struc
 bool apply_roomrow_is_reserved(struct apply *a, struct span room, const char *nick,
                                struct span address)
 {
+    if (span_is(apply_default_domain(a), nick) && apply_has_level(a, 2))
+        return true;
     keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
     return apply_has(a, KEYSPACE_ROOMS) && !span_equal(strbuf_span(&a->value), address);
 }

@@ -60,7 +60,8 @@ Store__RoomAffiliation apply_roomrow_affiliation(struct apply *a, struct span ro
 /* AFFILIATION_NONE deletes the row. */
 void apply_roomrow_put_member(struct apply *a, struct apply_roomrow *room, struct span address,
                               const Store__RoomMemberRow *member);
-/* Whether the nick is reserved for another address. */
+/* Whether the nick is reserved for another address, or for the server (apply_servermessage.h).
+ */
 bool apply_roomrow_is_reserved(struct apply *a, struct span room, const char *nick,
                                struct span address);
 

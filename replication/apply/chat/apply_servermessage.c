@@ -15,6 +15,8 @@ static const char *servermessage_to_room(struct apply *a, Store__MessagePut *put
     if (!apply_roomrow_find(a, span_text(put->to), &room))
         return "no-such-room";
     put->from = put->to;
+    about.nick =
+        apply_text(a, apply_default_domain(a)); /* some clients drop a message without */
     apply_message_put_in_room(a, put, room.name, &about,
                               read_room_archives(room.row, put->is_unarchived));
     return NULL;
