@@ -13,7 +13,7 @@ from slixmpp.exceptions import IqError, PresenceError
 import cases
 from cases import case, expect
 from server import DOMAIN
-from slixperson import LIMIT_S, Client, close
+from slixperson import LIMIT_S, Client, close, server
 
 Client.PLUGINS += ("xep_0045", "xep_0249")
 EVENTS = ("groupchat_message", "groupchat_subject", "groupchat_presence", "groupchat_invite",
@@ -116,6 +116,21 @@ async def invited():
     expect(message["groupchat_invite"]["jid"] == room, message)
     for client in (alice, bob):
         await client.leave()
+
+
+@case
+async def messages_and_a_subject_from_the_server():
+    alice = await person("alice")
+    room = await create(alice)
+    server().ctl("message", "send", "disk <full>", "--user", "alice")
+    message = await alice.wait("message", lambda m: m["body"] == "disk <full>")
+    expect(message["from"] == DOMAIN and message["type"] == "chat", message)
+    server().ctl("message", "send", "disk <fine>", "--room", room)
+    message = await alice.wait("groupchat_message", lambda m: m["body"] == "disk <fine>")
+    expect(message["mucnick"] == DOMAIN, message)
+    server().ctl("room", "update", room, "--subject", "Incident")
+    await alice.wait("groupchat_subject", lambda m: m["subject"] == "Incident")
+    await alice.leave()
 
 
 if __name__ == "__main__":

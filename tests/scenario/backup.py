@@ -75,6 +75,9 @@ def backup_becomes_a_cluster():
     finds it in the new cluster; nobody is taken for a client or a node of the former one."""
     made, room = well_known_cluster()
     node = made.followers()[0]
+    node.ctl("team", "join", "crew", "bob")
+    node.ctl("room", "add", "deck", "alice", "--members-only", "--team", "crew")
+    node.ctl("archive", "keep", "hold", f"deck@conference.{DOMAIN}")
     held = online(made.nodes[0], "alice", "held")
     writers = [Writer(n, u, MESSAGES) for n, u in zip(made.nodes, ("alice", "bob"))]
     wait_for("messages", lambda: all(w.h > 100 for w in writers), 30)
@@ -157,6 +160,7 @@ def look_at_restored(node, room, known, held, version):
         expect(had[:h] == [f"{user} {n}" for n in range(1, h + 1)], user, h, "but", len(had))
     carol.leave()
     expect("said in the room" in entered_history(node, room), "the room has forgotten")
+    says(node.ctl("room", "list", "--user", "bob"), 0, "on hold", "member, team crew")
     former = Wire(node, is_direct=True)
     former.login("alice")
     answer = former.resume(held.sm_id, held.received)

@@ -245,6 +245,12 @@ def faults_are_named_with_their_line():
         ("domain: [{name: a.test, authentication: x}]", "line 2: domain a.test"),
         ("appuser: [{name: a, password: hunter2}]", "password is a secret"),
         ("appuser: [{name: a, password: {env: UNSET_VARIABLE}}]", "UNSET_VARIABLE is not set"),
+        ("appuser: [{name: a}]", "password is required"),
+        (
+            "ldap: [{name: a, servers: 'ldaps://127.0.0.1', search_base: dc=a, bind_dn: cn=a,"
+            " bind_password: {env: UNSET_VARIABLE, optional: true}}]",
+            "bind_password is required with bind_dn",
+        ),
         ("cluster: {domain: other.test}", "another domain"),
         ("\tx: 1", "line 2: not valid YAML"),
     ]
@@ -256,6 +262,40 @@ def faults_are_named_with_their_line():
     )
     said = config(server(), "apply", "template: [{name: t, service_profile: missing}]", code=1)
     expect("missing" in said and "0 changes made" in said, said)
+
+
+@case
+def settings_are_written_as_yaml_allows():
+    text = """settings:
+      roster: {auto_accept: True}
+      xmpp: {reach: 4000, ping_after_idle: 9m}
+      auth.trusted_networks: [192.0.2.0/24, 198.51.100.0/24]"""
+    config(server(), "apply", text)
+    expect("- setting xmpp" not in config(server(), "apply", text, "--prune"), "an old name")
+    expect(
+        yaml.safe_load(server().ctl("config", "export").stdout)["settings"]
+        == {
+            "roster.auto_accept": True,
+            "xmpp.recipients_per_second": 4000,
+            "xmpp.ping_after_idle": "9m",
+            "auth.trusted_networks": "192.0.2.0/24 198.51.100.0/24",
+        }
+    )
+    config(server(), "apply", "settings:", "--prune")
+
+
+@case
+def a_mask_does_not_replace_its_secret():
+    for name in ("calls.secret", f"component.masked.{DOMAIN}"):
+        server().ctl("setting", "set", name, "--password-stdin", stdin="a real secret")
+        shown = curl(server(), f"settings/{name}")
+        done = server().ctl(
+            "setting", "set", name, "--password-stdin", stdin=shown["value"], may_fail=True
+        )
+        expect(shown["isSecret"] and done.returncode == 1 and "mask" in done.stderr, shown, done)
+        exported = yaml.safe_load(server().ctl("config", "export").stdout)["settings"]
+        expect(list(exported[name]) == ["env"], exported)
+        server().ctl("setting", "set", name, "--default")
 
 
 @case

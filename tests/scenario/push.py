@@ -142,6 +142,14 @@ def it_is_off_until_configured_and_errors_name_their_cause():
 
 
 @case
+def a_message_from_the_admin_api_is_pushed():
+    phone = Phone(app="ios")
+    phone.wire.leave()
+    phone.node.ctl("message", "send", "disk full", "--user", phone.name)
+    phone.pushes(1)
+
+
+@case
 def each_message_is_pushed_once_without_its_text():
     for app in ("ios", "android"):
         phone = Phone(app=app)

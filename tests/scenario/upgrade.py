@@ -116,6 +116,13 @@ def upgrade(cluster, old, new, after_restart):
             expect(json.loads(n1.ctl("enduser", "show", "bob", "-o", "json").stdout)["imEnabled"],
                    "an existing user is not enabled for IM")
             says(n1.ctl("user", "rename", "carol", "caro", may_fail=True), REFUSED, "new version")
+            n1.ctl("team", "join", "crew", "bob")
+            n1.ctl("room", "add", "deck", "alice", "--members-only")
+            n1.ctl("room", "update", "deck", "--name", "Deck")
+            for arguments in (("room", "update", "deck", "--team", "crew"),
+                              ("message", "send", "early", "--user", "bob"),
+                              ("setting", "set", "rooms.default_listed", "false")):
+                says(n1.ctl(*arguments, may_fail=True), REFUSED, "new version")
         writer = Writer(other, user, MESSAGES, padding=f" step {number}")
         restart(cluster, node, build)
         writer.finish(120)
@@ -141,6 +148,7 @@ def change_and_restore(cluster, old_backup):
     n1, n2, _ = cluster.nodes
     n1.insist("domain", "add", "corp.test")
     n2.insist("enduser", "update", "alice", "--title", "Engineer")
+    n2.insist("room", "update", "deck", "--team", "crew")
     cluster.wait_well()
     for options in (n1.folder / "data").rglob("OPTIONS-*"):
         expect(set(re.findall(r"format_version=(\d+)", options.read_text())) == {"5"}, options)
