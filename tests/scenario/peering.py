@@ -334,6 +334,22 @@ def upload_urls_work_in_both_clusters():
 
 
 @case
+def a_message_and_a_subject_from_the_admin_api_reach_a_peer():
+    east, west = pair()
+    alice, grace = couple()
+    room = occupant.create(alice, "Alice")
+    wait_drained(east)
+    occupant.entered(grace, room, "Grace")
+    east.ctl("message", "send", "disk full", "--room", room)
+    expect(occupant.nick(occupant.hear(grace, room, "disk full")[0]) == DOMAIN)
+    east.ctl("room", "update", room, "--subject", "Incident")
+    expect("Incident" in show(grace.until(occupant.is_subject)))
+    for arguments in (("message", "send", "x", "--room"), ("archive", "keep", "hold")):
+        done = west.ctl(*arguments, room, may_fail=True)
+        expect(done.returncode == 1 and "peer cluster" in done.stderr, done)
+
+
+@case
 def a_destroyed_room_is_gone_for_peers():
     alice, grace = couple()
     room = occupant.create(alice, "Alice", persistentroom=1)

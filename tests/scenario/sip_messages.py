@@ -133,6 +133,15 @@ def offline_messages_wait_for_a_client_that_takes_them():
 
 
 @case
+def a_message_from_the_admin_api_arrives():
+    agent, wire, _ = pair()
+    agent.register()
+    nodes()[0].ctl("message", "send", "disk <full>", "--user", agent.user)
+    expect(text_of(agent.receive("MESSAGE")) == "disk <full>")
+    wire.leave()
+
+
+@case
 def refusals_reach_the_sender():
     agent, wire, other = pair()
     agent.status_for = lambda request: 403 if text_of(request) == "no" else 200
