@@ -4,8 +4,8 @@
 
 usage: docs/generate_reference.py [BUILD_DIRECTORY]      (default: build/release)
 
-Commands come from `presencectl --help-all`, settings and metrics from a temporary one-node cluster on
-loopback. No program prints the descriptions of the node file keys, so they are read from the
+Commands come from `presencectl --help-all`, settings and metrics from a temporary one-node cluster
+on loopback. No program prints the descriptions of the node file keys, so they are read from the
 preprocessed table in node_config.c.
 """
 import ast
