@@ -12,7 +12,8 @@ presencectl - administer presenced
 
 *presencectl* inspects and changes a cluster through any of its nodes. On the node's own machine
 it uses the admin socket, which is open to root and the group _presenced_. Remotely it needs a
-client certificate or an API token. _COMMAND_ *--help* lists a command's options.
+client certificate or an API token. *--help* lists the nouns by topic, _NOUN_ *--help* a noun's
+verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 
 # CLUSTER
 
@@ -78,9 +79,9 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 *node events* [_NAME_]
 	Show the last 500 state changes, with their reason and initiator.
 
-*group add* _NAME_ _NODE_ [_NODE_] [--mode _MODE_] [--ha _on_|_off_] [--fallback _TIME_|never]
+*group add* _NAME_ _NODE_ [_NODE_] [--mode _MODE_] [--ha _on_|_off_] [--fallback _TIME_|manual]
 	Create a redundancy group. The mode assigns home nodes: _balanced_ splits the group's users,
-	_active-standby_ puts all on the first node, and _none_ assigns none. Users return to a node
+	_active-standby_ puts all on the first node, and _manual_ assigns none. Users return to a node
 	that has been healthy for the fallback time (5m).
 
 *group set* _NAME_ [_NODE_ [_NODE_]] [the same options]
@@ -157,11 +158,12 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 	Show a user's roster, or count the registered, disabled, online and available users.
 
 *team join* _TEAM_ [_USER_...], *team leave* _TEAM_ _USER_...
-	Add users to a team, or take them out. A team shares an archive policy. The first *join*
+	Add users to a team, or take them out. A team shares rooms and an archive policy. The first *join*
 	creates it. A user can be in 256 teams.
 
 *team list*, *team show* _TEAM_, *team remove* _TEAM_ [--yes]
-	List the teams, show one's members, or remove one. Its users stay.
+	List the teams, show one's members, or remove one. Its users and rooms stay, but users who
+	were members of a room only through the team lose that. *--search* filters either list.
 
 *session list* [_USER_]
 	List the sessions.
@@ -182,6 +184,10 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 	the message for a user's first login. An empty text clears either, and *announce list* shows
 	them.
 
+*message send* _TEXT_|- --user _USER_|--team _TEAM_|--room _ROOM_ [--id _ID_]
+	Send a chat message from the cluster's domain. For an hour, no recipient gets a second
+	message with the same _ID_. The exit status is 1 if any recipient was refused.
+
 *trace* _USER_|_STANZA-ID_
 	Show where messages are (inbox, archives, acknowledged by which client) and the nodes'
 	recent delivery decisions. The ID is that of XEP-0359.
@@ -191,24 +197,27 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 	*archive.days*. _hold_ is a legal hold: neither the messages nor the user can be removed,
 	and the messages stay when the other party is removed. A hold overrides other policies.
 	Otherwise the user's own policy applies, or else the longest of the user's teams.
+	In the *archive* commands, a room's whole address may stand for a user; its policy is
+	_standard_ or _hold_.
 
 *archive export* _FILE_ _USER_..., *archive purge* _USER_ [--before _DAYS_] [--yes]
 	Export archives (XEP-0227), or delete all or old messages from a user's archive. The other
 	parties keep their copies.
 
-*room add* _ROOM_ _OWNER_
-	Create a persistent room. _ROOM_ is _NAME_ or _NAME_@conference._DOMAIN_. The owner
-	configures it with a client.
+*room add* _ROOM_ _OWNER_ [_OPTION_...], *room update* _ROOM_ _OPTION_...
+	Create a persistent room, or change a room's options. _ROOM_ is _NAME_ or
+	_NAME_@conference._DOMAIN_. *--team* makes a team's present and future users members.
 
-*room list*, *room show* _ROOM_
-	List all rooms, or show one with its affiliations and occupants.
+*room list* [--search _TEXT_] [--user _USER_] [--team _TEAM_], *room show* _ROOM_
+	List rooms, or show one with its options, affiliations and occupants.
 
 *room affiliate* _ROOM_ _USER_ _owner_|_admin_|_member_|_none_|_outcast_
 	Set a user's affiliation, for example to give a room a new owner. An outcast is banned.
 
-*room destroy* _ROOM_ [--yes]
+*room remove* _ROOM_ [--yes]
 	Remove all occupants, and delete the room and its archive. For 31 days, the name of a
-	persistent room is then refused to joins with _gone_; *room add* can use it at once.
+	persistent room is then refused to joins with _gone_; *room add* can use it at once. Refused
+	during a hold.
 
 # SETTINGS AND CHECKS
 
@@ -237,6 +246,10 @@ client certificate or an API token. _COMMAND_ *--help* lists a command's options
 
 _NOUN_ *add* _NAME_ [_OPTION_...], _NOUN_ *update* _NAME_ _OPTION_...
 	Create an object, or change the named fields. _NOUN_ *add --help* lists the fields.
+
+_NOUN_ *test* _NAME_ [_OPTION_...]
+	For *ldap*, *ldapauth*, *calendar* and *telephony*: connect with the stored fields and the
+	options, and store nothing. The object need not exist. The exit status is 4 if a step fails.
 
 _NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
 	An object that another one refers to is not removed.
