@@ -73,8 +73,7 @@ void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
         return;
     if (ask->job[0] && job_store_is(job, JOB_CANCELLED)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
-                      "job %s was cancelled during the upload; none of its rows was applied",
-                      job->name);
+                      "job %s was cancelled, so the upload has stopped", job->name);
         return;
     }
     if (ask->job[0] &&

@@ -31,7 +31,7 @@ static bool message_read_text(const char *argument, struct strbuf *text)
     return true;
 }
 
-static int message_send(struct cli_command *command)
+static int message_run_send(struct cli_command *command)
 {
     Presenced__Admin__V1__SendMessageRequest request =
         PRESENCED__ADMIN__V1__SEND_MESSAGE_REQUEST__INIT;
@@ -74,7 +74,7 @@ static const struct cli_flag message_flags[] = {
 
 static const struct cli_verb message_verbs[] = {
     {"message", "send", "TEXT|- --user USER|--team TEAM|--room ROOM [--id ID]",
-     "Send a chat message from the server.", 0, 1, 1, .run = message_send,
+     "Send a chat message from the server.", 0, 1, 1, .run = message_run_send,
      .flags = message_flags},
 };
 

@@ -181,9 +181,9 @@ static bool message_find_recipients(struct message_send *s,
     return true;
 }
 
-static bool message_check(const Presenced__Admin__V1__SendMessageRequest *ask,
-                          const struct cluster_settings *settings, struct arena *arena,
-                          struct object_error *ret_error)
+static bool message_validate(const Presenced__Admin__V1__SendMessageRequest *ask,
+                             const struct cluster_settings *settings, struct arena *arena,
+                             struct object_error *ret_error)
 {
     static const struct object_field id = {.name = "id", .max = MESSAGE_ID_MAX};
 
@@ -220,7 +220,7 @@ static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
     if (!services_context_has_directory(call))
         return;
     (void)cluster_settings_load(&settings, replica_view(services_context_of(call)->replica));
-    if (!message_check(ask, &settings, &call->arena, &error)) {
+    if (!message_validate(ask, &settings, &call->arena, &error)) {
         object_rpc_fail(call, &error);
         return;
     }

@@ -63,7 +63,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     }
     const struct span text = span_of(bytes, size);
     assert(rpc_call_timeout_parse(text) <= 99999999ULL * 3600000);
-    const enum rpc_role role = rpc_table_role_parse(text);
+    const enum rpc_role role = rpc_table_token_role_parse(text);
+    assert(rpc_table_role_parse(text) == (role == RPC_ROLE_SENDER ? RPC_ROLE_UNSET : role));
     assert(role == RPC_ROLE_UNSET || span_is(text, rpc_table_role_name(role)));
     return 0;
 }

@@ -95,6 +95,7 @@ def backup_becomes_a_cluster():
     late.ask(f"<query xmlns='jabber:iq:roster'><item jid='{bare('carol')}'/></query>", "set")
     version = late.ask("<query xmlns='jabber:iq:roster' ver=''/>")[0].get("ver")
 
+    says(node.ctl("cluster", "backup", "-", *options, may_fail=True), USAGE, "standard output")
     refuse_what_is_no_backup(path, options)
     fresh = blank()
     fails(node, "restore", path, options, f"already initialised for {DOMAIN}")

@@ -285,6 +285,32 @@ def settings_are_written_as_yaml_allows():
 
 
 @case
+def former_names_keep_working():
+    node = server()
+    for old, new, value in (
+        ("xmpp.reach", "xmpp.recipients_per_second", "4000"),
+        ("xmpp.work", "xmpp.cpu_ms_per_second", "300"),
+        ("xmpp.silence", "xmpp.ping_after_idle", "9m"),
+        ("rooms.made_max", "rooms.created_per_user_max", "7"),
+        ("calls.credential_life", "calls.turn_credential_lifetime", "1h"),
+    ):
+        node.ctl("setting", "set", new, value)
+        found = curl(node, f"settings/{old}")
+        expect((found["name"], found["currentName"], found["value"]) == (old, new, value), found)
+        node.ctl("setting", "set", old, "--default")
+        expect(not curl(node, f"settings/{new}")["isSet"], new)
+    node.ctl("group", "add", "words", "n1")
+    for mode, fallback in (("manual", "manual"), ("none", "never")):
+        node.ctl("group", "set", "words", "--mode", "balanced", "--fallback", "5m")
+        node.ctl("group", "set", "words", "--mode", mode, "--fallback", fallback)
+        (group,) = curl(node, "groups")["groups"]
+        expect((group["mode"], group["fallbackSeconds"]) == ("BY_HAND", "-1"), group)
+        config(node, "diff", f"groups: [{{name: words, mode: {mode}, fallback_seconds: manual}}]")
+    node.ctl("group", "remove", "words", "--yes")
+    config(node, "diff", "user: [{name: nobody}]", code=4)
+
+
+@case
 def a_mask_does_not_replace_its_secret():
     for name in ("calls.secret", f"component.masked.{DOMAIN}"):
         server().ctl("setting", "set", name, "--password-stdin", stdin="a real secret")

@@ -112,27 +112,6 @@ def help_fits_a_screen_and_leads_to_every_verb():
 
 
 @case
-def old_words_keep_working():
-    for old, new, value in (("xmpp.reach", "xmpp.recipients_per_second", "4000"),
-                            ("xmpp.work", "xmpp.cpu_ms_per_second", "300"),
-                            ("xmpp.silence", "xmpp.ping_after_idle", "9m"),
-                            ("rooms.made_max", "rooms.created_per_user_max", "7"),
-                            ("calls.credential_life", "calls.turn_credential_lifetime", "1h")):
-        ctl(OK, "setting", "set", new, value)
-        found = as_parsed("setting", "get", old)
-        expect((found["name"], found["currentName"], found["value"]) == (old, new, value), found)
-        ctl(OK, "setting", "set", old, "--default")
-        expect(not as_parsed("setting", "get", new)["isSet"], new)
-    ctl(OK, "group", "add", "words", "n1")
-    for mode, fallback in (("manual", "manual"), ("none", "never")):
-        ctl(OK, "group", "set", "words", "--mode", "balanced", "--fallback", "5m")
-        group = as_parsed("group", "set", "words", "--mode", mode, "--fallback", fallback)
-        expect((group["mode"], group["fallbackSeconds"]) == ("BY_HAND", "-1"), group)
-    ctl(OK, "group", "remove", "words", "--yes")
-    ctl(USAGE, "cluster", "backup", "-", "--passphrase-file", "/dev/null", says="standard output")
-
-
-@case
 def wrong_usage():
     """Exit 2, and a line that helps on: what was meant, or how the command goes."""
     for arguments, word, helps in (

@@ -15,7 +15,7 @@ static void writes_what_it_has_read(void **state)
                                "groups:\n"
                                "- name: pair\n"
                                "  nodes: [n1, n2]\n"
-                               "  mode: none\n"
+                               "  mode: manual\n"
                                "  ha: false\n"
                                "  fallback_seconds: manual\n"
                                "appuser:\n"
