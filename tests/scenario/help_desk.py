@@ -341,6 +341,7 @@ def users_are_found_filtered_and_sorted():
 
 @case
 def administrators_have_stricter_rules():
+    expect("consider the settings" in n1().ctl("check", "passwords").stdout)
     n1().add_users("boss")
     n1().ctl("user", "role", "boss", "admin")
     n1().ctl("setting", "set", "password.admin_length_min", "15")
@@ -511,7 +512,7 @@ def syslog_gets_every_record():
         server.start()
 
         def warns(words):
-            return words in findings(three.leader(), "audit").get("audit.syslog", "")
+            return words in findings(node, "audit").get("audit.syslog", "")
 
         node.ctl("syslog", "update", "--host", server.address)
         wait_for("a refusal of the CA", lambda: warns("certificate is refused"), 30)

@@ -58,7 +58,7 @@ static const struct object_hooks directory_hooks[] = {
 };
 
 static const struct check_report_family directory_checks[] = {
-    {"users", directory_name_report, false}, {"users", directory_password_report, false}};
+    {"users", directory_name_report, false}, {"passwords", directory_password_report, false}};
 
 const struct services_module directory_module = {SERVICES_HOOKS(directory_hooks),
                                                  SERVICES_CHECKS(directory_checks)};

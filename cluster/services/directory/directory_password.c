@@ -39,11 +39,11 @@ void directory_password_report(struct check_report *report)
     const uint32_t users = settings.password_length_min;
     directory_password_settings(view, NULL, &settings);
     if (users > 0)
-        check_report_add(report, "users.passwords", CHECK_REPORT_PASS, NULL,
+        check_report_add(report, "passwords.length", CHECK_REPORT_PASS, NULL,
                          "new passwords need %u characters, those of administrators %u", users,
                          settings.password_length_min);
     else
-        check_report_add(report, "users.passwords", CHECK_REPORT_PASS, NULL,
+        check_report_add(report, "passwords.length", CHECK_REPORT_PASS, NULL,
                          "a password may have one character; consider the settings "
                          "password.length_min 8 and password.admin_length_min 15");
 }

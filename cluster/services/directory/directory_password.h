@@ -15,7 +15,7 @@ struct statedb_view;
 void directory_password_settings(const struct statedb_view *view, const char *address,
                                  struct cluster_settings *ret_settings);
 
-/* The finding users.passwords. It advises, but passes without a policy too. */
+/* The finding passwords.length. It advises, but passes without a policy too. */
 void directory_password_report(struct check_report *report);
 
 /* Whether the password is allowed for the account with this user ID and IM address. Either may
