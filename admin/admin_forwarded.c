@@ -60,6 +60,5 @@ static void forwarded_serve(struct rpc_call *call, const Link__ForwardedCall *re
 void admin_forwarded_serve(struct cluster *cluster, struct admin_server *server)
 {
     if (cluster)
-        link_forward_set_server(cluster_forward(cluster), server ? forwarded_serve : NULL,
-                                server);
+        link_forward_set_server(cluster_forward(cluster), forwarded_serve, server);
 }

@@ -8,5 +8,5 @@
 struct admin_server;
 struct cluster;
 
-/* Starts serving them, or with server NULL stops. cluster may be NULL. */
+/* Starts serving them. cluster may be NULL; halt it before you free the server. */
 void admin_forwarded_serve(struct cluster *cluster, struct admin_server *server);

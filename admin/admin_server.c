@@ -342,7 +342,6 @@ static void server_close_delivered(struct message *message, void *owner)
 {
     struct admin_server *s = owner;
     (void)message;
-    admin_forwarded_serve(s->config.cluster, NULL);
     server_close_listeners(s);
     services_module_close_all(&s->services);
     s->is_closing = true;

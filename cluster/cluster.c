@@ -334,21 +334,9 @@ void cluster_post(struct cluster *c, struct cluster_post *p)
 
 /* ---- Joining ---------------------------------------------------------------------------- */
 
-static void join_returned(struct message *self, void *owner)
-{
-    struct cluster_join *join = (struct cluster_join *)self;
-    join->joined(join, owner);
-}
-
 static void join_discarded(struct message *self)
 {
     cluster_join_done((struct cluster_join *)self);
-}
-
-static void join_answer(struct cluster_join *join)
-{
-    join->message.deliver = join_returned;
-    loop_reply(join->home, &join->message);
 }
 
 static void cluster_joined(struct cluster_join *join, struct nodecert *cert, void *arg)
@@ -361,7 +349,7 @@ static void cluster_joined(struct cluster_join *join, struct nodecert *cert, voi
         cluster_publish(c);
         log_info("cluster: joined", LOG_STR("domain", join->domain.data));
     }
-    join_answer(join);
+    join_client_return(join);
 }
 
 static void join_arrived(struct message *self, void *owner)
@@ -376,12 +364,12 @@ static void join_arrived(struct message *self, void *owner)
         strbuf_add_text(
             &join->hint,
             "to move it, remove it from that cluster, stop it and empty its data_dir");
-        join_answer(join);
+        join_client_return(join);
     } else if (c->joining || c->is_closing) {
         join->rc = ERR_FULL;
         strbuf_add_text(&join->why, c->joining ? "this node is already joining a cluster"
                                                : "this node is stopping");
-        join_answer(join);
+        join_client_return(join);
     } else {
         join_client_start(&c->self, join, cluster_joined, c, &c->joining);
     }
@@ -426,8 +414,7 @@ int cluster_new(const struct cluster_config *config, struct cluster **ret_cluste
         c->addresses[i] = cluster_keep(c, config->addresses[i]);
     c->config.addresses = c->addresses;
     shared_ref_init(&c->nodes, NULL);
-    c->forward = (struct link_forward){
-        .loop = c->loop, .links = &c->links, .lock = PTHREAD_MUTEX_INITIALIZER};
+    c->forward = (struct link_forward){.loop = c->loop, .links = &c->links};
     loop_set_owner(c->loop, c);
     *ret_cluster = c;
     return 0;
@@ -608,7 +595,5 @@ uint16_t cluster_port(const struct cluster *c)
 
 struct cluster_nodes *cluster_nodes(struct cluster *c)
 {
-    if (!c)
-        return NULL;
-    return (struct cluster_nodes *)shared_ref_get(&c->nodes);
+    return c ? (struct cluster_nodes *)shared_ref_get(&c->nodes) : NULL;
 }

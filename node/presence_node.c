@@ -176,15 +176,6 @@ static void node_cluster_initialised(const char *domain, void *arg)
 
 /* ---- Signals and certificates ----------------------------------------------------------- */
 
-static void node_warn_of_expiry(const struct presence_node *node)
-{
-    const int64_t not_after_s = tlsctx_not_after(node->tls[0]);
-    if (not_after_s <= (int64_t)(wallclock_us() / 1000000))
-        log_warn("tls: the certificate has expired, so clients will refuse it",
-                 LOG_STR("file", node->config->tls.cert),
-                 LOG_U64("not_after_seconds", not_after_s));
-}
-
 /* All listeners read the same files, so the first refusal stands for the others. */
 static void node_reload_certificates(void *arg)
 {
@@ -204,7 +195,7 @@ static void node_reload_certificates(void *arg)
     else
         log_info("tls: certificate loaded",
                  LOG_U64("not_after_seconds", tlsctx_not_after(node->tls[0])));
-    node_warn_of_expiry(node);
+    node_report_expiry(node->config, node->tls[0]);
 }
 
 static void node_reload(struct presence_node *node)
@@ -549,9 +540,9 @@ static void node_done(struct presence_node *node)
     admin_server_halt(node->admin);
     pool_free(node->pool);               /* a login's job may still return to the admin loop */
     credentials_halt(node->credentials); /* so may a job of an LDAP thread */
-    admin_server_free(node->admin);
     stop_watchdog_step(node->watchdog, "cluster thread");
     cluster_halt(node->cluster);
+    admin_server_free(node->admin); /* the cluster thread forwards calls to its loop */
     stop_watchdog_step(node->watchdog, "databases");
     replica_free(node->replica);
     cluster_free(node->cluster);
@@ -598,7 +589,7 @@ int presence_node_run(const struct node_config *config, const char *version)
         node.exit = node_exit_of(rc);
     } else {
         log_info("node: started", LOG_STR("version", version));
-        node_warn_of_expiry(&node);
+        node_report_expiry(config, node.tls[0]);
         node_quorum_overdue(&node.quorum_wait, &node);
         loop_run(node.main);
         log_info("node: stopped");

@@ -461,7 +461,7 @@ static void check_free(struct message *message)
     free(message);
 }
 
-static void check_end(struct check_run *run, int rc)
+static void check_finish(struct check_run *run, int rc)
 {
     struct services_context *services = run->report.services;
     run->done(rc, &run->report, run->arg);
@@ -472,7 +472,7 @@ static void check_end(struct check_run *run, int rc)
 static void check_worked(struct message *message, void *owner)
 {
     (void)owner;
-    check_end((struct check_run *)(void *)message, 0);
+    check_finish((struct check_run *)(void *)message, 0);
 }
 
 /* The families on the loop have finished; the others run on the check thread. */
@@ -481,7 +481,7 @@ static void check_submit(struct check_report *report)
     struct check_run *run = check_run_of(report);
     const int rc = pool_submit(report->services->check_pool, &run->job);
     if (rc < 0)
-        check_end(run, rc);
+        check_finish(run, rc);
 }
 
 void check_run_start(struct services_context *services, check_run_set wanted, check_run_fn done,

@@ -121,3 +121,15 @@ void join_client_cancel(struct join_client *j)
 {
     joincall_cancel(j->call);
 }
+
+static void join_returned(struct message *self, void *owner)
+{
+    struct cluster_join *join = (struct cluster_join *)self;
+    join->joined(join, owner);
+}
+
+void join_client_return(struct cluster_join *join)
+{
+    join->message.deliver = join_returned;
+    loop_reply(join->home, &join->message);
+}

@@ -35,3 +35,6 @@ void join_client_start(const struct join_client_self *self, struct cluster_join 
 
 /* Cancels the join; done follows in a later loop iteration. */
 void join_client_cancel(struct join_client *j);
+
+/* Returns a finished or refused request to its originating loop. */
+void join_client_return(struct cluster_join *join);

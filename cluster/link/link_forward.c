@@ -11,8 +11,8 @@ static void forward_returned(struct message *message, void *owner)
     call->answered(call);
 }
 
-/* Never called: home runs until it has the answer. */
-static void forward_answer_discarded(struct message *message)
+/* These messages own nothing, and home runs until it has its answer. */
+static void forward_discarded(struct message *message)
 {
     (void)message;
 }
@@ -22,8 +22,7 @@ static void forward_answered(const struct nodecall_answer *answer, void *arg)
     struct link_forward_call *call = arg;
     call->status = answer->status;
     strbuf_add(&call->answer, answer->status == RPC_STATUS_OK ? answer->body : answer->message);
-    call->message =
-        (struct message){.deliver = forward_returned, .discard = forward_answer_discarded};
+    call->message = (struct message){.deliver = forward_returned, .discard = forward_discarded};
     loop_reply(call->home, &call->message);
 }
 
@@ -53,21 +52,26 @@ void link_forward_send(struct link_forward *f, struct link_forward_call *call)
     loop_reply(f->loop, &call->message);
 }
 
+static void forward_attached(struct message *message, void *owner)
+{
+    (void)owner;
+    ((struct link_forward *)(void *)((char *)message - offsetof(struct link_forward, attach)))
+        ->has_server = true;
+}
+
 void link_forward_set_server(struct link_forward *f, link_forward_serve_fn serve, void *arg)
 {
-    (void)pthread_mutex_lock(&f->lock);
     f->serve = serve;
     f->arg = arg;
-    (void)pthread_mutex_unlock(&f->lock);
+    f->attach = (struct message){.deliver = forward_attached, .discard = forward_discarded};
+    loop_reply(f->loop, &f->attach);
 }
 
 void link_forward_handle(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    struct link_forward *f = link_context_of(call)->forward;
-    (void)pthread_mutex_lock(&f->lock);
-    if (f->serve)
+    const struct link_forward *f = link_context_of(call)->forward;
+    if (f->has_server)
         f->serve(call, (const void *)request, f->arg);
     else
-        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "the node is starting or stopping");
-    (void)pthread_mutex_unlock(&f->lock);
+        rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "the node is starting");
 }

@@ -4,8 +4,6 @@
  * Threads: stated per function. */
 #pragma once
 
-#include <pthread.h>
-
 #include "base/event/loop.h"
 #include "presenced/link/v1/forward.pb-c.h"
 #include "proto/rpc/rpc_call.h"
@@ -22,9 +20,10 @@ typedef void (*link_forward_serve_fn)(struct rpc_call *call, const Link__Forward
 struct link_forward {
     struct loop *loop;
     struct links *const *links; /* *links is NULL while the port is closed */
-    pthread_mutex_t lock;       /* guards serve and arg */
+    struct message attach;
     link_forward_serve_fn serve;
     void *arg;
+    bool has_server; /* the cluster thread may read serve and arg */
 };
 
 /* One outgoing call. Embed it and fill in the first group of fields. */
@@ -44,8 +43,8 @@ struct link_forward_call {
 /* Any thread. */
 void link_forward_send(struct link_forward *f, struct link_forward_call *call);
 
-/* Sets who serves incoming calls; with NULL they fail as UNAVAILABLE. The previous function is
- * not running when this returns. Any thread. */
+/* Sets who serves incoming calls, which fail as UNAVAILABLE until then. Call it once, from any
+ * thread. arg is borrowed until the cluster thread has ended. */
 void link_forward_set_server(struct link_forward *f, link_forward_serve_fn serve, void *arg);
 
 /* The handler of LINK_FORWARD_PATH (link_context.h). */
