@@ -89,7 +89,7 @@ def node_file_page(keys: Sequence[NodeKey]) -> str:
         "The node file is one YAML mapping, read when the node starts. Dots in a key stand for\n"
         "nesting. `presenced --check-config FILE` validates it, and\n"
         "`presenced --print-config FILE` prints it with all defaults.\n"
-        "[Installation](../install.md#2-write-the-node-file) has an example.",
+        "[Installation](../install.md#the-node-file) has an example.",
         table(("Key", "Values", "Default", "Description"),
               [(code(k.name), k.values, code(k.default), prose(k.help)) for k in keys]))
 

@@ -8,10 +8,14 @@
 #include "admin/cli/cli_access.h"
 #include "admin/cli/cli_backup.h"
 #include "admin/cli/cli_calendar.h"
+#include "admin/cli/cli_check.h"
+#include "admin/cli/cli_cluster.h"
+#include "admin/cli/cli_diag.h"
 #include "admin/cli/cli_ils.h"
 #include "admin/cli/cli_pws.h"
 #include "admin/cli/cli_restored.h"
 #include "admin/cli/cli_schedule.h"
+#include "admin/cli/cli_setup.h"
 #include "admin/cli/cli_sso.h"
 #include "admin/cli/cli_verbs.h"
 #include "admin/cli/config/cli_completion.h"
@@ -26,6 +30,9 @@ static const struct cli_verb verbs[] = {
      0, 0, .run = cli_cluster_init},
     {"cluster", "status", "", "Show the health of every node; exit 4 when degraded.", 0, 0, 0,
      .run = cli_cluster_status},
+    {"cluster", "wait", "[--timeout SECONDS]",
+     "Wait until the next node may be restarted; exit 4 if it may not.", CLI_OPTION_OFFLINE, 0,
+     0, .run = cli_cluster_wait},
     {"cluster", "backup", "FILE --passphrase-file FILE",
      "Write an encrypted backup of the cluster.", CLI_OPTION_PASSPHRASE, 1, 1,
      .run = cli_backup_make},
@@ -45,7 +52,8 @@ static const struct cli_verb verbs[] = {
     {"node", "failover", "NAME",
      "Fail a node's users over to the other node of its redundancy group.", 0, 1, 1,
      .run = cli_node_failover},
-    {"node", "fallback", "NAME", "Return users to a failed-over or drained node.", 0, 1, 1,
+    {"node", "fallback", "NAME",
+     "Return users to a failed-over or drained node, and wait until it serves.", 0, 1, 1,
      .run = cli_node_fallback},
     {"node", "recover", "NAME", "Retry a redundancy group's failed failover or fallback now.",
      0, 1, 1, .run = cli_node_recover},
@@ -137,8 +145,9 @@ static const struct cli_verb verbs[] = {
     {"dns", "", "[check DOMAIN]",
      "Print the DNS records for clients, or check them from this host.",
      CLI_OPTION_OFFLINE_WITH_ARGS, 0, 2, cli_dns_run, .flags = cli_dns_flags},
-    {"check", "", "[FAMILY...]", "Run diagnostic checks; exit 4 if one finds a problem.", 0, 0,
-     CLI_ARGS_MAX, .run = cli_check_run},
+    {"check", "", "[FAMILY...]", "Check every node; exit 4 if there is a problem.", 0, 0,
+     CLI_ARGS_MAX, .run = cli_check_run, .flags = cli_check_flags,
+     .explain = cli_check_explain},
 };
 
 /* Inserts a verb after the others of its noun, unless one with the same noun and word
@@ -168,7 +177,8 @@ static struct cli_verb_table verbs_collect(struct arena *arena)
         cli_ldap_verbs,      cli_oauth_verbs,      cli_peer_verbs,     cli_sip_verbs,
         cli_telephony_verbs, cli_access_verbs,     cli_config_verbs,   cli_completion_verbs,
         cli_sso_verbs,       cli_federation_verbs, cli_push_verbs,     cli_calendar_verbs,
-        cli_ils_verbs,       cli_pws_verbs,        cli_restored_verbs, cli_schedule_verbs};
+        cli_ils_verbs,       cli_pws_verbs,        cli_restored_verbs, cli_schedule_verbs,
+        cli_diag_verbs,      cli_setup_verbs};
     const size_t table_count = sizeof(tables) / sizeof(tables[0]);
     size_t max = 0, count = 0;
 

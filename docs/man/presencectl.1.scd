@@ -17,6 +17,11 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 
 # CLUSTER
 
+*setup* _HOST_ --cert _FILE_ --key _FILE_ (--domain _DOMAIN_ --admin _USER_ | --join _HOST_)
+	As root on a new machine: install the certificate, write the node file, and start the
+	node. Then create a cluster and its first administrator, or join one; it asks for the
+	password or the join token. It can be repeated after a failure.
+
 *cluster init* --domain _DOMAIN_
 	Create a cluster on this new node.
 
@@ -24,6 +29,10 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Show each node's state (see *STATES*), Raft role (_leader_, _voter_, _standby_, _witness_ or
 	_joining_), lag, last contact and clock offset, followed by any problems and their fixes.
 	*-o wide* shows more.
+
+*cluster wait* [--timeout _SECONDS_]
+	Wait until the next node may be restarted: all are up and have caught up, and none is
+	drained or failed over. After the timeout the exit status is 4, or 3 without an answer.
 
 *cluster backup* _FILE_ --passphrase-file _FILE_
 	Write an encrypted backup of the running cluster to a new file. The passphrase is the first
@@ -66,7 +75,8 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 
 *node failover* _NAME_, *node fallback* _NAME_
 	Move a node's users to the other node of its group, or let them return. When a node fails,
-	both happen automatically.
+	both happen automatically. *node fallback* returns when the node serves clients; the exit
+	status is 4 if it does not within *--timeout*.
 
 *node drain* _NAME_
 	Move the clients off any node, 200 a second, without a presence change. The node keeps its
@@ -239,8 +249,20 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Check the \_cisco-uds.\_tcp record from this machine, or with --edge the
 	\_collab-edge.\_tls record as a client outside. Needs no node.
 
-*check* [_FAMILY_...]
-	Run diagnostic checks on this node, and print each finding with its fix.
+*check* [_FAMILY_...] [--local | --only _NODE_]
+	Run diagnostic checks on every node, and print each finding with its fix. *check --help*
+	lists the families.
+
+*log list* [_TEXT_] [--level _LEVEL_] [--only _NODE_] [--limit _COUNT_]
+	List the recent log lines of all nodes.
+
+*diag expiry*
+	List the certificates and credentials of all nodes that expire, the earliest first.
+
+*diag bundle* [_FILE_]
+	Write a new tar file with the status, checks, configuration, node files, metrics and recent
+	log lines of all nodes. It has no secrets or message text. The exit status is 4 if a part
+	is missing.
 
 # CONFIGURATION OBJECTS
 

@@ -15,7 +15,7 @@ import cases
 import clusterwork
 import grpc
 from cases import Skip, case, expect, wait_for
-from clusterwork import OK, REFUSED, USAGE, says
+from clusterwork import DEGRADED, OK, REFUSED, USAGE, says
 from google.protobuf import descriptor_pb2, message_factory
 from jobs import add_directory, contacts, document, ended, kill_leader_during, report, user
 from server import DOMAIN, ROOT, Cluster, Server
@@ -298,6 +298,7 @@ def abandoned_uploads_fail_and_old_jobs_expire():
         alone.turn_clock(3600)
         expect("not completed" in ended(document(alone, "job", "wait", job.name),
                                         "failed")["message"])
+        says(alone.ctl("check", "jobs", may_fail=True), DEGRADED, job.name, "not completed")
         alone.turn_clock(31 * 86400)
         wait_for("expiry", lambda: not document(alone, "job", "list")["objects"], 60)
 

@@ -230,6 +230,10 @@ def tls_and_the_manager_account_are_verified():
     expect("cannot see ou=none" in ended(unit.sync(), "failed")["message"])
     node().ctl("ldap", "update", unit.name, "--bind-password-stdin", stdin="wrong")
     expect("bind: Invalid credentials" in ended(unit.sync(), "failed")["message"])
+    node().ctl("ldap", "update", unit.name, "--server", slapd().uri, "--server", slapd().tls_uri,
+               "--bind-password-stdin", stdin="wrong")
+    said = run("check", "ldap").stdout
+    expect(said.count("directory verified: ldap") == 1, "not one rejected bind:", said)
     node().ctl("ldap", "remove", unit.name, "--yes")
 
 

@@ -119,7 +119,8 @@ def host_name_and_dual_stack():
                     return b"stream" in client.recv(1000)
                 return False
             wait_for(f"stream at {address}", answers)
-        wait_for("AAAA record", lambda: f"localhost.{DOMAIN}. 3600 IN AAAA ::1" in node.ctl("dns").stdout)
+        wait_for("AAAA record",
+                 lambda: f"localhost.{DOMAIN}. 3600 IN AAAA ::1" in node.ctl("dns").stdout)
         expect("IN A localhost" not in node.ctl("dns").stdout, "a name in an A record")
 
 

@@ -23,6 +23,7 @@ from provisioning import Telephony, add_app_user, ctl_json, findings
 from push_providers import KEY_ID, TEAM, TOPIC, Providers
 from released import FIRST, PREVIOUS, released_build
 from server import DOMAIN, PASSWORD, Cluster, Server, free_address
+from sip_site import metric
 from upgrade_site import DEVICE, UpgradeSite, admin_call
 from wire import can_sign_in, signed_in
 
@@ -116,6 +117,8 @@ def a_copy_waits_until_the_original_is_stopped(site):
     copy = site.node("spare")
     report = restore(copy, backup)
     expect(report["state"] == "standby" and "node n1 of the original" in report["text"], report)
+    entries = metric(copy, "raft_applied_entries_total")  # the console's commit rate
+    expect(0 < entries < 1000 < metric(copy, "raft_applied_index"), entries)
     listed = {kind["kind"]: kind for kind in report["credentials"]}
     expect(listed["api_token"]["names"] == [f"{token['name']} (script, viewer)"], listed)
     expect(int(listed["password"]["count"]) == 1, listed)

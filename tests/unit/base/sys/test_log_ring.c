@@ -2,6 +2,7 @@
 #include "tests/support/unit.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/sys/log_ring.h"
 

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The part of `presencectl setup` that changes this machine: the files in /etc/presenced and
+ * the systemd unit. It runs as root. Functions print their errors and return an exit code. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/strbuf.h"
+
+struct cli_install {
+    const char *host, *name; /* validated: they are written into YAML and paths */
+    const char *cert_file, *key_file;
+    bool is_witness, is_telephony, is_console_local;
+    char address[46]; /* the host's first IP address; set by cli_install_check() */
+};
+
+/* Checks the host name and the certificate, without a change. */
+int cli_install_check(struct cli_install *node);
+
+/* Whether the certificate, which has passed that check, covers a host name or IP address. */
+bool cli_install_covers(const struct cli_install *node, const char *host);
+
+/* Adds the text of the node file. */
+void cli_install_node_file(const struct cli_install *node, struct strbuf *out);
+
+/* Writes the node file, the certificate and the key, has presenced check them, and enables and
+ * starts the unit. Another node file of the same name is refused. If the check fails, a new
+ * node's files are removed again. */
+int cli_install_run(const struct cli_install *node);
