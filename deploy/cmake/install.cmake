@@ -24,6 +24,10 @@ install(DIRECTORY proto/rpc/presenced proto/rpc/grpc DESTINATION share/presenced
 install(FILES deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json
         DESTINATION share/presenced/monitoring)
 install(DIRECTORY deploy/examples deploy/fail2ban DESTINATION share/presenced)
+install(FILES README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md SECURITY.md
+        DESTINATION share/doc/presenced/manual)
+install(DIRECTORY docs DESTINATION share/doc/presenced/manual FILES_MATCHING
+        PATTERN *.md PATTERN *.png PATTERN *.scd PATTERN __pycache__ EXCLUDE)
 
 # Installs the output of a command. It runs at installation, when the prefix is known.
 function(install_output path command)
