@@ -4,20 +4,29 @@
 
 Runs only by name: ./tests/run scenario clean_install[.CASE]. The clone cases build HEAD.
 """
+import contextlib
+import http.client
+import os
 import pathlib
 import platform
+import re
+import shlex
 import shutil
 import socket
 import ssl
 import sys
+import tempfile
 import urllib.request
+from unittest import mock
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
+import web_client as chat
+from browser import Browser
 from cases import case, expect, wait_for
 from debian_root import DebianRoot, host, mirror
 from server import (ADMIN_PORT, DOMAIN, PASSWORD, ROOT, START_LIMIT_S, free_address,
-                    make_authority, make_certificate)
+                    make_authority, make_certificate, openssl)
 from wire import Wire
 
 APT_INSTALL = "apt-get install -y --no-install-recommends"
@@ -172,6 +181,156 @@ def package():
         check_unit(root, nodes)
         check_upgrade(root, nodes)
         check_removal(root, nodes)
+
+
+# ---- The manual's own commands
+
+
+def manual(page):
+    return (ROOT / "docs" / page).read_text().replace("example.com", DOMAIN)
+
+
+def install_step(number):
+    """The commands of a numbered section of install.md, as (machine, command)."""
+    section = re.search(rf"(?ms)^## {number}\. .*?(?=^## )", manual("install.md"))[0]
+    commands = re.findall(r"(?m)^    (\w+)\$ ((?:.*\\\n)*.*)", section)
+    expect(commands and not any(re.search(r"[|;&]", text) for _, text in commands), section)
+    return commands
+
+
+def script_of(page):
+    return re.search(r"(?ms)^```sh\n(.*?)^```", manual(page))[1]
+
+
+class Administrator:
+    """Types the commands of install.md on three clean systems, and counts them. The test stands
+    in for DNS, the CA and scp, and gives passwords on standard input."""
+
+    def __init__(self, stack):
+        self.stack, self.count, self.roots, self.said = stack, 0, {}, ""
+        self.pki = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        self.addresses = {f"im{n}.dc.{DOMAIN}": free_address() for n in (1, 2, 3)}
+        make_authority(self.pki)
+
+    def boot(self, name):
+        release = platform.freedesktop_os_release()["VERSION_CODENAME"]
+        root = self.roots[name] = self.stack.enter_context(DebianRoot(release))
+        with (root.path / "etc/hosts").open("a") as hosts:
+            hosts.writelines(f"{address} {host}\n" for host, address in self.addresses.items())
+        (root.path / "usr/bin/sudo").write_text('#!/bin/sh\nexec "$@"\n')
+        (root.path / "usr/bin/sudo").chmod(0o755)
+
+    def type(self, name, command):
+        root, stdin = self.roots[name], "y\n"
+        self.count += 1
+        if command.startswith("scp "):
+            shutil.copy(ROOT / "build/deb/presenced.deb", root.path / "root")
+            return
+        if root.release != "bookworm":
+            command = re.sub(r".*backports.list.*|libraft0/\S+", "", command)
+        if user := re.search(r"(?:--admin|user add) (\w+)", command):
+            command, stdin = command + " --password-stdin", PASSWORD.format(user[1])
+        elif "--join" in command:
+            stdin = re.search(r"(?m)^\S{80,}$", self.said)[0]
+        self.said = root.run("cd /root; " + command.replace("MIRROR", mirror("Debian")), stdin)
+        if "openssl req" in command:
+            self.sign(root.path / f"root/{name}.csr", root.path / f"root/{name}.pem")
+
+    def sign(self, request, certificate):
+        openssl("x509", "-req", "-in", request, "-CA", self.pki / "ca.pem", "-CAkey",
+                self.pki / "ca.key", "-copy_extensions", "copy", "-days", 90, "-out", certificate)
+
+    def install(self, name, last_step):
+        self.boot(name)
+        for _, command in install_step(1) + install_step(2):
+            self.type(name, command.replace("im1", name))
+        for machine, command in install_step(last_step):
+            self.type(machine.replace("im2", name), command.replace("im2", name))
+
+    def get(self, host, port, path):
+        """With a client that verifies the name. Returns the server's certificate."""
+        context = ssl.create_default_context(cafile=self.pki / "ca.pem")
+        with contextlib.closing(http.client.HTTPConnection(host, port)) as connection:
+            connection.sock = context.wrap_socket(
+                socket.create_connection((self.addresses[host], port), 60), server_hostname=host)
+            certificate = connection.sock.getpeercert()
+            connection.request("GET", path)
+            expect(connection.getresponse().status == 200, host, port, path)
+        return certificate
+
+    def browser(self):
+        rules = ",".join(f"MAP {host} {address}" for host, address in self.addresses.items())
+        chromium = shutil.which("chromium-headless-shell") or shutil.which("chromium")
+        wrapper = self.pki / "chromium-headless-shell"
+        wrapper.write_text(
+            f'#!/bin/sh\nexec {chromium} --no-proxy-server "--host-resolver-rules={rules}" "$@"\n')
+        wrapper.chmod(0o755)
+        with mock.patch.dict(os.environ, PATH=f"{self.pki}:{os.environ['PATH']}"):
+            return contextlib.closing(Browser())
+
+    def run_with_ssh(self, script):
+        lines = [f'{name}) {shlex.join(root.command("")[:-1])} "$*" ;;'
+                 for name, root in self.roots.items()]
+        return host("sh", "-c", f"ssh() {{ to=$1; shift; case $to in {' '.join(lines)} esac; }}\n"
+                    + script, env=self.roots["im1"].environment)
+
+
+def chat_in_the_browser(admin, alice_host, bob_host, text):
+    for name in (alice_host, bob_host):
+        admin.get(name, 5443, "/chat/")
+        admin.get(name, ADMIN_PORT, "/")
+    with admin.browser() as browser:
+        alice, bob = (browser.open_url(chat.url(name)) for name in (alice_host, bob_host))
+        chat.log_in(alice, "alice", PASSWORD.format("alice"))
+        chat.log_in(bob, "bob", PASSWORD.format("bob"))
+        alice.type("directory-search input", "bob")
+        alice.click("directory-search .person")
+        chat.say(alice, text)
+        bob.click(f"[data-jid='alice@{DOMAIN}']")
+        bob.see(chat.MESSAGE, text)
+
+
+def check_operation(admin):
+    """The scripts of upgrade.md and production.md, and the move of maintenance.md."""
+    first, second = admin.roots["im1"], admin.roots["im2"]
+    said = first.run(install_step(3)[0][1].replace("sudo", "cd /root;") + " --password-stdin", "x")
+    expect("keeps its password" in said, said)
+    expect(first.run("stat -c '%U %G %a' /etc/presenced/im1.key") == "root presenced 640\n")
+    first.run("test -s /usr/share/doc/presenced/manual/docs/install.md")
+    said = admin.run_with_ssh(script_of("upgrade.md"))
+    expect(said.count("serves its users again") == 3, said)
+
+    before = admin.get(f"im1.dc.{DOMAIN}", 5443, "/chat/")
+    admin.sign(first.path / "root/im1.csr", first.path / "root/fullchain.pem")
+    first.run("cp /root/im1.key /root/privkey.pem; RENEWED_LINEAGE=/root\n"
+              + script_of("production.md"))
+    wait_for("renewal", lambda: admin.get(f"im1.dc.{DOMAIN}", 5443, "/chat/") != before)
+
+    move = re.search(r"(?s)## Move the data directory\n(.*?)\n\n`", manual("maintenance.md"))[1]
+    edit = ("mkdir /etc/systemd/system/presenced@im2.service.d; printf '[Service]\\nReadWritePaths="
+            "/srv/presenced\\n' >$_/override.conf; systemctl daemon-reload #")
+    second.run(move.replace("sudo systemctl edit", edit) + "\npresencectl cluster wait")
+    expect(not second.run("ls /var/lib/presenced/im2"), "the node writes to its former directory")
+
+
+@case
+def the_manual_leads_to_a_chat_and_to_three_nodes():
+    host(ROOT / "deploy/debian/build")
+    with contextlib.ExitStack() as stack:
+        admin = Administrator(stack)
+        first, second, third = admin.addresses
+        admin.install("im1", 3)
+        chat_in_the_browser(admin, first, first, "first chat")
+        print(f"# {admin.count} commands to the first chat")
+        expect(admin.count <= 10, admin.count)
+        admin.install("im2", 4)
+        admin.install("im3", 4)
+        for machine, command in install_step(5):
+            admin.type(machine, command)
+        print(f"# {admin.count} commands to three nodes")
+        expect(admin.count <= 25 and "checks passed" in admin.said, admin.count, admin.said)
+        check_operation(admin)
+        chat_in_the_browser(admin, second, third, "across the cluster")
 
 
 def install_clone(root):
