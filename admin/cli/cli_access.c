@@ -72,6 +72,12 @@ static int cli_access_add_certificate(struct cli_command *command)
         return exit_code;
     }
     explicit_bzero(made->key, strlen(made->key));
+    /* The CA's own expiry limits it, and a node of an earlier release always gives a year. */
+    if (request.valid_seconds &&
+        made->expires_us / 1000000 - made->created_us / 1000000 != request.valid_seconds)
+        cli_output_error(NULL,
+                         "warning: --valid was not applied; the certificate expires at %s",
+                         cli_output_time((char[CLI_OUTPUT_CELL]){0}, made->expires_us));
     if (!cli_command_print(command, made))
         (void)printf("certificate %s and its key written to %s\n", made->name, path);
     return CLI_EXIT_OK;

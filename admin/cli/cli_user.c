@@ -135,6 +135,24 @@ static char *user_option(const struct cli_command *command, const char *name)
     return (char *)(uintptr_t)(value ? value : "");
 }
 
+/* A node of an earlier release would ignore the filters and the order. Returns an exit code. */
+static int user_check_filters(struct cli_command *command)
+{
+    Presenced__Admin__V1__ListUsersRequest request =
+        PRESENCED__ADMIN__V1__LIST_USERS_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+
+    request.page_size = 1;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ListUsersResponse *page =
+        cli_command_call(command, SERVICE "List", &request.base,
+                         &presenced__admin__v1__list_users_response__descriptor, &exit_code);
+    if (!page || page->total >= page->n_users)
+        return exit_code;
+    cli_output_error("upgrade the node", "this node cannot search, filter or sort users");
+    return CLI_EXIT_REFUSED;
+}
+
 int cli_user_list(struct cli_command *command)
 {
     static const char *const headers[] = {"USER",       "STATE", ">CONTACTS", ">WAITING",
@@ -147,6 +165,11 @@ int cli_user_list(struct cli_command *command)
         cli_output_error(NULL, "--entry takes a search text, but no other option");
         return CLI_EXIT_USAGE;
     }
+    const bool is_filtered = command->arg_count > 0 ||
+                             (command->given_count > 0 && !cli_command_flag(command, "entry"));
+    const int refused = is_filtered ? user_check_filters(command) : CLI_EXIT_OK;
+    if (refused != CLI_EXIT_OK)
+        return refused;
     if (cli_command_flag(command, "entry"))
         return cli_object_list(command);
     request.page_size = PAGE_SIZE;
