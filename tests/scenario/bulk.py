@@ -20,6 +20,7 @@ from google.protobuf import descriptor_pb2, message_factory
 from jobs import add_directory, contacts, document, ended, kill_leader_during, report, user
 from server import DOMAIN, ROOT, Cluster, Server
 from slapd import Slapd, person
+from upgrade_site import admin_call
 from wire import can_sign_in
 
 FLAGS = "HOME CLUSTER,ENABLE USER FOR UNIFIED CM IM AND PRESENCE"
@@ -237,6 +238,15 @@ def a_job_continues_in_a_cluster_with_a_witness():
         says(witness.ctl("job", "list", may_fail=True), REFUSED, "witness")
         job, size = kill_leader_during(cluster, lambda at, size: submit_users(at, "w", size))
         expect(job["created"] + job["failed"] == size and job["node"] != witness.name, job)
+
+
+@case
+def a_cancelled_upload_says_so():
+    part = {"more": True, "columns": ["name"], "rows": [{"line": 2, "cells": ["never"]}]}
+    job = admin_call(node(), "/v1/bulk:insertUsers", part).json()["name"]
+    node().ctl("job", "cancel", job)
+    answer = admin_call(node(), "/v1/bulk:insertUsers", {**part, "job": job})
+    expect(f"job {job} was cancelled" in answer.text, answer.text)
 
 
 @case

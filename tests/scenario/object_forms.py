@@ -413,6 +413,18 @@ def both_states(s):
             },
             {"host_keys": "SHA256:" + "E" * 43},
         ),
+        (
+            "syslog",
+            {},
+            {
+                "host": a,
+                "port": 1,
+                "facility": 16,
+                "ca_certificate": ca,
+                "client_certificate": {"file": "pki/admin.pem"},
+                "client_key": {"file": "pki/admin.key"},
+            },
+        ),
     ]
     telephony = [
         (
