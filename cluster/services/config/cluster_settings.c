@@ -77,7 +77,7 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, roster_auto_accept, "roster.auto_accept", "false",
                   "Whether presence subscriptions are approved automatically."),
     SETTINGS_BOOL(struct cluster_settings, shows_offline_phone, "presence.show_offline_phones",
-                  "false", "Whether phone presence is shown while the user is logged out."),
+                  "false", "Whether phone presence is shown while the user is signed out."),
     SETTINGS_BOOL(struct cluster_settings, has_temporary_presence, "presence.temporary",
                   "false",
                   "Whether clients can watch users who are not contacts, for a limited time."),
