@@ -215,8 +215,9 @@ static void worker_trust(struct worker *w, const char *networks)
 }
 
 /* Reloads the redirect targets. On an error they stay unchanged. */
-static void worker_look_around(struct worker *w)
+static void worker_look_around(void *arg)
 {
+    struct worker *w = arg;
     struct replica_status status;
     replica_status(w->config.replica, &status);
     const int rc = redirect_read(replica_view(w->config.replica), status.node_id, &w->redirect);
@@ -303,6 +304,8 @@ static void worker_opened(void *arg)
         .pool = w->config.pool,
         .admin = w->config.admin,
         .redirect = &w->redirect,
+        .reload_redirect = worker_look_around,
+        .redirect_arg = w,
         .redirect_guard = w->config.redirect_guard,
         .register_limit = w->config.register_limit,
         .uploads = w->config.uploads,

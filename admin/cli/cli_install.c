@@ -37,9 +37,8 @@ static int install_resolve(struct cli_install *node)
         return CLI_EXIT_REFUSED;
     }
     const struct addrinfo *first = found;
-    while (first && first->ai_family != AF_INET)
-        first = first->ai_next;
-    first = first ? first : found;
+    for (const struct addrinfo *a = found; first->ai_family != AF_INET && a; a = a->ai_next)
+        first = a->ai_family == AF_INET ? a : first;
     (void)getnameinfo(first->ai_addr, first->ai_addrlen, node->address, sizeof(node->address),
                       NULL, 0, NI_NUMERICHOST);
     freeaddrinfo(found);

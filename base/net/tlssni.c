@@ -147,11 +147,12 @@ int tlssni_load(const char *directory, SSL_CTX *ctx, struct strbuf *ret_why)
 int tlssni_walk(const char *directory, void (*each)(const char *file, X509 *leaf, void *arg),
                 void *arg, struct strbuf *ret_why)
 {
-    CLEANUP(sni_set_free) struct sni_set *set = mem_zeroed(1, sizeof(*set));
+    struct sni_set *set = mem_zeroed(1, sizeof(*set));
     const int rc = sni_read(directory, set, ret_why);
 
     for (size_t i = 0; rc == 0 && i < set->count; i++)
         each(set->files[i], SSL_CTX_get0_certificate(set->holders[i]), arg);
+    sni_set_free(&set);
     return rc;
 }
 

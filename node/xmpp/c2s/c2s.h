@@ -72,6 +72,10 @@ struct c2s_config { /* everything borrowed for the lifetime of the service */
     struct admin_server *admin; /* runs ad-hoc admin commands; may be NULL */
     /* may change between loop iterations; NULL on a single node */
     const struct redirect *redirect;
+    /* Reloads it before a client is redirected, because a fallback may have been applied a
+     * moment ago. May be NULL. */
+    void (*reload_redirect)(void *redirect_arg);
+    void *redirect_arg;
     struct redirect_guard *redirect_guard; /* used with the field above */
     struct register_limit *register_limit;
     const struct upload_config *uploads; /* NULL disables file transfer */

@@ -60,12 +60,11 @@ bool c2s_redirect_to_peer(const struct c2s *c, struct span user, struct strbuf *
     return port != 0;
 }
 
-/* The worker's table is reloaded a moment after a fallback is applied. */
-static bool c2s_redirect_is_still_away(const struct c2s_config *config)
+static bool c2s_redirect_is_away(const struct c2s_config *config)
 {
-    struct redirect fresh;
-    return redirect_read(im_view(config->im), config->redirect->self, &fresh) < 0 ||
-           redirect_is_away(&fresh);
+    if (config->reload_redirect && redirect_is_away(config->redirect))
+        config->reload_redirect(config->redirect_arg);
+    return redirect_is_away(config->redirect);
 }
 
 bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host)
@@ -76,7 +75,7 @@ bool c2s_redirect_choose(struct c2s *c, struct strbuf *ret_host)
         c2s_redirect_to_peer(c, hints_claimed(c, &storage), ret_host))
         return true;
     if (c->is_admitted || c->listener_kind == C2S_LISTENER_BOSH || !c2s_redirect_table(c) ||
-        !redirect_is_away(config->redirect) || !c2s_redirect_is_still_away(config))
+        !c2s_redirect_is_away(config))
         return false;
     c->is_admitted = true;
     const struct span user = hints_claimed(c, &storage);
