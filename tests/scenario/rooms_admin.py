@@ -313,6 +313,22 @@ def a_sender_token_sends_messages_and_does_nothing_else():
 
 
 @case
+def a_team_larger_than_the_window_of_commands_gets_one_message_each():
+    team = people("team")[0]
+    users = [f"{team}-{n}" for n in range(80)]
+    with admin_session(server()) as session:
+        for name in users:
+            url = f"https://{server().address}:9443/v1/endUsers"
+            session.post(url, json={"name": name}, timeout=60).raise_for_status()
+    for start in range(0, len(users), 10):
+        ctl("team", "join", team, *users[start : start + 10])
+    for counts in ((80, 0), (0, 80)):
+        answer = ctl_json(server(), "message", "send", "x", "--team", team, "--id", team)
+        expect((answer["sent"], answer["duplicates"]) == counts, answer)
+    expect(ctl_json(server(), "user", "show", users[-1])["waitingMessages"] == 1)
+
+
+@case
 def refused_members_of_a_team_are_named():
     here, away = people("here", "away")
     ctl("team", "join", here, here, away)
