@@ -1,41 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // The console's frame: login, navigation and language. Pages are addressed as #/PAGE/ARGUMENT.
-import { render, type FunctionComponent } from "preact";
+import { render } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { kinds, loadApi, may, request, session, type Identity, type Problem } from "./core/api";
+import { kinds, loadApi, request, session, type Identity, type Problem } from "./core/api";
 import { language, setLanguage, t } from "./core/i18n";
+import { href } from "./core/links";
 import { useLive, type Live } from "./core/live";
-import { Access } from "./pages/access";
-import { Backups } from "./pages/backups";
-import { Calendars } from "./pages/calendar";
-import { Deployment } from "./pages/deployment";
-import { Ils } from "./pages/ils";
-import { Jobs } from "./pages/jobs";
 import { finishSingleSignOn, Login } from "./pages/login";
-import { Nodes, Peers } from "./pages/nodes";
-import { Objects } from "./pages/objects";
-import { Overview } from "./pages/overview";
-import { Applications } from "./pages/pws";
-import { SingleSignOn } from "./pages/sso";
-import { Audit, Checks, Settings } from "./pages/system";
-import { Sessions, Users } from "./pages/users";
-import { ActionHost, titleOf } from "./ui/action";
+import { menuOf, objectPage, type Entry } from "./pages/menu";
+import { UserSearch } from "./pages/search";
+import { ActionHost } from "./ui/action";
 import { ProblemNotice } from "./ui/widgets";
 import "./style.css";
-
-type Page = [path: string, title: string, view: FunctionComponent<{ live: Live; argument: string }>];
-
-function pages(): Page[] {
-  const all: Page[] = [
-    ["overview", t("Overview"), Overview], ["nodes", t("Nodes"), Nodes], ["peers", t("Peers"), Peers], ["ils", t("ILS"), Ils],
-    ["users", t("Users"), Users], ["sessions", t("Sessions"), Sessions], ["deployment", t("Deployment"), Deployment],
-    ["jobs", t("Jobs"), Jobs], ["backups", t("Backups"), Backups], ["checks", t("Checks"), Checks], ["audit", t("Audit"), Audit],
-    ["access", t("Access"), Access], ["sso", t("Single sign-on"), SingleSignOn], ["pws", t("Presence Web Service"), Applications],
-    ["calendars", t("Calendars"), Calendars], ["settings", t("Settings"), Settings],
-  ];
-  const needs: Record<string, string> = { audit: "AuditRecordService_List", access: "ApiTokenService_List" };
-  return all.filter(([path]) => may(needs[path] ?? "EventService_Watch"));
-}
 
 function useRoute(): string[] {
   const [hash, setHash] = useState(location.hash);
@@ -54,50 +30,58 @@ function useRoute(): string[] {
 
 function StaleNotice({ live: { status, staleSince } }: { live: Live }) {
   if (!staleSince) return null;
-  const url = (address: string) => `https://${address.includes(":") ? `[${address}]` : address}:${location.port}/`;
-  const others = status.nodes.filter((node) => node.name !== status.nodeName && node.health !== "DOWN");
+  const others = status.nodes.filter((node) => node.name !== status.nodeName && node.health !== "DOWN" && node.consoleUrl);
   return (
     <p role="alert" class="notice bad">
       {t("{0} does not answer. This page shows the state at {1}.", status.nodeName, new Date(staleSince).toLocaleTimeString(language))}
-      {others.map((node) => <> <a href={url(node.address)}>{t("Open {0}", node.name)}</a></>)}
+      {others.map((node) => <> <a href={node.consoleUrl}>{t("Open {0}", node.name)}</a></>)}
     </p>
   );
 }
 
-function Console() {
-  const { live, problem } = useLive();
-  const [asked, argument = ""] = useRoute();
-  const isEmpty = live?.status.isInitialised === false;
+function Pages({ live }: { live: Live }) {
+  const [asked = "", rest = ""] = useRoute();
+  const isEmpty = !live.status.isInitialised;
   useEffect(() => {
-    if (isEmpty && !asked) location.hash = "#/deployment";
+    if (isEmpty && !asked) location.hash = href("deployment");
   }, [isEmpty, asked]);
-  const kind = asked === "objects" ? kinds.find(({ noun }) => noun === argument) : undefined;
-  const [path, name, View] = pages().find(([page]) => page === asked) ?? ["overview", t("Overview"), Overview];
-  const current = kind ? `objects/${kind.noun}` : path;
-  const title = kind ? t("Configuration") : name;
-  document.title = `${kind ? titleOf(kind) : name} · presenced`;
-  const link = (to: string, text: string) => <a href={`#/${to}`} aria-current={to === current ? "page" : undefined}>{text}</a>;
+  const [path, argument] = asked === "objects" ? [`objects/${rest}`, ""] : [asked || "overview", rest];
+  const groups = menuOf(live.kind);
+  const others = kinds.filter(({ clusters }) => clusters.includes(live.kind)).map(objectPage).map((page) => ({ title: page.title, pages: [page] }));
+  const entry = [...groups.flatMap(([, entries]) => entries), ...others].find(({ pages }) => pages.some((page) => page.path === path));
+  const page = entry?.pages.find((each) => each.path === path);
+  const tabs = page?.title ? (entry?.pages.filter(({ title }) => title) ?? []) : [];
+  document.title = `${page?.title || argument || t("No such page")} · presenced`;
+  const link = (each: Entry) => <a href={href(each.pages[0]?.path ?? "")} aria-current={each === entry ? "true" : undefined}>{each.title}</a>;
   return (
     <div class="frame">
-      <nav aria-label={t("Pages")}>
-        {pages().map(([to, text]) => link(to, text))}
-        <details open={!!kind || undefined}>
-          <summary>{t("Configuration")}</summary>
-          {kinds.toSorted((a, b) => titleOf(a).localeCompare(titleOf(b))).map((k) => link(`objects/${k.noun}`, titleOf(k)))}
-        </details>
+      <nav class="menu" aria-label={t("Pages")}>
+        {groups.map(([title, entries]) => <div>{title && <h2>{title}</h2>}{entries.map(link)}</div>)}
       </nav>
-      <main key={`${current}/${argument}`} class={live?.staleSince ? "stale" : ""} data-page={current}>
-        <h1>{title}</h1>
-        {live ? <StaleNotice live={live} /> : <ProblemNotice problem={problem} />}
-        <ActionHost>{live && (kind ? <Objects kind={kind} /> : <View live={live} argument={argument} />)}</ActionHost>
+      <main key={`${path}/${argument}`} class={live.staleSince ? "stale" : ""} data-page={argument ? `${path}/${argument}` : path}>
+        {page?.title !== "" && <h1>{entry?.title ?? t("No such page")}</h1>}
+        {tabs.length > 1 && (
+          <nav class="tabs" aria-label={entry?.title}>
+            {tabs.map((tab) => <a href={href(tab.path)} aria-current={tab === page ? "page" : undefined}>{tab.title}</a>)}
+          </nav>
+        )}
+        <StaleNotice live={live} />
+        {page ? <ActionHost><page.View live={live} argument={argument} /></ActionHost>
+              : <p class="empty">{t("This cluster has no such page, or your role may not open it.")}</p>}
       </main>
     </div>
   );
 }
 
+function Console() {
+  const { live, problem } = useLive();
+  return live ? <Pages live={live} /> : <main><ProblemNotice problem={problem} /></main>;
+}
+
 function App({ first, problem, refusal }: { first?: Identity; problem?: Problem; refusal?: Problem }) {
   const [identity, setIdentity] = useState(first);
   const [, setShown] = useState(language);
+  session.user = identity?.user ?? "";
   session.role = identity?.role ?? "";
   session.expired = () => setIdentity(undefined);
   const choose = (next: string) => {
@@ -111,6 +95,7 @@ function App({ first, problem, refusal }: { first?: Identity; problem?: Problem;
       <header class="top">
         <img src="/icon.svg" alt="" width="24" height="24" />
         <strong>presenced</strong>
+        {identity && <UserSearch />}
         <div class="tools">
           {identity && <span>{identity.user} · {identity.role}</span>}
           <select aria-label={t("Language")} value={language} onChange={(e) => choose(e.currentTarget.value)}>

@@ -14,7 +14,7 @@ export interface Schema {
   default?: unknown;
   readOnly?: boolean;
   writeOnly?: boolean;
-  "x-kind"?: { noun: string; title: string; path: string; singleton: boolean };
+  "x-kind"?: { noun: string; title: string; path: string; singleton: boolean; clusters: string[]; test: boolean };
   "x-required"?: boolean;
   "x-secret"?: boolean;
   "x-create-only"?: boolean;
@@ -22,11 +22,21 @@ export interface Schema {
   "x-multiline"?: boolean;
   "x-choices"?: string[];
   "x-refers"?: string;
+  "x-section"?: string;
+  "x-order"?: number;
+  // The rest is set by pages, not by the server.
+  /** Replaces the label that is derived from the field's name. */
+  title?: string;
+  placeholder?: string;
+  minimum?: number;
+  /** The texts of x-choices. */
+  "x-labels"?: string[];
 }
 
 interface Operation {
   operationId: string;
   tags: string[];
+  parameters?: { name: string }[];
   requestBody?: { content: Record<string, { schema: Schema }> };
   "x-role"?: string;
 }
@@ -55,9 +65,11 @@ export class Problem extends Error {
   }
 }
 
+const PAGE_SIZE_MAX = 1000;
+
 export const ROLES = ["viewer", "auditor", "helpdesk", "operator", "admin"];
 export const kinds: Kind[] = [];
-export const session = { role: "", expired: () => {} };
+export const session = { user: "", role: "", expired: () => {} };
 
 const operations = new Map<string, Operation & { verb: string; path: string }>();
 let schemas: Record<string, Schema> = {};
@@ -80,7 +92,8 @@ export async function loadApi(): Promise<void> {
       operations.set(operation.operationId, { ...operation, path, verb: verb.toUpperCase() });
   for (const [type, { "x-kind": kind, properties }] of Object.entries(schemas)) {
     const service = kind && api.paths[kind.path]?.get?.tags[0];
-    if (service) kinds.push({ ...kind, type, service, fields: properties ?? {} });
+    const fields = Object.entries(properties ?? {}).sort(([, a], [, b]) => (a["x-order"] ?? -1) - (b["x-order"] ?? -1));
+    if (service) kinds.push({ ...kind, type, service, fields: Object.fromEntries(fields) });
   }
 }
 
@@ -101,7 +114,8 @@ export function requestFields(id: string): Record<string, Schema> {
 /** Whether the operation exists and the user's role allows it. The server checks again. */
 export function may(id: string): boolean {
   const operation = operations.get(id);
-  return !!operation && ROLES.indexOf(session.role) >= ROLES.indexOf(operation["x-role"] ?? "");
+  const needed = operation?.["x-role"] === "sender" ? "helpdesk" : operation?.["x-role"];
+  return !!operation && ROLES.indexOf(session.role) >= ROLES.indexOf(needed ?? "");
 }
 
 /** Values that the path does not take become the query or, without `body`, the body. */
@@ -124,14 +138,29 @@ export async function call<T>(id: string, values: Values = {}, body?: Values): P
   return (await (await request(path, init)).json()) as T;
 }
 
+interface List<T> {
+  rows: T[];
+  /** There are more rows. `total` counts them all, or is 0 if the server does not say. */
+  isCut: boolean;
+  total: number;
+  /** The last response. */
+  last: Values;
+}
+
+/** Reads pages of a list until it has `max` rows. */
+export async function callUpTo<T>(id: string, list: string, values: Values, max: number): Promise<List<T>> {
+  const hasPageSize = operations.get(id)?.parameters?.some(({ name }) => name === "pageSize");
+  const rows: T[] = [];
+  let last: Values = {};
+  do {
+    last = await call<Values>(id, { pageSize: hasPageSize ? PAGE_SIZE_MAX : undefined, ...values, pageToken: last.nextPageToken });
+    rows.push(...(last[list] as T[]));
+  } while (last.nextPageToken && rows.length < max);
+  const total = Number(last.total ?? 0);
+  return { rows, isCut: !!last.nextPageToken || last.hasMore === true || total > rows.length, total, last };
+}
+
 /** Reads every page of a list. */
 export async function callAll<T>(id: string, list: string, values: Values = {}): Promise<T[]> {
-  const rows: T[] = [];
-  let pageToken: string | undefined;
-  do {
-    const page = await call<Values>(id, { ...values, pageToken });
-    rows.push(...(page[list] as T[]));
-    pageToken = page.nextPageToken as string;
-  } while (pageToken);
-  return rows;
+  return (await callUpTo<T>(id, list, values, Infinity)).rows;
 }

@@ -58,7 +58,8 @@ function fieldsOf(header: string[], isContacts: boolean): string[] {
   });
 }
 
-export async function uploadCsv(id: string, file: File, featureGroupTemplate?: unknown): Promise<Job> {
+export async function uploadCsv(id: string, file: File, progress: (sent: number, total: number) => void,
+                                featureGroupTemplate?: unknown): Promise<Job> {
   const isContacts = id === "BulkService_ImportContacts";
   const rows = await readRows(file);
   const header = rows[0]?.cells ?? [];
@@ -80,6 +81,7 @@ export async function uploadCsv(id: string, file: File, featureGroupTemplate?: u
   const size = Math.floor(PART_CELLS / columns.length);
   let job: Job | undefined;
   for (let at = 0; !job || at < rows.length; at += size) {
+    progress(at, rows.length);
     const part = { columns, rows: rows.slice(at, at + size).map(convert), more: at + size < rows.length };
     job = await call<Job>(id, { ...part, ...(job ? { job: job.name } : first) });
   }

@@ -5,7 +5,7 @@ import ko from "../ko.json";
 export type Text = keyof typeof ko;
 
 const korean: Record<string, string | undefined> = ko;
-const ACRONYMS = /\b(acl|axl|ca|cti|dn|ha|https|id|ils|im|ldap|sip|tls|uc|uri|url|uuid|xmpp)(?=s?\b)/g;
+const ACRONYMS = /\b(acl|axl|ca|cti|dn|dnd|ha|https|id|ils|im|ldap|oidc|saml|sip|sso|tls|uc|uds|uri|url|uuid|xmpp)(?=s?\b)/g;
 
 export let language = localStorage.getItem("language") ?? (navigator.language.startsWith("ko") ? "ko" : "en");
 document.documentElement.lang = language;
@@ -42,6 +42,10 @@ export function enumLabel(value: string): string {
 export function formatTime(us: string): string {
   const options = { dateStyle: "medium", timeStyle: "medium" } as const;
   return Number(us) ? new Date(Number(us) / 1000).toLocaleString(language, options) : "";
+}
+
+export function formatCount(count: number | string): string {
+  return Number(count).toLocaleString(language);
 }
 
 /** The value of a field of any message, as text. */

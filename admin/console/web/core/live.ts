@@ -8,9 +8,14 @@ const HISTORY = 600;
 const CONNECT_MS = 20000;
 const SILENCE_MS = 4000;
 const RETRY_MS = 1000;
+/** A query that took a time T is polled again after this many times T, so long lists put little load on the node. */
+const POLL_PAUSE = 10;
+const POLL_PAUSE_MAX_MS = 10000;
 
 /** A topic for data without a change notice: it is reloaded every few seconds. */
 export const POLL = "poll";
+/** A topic for data whose reading is audited or costly: it is reloaded only after an action, or on request. */
+export const ON_ACTION = "action";
 
 export interface Live {
   status: ClusterStatus;
@@ -92,22 +97,25 @@ export function useLoad<T>(key: string, load: () => Promise<T>, topics: string[]
   const latest = useRef(load);
   latest.current = load;
   useEffect(() => {
-    let isCurrent = true, isBusy = false, isDue = false;
+    let isCurrent = true, isBusy = false, isDue = false, pollAt = 0;
     const reload = async () => {
       isDue = true;
       if (isBusy) return;
       isBusy = true;
       while (isDue && isCurrent) {
         isDue = false;
+        const began = Date.now();
         await latest.current().then(
           (data) => isCurrent && setQuery({ data }),
           (problem: Problem) => isCurrent && setQuery((old) => ({ data: problem.status ? undefined : old.data, problem })),
         );
+        pollAt = Date.now() + Math.min((Date.now() - began) * POLL_PAUSE, POLL_PAUSE_MAX_MS);
       }
       isBusy = false;
     };
     const listener = (changed?: string[]) => {
-      if (topics.length && (!changed || changed.some((topic) => topics.includes(topic)))) void reload();
+      const isWanted = (topic: string) => topics.includes(topic) && (topic !== POLL || (!isBusy && Date.now() >= pollAt));
+      if (topics.length && (!changed || changed.some(isWanted))) void reload();
     };
     listeners.add(listener);
     void reload();

@@ -20,7 +20,17 @@ export interface NodeStatus {
   state: string;
   stateReason: string;
   isAway: boolean;
+  isDrained: boolean;
+  canRecover: boolean;
+  host: string;
+  consoleUrl: string;
   group: string;
+}
+
+/** A node that did not answer a request that asks all nodes. */
+export interface SilentNode {
+  node: string;
+  reason: string;
 }
 
 export interface ClusterStatus {
@@ -30,6 +40,8 @@ export interface ClusterStatus {
   version: string;
   nodes: NodeStatus[];
   isDegraded: boolean;
+  isQuorumLost: boolean;
+  restartBlocker: string;
   reason: string;
   hint: string;
   notes: { text: string; hint: string }[];
@@ -60,6 +72,7 @@ export interface Group {
   nodes: { name: string }[];
   mode: string;
   isHa: boolean;
+  fallbackSeconds: string;
 }
 
 export interface Peer {
@@ -95,4 +108,21 @@ export interface Job {
   updated: number;
   disabled: number;
   failed: number;
+}
+
+export interface User {
+  user: string;
+  name: string;
+  state: string;
+  isDisabled: boolean;
+  role: string;
+  department: string;
+  number: string;
+  ldapDirectory: string;
+  teams: string[];
+  archive: string;
+  contacts: number;
+  waitingMessages: number;
+  createdUs: string;
+  lastSeenUs: string;
 }

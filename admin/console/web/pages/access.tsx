@@ -1,28 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
-import { ROLES, type Values } from "../core/api";
+import { call, ROLES, type Schema, type Values } from "../core/api";
+import { download } from "../core/download";
 import { t } from "../core/i18n";
 import { Action } from "../ui/action";
-import { PagedTable } from "../ui/table";
-import { Section } from "../ui/widgets";
+import { ListTable } from "../ui/table";
+import { CopyButton, Section } from "../ui/widgets";
 
-function showSecret({ token, certificate, key }: Values) {
+const DAY_SECONDS = 86400;
+
+function showSecret({ holder, token, certificate, key }: Values) {
+  const secret = [token, certificate, key].join("");
   return (
     <>
       <p>{t("Copy this now. It is not shown again.")}</p>
-      <code class="token">{[token, certificate, key].join("")}</code>
+      <div class="tools">
+        <CopyButton text={secret} />
+        <button onClick={() => download(`${String(holder)}.${token ? "token" : "pem"}`, secret)}>{t("Download")}</button>
+      </div>
+      <code class="token">{secret}</code>
     </>
   );
 }
 
-function Credentials({ service, title }: { service: string; title: string }) {
-  const ask = { holder: { "x-required": true }, role: { "x-required": true, "x-choices": ROLES } };
+interface CredentialsProps {
+  service: string;
+  title: string;
+  command: string;
+  roles: string[];
+  days: number;
+  empty: string;
+}
+
+function Credentials({ service, title, command, roles, days, empty }: CredentialsProps) {
+  const ask: Record<string, Schema> = {
+    holder: { "x-required": true, description: t("Who or what uses it. The audit trail shows this name.") },
+    role: { "x-required": true, "x-choices": roles },
+    validDays: { type: "integer", title: t("Valid for (days)"), default: days, minimum: 1, "x-required": true },
+  };
+  const add = ({ validDays = days, ...edited }: Values) => call(`${service}_Create`, { ...edited, validSeconds: String(Number(validDays) * DAY_SECONDS) });
   return (
-    <Section title={title} tools={<Action id={`${service}_Create`} name={t("Add")} subject={title} ask={ask} result={showSecret} />}>
-      <PagedTable<Values> id={`${service}_List`} list="credentials" topics={["AdminCredential"]} rowKey={(row) => String(row.name)}
+    <Section title={title} command={command} tools={<Action id={`${service}_Create`} name={t("Add")} subject={title} ask={ask} submit={add} result={showSecret} />}>
+      <ListTable<Values> id={`${service}_List`} list="credentials" topics={["AdminCredential"]} rowKey={(row) => String(row.name)} empty={empty}
         columns={["holder", [t("Role"), (row) => String(row.role) || t("Revoked")], "createdUs", "createdBy", "expiresUs"]}
         actions={({ name, holder, role }) => (
           <Action id={`${service}_Delete`} name={t("Revoke")} subject={String(holder)} values={{ name }} isHidden={!role}
-                  look="danger" text={t("This cannot be undone.")} />
+                  look="danger" text={t("Its next request is refused, on every node. The holder needs a new one.")} />
         )} />
     </Section>
   );
@@ -31,8 +53,10 @@ function Credentials({ service, title }: { service: string; title: string }) {
 export function Access() {
   return (
     <>
-      <Credentials service="ApiTokenService" title={t("API tokens")} />
-      <Credentials service="AdminCertificateService" title={t("Administrator certificates")} />
+      <Credentials service="ApiTokenService" title={t("API tokens")} command="apitoken list" roles={["sender", ...ROLES]} days={90}
+                   empty={t("There is none. Add a token for each script or monitoring system.")} />
+      <Credentials service="AdminCertificateService" title={t("Administrator certificates")} command="admincert list" roles={ROLES} days={365}
+                   empty={t("There is none. Add a certificate for Prometheus, or for a browser that logs in without a password.")} />
     </>
   );
 }

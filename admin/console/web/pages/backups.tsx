@@ -85,19 +85,19 @@ export function Backups() {
   return (
     <>
       <Section title={t("Status")} command="backup status">
-        <Loaded query={status}>{({ schedules }) => !schedules.length ? <p class="muted">{t("No backups are scheduled. Add a schedule below.")}</p> : (
-          <Table rows={schedules} actions={scheduleActions} rowKey={({ name }) => name}
+        <Loaded query={status}>{({ schedules }) => (
+          <Table rows={schedules} actions={scheduleActions} rowKey={({ name }) => name} empty={t("No backups are scheduled. Add a schedule below.")}
                  columns={[[t("Schedule"), ({ name }) => name], [t("State"), (s) => <Badge state={stateOf(s)} />],
-                           [t("Newest backup"), (s) => <time>{formatTime(s.lastSuccessUs)}</time>], "nextUs", [t("Details"), details]]} />
+                           [t("Newest backup"), (s) => <time>{formatTime(s.lastSuccessUs)}</time>, "lastSuccessUs"], "nextUs", [t("Details"), details]]} />
         )}</Loaded>
       </Section>
       <Collection kind={kindOf("backupschedule")} />
       <Section title={t("Backups")} command="backup list">
         <Loaded query={list}>{({ backups }) => (
           <Table rows={[...backups].sort((a, b) => Number(b.takenUs) - Number(a.takenUs))} actions={backupActions}
-                 rowKey={({ schedule, name }) => `${schedule}/${name}`}
-                 columns={["name", "schedule", "takenUs", "node", "users", "uploads", [t("Total"), (b) => formatSize(b.totalSize)],
-                           [t("Sent"), (b) => formatSize(b.sentSize)], [t("Details"), (b) => b.error || b.warning]]} />
+                 rowKey={({ schedule, name }) => `${schedule}/${name}`} empty={t("There is none. With a schedule, Back up now takes the first.")}
+                 columns={["name", "schedule", "takenUs", "node", "users", "uploads", [t("Total"), (b) => formatSize(b.totalSize), "totalSize"],
+                           [t("Sent"), (b) => formatSize(b.sentSize), "sentSize"], [t("Details"), (b) => b.error || b.warning]]} />
         )}</Loaded>
       </Section>
     </>

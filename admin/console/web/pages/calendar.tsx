@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Calendar presence.
 import { kindOf, type Values } from "../core/api";
-import { t } from "../core/i18n";
+import { formatTime, t } from "../core/i18n";
 import { POLL, useQuery } from "../core/live";
 import { Action } from "../ui/action";
 import { Table } from "../ui/table";
-import { Loaded, Section } from "../ui/widgets";
+import { Badge, Facts, Loaded, Section, UserLink } from "../ui/widgets";
 import { Collection } from "./objects";
 
 interface Status {
@@ -16,32 +16,33 @@ interface Status {
 
 const SERVER_COLUMNS = ["name", "type", "users", "current", "stale", "pending", "inMeeting", "failing"];
 
-function showUser(user: Values) {
-  return <Table rows={[user]} columns={["mailbox", "state", "untilUs", "error"]} />;
+function showUser({ mailbox, state, untilUs, error }: Values) {
+  return <Facts rows={[[t("Mailbox"), String(mailbox)], [t("State"), <Badge state={String(state)} />], [t("Until"), formatTime(String(untilUs))], [t("Error"), String(error)]]} />;
+}
+
+/** Without a user, it asks for one. */
+export function ReadCalendar({ user }: { user?: string }) {
+  return <Action id="CalendarService_Refresh" name={user ? t("Read calendar") : t("Read a calendar")} subject={user} values={{ user }} verb={t("Confirm")}
+                 ask={user ? [] : { user: { "x-required": true } }} result={showUser} text={t("Reads the user's free/busy time from the calendar server.")} />;
 }
 
 export function Calendars() {
   const query = useQuery<Status>("CalendarService_GetStatus", {}, [POLL]);
-  const text = t("Reads the user's free/busy time from the calendar server.");
-  const refresh = ({ user }: Values) => (
-    <Action id="CalendarService_Refresh" name={t("Read now")} subject={String(user)} values={{ user }} text={text} result={showUser} />
-  );
   return (
     <>
-      <Section title={t("Polling")} command="calendar status"
-               tools={<Action id="CalendarService_Refresh" name={t("Read a calendar")} text={text} result={showUser} />}>
+      <Collection kind={kindOf("calendar")} />
+      <Section title={t("Polling")} command="calendar status" tools={<ReadCalendar />}>
         <Loaded query={query}>{({ servers, unassignedUsers }) => (
           <>
-            <Table rows={servers} columns={SERVER_COLUMNS} />
+            <Table rows={servers} columns={SERVER_COLUMNS} empty={t("Add a calendar server, and turn on calendar presence for its users.")} />
             {unassignedUsers > 0 && <p class="muted">{t("{0} users have no calendar server.", unassignedUsers)}</p>}
           </>
         )}</Loaded>
       </Section>
-      <Collection kind={kindOf("calendar")} />
       <Section title={t("Failed polls")} command="calendar status">
         <Loaded query={query}>{({ failures }) => (
-          <Table rows={failures} columns={["user", "mailbox", "server", "state", "readUs", "error"]} actions={refresh}
-                 rowKey={({ user }) => String(user)} />
+          <Table rows={failures} rowKey={({ user }) => String(user)} empty={t("No poll has failed.")} actions={({ user }) => <ReadCalendar user={String(user)} />}
+                 columns={[[t("User"), ({ user }) => <UserLink user={String(user)} />], "mailbox", "server", "state", "readUs", "error"]} />
         )}</Loaded>
       </Section>
     </>

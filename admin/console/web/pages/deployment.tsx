@@ -3,14 +3,16 @@
 import type { ComponentChildren } from "preact";
 import { kindOf, type Values } from "../core/api";
 import { t } from "../core/i18n";
-import { POLL, useLoad, useQuery, type Live } from "../core/live";
+import { href, pageOfNoun } from "../core/links";
+import { POLL, useQuery, type Live } from "../core/live";
 import type { Group, ObjectList, StoredObject } from "../core/types";
-import { Action, CreateObject, EditObject } from "../ui/action";
-import { PagedTable } from "../ui/table";
+import { Action } from "../ui/action";
+import { CreateObject, EditObject } from "../ui/object";
+import { ListTable } from "../ui/table";
 import { Badge, ProblemNotice, Section } from "../ui/widgets";
-import { loadSyncs, SYNC_TOPICS, Syncs } from "./jobs";
-import { AddGroup, NodeToken } from "./nodes";
-import { EditSetting, type Setting } from "./system";
+import { Syncs, useSyncs } from "./ldap";
+import { GroupForm, NodeToken } from "./nodes";
+import { EditSetting, type Setting } from "./settings";
 
 interface StepProps {
   id: string;
@@ -50,7 +52,7 @@ function ObjectStep({ noun, title, values, isDone = (objects) => objects.length 
   const names = objects.map((o) => [o.name, o.status, o.reason].filter(Boolean).join(": ")).join(", ");
   return (
     <Step id={noun} title={title} isDone={isDone(objects)} tools={<CreateObject kind={kind} values={values} />}
-          detail={names && <a href={`#/objects/${noun}`}>{names}</a>}>
+          detail={names && <a href={href(pageOfNoun(noun) ?? "")}>{names}</a>}>
       <ProblemNotice problem={problem} />
     </Step>
   );
@@ -63,16 +65,18 @@ function SettingStep({ name, title, wanted, isOptional }: { name: string; title:
 }
 
 function LdapSteps() {
-  const syncs = useLoad("syncs", loadSyncs, SYNC_TOPICS).data ?? [];
+  const syncs = useSyncs().data ?? [];
   const kind = kindOf("ldapauth");
   const authentication = useQuery<StoredObject>(`${kind.service}_Get`, {}, [kind.type]).data;
   return (
     <>
-      <ObjectStep noun="ldap" title={t("Add the LDAP directory, with the template")} />
+      <ObjectStep noun="ldap" title={t("Add the LDAP directory, with the template")} values={{ syncInterval: 1, syncUnit: "day" }} />
       <Step id="sync" title={t("Sync the users")} isDone={syncs.length > 0 && syncs.every((sync) => sync.lastSuccessUs !== "0")}
             detail={<a href="#/jobs">{t("Jobs")}</a>}>
         {syncs.length > 0 && <Syncs rows={syncs} />}
       </Step>
+      <Step id="schedule" title={t("Schedule the sync, so that leavers are disabled")} detail={<a href={href("ldap")}>{t("Directories")}</a>}
+            isDone={syncs.length > 0 && syncs.every((sync) => sync.nextSyncUs !== "0")} />
       <Step id="ldapauth" title={t("Check passwords by LDAP bind")} isDone={authentication?.enabled === true}
             tools={authentication && <EditObject kind={kind} object={authentication} />} />
     </>
@@ -88,7 +92,7 @@ function NodeSteps({ live }: { live: Live }) {
             detail={names(live.status.nodes)} tools={<NodeToken />} />
       {live.kind === "central" && (
         <Step id="group" title={t("Pair the publisher and the subscriber")} isOptional isDone={groups.length > 0}
-              detail={names(groups)} tools={<AddGroup />} />
+              detail={names(groups)} tools={<GroupForm />} />
       )}
     </>
   );
@@ -146,7 +150,7 @@ export function Deployment({ live }: { live: Live }) {
       </Section>
       {isInitialised && (
         <Section title={t("DNS records for your zones")} command="dns" tools={<a href="#/checks">{t("Check the deployment")}</a>}>
-          <PagedTable<Values> id="NodeService_ListDns" list="records" topics={[POLL]} columns={["name", "type", "value"]} />
+          <ListTable<Values> id="NodeService_ListDns" list="records" topics={[POLL]} columns={["name", "type", "value"]} empty={t("There is none.")} />
         </Section>
       )}
     </>

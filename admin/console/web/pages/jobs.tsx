@@ -1,55 +1,51 @@
 // SPDX-License-Identifier: Apache-2.0
-import { useState } from "preact/hooks";
 import { call, callAll, kindOf, Problem, type Schema, type Values } from "../core/api";
 import { snakeCase, uploadCsv } from "../core/csv";
-import { t, translate } from "../core/i18n";
-import { useLoad } from "../core/live";
-import type { Job, StoredObject } from "../core/types";
-import { Action, writableFields } from "../ui/action";
-import { PagedTable, Table } from "../ui/table";
-import { Dialog, Loaded, Section } from "../ui/widgets";
+import { formatCount, t, translate } from "../core/i18n";
+import { href } from "../core/links";
+import { useLoad, useQuery, type Live } from "../core/live";
+import type { Job } from "../core/types";
+import { Action } from "../ui/action";
+import { writableFields } from "../ui/object";
+import { ListTable, Table } from "../ui/table";
+import { Badge, Loaded, Section, Viewer } from "../ui/widgets";
 
-const JOBS_SHOWN = 100;
-export const SYNC_TOPICS = ["LdapDirectory", "LdapSyncState", "Job"];
-
-export interface SyncStatus {
-  name: string;
-  state: string;
-  job?: Job;
-  lastSuccessUs: string;
-  nextSyncUs: string;
-}
-
-export async function loadSyncs(): Promise<SyncStatus[]> {
-  const directories = await callAll<StoredObject>("LdapDirectoryService_List", "objects");
-  return Promise.all(directories.map(({ name }) => call<SyncStatus>("LdapService_GetSyncStatus", { name })));
-}
-
-function Progress({ job }: { job?: Job }) {
+export function Progress({ job }: { job?: Job }) {
   if (!job) return null;
+  if (job.state === "uploading") return <>{t("Lines received: {0}", formatCount(job.total))}</>;
   const value = job.total ? job.processed / job.total : job.finishedUs === "0" ? undefined : Number(job.state === "succeeded");
   return (
     <div class="progress">
-      <progress aria-label={t("Progress")} {...(value === undefined ? {} : { value })} /> {job.processed} / {job.total}
+      <progress aria-label={t("Progress")} {...(value === undefined ? {} : { value })} /> {formatCount(job.processed)} / {formatCount(job.total)}
       <small>{t("{0} created, {1} updated, {2} disabled, {3} failed", job.created, job.updated, job.disabled, job.failed)}</small>
       <small>{job.message}</small>
     </div>
   );
 }
 
-export function Syncs({ rows }: { rows: SyncStatus[] }) {
+export function Report({ name }: { name: string }) {
   return (
-    <Table rows={rows} rowKey={(row) => row.name}
-      columns={["name", "state", [t("Progress"), (row) => <Progress job={row.job} />], "lastSuccessUs", "nextSyncUs"]}
-      actions={({ name, state }) => (
-        <>
-          <Action id="LdapService_Sync" name={t("Preview")} subject={name} values={{ name, dryRun: true }}
-                  text={t("The job's report lists what a sync would change.")} />
-          <Action id="LdapService_Sync" name={t("Sync")} subject={name} values={{ name }}
-                  ask={state === "needs-confirmation" ? ["confirmDisable"] : []} />
-        </>
-      )} />
+    <Viewer name={t("Report")} title={`${t("Report")}: ${name}`}>{() => (
+      <ListTable<Values> id="JobService_GetReport" values={{ name }} list="lines" topics={["Job"]} max={Infinity}
+                         columns={["line", "kind", "subject", "message"]} empty={t("The job has reported no errors or warnings.")} />
+    )}</Viewer>
   );
+}
+
+function JobState({ name }: { name: string }) {
+  return (
+    <Loaded query={useQuery<Job>("JobService_Get", { name }, ["Job"])}>{(job) => (
+      <>
+        <Badge state={job.state} /> <Progress job={job} />
+        <p><a href={href("jobs")}>{t("The job goes on if you close this. Jobs has its report.")}</a></p>
+      </>
+    )}</Loaded>
+  );
+}
+
+/** The result of an action that starts a job. */
+export function showJob({ name }: Values) {
+  return <JobState name={String(name)} />;
 }
 
 function BulkUpdate() {
@@ -59,7 +55,7 @@ function BulkUpdate() {
     where: { type: "array", description: "FIELD=PATTERN or FIELD!=PATTERN, such as department=Sales or name=*", "x-required": true },
     // A check box could not tell "off" from "leave unchanged".
     ...Object.fromEntries(settable.map((field) =>
-      [field, fields[field]?.type === "boolean" ? { enum: ["true", "false"] } : { ...fields[field], default: undefined }])),
+      [field, fields[field]?.type === "boolean" ? { enum: ["true", "false"] } : { ...fields[field], default: undefined, "x-section": undefined }])),
     dryRun: { type: "boolean" },
   };
   const submit = ({ where, dryRun, ...edited }: Values) => {
@@ -74,54 +70,48 @@ function BulkUpdate() {
     return call("BulkService_UpdateUsers",
                 { where: conditions, dryRun, values: Object.fromEntries(values), fields: values.map(([field]) => field) });
   };
-  return <Action id="BulkService_UpdateUsers" name={t("Update users")} ask={ask} submit={submit}
+  return <Action id="BulkService_UpdateUsers" name={t("Update users")} ask={ask} submit={submit} result={showJob}
                  text={t("Only the fields that you fill in are changed.")} />;
 }
 
-function Upload({ id, name, more }: { id: string; name: string; more?: Record<string, Schema> }) {
-  return <Action id={id} name={name} ask={{ file: { type: "file", description: "CSV", "x-required": true }, ...more }}
-                 submit={({ file, featureGroupTemplate }) => uploadCsv(id, file as File, featureGroupTemplate)} />;
+function Upload({ id, name, columns, more }: { id: string; name: string; columns: string; more?: Record<string, Schema> }) {
+  return <Action id={id} name={name} verb={t("Upload")} result={showJob}
+                 ask={{ file: { type: "file", description: t("CSV, with columns such as {0}.", columns), "x-required": true }, ...more }}
+                 submit={({ file, featureGroupTemplate }, progress) => uploadCsv(id, file as File, progress, featureGroupTemplate)} />;
 }
 
-export function Jobs() {
-  const [report, setReport] = useState("");
-  const syncs = useLoad("syncs", loadSyncs, SYNC_TOPICS);
-  const jobs = useLoad("jobs", () => callAll<Job>("JobService_List", "objects", { pageSize: 1000 }), ["Job"]);
-  const { featureGroupTemplate = {} } = writableFields(kindOf("enduser"), true);
+export function InsertUsers() {
+  const featureGroupTemplate = { ...writableFields(kindOf("enduser"), true).featureGroupTemplate, "x-section": undefined };
+  return <Upload id="BulkService_InsertUsers" name={t("Insert users")} columns="USER ID, FIRST NAME, LAST NAME, PASSWORD" more={{ featureGroupTemplate }} />;
+}
+
+export function Jobs({ live }: { live: Live }) {
+  const jobs = useLoad("jobs", async () => (await callAll<Job>("JobService_List", "objects")).reverse(), ["Job"]);
   const tools = (
     <>
-      <Upload id="BulkService_InsertUsers" name={t("Insert users")} more={{ featureGroupTemplate }} />
-      <Upload id="BulkService_ImportContacts" name={t("Import contacts")} />
+      <InsertUsers />
+      {live.kind === "central" && (
+        <Upload id="BulkService_ImportContacts" name={t("Import contacts")} columns="User ID, User Domain, Contact ID, Contact Domain, Nickname, Group Name" />
+      )}
       <BulkUpdate />
     </>
   );
   return (
-    <>
-      <Section title={t("LDAP sync")} command="ldap sync NAME" tools={<a href="#/objects/ldap">{t("Directories")}</a>}>
-        <Loaded query={syncs}>{(rows) => <Syncs rows={rows} />}</Loaded>
-      </Section>
-      <Section title={t("Latest jobs")} command="job list" tools={tools}>
-        <Loaded query={jobs}>
-          {(rows) => (
-            <Table rows={rows.slice(-JOBS_SHOWN).reverse()} rowKey={(job) => job.name}
-              columns={["submittedUs", [t("Type"), (job) => translate(job.type) + (job.dryRun ? ` (${t("Preview")})` : "")],
-                        "subject", "state", [t("Progress"), (job) => <Progress job={job} />]]}
-              actions={({ name, finishedUs }) => (
-                <>
-                  <button onClick={() => setReport(name)}>{t("Report")}</button>
-                  <Action id="JobService_Cancel" name={t("Stop")} subject={name} values={{ name }} isHidden={finishedUs !== "0"} />
-                </>
-              )} />
-          )}
-        </Loaded>
-      </Section>
-      {report && (
-        <Dialog title={`${t("Report")}: ${report}`} close={() => setReport("")}>
-          <PagedTable<Values> id="JobService_GetReport" values={{ name: report }} list="lines" topics={["Job"]}
-                              columns={["line", "kind", "subject", "message"]} />
-          <footer class="tools"><button onClick={() => setReport("")}>{t("Close")}</button></footer>
-        </Dialog>
-      )}
-    </>
+    <Section title={t("Jobs of the last 30 days")} command="job list" tools={tools}>
+      <Loaded query={jobs}>
+        {(rows) => (
+          <Table rows={rows} rowKey={(job) => job.name} empty={t("There is none. An LDAP sync, or one of the buttons above, starts a job.")}
+            columns={["submittedUs", [t("Type"), (job) => translate(job.type) + (job.dryRun ? ` (${t("Preview")})` : "")],
+                      "subject", "state", [t("Progress"), (job) => <Progress job={job} />, "total"]]}
+            actions={({ name, finishedUs }) => (
+              <>
+                <Report name={name} />
+                <Action id="JobService_Cancel" name={t("Stop")} subject={name} values={{ name }} isHidden={finishedUs !== "0"} look="danger"
+                        text={t("What the job has already changed stays changed.")} />
+              </>
+            )} />
+        )}
+      </Loaded>
+    </Section>
   );
 }

@@ -1,17 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Values } from "../core/api";
+import { call, requestFields, type Schema, type Values } from "../core/api";
 import { enumLabel, formatTime, label, t, translate } from "../core/i18n";
 import { POLL, type Live } from "../core/live";
-import type { Group, NodeStatus, Peer } from "../core/types";
+import type { Group, NodeStatus } from "../core/types";
 import { Action } from "../ui/action";
-import { PagedTable, Table, type Column } from "../ui/table";
-import { Section } from "../ui/widgets";
+import { ListTable, Table, type Column } from "../ui/table";
+import { Badge, CopyButton, Section } from "../ui/widgets";
+import { showJob } from "./jobs";
+import { modeText, NodeHealth } from "./topology";
 
-function showToken({ token, address, addresses, expiresUs }: Values) {
+export function showToken({ token, address, addresses, expiresUs }: Values) {
   return (
     <>
       <p>{t("Enter this token and the address {0} on the other side before {1}.",
             String(address ?? addresses), formatTime(String(expiresUs)))}</p>
+      <div class="tools"><CopyButton text={String(token)} /></div>
       <code class="token">{String(token)}</code>
     </>
   );
@@ -22,9 +25,26 @@ export function NodeToken() {
                  text={t("Whoever has the token can join one node, which receives all data.")} />;
 }
 
-export function AddGroup() {
-  return <Action id="GroupService_Create" name={t("Add")} subject={t("Redundancy group")}
-                 ask={["name", "nodes", "mode", "ha", "fallbackSeconds"]} />;
+const MODES = ["BALANCED", "ACTIVE_STANDBY", "BY_HAND"];
+const FALLBACK_SECONDS = 300;
+
+/** Adds a redundancy group, or edits one. The API has -1 seconds for a manual fallback. */
+export function GroupForm({ group }: { group?: Group }) {
+  const id = group ? "GroupService_Change" : "GroupService_Create";
+  const seconds = Number(group?.fallbackSeconds ?? FALLBACK_SECONDS);
+  const initial = { mode: group?.mode ?? "BALANCED", isHa: group?.isHa ?? true, isManual: seconds < 0, seconds: seconds < 0 ? FALLBACK_SECONDS : seconds };
+  const ask: Record<string, Schema> = {
+    ...(!group && { name: { "x-required": true }, nodes: { ...requestFields(id).nodes, "x-required": true } }),
+    mode: { "x-choices": MODES, "x-labels": MODES.map(modeText), default: "BALANCED" },
+    isHa: { type: "boolean", title: t("Automatic failover") },
+    isManual: { type: "boolean", title: t("Manual fallback") },
+    seconds: { type: "integer", minimum: 1, title: t("Fallback seconds"), description: t("How long a node must be healthy before its users return.") },
+  };
+  const submit = (edited: Values) => {
+    const { isHa, isManual, seconds: wait, ...rest } = { ...initial, name: group?.name, ...edited };
+    return call(id, { ...rest, ha: isHa ? "ON" : "OFF", fallbackSeconds: String(isManual ? -1 : wait) });
+  };
+  return <Action id={id} name={group ? t("Edit") : t("Add")} subject={group?.name ?? t("Redundancy group")} ask={ask} initial={initial} submit={submit} />;
 }
 
 function Orders({ node }: { node: NodeStatus }) {
@@ -35,12 +55,12 @@ function Orders({ node }: { node: NodeStatus }) {
   const isServing = node.role !== "witness" && !node.isAway;
   return (
     <>
-      {order("FAILOVER", t("Fail over"), t("Its users move to the other node of its group."), isServing && !!node.group)}
-      {order("DRAIN", t("Drain"), t("Its users move to the other nodes."), isServing)}
+      {order("FAILOVER", t("Fail over"), t("Its users move to the other node of its redundancy group, until you choose Fall back."), isServing && !!node.group)}
+      {order("DRAIN", t("Drain"), t("Its users move to the other nodes, until you choose Fall back."), isServing)}
       {order("FALLBACK", t("Fall back"), t("Its users return to this node."), node.isAway)}
-      {order("RECOVER", t("Recover"), t("The failed transition is tried again."), /Failed Mode|Critical Services|Affected Services/.test(node.state))}
-      <Action id="NodeService_Remove" name={t("Remove")} subject={node.name} look="danger" values={{ name: node.name }}
-              text={t("This cannot be undone.")} />
+      {order("RECOVER", t("Recover"), t("The node stops waiting for the other node of its redundancy group, and serves users as soon as it can."), node.canRecover)}
+      <Action id="NodeService_Remove" name={t("Remove")} subject={node.name} look="danger" values={{ name: node.name }} confirm={node.name}
+              text={t("The node leaves the cluster and its redundancy group permanently, and its data cannot be used again. For maintenance, drain it instead.")} />
     </>
   );
 }
@@ -50,73 +70,45 @@ function words(field: string): Column<Values> {
 }
 
 function Rebalance({ group }: { group?: string }) {
-  return <Action id="BulkService_RebalanceUsers" name={t("Rebalance users")} subject={group} values={{ group }}
-                 ask={["dryRun", "includeUnassigned"]} text={t("Users get their home nodes by the group's mode. Nobody is logged out.")}
-                 result={({ name }) => <p><a href="#/jobs">{t("Show the job")}</a> {String(name)}</p>} />;
+  return <Action id="BulkService_RebalanceUsers" name={t("Rebalance users")} subject={group} values={{ group }} verb={t("Confirm")} result={showJob}
+                 ask={["dryRun", "includeUnassigned"]} text={t("Users get their home nodes by the redundancy group's mode. Nobody is logged out.")} />;
 }
 
-export function Nodes({ live }: { live: Live }) {
+function Groups() {
+  const fallback = ({ fallbackSeconds }: Group) => (Number(fallbackSeconds) < 0 ? t("Manual") : t("After {0} s", fallbackSeconds));
   return (
-    <>
-      <Section title={t("Nodes")} command="node list" tools={<NodeToken />}>
-        <Table rows={live.status.nodes} rowKey={(node) => node.name} actions={(node) => <Orders node={node} />}
-               columns={["name", "health", [t("Role"), (node) => (node.isLeader ? t("Leader") : enumLabel(node.role))], "state",
-                         [t("Reason"), (node) => node.reason || translate(node.stateReason)],
-                         "sessions", "trailsBy", "address", "version"]} />
-      </Section>
-      <Section title={t("Redundancy groups")} command="group list" tools={<><Rebalance /><AddGroup /></>}>
-        <PagedTable<Group> id="GroupService_List" list="groups" topics={[POLL]} rowKey={(group) => group.name}
-          columns={["name", [t("Nodes"), (group) => group.nodes.map((node) => node.name).join(", ")],
-                    [t("Mode"), (group) => enumLabel(group.mode)], "isHa"]}
-          actions={({ name, mode, isHa }) => (
-            <>
-              <Action id="GroupService_Change" name={t("Edit")} subject={name} values={{ name }}
-                      ask={["mode", "ha", "fallbackSeconds"]} initial={{ mode, ha: isHa ? "ON" : "OFF" }} />
-              <Rebalance group={name} />
-              <Action id="GroupService_Remove" name={t("Remove")} subject={name} values={{ name }} look="danger" />
-            </>
-          )} />
-      </Section>
-      <Section title={t("State changes")}>
-        <PagedTable<Values> id="NodeService_ListEvents" values={{ pageSize: 10 }} list="events" topics={[POLL]}
-                            columns={["timeUs", "node", words("from"), words("to"), words("reason"), "by"]} />
-      </Section>
-    </>
-  );
-}
-
-function Federation() {
-  return (
-    <Section title={t("XMPP federation")} command="federation list">
-      <PagedTable<Values> id="FederationService_List" list="streams" topics={[POLL]}
-        rowKey={(stream) => `${String(stream.remoteDomain)} ${String(stream.localDomain)}`}
-        columns={["remoteDomain", "localDomain", "state", "authentication", "waiting", "error"]} />
-    </Section>
-  );
-}
-
-export function Peers() {
-  return <><PeerClusters /><Federation /></>;
-}
-
-function PeerClusters() {
-  const tools = (
-    <>
-      <Action id="PeerService_CreateToken" name={t("Create peering token")} ask={["name"]} result={showToken} />
-      <Action id="PeerService_Add" name={t("Add")} look="primary" ask={["address", "token", "name"]} />
-    </>
-  );
-  return (
-    <Section title={t("Peer clusters")} command="peer list" tools={tools}>
-      <PagedTable<Peer & Values> id="PeerService_List" list="peers" topics={[POLL]} rowKey={(peer) => peer.name}
-        columns={["name", "state", "error", "domains", "userCount", "queueDepth", "syncedUs"]}
-        actions={({ name }) => (
+    <Section title={t("Redundancy groups")} command="group list" tools={<><Rebalance /><GroupForm /></>}>
+      <ListTable<Group> id="GroupService_List" list="groups" topics={[POLL]} rowKey={(group) => group.name}
+        empty={t("There is none. Add one to give each user a primary and a secondary node.")}
+        columns={["name", [t("Nodes"), (group) => group.nodes.map((node) => node.name).join(", ")], [t("Mode"), (group) => modeText(group.mode)],
+                  [t("Automatic failover"), ({ isHa }) => (isHa ? t("Yes") : t("No"))], [t("Fallback"), fallback]]}
+        actions={(group) => (
           <>
-            <Action id="PeerService_Sync" name={t("Sync")} subject={name} values={{ name }} />
-            <Action id="PeerService_Remove" name={t("Remove")} subject={name} values={{ name }} look="danger"
-                    text={t("This cannot be undone.")} />
+            <GroupForm group={group} />
+            <Rebalance group={group.name} />
+            <Action id="GroupService_Remove" name={t("Remove")} subject={group.name} values={{ name: group.name }} look="danger"
+                    text={t("The nodes stay in the cluster, but are no longer each other's backup node.")} />
           </>
         )} />
     </Section>
+  );
+}
+
+export function Nodes({ live: { status, kind } }: { live: Live }) {
+  const state = (node: NodeStatus) => <><Badge state={node.state} /><small>{node.reason || translate(node.stateReason)}</small></>;
+  return (
+    <>
+      <Section title={t("Nodes")} command="node list" tools={<NodeToken />}>
+        <Table rows={status.nodes} rowKey={(node) => node.name} actions={(node) => <Orders node={node} />} empty={t("Form the cluster under Deployment first.")}
+               columns={["name", [t("Health"), (node) => <NodeHealth node={node} />, "health"], [t("Role"), (node) => (node.isLeader ? t("Leader") : enumLabel(node.role))],
+                         [t("State"), state], "sessions", [t("Lag"), (node) => node.trailsBy], "host", "version"]} />
+        {status.restartBlocker && <p class="muted">{t("Restart no node now: {0}.", status.restartBlocker)}</p>}
+      </Section>
+      {kind === "central" && <Groups />}
+      <Section title={t("State changes")} command="node events">
+        <ListTable<Values> id="NodeService_ListEvents" list="events" topics={[POLL]} pageRows={10} empty={t("No node has changed its state.")}
+                           columns={["timeUs", "node", words("from"), words("to"), words("reason"), "by"]} />
+      </Section>
+    </>
   );
 }

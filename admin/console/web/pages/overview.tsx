@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-import { t } from "../core/i18n";
+import { capitalize, t } from "../core/i18n";
 import type { Live } from "../core/live";
 import { Chart } from "../ui/chart";
-import { Badge, Section } from "../ui/widgets";
+import { Badge, Hint, Section } from "../ui/widgets";
 import { capacityText, Topology } from "./topology";
 
 export function Overview({ live }: { live: Live }) {
   const { status, samples } = live;
   const node = status.nodeName;
+  const state = status.isQuorumLost ? t("No quorum") : status.isDegraded ? "DEGRADED" : status.nodes.some((each) => each.isDrained) ? t("Drained") : "Healthy";
+  const tone = status.isQuorumLost ? "bad" : state === "Healthy" ? "good" : "warn";
   return (
     <>
-      <Section title={t("Topology")} command="cluster status" tools={<Badge state={status.isDegraded ? "DEGRADED" : "Healthy"} />}>
-        {status.isDegraded && <p role="status" class="notice warn">{status.reason} <small>{status.hint}</small></p>}
-        {status.capacityAlarms.map((alarm) => <p role="status" class="notice warn">{alarm.text} <small>{alarm.hint}</small></p>)}
+      <Section title={t("Topology")} command="cluster status" tools={<Badge state={state} tone={tone} />}>
+        {status.isDegraded && <p role="status" class={`notice ${tone}`}>{capitalize(status.reason)} <Hint text={status.hint} /></p>}
+        {status.capacityAlarms.map((alarm) => <p role="status" class="notice warn">{capitalize(alarm.text)} <Hint text={alarm.hint} /></p>)}
         <Topology live={live} />
         <p class="muted">{capacityText(status.capacity)}</p>
-        {status.notes.map((note) => <p class="muted">{note.text} <small>{note.hint}</small></p>)}
+        {status.notes.map((note) => <p class="muted">{capitalize(note.text)} <Hint text={note.hint} /></p>)}
       </Section>
       <Section title={t("Last 10 minutes")}>
         <div class="charts">

@@ -24,7 +24,7 @@ export function Applications() {
   const [name, setName] = useState("");
   const query = useQuery<Status>("PwsService_GetStatus", { name }, [POLL]);
   const logOut = ({ application, user }: Record<string, string>) => (
-    <Action id="PwsService_Logout" name={t("Log out")} subject={user || application} values={{ application, user }}
+    <Action id="PwsService_Logout" name={t("Log out")} look="danger" subject={user || application} values={{ application, user }}
             text={t("Its endpoints, subscriptions and presence end too.")} />
   );
   return (
@@ -33,6 +33,7 @@ export function Applications() {
         <Loaded query={query}>{({ sessions, sessionCount }) => (
           <>
             <Table rows={sessions} columns={["application", "user", "expiresSeconds"]} actions={logOut}
+                   empty={t("No application is logged in. Add an application user with the role presence-api for each.")}
                    rowKey={({ application, user }) => `${application} ${user}`} />
             <Omitted count={sessions.length} total={sessionCount} />
           </>
@@ -40,13 +41,15 @@ export function Applications() {
       </Section>
       <Section title={t("Endpoints")} command="pws endpoints">
         <Loaded query={query}>
-          {({ endpoints }) => <Table rows={endpoints} columns={["id", "application", "url", "expiresSeconds", "state", "error"]} />}
+          {({ endpoints }) => <Table rows={endpoints} columns={["id", "application", "url", "expiresSeconds", "state", "error"]}
+                                     empty={t("No application has registered a URL for notifications.")} />}
         </Loaded>
       </Section>
       <Section title={t("Subscriptions")} command="pws subscriptions">
         <Loaded query={query}>{({ subscriptions, subscriptionCount }) => (
           <>
-            <Table rows={subscriptions} columns={["id", "application", "user", "endpoint", "contacts", "expiresSeconds", "node"]} />
+            <Table rows={subscriptions} columns={["id", "application", "user", "endpoint", "contacts", "expiresSeconds", "node"]}
+                   empty={t("No application has subscribed to presence.")} />
             <Omitted count={subscriptions.length} total={subscriptionCount} />
           </>
         )}</Loaded>

@@ -8,12 +8,25 @@ export function capacityText(capacity?: Capacity) {
   return capacity && Number(capacity.total) ? t("Capacity: {0} of {1} client sessions", capacity.used, capacity.total) : "";
 }
 
+export function modeText(mode: string): string {
+  return mode === "BY_HAND" ? t("Manual") : enumLabel(mode);
+}
+
+/** A drained node may be healthy, but it serves nobody. */
+function healthOf({ health, isDrained }: NodeStatus): string {
+  return isDrained && health !== "DOWN" ? "Drained" : health;
+}
+
+export function NodeHealth({ node }: { node: NodeStatus }) {
+  return <Badge state={healthOf(node)} />;
+}
+
 function NodeCard({ node }: { node: NodeStatus }) {
   const isDown = node.health === "DOWN";
   return (
-    <a href="#/nodes" class={`card ${toneOf(node.health)}`} data-node={node.name}>
-      <span class="title"><strong>{node.name}</strong> <Badge state={node.health} /></span>
-      <span>{[node.address, node.isLeader && t("Leader"), node.role === "witness" && t("Witness")].filter(Boolean).join(" · ")}</span>
+    <a href="#/nodes" class={`card ${toneOf(healthOf(node))}`} data-node={node.name}>
+      <span class="title"><strong>{node.name}</strong> <NodeHealth node={node} /></span>
+      <span>{[node.host, node.isLeader && t("Leader"), node.role === "witness" && t("Witness")].filter(Boolean).join(" · ")}</span>
       <span>{[node.state, node.stateReason].filter(Boolean).map(translate).join(": ")}</span>
       <span>{node.reason || (!isDown && t("Sessions: {0}", node.sessions))}</span>
       <span>{capacityText(node.capacity)}</span>
@@ -57,7 +70,7 @@ export function Topology({ live: { status, kind } }: { live: Live }) {
         <h3>{kind === "telephony" ? t("Telephony cluster") : t("Central cluster")} · {status.domain}</h3>
         {groups.map((group) => (
           <div class="pair">
-            <h4>{group.name} · {enumLabel(group.mode)}</h4>
+            <h4>{group.name} · {modeText(group.mode)}</h4>
             <div>{cards(group)}</div>
           </div>
         ))}

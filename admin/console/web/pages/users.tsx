@@ -1,62 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
 import { useState } from "preact/hooks";
-import { call, ROLES, type Values } from "../core/api";
+import { call, kindOf, ROLES, type Schema, type Values } from "../core/api";
 import { t } from "../core/i18n";
+import { href } from "../core/links";
 import { POLL } from "../core/live";
+import type { User } from "../core/types";
 import { Action } from "../ui/action";
+import { writableFields } from "../ui/object";
 import { PagedTable } from "../ui/table";
-import { Search, Section } from "../ui/widgets";
+import { Badge, Search, Section, Select, UserLink } from "../ui/widgets";
+import { InsertUsers } from "./jobs";
+import { NoUserFound } from "./logins";
 
-interface User extends Values {
-  user: string;
-  isDisabled: boolean;
+const SORTS = new Map([["user", "address"], ["name", "name"], ["lastSeenUs", "last-seen"]]);
+
+/** The values of User.state; the user's own page knows two more. */
+function states(): [string, string][] {
+  return [
+    ["active", t("Can log in")], ["disabled", t("Disabled")], ["ldap-missing", t("Missing from LDAP")], ["no-password", t("No password")],
+    ["im-disabled", t("IM is off")], ["not-home-cluster", t("Other home cluster")],
+  ];
 }
 
-function UserActions({ user, isDisabled, role }: User) {
-  const common = { subject: user, values: { user } };
-  return (
-    <>
-      <a href={`#/sessions/${encodeURIComponent(user)}`}>{t("Sessions")}</a>
-      <Action {...common} id="UserService_SetPassword" name={t("Password")} ask={["password"]} />
-      <Action {...common} id="UserService_SetRole" name={t("Role")} initial={{ role: role || "none" }}
-              ask={{ role: { "x-choices": ["none", ...ROLES], default: "none" } }}
-              submit={(edited) => call("UserService_SetRole", { user, role: role || "none", ...edited })} />
-      <Action {...common} id="UserService_SetDisabled" name={isDisabled ? t("Enable") : t("Disable")}
-              values={{ user, isDisabled: !isDisabled }} />
-      <Action {...common} id="UserService_Remove" name={t("Remove")} look="danger" text={t("This cannot be undone.")} />
-    </>
-  );
+export function LoginState({ state }: { state: string }) {
+  const all = new Map([...states(), ["throttled", t("Throttled")], ["ldap-unavailable", t("LDAP is unavailable")]]);
+  return <Badge state={all.get(state) ?? state} tone={state === "active" ? "good" : "bad"} />;
 }
 
-export function Users() {
-  const [search, setSearch] = useState("");
-  const tools = (
-    <>
-      <a href="#/objects/enduser">{t("Directory entries")}</a>
-      <Search name={t("Name, address or number")} search={setSearch} />
-      <Action id="UserService_Create" name={t("Add")} subject={t("User")} look="primary" ask={["user", "password"]} />
-    </>
-  );
-  return (
-    <Section title={t("Accounts")} command="user list" tools={tools}>
-      <PagedTable<User> id="UserService_List" values={{ search, pageSize: 50 }} list="users" topics={[POLL]}
-                        columns={["user", "name", "role", "isDisabled", "contacts", "lastSeenUs"]}
-                        rowKey={(row) => row.user} actions={UserActions} />
-    </Section>
-  );
+function AddUser() {
+  const fields = writableFields(kindOf("enduser"), true);
+  const asked = ["name", "password", "firstName", "lastName", "mail", "telephoneNumber", "department", "featureGroupTemplate"];
+  const ask = Object.fromEntries(asked.map((key): [string, Schema] =>
+    [key, { ...fields[key], "x-section": undefined, ...(key === "name" && { title: t("User ID") }) }]));
+  const submit = async (edited: Values) => {
+    const user = await call<{ address: string }>("EndUserService_Create", edited);
+    location.hash = href("user", user.address);
+    return user;
+  };
+  return <Action id="EndUserService_Create" name={t("Add")} subject={t("User")} look="primary" ask={ask} submit={submit} />;
 }
 
-export function Sessions({ argument }: { argument: string }) {
-  const [user, setUser] = useState(argument);
+export function Users({ argument }: { argument: string }) {
+  const [filter, setFilter] = useState({ search: argument, state: "", role: "" });
+  const set = (field: string) => (value: string) => setFilter((old) => ({ ...old, [field]: value }));
+  const empty = filter.state || filter.role ? t("No user matches these filters.")
+    : filter.search ? <NoUserFound search={filter.search} />
+    : <>{t("There are no users yet. Add one, or insert them from a file.")} <a href={href("ldap")}>{t("Sync them from LDAP")}</a></>;
   return (
-    <Section title={user || t("All users")} command="session list" tools={<Search name={t("User")} search={setUser} />}>
-      <PagedTable<Values> id="SessionService_List" values={{ user, pageSize: 50 }} list="sessions" topics={[POLL]}
-        columns={["user", "resource", "node", "protocol", "address", "show", "isOnline", "sinceUs"]}
-        rowKey={(row) => String(row.sessionId)}
-        actions={(row) => (
-          <Action id="SessionService_End" name={t("End")} subject={`${String(row.user)}/${String(row.resource)}`}
-                  look="danger" values={{ user: row.user, resource: row.resource }} />
-        )} />
+    <Section title={t("Users")} command="user list" tools={<><InsertUsers /><AddUser /></>}>
+      <div class="filters">
+        <Search name={t("Name, address or number")} initial={argument} search={set("search")} />
+        <Select name={t("State")} choose={set("state")} choices={[["", t("Any state")], ["blocked", t("Cannot log in")], ...states()]} />
+        <Select name={t("Role")} choose={set("role")}
+                choices={[["", t("With or without a role")], ["any", t("With a role")], ...ROLES.map((role): [string, string] => [role, role])]} />
+      </div>
+      <PagedTable<User> id="UserService_List" values={filter} list="users" topics={[POLL]} empty={empty} rowKey={(row) => row.user}
+        sortBy={(field, descending) => (SORTS.has(field) ? { sort: SORTS.get(field), descending } : undefined)}
+        columns={[[t("Address"), ({ user }) => <UserLink user={user} />, "user"], "name", [t("State"), ({ state }) => <LoginState state={state} />],
+                  "department", "number", "role", [t("Source"), (row) => row.ldapDirectory || t("Local")], "lastSeenUs"]} />
     </Section>
   );
 }

@@ -2,12 +2,13 @@
 // Buttons that change something: each opens a form, or a confirmation if it has no fields.
 import { createContext, type ComponentChildren } from "preact";
 import { useContext, useState } from "preact/hooks";
-import { call, may, requestFields, type Kind, type Problem, type Schema, type Values } from "../core/api";
-import { capitalize, t, translate } from "../core/i18n";
+import { call, may, requestFields, type Problem, type Schema, type Values } from "../core/api";
+import { capitalize, formatCount, t } from "../core/i18n";
 import { announce } from "../core/live";
-import type { StoredObject } from "../core/types";
-import { Field, toRequest } from "./field";
+import { Fields, toRequest } from "./field";
 import { Dialog, ProblemNotice } from "./widgets";
+
+export type Progress = (done: number, total: number) => void;
 
 interface ActionProps {
   /** The operation; the button is hidden from roles that may not call it. */
@@ -15,63 +16,99 @@ interface ActionProps {
   name: string;
   /** What it applies to, for the dialog's title. */
   subject?: string;
+  /** What follows from it. */
   text?: string;
   look?: "primary" | "danger";
+  /** The text of the submit button. By default a danger's name, or "Save", or "Confirm" without fields. */
+  verb?: string;
+  /** The user must type this first. */
+  confirm?: string;
   /** Sent without being asked for. */
   values?: Values;
   /** Fields of the request by name, or their schemas. */
   ask?: string[] | Record<string, Schema>;
   initial?: Values;
+  /** A warning about the values in the form, if any. */
+  warn?: (edited: Values) => string | false;
   /** Replaces the call. It gets only the fields that the user has edited. */
-  submit?: (edited: Values) => Promise<unknown>;
-  /** Shows the response. Without it, only a `notice` in the response is shown. */
+  submit?: (edited: Values, progress: Progress) => Promise<unknown>;
+  /** Adds a button that tries the form's values without saving them. */
+  test?: (edited: Values) => Promise<ComponentChildren>;
+  /** Shows the response. Without it, only a `notice` or `warning` in the response is shown. */
   result?: (response: Values) => ComponentChildren;
 }
 
-function ActionDialog({ action, close }: { action: ActionProps; close: () => void }) {
-  const { id, name, subject, text, look, values, ask = [], initial = {}, submit, result } = action;
+interface FormState {
+  isBusy?: boolean;
+  problem?: Problem;
+  progress?: [number, number];
+  tested?: ComponentChildren;
+}
+
+function ActionForm({ action, close, show }: { action: ActionProps; close: () => void; show: (shown: ComponentChildren) => void }) {
+  const { id, name, text, look, verb, confirm, values, ask = [], initial = {}, warn, submit, test, result } = action;
   const [edited, setEdited] = useState<Values>({});
-  const [state, setState] = useState<{ isBusy?: boolean; problem?: Problem; shown?: ComponentChildren }>({});
+  const [typed, setTyped] = useState("");
+  const [state, setState] = useState<FormState>({});
   const fields = Array.isArray(ask) ? Object.fromEntries(ask.map((key) => [key, requestFields(id)[key] ?? {}])) : ask;
-  const send = async (event: Event) => {
-    event.preventDefault();
+  const request = Object.fromEntries(Object.entries(edited).map(([key, value]) => [key, toRequest(fields[key] ?? {}, value)]));
+  const attempt = (work: () => Promise<void>) => {
     setState({ isBusy: true });
-    const request = Object.fromEntries(Object.entries(edited).map(([key, value]) => [key, toRequest(fields[key] ?? {}, value)]));
-    try {
-      const response = (await (submit ? submit(request) : call(id, { ...values, ...request }))) as Values;
-      const shown = result ? result(response) : (response.notice as string | undefined);
-      if (shown) setState({ shown });
-      else close();
-      announce();
-    } catch (problem) {
-      setState({ problem: problem as Problem });
-    }
+    work().catch((problem: Problem) => setState({ problem }));
   };
+  const send = async () => {
+    const progress: Progress = (done, total) => setState({ isBusy: true, progress: [done, total] });
+    const response = (await (submit ? submit(request, progress) : call(id, { ...values, ...request }))) as Values;
+    const shown = result ? result(response) : capitalize([response.notice, response.warning].join(" ").trim());
+    if (shown) show(shown);
+    else close();
+    announce();
+  };
+  const warning = warn?.(request);
+  const standardVerb = Object.keys(fields).length ? t("Save") : t("Confirm");
   return (
-    <Dialog title={subject ? `${name}: ${subject}` : name} close={close}>
-      {state.shown ? (
+    <form onSubmit={(event) => { event.preventDefault(); attempt(send); }}>
+      {text && <p>{text}</p>}
+      <Fields fields={fields} values={{ ...initial, ...edited }} set={(key, value) => setEdited((old) => ({ ...old, [key]: value }))} />
+      {confirm && (
+        <label class="confirm">{t("Type {0} to confirm", confirm)}
+          <input autocomplete="off" spellcheck={false} onInput={(e) => setTyped(e.currentTarget.value.trim())} />
+        </label>
+      )}
+      <footer>
+        {warning && <p class="notice warn">{warning}</p>}
+        {state.tested}
+        <ProblemNotice problem={state.problem} />
+        <div class="tools">
+          {state.progress && (
+            <span class="progress">
+              <progress aria-label={t("Progress")} value={state.progress[0]} max={state.progress[1]} /> {state.progress.map(formatCount).join(" / ")}
+            </span>
+          )}
+          {test && (
+            <button type="button" class="test" disabled={state.isBusy}
+                    onClick={() => attempt(async () => setState({ tested: await test(request) }))}>{t("Test connection")}</button>
+          )}
+          <button type="button" onClick={close}>{t("Cancel")}</button>
+          <button type="submit" class={look ?? "primary"} disabled={state.isBusy === true || typed !== (confirm ?? "")}>
+            {verb ?? (look === "danger" ? name : standardVerb)}
+          </button>
+        </div>
+      </footer>
+    </form>
+  );
+}
+
+function ActionDialog({ action, close }: { action: ActionProps; close: () => void }) {
+  const [shown, setShown] = useState<ComponentChildren>();
+  return (
+    <Dialog title={action.subject ? `${action.name}: ${action.subject}` : action.name} close={close}>
+      {shown ? (
         <>
-          <div role="status" class="notice">{state.shown}</div>
+          <div role="status" class="notice">{shown}</div>
           <footer class="tools"><button onClick={close}>{t("Close")}</button></footer>
         </>
-      ) : (
-        <form onSubmit={(event) => void send(event)}>
-          {text && <p>{text}</p>}
-          {Object.entries(fields).map(([key, schema]) => (
-            <Field name={key} schema={schema} value={key in edited ? edited[key] : (initial[key] ?? schema.default)}
-                   set={(value) => setEdited((old) => ({ ...old, [key]: value }))} />
-          ))}
-          <footer>
-            <ProblemNotice problem={state.problem} />
-            <div class="tools">
-              <button type="button" onClick={close}>{t("Cancel")}</button>
-              <button type="submit" class={look ?? "primary"} disabled={state.isBusy}>
-                {Object.keys(fields).length ? t("Save") : t("Confirm")}
-              </button>
-            </div>
-          </footer>
-        </form>
-      )}
+      ) : <ActionForm action={action} close={close} show={setShown} />}
     </Dialog>
   );
 }
@@ -95,31 +132,5 @@ export function ActionHost({ children }: { children: ComponentChildren }) {
 export function Action(props: ActionProps & { isHidden?: boolean }) {
   const open = useContext(OpenAction);
   if (props.isHidden || !may(props.id)) return null;
-  return <button class={props.look === "primary" ? "primary" : ""} onClick={() => open(props)}>{props.name}</button>;
-}
-
-export function titleOf(kind: Kind): string {
-  return translate(capitalize(kind.title));
-}
-
-/** The fields of a kind that a form shows. A stored secret need not be entered again. */
-export function writableFields(kind: Kind, isNew: boolean): Record<string, Schema> {
-  const shown = Object.entries(kind.fields).filter(([key, schema]) =>
-    !schema.readOnly && key !== "version" && schema.format !== "byte" &&
-    (isNew || !schema["x-create-only"]) && !(kind.singleton && key === "name"));
-  return Object.fromEntries(shown.map(([key, schema]) => [key, {
-    ...schema, "x-required": key === "name" || (schema["x-required"] && (isNew || !schema.writeOnly)),
-  }]));
-}
-
-export function CreateObject({ kind, values, look }: { kind: Kind; values?: Values; look?: "primary" }) {
-  return <Action id={`${kind.service}_Create`} name={t("Add")} subject={titleOf(kind)} look={look}
-                 ask={writableFields(kind, true)} values={values} initial={values} />;
-}
-
-export function EditObject({ kind, object }: { kind: Kind; object: StoredObject }) {
-  const id = `${kind.service}_Update`;
-  return <Action id={id} name={t("Edit")} subject={kind.singleton ? titleOf(kind) : object.name}
-                 ask={writableFields(kind, false)} initial={object}
-                 submit={(edited) => call(id, { name: object.name }, { ...edited, version: object.version })} />;
+  return <button class={props.look === "danger" ? "risky" : props.look} data-action={props.id} onClick={() => open(props)}>{props.name}</button>;
 }

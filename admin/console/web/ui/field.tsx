@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The input for one field of a message, chosen by its schema.
 import { useId } from "preact/hooks";
-import { request, resolve, type Schema } from "../core/api";
-import { enumLabel, label, t } from "../core/i18n";
+import { request, resolve, type Schema, type Values } from "../core/api";
+import { enumLabel, label, t, translate } from "../core/i18n";
 import { useLoad } from "../core/live";
 import type { ObjectList } from "../core/types";
 
@@ -54,7 +54,7 @@ function Choice({ schema, value, set, common, choices }: InputProps & { choices:
   return (
     <select {...common} value={textOf(value)} onChange={(e) => set(e.currentTarget.value || (schema.enum ? undefined : ""))}>
       {!choices.includes(textOf(schema.default)) && <option value="" />}
-      {choices.map((choice) => <option value={choice}>{schema.enum ? enumLabel(choice) : choice}</option>)}
+      {choices.map((choice, i) => <option value={choice}>{schema["x-labels"]?.[i] ?? (schema.enum ? enumLabel(choice) : choice)}</option>)}
     </select>
   );
 }
@@ -68,25 +68,49 @@ function Input(props: InputProps) {
   if (choices) return <Choice {...props} choices={choices} />;
   if (schema.type === "array" || schema["x-multiline"])
     return <textarea {...common} rows={schema.type === "array" ? 2 : 4} spellcheck={false} value={textOf(value)}
-                     placeholder={schema.type === "array" ? t("One per line") : ""} onInput={(e) => set(e.currentTarget.value)} />;
+                     placeholder={schema.type === "array" ? t("One per line") : schema.placeholder} onInput={(e) => set(e.currentTarget.value)} />;
   if (schema["x-refers"]) return <Reference {...props} />;
   const text = { ...common, value: textOf(value), onInput: (e: Event) => set((e.target as HTMLInputElement).value) };
-  if (schema["x-secret"] ?? /^(password|token)$/.test(name)) return <input {...text} type="password" autocomplete="new-password" />;
-  if (schema.type === "integer" || schema.format?.endsWith("int64")) return <input {...text} type="number" />;
+  if (schema["x-secret"] ?? /^(password|token)$/.test(name)) return <input {...text} type="password" autocomplete="new-password" placeholder={schema.placeholder} />;
+  if (schema.type === "integer" || schema.format?.endsWith("int64")) return <input {...text} type="number" min={schema.minimum} />;
   return <input {...text} autocomplete="off" spellcheck={false} />;
 }
 
-export function Field(props: FieldProps) {
+/** Whether the help says more than the label. */
+function isHelpful(help: string, title: string): boolean {
+  return help.toLowerCase().replace(/^the |\.$/g, "") !== title.toLowerCase();
+}
+
+function Field(props: FieldProps) {
   const id = useId();
   const schema = resolve(props.schema);
   const common = { id, name: props.name, required: schema["x-required"], "aria-describedby": `${id}-help` };
+  const { title = label(props.name), description = "" } = schema;
   return (
     <div class="field">
-      <label for={id} class={common.required ? "required" : ""}>{label(props.name)}</label>
+      <label for={id} class={common.required ? "required" : ""}>{title}</label>
       <div>
         <Input {...props} schema={schema} common={common} />
-        <small id={`${id}-help`} lang="en">{schema.description}</small>
+        <small id={`${id}-help`}>{isHelpful(description, title) && description}</small>
       </div>
     </div>
   );
+}
+
+/** Groups fields by their x-section, in the order of each section's first field. */
+export function sectionsOf(fields: Record<string, Schema>): [title: string, keys: string[]][] {
+  const sections = new Map<string, string[]>();
+  for (const [key, schema] of Object.entries(fields)) {
+    const title = schema["x-section"] ?? "";
+    sections.set(title, [...(sections.get(title) ?? []), key]);
+  }
+  return [...sections];
+}
+
+export function Fields({ fields, values, set }: { fields: Record<string, Schema>; values: Values; set: (key: string, value: unknown) => void }) {
+  const field = (key: string) => (
+    <Field key={key} name={key} schema={fields[key] ?? {}} value={key in values ? values[key] : fields[key]?.default} set={(value) => set(key, value)} />
+  );
+  return <>{sectionsOf(fields).map(([title, keys]) =>
+    title ? <fieldset><legend>{translate(title)}</legend>{keys.map(field)}</fieldset> : keys.map(field))}</>;
 }

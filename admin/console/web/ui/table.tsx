@@ -1,19 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
-import type { Values } from "../core/api";
-import { formatValue, label, t } from "../core/i18n";
-import { useQuery } from "../core/live";
-import { Badge, Loaded } from "./widgets";
+// Tables. Table sorts, filters and pages rows that the browser has; ListTable first reads them from a list operation.
+// PagedTable leaves all three to the server, for lists that are too long to read.
+import { isValidElement, type ComponentChildren } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import { callUpTo, type Values } from "../core/api";
+import { formatCount, formatValue, label, language, t, translate } from "../core/i18n";
+import { useLoad, useQuery } from "../core/live";
+import type { SilentNode } from "../core/types";
+import { Badge, Loaded, Search, SilentNodes } from "./widgets";
 
-/** A field's name, or a heading and how to render its cell. */
-export type Column<T> = (keyof T & string) | [string, (row: T) => ComponentChildren];
+const PAGE_ROWS = 50;
+const FILTER_FROM_ROWS = 10;
+const LIST_ROWS_MAX = 2000;
+
+/** A field's name; or a heading, how to render its cell, and the field to sort by if that is not the cell's text. */
+export type Column<T> = (keyof T & string) | [string, (row: T) => ComponentChildren, string?];
 
 interface TableProps<T> {
   columns: Column<T>[];
+  /** Shown in place of a table without rows. It names the next step. */
+  empty: ComponentChildren;
   actions?: (row: T) => ComponentChildren;
-  /** Keeps a row's open dialog with that row when the list changes. */
   rowKey?: (row: T) => string;
+}
+
+interface Order {
+  column: number;
+  isDescending: boolean;
 }
 
 function cell<T>(row: T, column: Column<T>): ComponentChildren {
@@ -23,14 +36,53 @@ function cell<T>(row: T, column: Column<T>): ComponentChildren {
   return column.endsWith("Us") ? <time>{text}</time> : text;
 }
 
-export function Table<T>({ rows, columns, actions, rowKey }: TableProps<T> & { rows: T[] }) {
-  if (!rows.length) return <p class="muted">{t("Nothing to show.")}</p>;
+function textOf(node: unknown): string {
+  if (Array.isArray(node)) return node.map(textOf).join(" ");
+  if (!isValidElement(node)) return typeof node === "string" || typeof node === "number" ? String(node) : "";
+  // Badge, UserLink, Hint and Viewer have their text in another property.
+  const { children, state, user, text, name } = node.props as Values;
+  return typeof state === "string" ? translate(state) : textOf([children, user, text, name]).trim();
+}
+
+function sortField<T>(column: Column<T> | undefined): string | undefined {
+  return typeof column === "string" ? column : column?.[2];
+}
+
+function arrange<T>(rows: T[], columns: Column<T>[], filter: string, order?: Order): T[] {
+  const words = filter.toLowerCase().split(/\s+/);
+  const matches = (row: T) => {
+    const text = textOf(columns.map((column) => cell(row, column))).toLowerCase();
+    return words.every((word) => text.includes(word));
+  };
+  const found = filter ? rows.filter(matches) : rows;
+  const column = order && columns[order.column];
+  if (!column) return found;
+  const field = sortField(column);
+  const collator = new Intl.Collator(language, { numeric: true });
+  const keyed = found.map((row) => ({ row, key: field ? String((row as Values)[field]) : textOf(cell(row, column)) }));
+  return keyed.sort((a, b) => collator.compare(a.key, b.key) * (order.isDescending ? -1 : 1)).map(({ row }) => row);
+}
+
+interface GridProps<T> extends Omit<TableProps<T>, "empty"> {
+  rows: T[];
+  order?: Order;
+  setOrder: (order: Order) => void;
+  canSort: (column: Column<T>) => boolean;
+}
+
+function Grid<T>({ rows, columns, actions, rowKey, order, setOrder, canSort }: GridProps<T>) {
+  const heading = (column: Column<T>, index: number) => {
+    const text = typeof column === "string" ? label(column) : column[0];
+    const direction = order?.column === index ? (order.isDescending ? "descending" : "ascending") : undefined;
+    const sort = () => setOrder({ column: index, isDescending: direction === "ascending" });
+    return <th scope="col" aria-sort={direction}>{canSort(column) ? <button class="sort" onClick={sort}>{text}</button> : text}</th>;
+  };
   return (
     <div class="scroll" tabIndex={0}>
       <table>
         <thead>
           <tr>
-            {columns.map((column) => <th scope="col">{typeof column === "string" ? label(column) : column[0]}</th>)}
+            {columns.map(heading)}
             {actions && <th scope="col" class="actions">{t("Actions")}</th>}
           </tr>
         </thead>
@@ -47,7 +99,58 @@ export function Table<T>({ rows, columns, actions, rowKey }: TableProps<T> & { r
   );
 }
 
-interface PagedProps<T> extends TableProps<T> {
+interface PagerProps {
+  /** The number of rows on earlier pages, on this one, and on all, if that is known. */
+  skipped: number;
+  count: number;
+  total?: number;
+  previous?: () => void;
+  next?: () => void;
+}
+
+function Pager({ skipped, count, total, previous, next }: PagerProps) {
+  const range = `${formatCount(skipped + Math.min(count, 1))}–${formatCount(skipped + count)}`;
+  const isPaged = !!(previous ?? next);
+  const text = !isPaged ? t("Total: {0}", formatCount(count)) : total === undefined ? range : t("{0} of {1}", range, formatCount(total));
+  return (
+    <div class="pager">
+      <span class="muted total">{text}</span>
+      {isPaged && (
+        <div class="tools">
+          <button disabled={!previous} onClick={previous}>{t("Previous")}</button>
+          <button disabled={!next} onClick={next}>{t("Next")}</button>
+        </div>
+      )}
+    </div>
+  );
+}
+
+interface ViewProps {
+  /** The page has a search box of its own, so the table needs no filter. */
+  hasSearch?: boolean;
+  pageRows?: number;
+}
+
+export function Table<T>({ rows, empty, hasSearch, pageRows = PAGE_ROWS, ...grid }: TableProps<T> & ViewProps & { rows: T[] }) {
+  const [view, setView] = useState<{ filter: string; order?: Order; page: number }>({ filter: "", page: 0 });
+  const found = useMemo(() => arrange(rows, grid.columns, view.filter, view.order), [rows, view.filter, view.order]);
+  if (!rows.length) return <p class="empty">{empty}</p>;
+  const last = Math.max(Math.ceil(found.length / pageRows) - 1, 0);
+  const page = Math.min(view.page, last);
+  const shown = found.slice(page * pageRows, (page + 1) * pageRows);
+  const turn = (to: number) => (to < 0 || to > last ? undefined : () => setView({ ...view, page: to }));
+  return (
+    <>
+      {!hasSearch && (rows.length > FILTER_FROM_ROWS || view.filter) && (
+        <div class="filters"><Search name={t("Filter")} initial={view.filter} search={(filter) => setView((old) => ({ ...old, filter, page: 0 }))} /></div>
+      )}
+      <Grid {...grid} rows={shown} order={view.order} setOrder={(order) => setView({ ...view, order, page: 0 })} canSort={() => rows.length > 1} />
+      {rows.length > 1 && <Pager skipped={page * pageRows} count={shown.length} total={found.length} previous={turn(page - 1)} next={turn(page + 1)} />}
+    </>
+  );
+}
+
+interface ListProps<T> extends TableProps<T> {
   id: string;
   values?: Values;
   /** The field of the response that has the rows. */
@@ -55,24 +158,51 @@ interface PagedProps<T> extends TableProps<T> {
   topics: string[];
 }
 
-/** A table of a list operation, a page at a time. Other values start at the first page. */
-export function PagedTable<T>({ id, values = {}, list, topics, ...table }: PagedProps<T>) {
-  const filter = JSON.stringify(values);
-  const [position, setPosition] = useState({ filter, tokens: [] as string[] });
-  const tokens = position.filter === filter ? position.tokens : [];
-  const query = useQuery<Values>(id, { ...values, pageToken: tokens.at(-1) }, topics);
-  const next = query.data?.nextPageToken as string | undefined;
-  const go = (to: string[]) => () => setPosition({ filter, tokens: to });
+export function ListTable<T>({ id, values = {}, list, topics, max = LIST_ROWS_MAX, ...table }: ListProps<T> & ViewProps & { max?: number }) {
+  const query = useLoad(id + JSON.stringify(values), () => callUpTo<T>(id, list, values, max), topics);
   return (
-    <>
-      <Loaded query={query}>{(page) => <Table rows={page[list] as T[]} {...table} />}</Loaded>
-      {query.data?.hasMore === true && <p class="muted">{t("There are more than the node lists; narrow the search.")}</p>}
-      {(next || tokens.length > 0) && (
-        <div class="tools pager">
-          <button disabled={!tokens.length} onClick={go(tokens.slice(0, -1))}>{t("Previous")}</button>
-          <button disabled={!next || next === tokens.at(-1)} onClick={go([...tokens, next ?? ""])}>{t("Next")}</button>
-        </div>
-      )}
-    </>
+    <Loaded query={query}>{({ rows, isCut, total, last }) => (
+      <>
+        <SilentNodes nodes={last.silentNodes as SilentNode[] | undefined} />
+        {isCut && (
+          <p class="notice warn">
+            {total ? t("Only {0} of {1} are shown. Search to find the others.", formatCount(rows.length), formatCount(total))
+                   : t("Only the first {0} are shown. Search to find the others.", formatCount(rows.length))}
+          </p>
+        )}
+        <Table rows={rows} {...table} />
+      </>
+    )}</Loaded>
+  );
+}
+
+interface PagedProps<T> extends ListProps<T> {
+  /** The request's fields for an order, or undefined if the server cannot sort by that field. */
+  sortBy?: (field: string, isDescending: boolean) => Values | undefined;
+}
+
+/** Other values, or another order, start at the first page. */
+export function PagedTable<T>({ id, values = {}, list, topics, sortBy, empty, ...grid }: PagedProps<T>) {
+  const [order, setOrder] = useState<Order>();
+  const sorting = (column?: Column<T>, isDescending = false) => sortBy?.(sortField(column) ?? "", isDescending);
+  const request = { ...values, ...(order && sorting(grid.columns[order.column], order.isDescending)), pageSize: PAGE_ROWS };
+  const key = JSON.stringify(request);
+  const [position, setPosition] = useState({ key, pages: [] as { token: string; skipped: number }[] });
+  const pages = position.key === key ? position.pages : [];
+  const { token, skipped = 0 } = pages.at(-1) ?? {};
+  const query = useQuery<Values>(id, { ...request, pageToken: token }, topics);
+  return (
+    <Loaded query={query}>{(page) => {
+      const rows = page[list] as T[], next = page.nextPageToken as string;
+      if (!rows.length && !next && !token) return <p class="empty">{empty}</p>;
+      return (
+        <>
+          <Grid {...grid} rows={rows} order={order} setOrder={setOrder} canSort={(column) => !!sorting(column)} />
+          <Pager skipped={skipped} count={rows.length} total={Number(page.total) || undefined}
+            previous={token ? () => setPosition({ key, pages: pages.slice(0, -1) }) : undefined}
+            next={next && next !== token ? () => setPosition({ key, pages: [...pages, { token: next, skipped: skipped + rows.length }] }) : undefined} />
+        </>
+      );
+    }}</Loaded>
   );
 }

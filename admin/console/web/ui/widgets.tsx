@@ -1,33 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { ComponentChildren } from "preact";
-import { useEffect, useId, useRef } from "preact/hooks";
+import { useEffect, useId, useRef, useState } from "preact/hooks";
 import type { Problem } from "../core/api";
-import { t, translate } from "../core/i18n";
-import type { Query } from "../core/live";
+import { capitalize, t, translate } from "../core/i18n";
+import { href, pageOfNoun, pageTitles } from "../core/links";
+import { announce, ON_ACTION, type Query } from "../core/live";
+import type { SilentNode } from "../core/types";
 
 export type Tone = "good" | "warn" | "bad" | "plain";
 
+const TYPING_PAUSE_MS = 200;
+
 const TONES: [RegExp, Tone][] = [
-  [/^(OK|ok|PASS|Healthy|Done|Normal|Synchronized|Up to Date|succeeded|passed|free|up)$/, "good"],
+  [/^(OK|ok|PASS|VALID|Healthy|Done|Normal|Synchronized|Up to Date|succeeded|passed|free|up|Up)$/, "good"],
+  [/^(DEGRADED|EXPIRING)$/, "warn"],
   [/^(DOWN|FAIL|Unreachable|Refused|failed|failing|down|Down|error|.*Failed Mode|[A-Z_]{7,})$/, "bad"],
-  [/^(Optional|To do|Local|never|cancelled|queued|running|uploading|waiting|meeting|create|update)$/, "plain"],
+  [/^(Optional|To do|Local|never|cancelled|queued|running|uploading|waiting|meeting|create|update|info|debug|idle)$/, "plain"],
 ];
 
 export function toneOf(state: string): Tone {
-  return state === "DEGRADED" ? "warn" : (TONES.find(([pattern]) => pattern.test(state))?.[1] ?? "warn");
+  return TONES.find(([pattern]) => pattern.test(state))?.[1] ?? "warn";
 }
 
-export function Badge({ state }: { state: string }) {
-  return state ? <span class={`badge ${toneOf(state)}`}>{translate(state)}</span> : null;
+export function Badge({ state, tone = toneOf(state) }: { state: string; tone?: Tone }) {
+  return state ? <span class={`badge ${tone}`}>{translate(state)}</span> : null;
+}
+
+/** The server's hints name commands. This adds a link to the page that does the same; it replaces a command that only lists. */
+export function Hint({ text }: { text: string }) {
+  const page = pageOfNoun(/presencectl ([\w-]+)/.exec(text)?.[1] ?? "") ?? "";
+  const title = pageTitles.get(page);
+  if (!title) return text ? <small>{text}</small> : null;
+  const isListing = /^presencectl [\w-]+( (list|show|status))?$/.test(text);
+  const isHere = location.hash === href(page);
+  return <small>{!isListing && `${text} `}{!isHere && <a href={href(page)}>{t("Open {0}", title)}</a>}</small>;
 }
 
 export function ProblemNotice({ problem }: { problem?: Problem }) {
   if (!problem) return null;
   return (
     <p role="alert" class="notice bad">
-      {translate(problem.message)} {problem.hint && <small>{problem.hint}</small>}
+      {capitalize(translate(problem.message))} <Hint text={problem.hint ?? ""} />
     </p>
   );
+}
+
+export function SilentNodes({ nodes = [] }: { nodes?: SilentNode[] }) {
+  return <>{nodes.map(({ node, reason }) => <p class="notice warn">{t("The part of {0} is missing: {1}.", node, reason)}</p>)}</>;
 }
 
 export function Loaded<T>({ query, children }: { query: Query<T>; children: (data: T) => ComponentChildren }) {
@@ -60,6 +79,11 @@ export function Section({ title, command, tools, children }: SectionProps) {
   );
 }
 
+/** Leaves out the facts that have no value. */
+export function Facts({ rows }: { rows: [name: string, value: ComponentChildren][] }) {
+  return <dl>{rows.filter(([, value]) => value).map(([name, value]) => <><dt>{name}</dt><dd>{value}</dd></>)}</dl>;
+}
+
 export function Dialog({ title, close, children }: { title: string; close: () => void; children: ComponentChildren }) {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
@@ -72,6 +96,60 @@ export function Dialog({ title, close, children }: { title: string; close: () =>
   );
 }
 
-export function Search({ name, search }: { name: string; search: (text: string) => void }) {
-  return <input type="search" aria-label={name} placeholder={name} onInput={(e) => search(e.currentTarget.value.trim())} />;
+/** A button that opens a dialog to read. The content is rendered, and so loaded, only then. */
+export function Viewer({ name, title, look, children }: { name: string; title: string; look?: "link"; children: () => ComponentChildren }) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <>
+      <button class={look} onClick={() => setOpen(true)}>{name}</button>
+      {isOpen && (
+        <Dialog title={title} close={() => setOpen(false)}>
+          {children()}
+          <footer class="tools"><button onClick={() => setOpen(false)}>{t("Close")}</button></footer>
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+/** Calls `search` when the user pauses. */
+export function Search({ name, initial, search }: { name: string; initial?: string; search: (text: string) => void }) {
+  const timer = useRef<ReturnType<typeof setTimeout>>();
+  const typed = (text: string) => {
+    clearTimeout(timer.current);
+    timer.current = setTimeout(() => search(text.trim()), TYPING_PAUSE_MS);
+  };
+  return <input type="search" aria-label={name} placeholder={name} defaultValue={initial} onInput={(e) => typed(e.currentTarget.value)} />;
+}
+
+interface SelectProps {
+  name: string;
+  choices: [value: string, text: string][];
+  choose: (value: string) => void;
+}
+
+export function Select({ name, choices, choose }: SelectProps) {
+  return (
+    <select aria-label={name} onChange={(e) => choose(e.currentTarget.value)}>
+      {choices.map(([value, text]) => <option value={value}>{text}</option>)}
+    </select>
+  );
+}
+
+export function Check({ name, set }: { name: string; set: (isOn: boolean) => void }) {
+  return <label><input type="checkbox" onChange={(e) => set(e.currentTarget.checked)} /> {name}</label>;
+}
+
+export function Refresh() {
+  return <button onClick={() => announce([ON_ACTION])}>{t("Refresh")}</button>;
+}
+
+export function UserLink({ user }: { user: string }) {
+  return <a href={href("user", user)}>{user}</a>;
+}
+
+export function CopyButton({ text }: { text: string }) {
+  const [outcome, setOutcome] = useState("");
+  const copy = () => void navigator.clipboard.writeText(text).then(() => setOutcome(t("Copied")), () => setOutcome(t("Not copied")));
+  return <button type="button" onClick={copy}>{outcome || t("Copy")}</button>;
 }

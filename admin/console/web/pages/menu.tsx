@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+// The menu: groups of entries, each with one or more pages, which are its tabs. It has only what the role and the cluster can use.
+import type { FunctionComponent } from "preact";
+import { kinds, may, type Kind } from "../core/api";
+import { t } from "../core/i18n";
+import { pageOfNoun, pageTitles } from "../core/links";
+import type { Live } from "../core/live";
+import { titleOf } from "../ui/object";
+import { Access } from "./access";
+import { Announcements } from "./announcements";
+import { Audit } from "./audit";
+import { Backups } from "./backups";
+import { Calendars } from "./calendar";
+import { Checks, Expiries, Logs } from "./checks";
+import { Deployment } from "./deployment";
+import { Ils } from "./ils";
+import { Jobs } from "./jobs";
+import { Ldap } from "./ldap";
+import { Logins } from "./logins";
+import { Nodes } from "./nodes";
+import { Objects } from "./objects";
+import { Overview } from "./overview";
+import { Federation, Peers } from "./peers";
+import { Applications } from "./pws";
+import { RoomPage, Rooms } from "./rooms";
+import { Sessions } from "./sessions";
+import { Settings } from "./settings";
+import { SingleSignOn } from "./sso";
+import { TeamPage, Teams } from "./teams";
+import { UserPage } from "./user";
+import { Users } from "./users";
+
+export interface Page {
+  path: string;
+  /** Empty: the page of one user, team or room, which has no tab. */
+  title: string;
+  View: FunctionComponent<{ live: Live; argument: string }>;
+}
+
+export interface Entry {
+  title: string;
+  pages: Page[];
+}
+
+type Group = [title: string, entries: Entry[]];
+
+const OBJECT_VIEWS = new Map<Kind, Page["View"]>();
+
+export function objectPage(kind: Kind): Page {
+  const View = OBJECT_VIEWS.get(kind) ?? (() => <Objects kind={kind} />);
+  OBJECT_VIEWS.set(kind, View); // a new function would lose the page's state at each event
+  return { path: `objects/${kind.noun}`, title: titleOf(kind), View };
+}
+
+function fullMenu(cluster: string): Group[] {
+  const page = (path: string, title: string, View: Page["View"], needs = "EventService_Watch") => (may(needs) ? [{ path, title, View }] : []);
+  const on = (wanted: string, ...pages: Page[][]) => (cluster === wanted ? pages.flat() : []);
+  // The kinds that no other page shows. Settings gets those that no entry before it names.
+  const unplaced = new Map(kinds.filter(({ noun, clusters }) => clusters.includes(cluster) && pageOfNoun(noun) === `objects/${noun}`)
+    .map((kind) => [kind.noun, objectPage(kind)]));
+  const objects = (...nouns: string[]) => nouns.flatMap((noun) => {
+    const found = unplaced.get(noun);
+    unplaced.delete(noun);
+    return found ? [found] : [];
+  });
+  const entry = (title: string, ...pages: Page[][]) => ({ title, pages: pages.flat() });
+  return [
+    ["", [entry(t("Overview"), page("overview", t("Overview"), Overview), page("deployment", t("Deployment"), Deployment))]],
+    [t("People"), [
+      entry(t("Users"), page("users", t("Users"), Users), page("user", "", UserPage), page("logins", t("Logins"), Logins, "LoginService_List"),
+            on("central", page("sessions", t("Sessions"), Sessions)), objects("domain", "template")),
+      entry(t("Teams"), on("central", page("teams", t("Teams"), Teams), page("team", "", TeamPage))),
+      entry(t("Rooms"), on("central", page("rooms", t("Rooms"), Rooms), page("room", "", RoomPage))),
+      entry(t("Announcements"), on("central", page("announcements", t("Announcements"), Announcements))),
+    ]],
+    [t("Cluster"), [
+      entry(t("Nodes"), page("nodes", t("Nodes"), Nodes)),
+      entry(t("Checks"), page("checks", t("Checks"), Checks), page("expiry", t("Expiry dates"), Expiries), page("logs", t("Logs"), Logs, "DiagService_ListLogs")),
+      entry(t("Jobs"), page("jobs", t("Jobs"), Jobs)),
+      entry(t("Backups"), page("backups", t("Backups"), Backups)),
+    ]],
+    [t("Connections"), [
+      entry(t("LDAP"), page("ldap", t("Directories"), Ldap), objects("ldapauth", "ldapfilter", "ldapsystem")),
+      entry(t("Telephony"), objects("telephony"), on("telephony", page("ils", t("ILS"), Ils)),
+            objects("profile", "ucservice", "centralprofile", "trunk", "gateway", "line", "acl", "tlspeer", "tlscontext")),
+      entry(t("Calendars"), on("central", page("calendars", t("Calendars"), Calendars))),
+      entry(t("Peers"), on("central", page("peers", t("Peer clusters"), Peers), page("federation", t("XMPP federation"), Federation))),
+      entry(t("Applications"), objects("appuser", "oauthclient"), on("central", page("pws", t("Presence Web Service"), Applications)), objects("push-app", "push")),
+    ]],
+    [t("Administration"), [
+      entry(t("Access"), page("access", t("Tokens and certificates"), Access, "ApiTokenService_List"), page("sso", t("Single sign-on"), SingleSignOn), objects("edge")),
+      entry(t("Audit"), page("audit", t("Audit trail"), Audit, "AuditRecordService_List"), objects("syslog").filter(() => may("AuditRecordService_List"))),
+      entry(t("Settings"), page("settings", t("Settings"), Settings), [...unplaced.values()]),
+    ]],
+  ];
+}
+
+export function menuOf(cluster: string): Group[] {
+  const groups = fullMenu(cluster);
+  pageTitles.clear();
+  for (const { path, title } of groups.flatMap(([, entries]) => entries.flatMap(({ pages }) => pages))) pageTitles.set(path, title);
+  return groups.map(([title, entries]) => [title, entries.filter(({ pages }) => pages.length)]);
+}

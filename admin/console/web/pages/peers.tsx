@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Values } from "../core/api";
+import { t } from "../core/i18n";
+import { href } from "../core/links";
+import { POLL } from "../core/live";
+import type { Peer } from "../core/types";
+import { Action } from "../ui/action";
+import { ListTable } from "../ui/table";
+import { Section } from "../ui/widgets";
+import { showToken } from "./nodes";
+
+export function Federation() {
+  return (
+    <Section title={t("XMPP federation")} command="federation list" tools={<a href={href("settings", "federation.")}>{t("Settings")}</a>}>
+      <ListTable<Values> id="FederationService_List" list="streams" topics={[POLL]}
+        rowKey={(stream) => `${String(stream.remoteDomain)} ${String(stream.localDomain)}`}
+        columns={["remoteDomain", "localDomain", "state", "authentication", "waiting", "error"]}
+        empty={t("No stream is open. With federation turned on in the settings, one opens when a user writes to another domain.")} />
+    </Section>
+  );
+}
+
+export function Peers() {
+  const tools = (
+    <>
+      <Action id="PeerService_CreateToken" name={t("Create peering token")} ask={["name"]} verb={t("Confirm")} result={showToken} />
+      <Action id="PeerService_Add" name={t("Add")} subject={t("Peer clusters")} look="primary" ask={["address", "token", "name"]} />
+    </>
+  );
+  return (
+    <Section title={t("Peer clusters")} command="peer list" tools={tools}>
+      <ListTable<Peer & Values> id="PeerService_List" list="peers" topics={[POLL]} rowKey={(peer) => peer.name}
+        columns={["name", "state", "error", "domains", "userCount", "queueDepth", "syncedUs"]}
+        empty={t("There is none. Create a peering token in one central cluster, and choose Add in the other.")}
+        actions={({ name }) => (
+          <>
+            <Action id="PeerService_Sync" name={t("Sync")} subject={name} values={{ name }} text={t("Both clusters send their whole directories again.")} />
+            <Action id="PeerService_Remove" name={t("Remove")} subject={name} values={{ name }} look="danger" confirm={name}
+                    text={t("Its users and rooms can no longer be reached, and queued messages return to their senders. Remove this cluster there too.")} />
+          </>
+        )} />
+    </Section>
+  );
+}

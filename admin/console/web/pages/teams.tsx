@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+import { useState } from "preact/hooks";
+import { call, callAll, Problem, type Schema, type Values } from "../core/api";
+import { t } from "../core/i18n";
+import { href } from "../core/links";
+import { POLL, useLoad } from "../core/live";
+import { Action } from "../ui/action";
+import { ListTable } from "../ui/table";
+import { Facts, Loaded, Search, Section, UserLink } from "../ui/widgets";
+import { SendMessage } from "./announcements";
+import { ArchivePolicy, policyText } from "./archive";
+import { RoomTable } from "./rooms";
+
+interface Team {
+  team: string;
+  users: number;
+  rooms: number;
+  archive: string;
+}
+
+function usersField(): Schema {
+  return { type: "array", title: t("Users"), description: t("User IDs or addresses; at most 1,000 at a time.") };
+}
+
+export function Teams() {
+  const [search, setSearch] = useState("");
+  const add = async (edited: Values) => {
+    const created = await call<Team>("TeamService_Change", edited);
+    location.hash = href("team", created.team);
+    return created;
+  };
+  const tools = (
+    <>
+      <Search name={t("Name")} search={setSearch} />
+      <Action id="TeamService_Change" name={t("Add")} subject={t("Team")} look="primary" submit={add}
+              ask={{ team: { title: t("Name"), "x-required": true }, joining: usersField() }} />
+    </>
+  );
+  return (
+    <Section title={t("Teams")} command="team list" tools={tools}>
+      <ListTable<Team> id="TeamService_List" values={{ search }} list="teams" topics={[POLL]} hasSearch rowKey={({ team }) => team}
+        columns={[[t("Name"), ({ team }) => <a href={href("team", team)}>{team}</a>], "users", "rooms", [t("Archive"), ({ archive }) => policyText(archive)]]}
+        empty={search ? t("Nothing matches the search.") : t("A team's users share rooms and an archive policy. Add a team, or let an LDAP directory sync its groups.")} />
+    </Section>
+  );
+}
+
+function Members({ team }: { team: string }) {
+  const [search, setSearch] = useState("");
+  const tools = (
+    <>
+      <Search name={t("Address")} search={setSearch} />
+      <Action id="TeamService_Change" name={t("Add users")} subject={team} values={{ team }} ask={{ joining: { ...usersField(), "x-required": true } }} />
+    </>
+  );
+  return (
+    <Section title={t("Users")} command="team show NAME" tools={tools}>
+      <ListTable<{ user: string }> id="TeamService_ListUsers" values={{ team, search }} list="users" topics={[POLL]} hasSearch
+        columns={[[t("Address"), ({ user }) => <UserLink user={user} />]]} rowKey={({ user }) => user}
+        empty={search ? t("Nothing matches the search.") : t("The team is empty. Add users.")}
+        actions={({ user }) => (
+          <Action id="TeamService_Change" name={t("Remove")} subject={user} look="danger" values={{ team, leaving: [user] }}
+                  text={t("The user leaves the team, its members-only rooms and its archive policy, including a legal hold.")} />
+        )} />
+    </Section>
+  );
+}
+
+export function TeamPage({ argument: team }: { argument: string }) {
+  const query = useLoad(team, async () => {
+    const found = (await callAll<Team>("TeamService_List", "teams", { search: team })).find((each) => each.team === team);
+    if (!found) throw new Problem(404, t("There is no such team."), "presencectl team list");
+    return found;
+  }, [POLL]);
+  const remove = async () => {
+    const response = await call("TeamService_Remove", { team });
+    location.hash = href("teams");
+    return response;
+  };
+  return (
+    <Loaded query={query}>{({ users, rooms, archive }) => (
+      <>
+        <header class="subject">
+          <h1>{team}</h1>
+          <div class="tools">
+            <SendMessage to={{ team }} />
+            <Action id="TeamService_Remove" name={t("Remove")} subject={team} look="danger" submit={remove} confirm={team}
+              text={t("The users stay, but lose the team's archive policy and their membership in its rooms. Users: {0}; rooms: {1}.", users, rooms)} />
+          </div>
+        </header>
+        <Section title={t("Archive")} tools={<ArchivePolicy subject={team} values={{ teams: [team] }} />}>
+          <Facts rows={[[t("Policy"), policyText(archive)]]} />
+        </Section>
+        <Members team={team} />
+        <Section title={t("Rooms")} command="room list --team NAME">
+          <RoomTable values={{ team }} empty={t("The team is a member of no room. Add it on a room's page.")} />
+        </Section>
+      </>
+    )}</Loaded>
+  );
+}

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+// The page of one user.
+import { useRef } from "preact/hooks";
+import { call, may, type Values } from "../core/api";
+import { capitalize, formatTime, t, translate } from "../core/i18n";
+import { href } from "../core/links";
+import { ON_ACTION, POLL, useLoad, useQuery, type Live } from "../core/live";
+import type { SilentNode, StoredObject, User } from "../core/types";
+import { Action } from "../ui/action";
+import { ListTable, Table } from "../ui/table";
+import { Badge, Facts, Hint, Loaded, Refresh, Section, SilentNodes } from "../ui/widgets";
+import { SendMessage } from "./announcements";
+import { ArchivePolicy, policyText, PurgeArchive } from "./archive";
+import { ReadCalendar } from "./calendar";
+import { loginColumns, LoginResult, type LoginEvent } from "./logins";
+import { EndSession, sessionColumns, type Session } from "./sessions";
+import { AccountActions, LoginActions, ProfileActions, Trace } from "./user_actions";
+import { LoginState } from "./users";
+
+export interface Person {
+  account: User;
+  entry: StoredObject;
+  login: { canLogIn: boolean; state: string; text: string; hint: string };
+  hasHistory: boolean;
+  history?: { events: LoginEvent[]; throttles: unknown[]; silentNodes: SilentNode[] };
+  homeNode: string;
+  ldap?: { directory: string; checksPassword: boolean; syncedUs: string };
+  lines: { number: string; state: string }[];
+  isOnHold: boolean;
+}
+
+function Verdict({ person }: { person: Person }) {
+  const { canLogIn, state, text, hint } = person.login;
+  const last = person.history?.events[0];
+  return (
+    <Section title={t("Login")} command="user show USER" tools={<><LoginActions person={person} /><Refresh /></>}>
+      <p class={`notice ${canLogIn ? "good" : "bad"} verdict`}>
+        <LoginState state={state} /> {capitalize(text)}{!/^presencectl (user|login) /.test(hint) && <Hint text={hint} />}
+      </p>
+      {last?.isSuccess === false && (
+        <p class="notice warn verdict">
+          <LoginResult event={last} /> {t("The last attempt failed at {0}, from {1} over {2}.", formatTime(last.timeUs), last.address, last.protocol)}
+          <small>{last.advice}</small>
+        </p>
+      )}
+      <SilentNodes nodes={person.history?.silentNodes} />
+      {person.hasHistory && (
+        <Table rows={person.history?.events ?? []} columns={loginColumns()} pageRows={5}
+          empty={<>{t("No login of this user has reached a node since its start. The name may be mistyped.")} <a href={href("logins")}>{t("Show all logins")}</a></>} />
+      )}
+    </Section>
+  );
+}
+
+function Profile({ person }: { person: Person }) {
+  const { account, entry, ldap, homeNode } = person;
+  const text = (...fields: string[]) => fields.map((field) => entry[field] as string).filter(Boolean).join(", ");
+  const source = ldap && <><a href={href("ldap")}>{ldap.directory}</a> {formatTime(ldap.syncedUs) && <small>{t("Synced at {0}", formatTime(ldap.syncedUs))}</small>}</>;
+  return (
+    <Section title={t("Profile")} tools={<ProfileActions person={person} />}>
+      <Facts rows={[
+        [t("User ID"), entry.name], [t("Mail"), text("mail")], [t("Directory URI"), text("directoryUri")],
+        [t("Numbers"), text("telephoneNumber", "mobileNumber", "homeNumber")], [t("Title"), text("title")], [t("Department"), text("department")],
+        [t("Source"), source ?? t("Local")], [t("Role"), account.role], [t("Home node"), homeNode], [t("Service profile"), text("serviceProfile")],
+        [t("Created"), formatTime(account.createdUs)], [t("Last seen"), formatTime(account.lastSeenUs)],
+      ]} />
+    </Section>
+  );
+}
+
+function CalendarState({ user }: { user: string }) {
+  const query = useQuery<{ state: string; untilUs: string; error: string }>("CalendarService_GetUser", { user }, [ON_ACTION]);
+  return <Loaded query={query}>{({ state, untilUs, error }) => <><Badge state={state} /> {formatTime(untilUs)}<small>{error}</small></>}</Loaded>;
+}
+
+function State({ person: { account, entry, lines, isOnHold } }: { person: Person }) {
+  const { user } = account;
+  const published = useQuery<{ records: { source: string; state: string }[] }>("SipService_ListPublications", { user }, [POLL]).data?.records ?? [];
+  const calendar = !entry.calendarPresence ? t("Off") : may("CalendarService_GetUser") ? <CalendarState user={user} /> : t("On");
+  const tools = (
+    <>
+      {entry.calendarPresence === true && <ReadCalendar user={user} />}
+      <ArchivePolicy subject={user} values={{ users: [user] }} />
+      {!isOnHold && <PurgeArchive address={user} />}
+    </>
+  );
+  return (
+    <Section title={t("Presence and archive")} tools={tools}>
+      <Facts rows={[
+        [t("Lines"), lines.map(({ number, state }) => (state ? `${number} (${translate(state)})` : number)).join(", ") || t("None")],
+        [t("Phone presence"), published.map(({ source, state }) => `${translate(state)} (${source})`).join(", ") || t("None")],
+        [t("Calendar presence"), calendar],
+        [t("Teams"), account.teams.length ? account.teams.map((team, i) => <>{i > 0 && ", "}<a href={href("team", team)}>{team}</a></>) : t("None")],
+        [t("Archive"), isOnHold ? <Badge state={t("Legal hold")} tone="warn" /> : policyText(account.archive)],
+        [t("Waiting messages"), String(account.waitingMessages)],
+      ]} />
+    </Section>
+  );
+}
+
+function Devices({ user }: { user: string }) {
+  const forget = <Action id="PushDeviceService_Remove" name={t("Remove push devices")} subject={user} values={{ user }} look="danger"
+                         text={t("The user's phones get no notifications until their apps register again.")} />;
+  return (
+    <Section title={t("Devices")} tools={<><Trace user={user} />{forget}</>}>
+      <h3>{t("XMPP sessions")}</h3>
+      <ListTable<Session> id="SessionService_List" values={{ user }} list="sessions" topics={[POLL]} rowKey={(row) => row.sessionId}
+                          columns={sessionColumns()} actions={EndSession} empty={t("None")} />
+      <h3>{t("SIP registrations")}</h3>
+      <ListTable<Values> id="SipService_ListRegistrations" values={{ user }} list="records" topics={[POLL]} empty={t("None")}
+                         columns={["userAgent", "transport", [t("Address"), (row) => String(row.source)], "node", "expiresSeconds"]} />
+      {may("PushDeviceService_ListOfUser") && (
+        <>
+          <h3>{t("Push devices")}</h3>
+          <ListTable<Values> id="PushDeviceService_ListOfUser" values={{ user }} list="devices" topics={[ON_ACTION]} empty={t("None")}
+            columns={["resource", [t("Service"), (row) => String(row.app || row.service)], "registeredUs", "pushedUs", "lastError"]} />
+        </>
+      )}
+    </Section>
+  );
+}
+
+interface RelatedRoom {
+  room: string;
+  name: string;
+  relation: { affiliation: string; teams: string[]; isPresent: boolean };
+}
+
+function Relations({ account: { user, contacts } }: { account: User }) {
+  const link = <Action id="RosterService_Link" name={t("Add a contact")} subject={user} values={{ user }} ask={{ contact: { "x-required": true } }}
+                       text={t("Both users get each other as a contact, and see each other's presence.")} />;
+  return (
+    <>
+      <Section title={t("Rooms")} command="room list --user USER">
+        <ListTable<RelatedRoom> id="RoomService_List" values={{ user }} list="rooms" topics={[ON_ACTION]} pageRows={10}
+          empty={t("The user is in no room. Add members on a room's page.")}
+          columns={[[t("Room"), ({ room }) => <a href={href("room", room)}>{room}</a>], "name", [t("Affiliation"), ({ relation }) => translate(relation.affiliation)],
+                    [t("Through teams"), ({ relation }) => relation.teams.join(", ")], [t("In the room"), ({ relation }) => (relation.isPresent ? t("Yes") : t("No"))]]} />
+      </Section>
+      <Section title={t("Contacts")} command="roster list USER" tools={link}>
+        {may("RosterService_List") ? (
+          <ListTable<Values> id="RosterService_List" values={{ user }} list="contacts" topics={[ON_ACTION]} max={Infinity} pageRows={10}
+            columns={["contact", "name", [t("Contact groups"), (row) => (row.groups as string[]).join(", ")], "subscription"]}
+            empty={t("The contact list is empty. Users add contacts in their clients.")} />
+        ) : <p>{t("Total: {0}", contacts)}</p>}
+      </Section>
+    </>
+  );
+}
+
+export function UserPage({ live, argument }: { live: Live; argument: string }) {
+  const name = useRef(argument);
+  const query = useLoad(argument, async () => {
+    const person = await call<Person>("PersonService_Get", { user: name.current });
+    if (person.entry.uuid) name.current = `{${person.entry.uuid}}`; // outlasts a rename
+    return person;
+  }, [ON_ACTION]);
+  const isCentral = live.kind === "central";
+  return (
+    <Loaded query={query}>{(person) => (
+      <>
+        <header class="subject">
+          <h1>{person.account.name || person.account.user}{person.account.name && <small>{person.account.user}</small>}</h1>
+          <div class="tools">{isCentral && <SendMessage to={{ user: person.account.user }} />}<AccountActions person={person} /></div>
+        </header>
+        <Verdict person={person} />
+        <div class="columns"><Profile person={person} />{isCentral && <State person={person} />}</div>
+        {isCentral && <><Devices user={person.account.user} /><Relations account={person.account} /></>}
+      </>
+    )}</Loaded>
+  );
+}

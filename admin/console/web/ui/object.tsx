@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+// The forms of configuration objects, built from their schemas.
+import { call, type Kind, type Schema, type Values } from "../core/api";
+import { capitalize, t, translate } from "../core/i18n";
+import type { StoredObject } from "../core/types";
+import { Action } from "./action";
+import { Badge } from "./widgets";
+
+interface ConnectionTest {
+  isPassed: boolean;
+  node: string;
+  steps: { server: string; isPassed: boolean; text: string }[];
+}
+
+export function titleOf(kind: Kind): string {
+  return translate(capitalize(kind.title));
+}
+
+/** The fields of a kind that a form shows. A stored secret need not be entered again. */
+export function writableFields(kind: Kind, isNew: boolean): Record<string, Schema> {
+  const shown = Object.entries(kind.fields).filter(([key, schema]) =>
+    !schema.readOnly && key !== "version" && schema.format !== "byte" &&
+    (isNew || !schema["x-create-only"]) && !(kind.singleton && key === "name"));
+  return Object.fromEntries(shown.map(([key, schema]) => [key, {
+    ...schema, "x-required": key === "name" || (schema["x-required"] && (isNew || !schema.writeOnly)),
+    placeholder: !isNew && schema.writeOnly && schema["x-secret"] ? t("Unchanged") : undefined,
+  }]));
+}
+
+/** Tests the stored object of that name, if there is one, with the changes of the form. */
+export async function testConnection(kind: Kind, name: string, edited: Values) {
+  const { isPassed, node, steps } = await call<ConnectionTest>(`${kind.service}_Test`, { name }, edited);
+  return (
+    <div class={`notice ${isPassed ? "good" : "bad"} tested`} aria-live="polite">
+      <strong>{isPassed ? t("The connection from {0} works.", node) : t("The connection from {0} does not work.", node)}</strong>
+      {steps.map((step) => <div><Badge state={step.isPassed ? "PASS" : "FAIL"} /> {capitalize(step.text)} <code>{step.server}</code></div>)}
+    </div>
+  );
+}
+
+export function CreateObject({ kind, values, look }: { kind: Kind; values?: Values; look?: "primary" }) {
+  const test = (edited: Values) => testConnection(kind, (edited.name as string | undefined) || "new", { ...values, ...edited });
+  return <Action id={`${kind.service}_Create`} name={t("Add")} subject={titleOf(kind)} look={look}
+                 ask={writableFields(kind, true)} values={values} initial={values} test={kind.test ? test : undefined} />;
+}
+
+export function EditObject({ kind, object, without = [] }: { kind: Kind; object: StoredObject; without?: string[] }) {
+  const id = `${kind.service}_Update`;
+  const ask = Object.fromEntries(Object.entries(writableFields(kind, false)).filter(([key]) => !without.includes(key)));
+  return <Action id={id} name={t("Edit")} subject={kind.singleton ? titleOf(kind) : object.name} ask={ask} initial={object}
+                 test={kind.test ? (edited) => testConnection(kind, object.name, edited) : undefined}
+                 submit={(edited) => call(id, { name: object.name }, { ...edited, version: object.version })} />;
+}
