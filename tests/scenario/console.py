@@ -1,14 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The web console in Chromium, and its event stream.
-
-CONSOLE_SCREENSHOTS=FOLDER keeps a picture of each page that is checked for accessibility.
-"""
+"""The web console in Chromium, and its event stream."""
 
 import contextlib
 import functools
 import json
-import os
 import pathlib
 import sys
 import time
@@ -18,23 +14,15 @@ import cases
 import pws
 import requests
 import tokens
-from browser import Browser
 from calendars import Graph
 from cases import case, expect, wait_for
+from console_page import MARKUP, act, browser, header, inspect, log_in, row, section, to_close, view
 from dnsmasq import Dnsmasq
 from empty_site import CORP, EmptySite
 from provisioning import add_app_user, ctl_json
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
 from wire import signed_in
-
-MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
-to_close = contextlib.ExitStack()
-
-
-@functools.cache
-def browser():
-    return to_close.enter_context(contextlib.closing(Browser()))
 
 
 @functools.cache
@@ -60,25 +48,6 @@ def get(path, is_admin=True, **options):
             verify=node().pki / "ca.pem",
             **options,
         )
-
-
-def act(page, within, button, values=None):
-    """Presses a button, fills in its dialog and submits it."""
-    page.press(within, button)
-    page.fill("dialog", values or {})
-    problem = page.submit()
-    expect(not problem, button, values, "was refused:", problem)
-
-
-def row(text):
-    return f"tr:has(> td:first-child:has-text({json.dumps(text)}))"
-
-
-def inspect(page, name):
-    if folder := os.environ.get("CONSOLE_SCREENSHOTS"):
-        page.screenshot(f"{folder}/{name.replace('/', '-')}.png")
-    violations = page.axe()
-    expect(not violations, name, violations)
 
 
 @case
@@ -224,13 +193,8 @@ def markup_stays_text_and_stale_edits_are_refused():
         expect("version" in page.submit(), "a stale form was accepted")
         inspect(page, "form")
         page.press("dialog", "Cancel")
-        act(page, row("edited"), "Delete")
+        act(page, row("edited"), "Remove")
         page.gone("td", "edited")
-
-
-def log_in(page, user, password):
-    page.fill("main", {"User": user, "Password": password})
-    page.press("main", "Log in")
 
 
 @case
@@ -243,17 +207,19 @@ def login_follows_the_role_and_is_audited():
         log_in(page, "alice", PASSWORD.format("alice"))
         page.go("nodes")
         page.see("td", "n3")
-        expect(not page.evaluate("!!document.querySelector('td button')"), "an auditor has buttons")
+        expect(not page.texts("td button"), "an auditor has buttons")
         page.go("audit")
         node().ctl("ucservice", "add", "audited", "--host", "a.test", "--description", MARKUP)
-        page.see("td", MARKUP)
+        view(page, "tr:has-text('added the UC service audited')", "Details", MARKUP)
         page.fill("main", {"Refused only": True})
-        page.gone("td", MARKUP)
-        page.see("tr:has(.badge.bad)", "Login")
+        page.gone("td", "audited")
+        page.see("tr:has(.badge.bad)", "log in")
         page.press("header.top", "Log out")
         page.see("h1", "Log in")
         log_in(page, "alice", PASSWORD.format("alice"))
-        page.go("users")
+        page.type(".finder input", "bo")
+        page.click(".suggestions a:has-text('bob@')")
+        page.see(".verdict", "Can log in")
         node().ctl("user", "role", "alice", "none")
         page.see("h1", "Log in")
 
@@ -263,17 +229,29 @@ def a_token_is_issued_and_revoked():
     with browser().open(node()) as page:
         page.go("access")
         page.press("section[aria-label='API tokens']", "Add")
-        page.fill("dialog", {"Holder": "grafana", "Role": "viewer"})
+        page.fill("dialog", {"Holder": "grafana", "Role": "viewer", "Valid for (days)": "2"})
         page.press("dialog", "Save")
         page.see(".token", "")
         token = page.evaluate("document.querySelector('.token').textContent")
         headers = {"Authorization": f"Bearer {token}"}
+        page.press("dialog", "Copy")
+        expect(page.evaluate("navigator.clipboard.readText()") == token, "it was not copied")
+        (issued,) = ctl_json(node(), "apitoken", "list")["credentials"]
+        expect(round((int(issued["expiresUs"]) - int(issued["createdUs"])) / 864e8) == 2, issued)
         page.press("dialog", "Close")
         expect(get("/v1/nodes", is_admin=False, headers=headers).ok, "the token does not work")
         act(page, row("grafana"), "Revoke")
         expect(
             get("/v1/nodes", is_admin=False, headers=headers).status_code == 401, "it still works"
         )
+        page.press(header("Administrator certificates"), "Add")
+        page.fill("dialog", {"Holder": "prometheus", "Role": "viewer"})
+        page.press("dialog", "Save")
+        saved = page.download("dialog", "Download")
+        expect("BEGIN CERTIFICATE" in saved and "PRIVATE KEY" in saved, saved)
+        page.press("dialog", "Close")
+        act(page, row("prometheus"), "Revoke")
+        page.gone("td", "prometheus")
 
 
 @case
@@ -293,11 +271,6 @@ def users_sessions_and_bulk_jobs():
         page.see(".progress", "0 created, 1 updated")
         carol = ctl_json(node(), "enduser", "show", "carol")
         expect((carol["lastName"], carol["department"]) == ("한;글", "Sales"), carol)
-        page.go("users")
-        page.see("td", "alice@")
-        page.fill("main", {"Name, address or number": "bo"})
-        page.gone("td", "alice@")
-        page.see("td", "bob@")
         bob = signed_in(node(), "bob", "&lt;b&gt;desk")
         page.go("sessions")
         page.see("td", "<b>desk")
@@ -321,12 +294,19 @@ def settings_groups_contacts_and_tokens():
         page.press("dialog", "Cancel")
         act(page, row("roster.max"), "Reset")
         page.gone("td strong", "777")
+        node().ctl("setting", "set", "calls.secret", "the TURN secret")
+        page.press(row("calls.secret"), "Edit")
+        page.see("dialog input[type=password]:invalid", "")  # empty, so it cannot be saved
+        page.press("dialog", "Cancel")
         page.go("jobs")
         act(page, "main", "Import contacts", {"File": {"file": str(contacts)}})
         page.see("tr:has-text('contacts.csv'):has-text('succeeded')", "100 / 100")
         page.go("nodes")
+        act(page, row("pair1"), "Edit", {"Mode": "ACTIVE_STANDBY", "Fallback seconds": "77"})
         act(page, row("pair1"), "Edit", {"Mode": "ACTIVE_STANDBY"})
-        page.see(row("pair1"), "Active standby")
+        page.see(f"{row('pair1')}:has-text('Active standby')", "After 77 s")
+        act(page, row("pair1"), "Remove")
+        act(page, header("Redundancy groups"), "Add", {"Name": "pair1", "Nodes": "n2\nn3"})
         act(page, row("pair1"), "Rebalance users")
         page.go("jobs")
         page.see("tr:has-text('pair1'):has-text('succeeded')", "pair1")
@@ -343,7 +323,7 @@ def settings_groups_contacts_and_tokens():
             token = page.evaluate("document.querySelector('.token').textContent")
             page.press("dialog", "Close")
             step(blank, "cluster", "Join a cluster", {"Addresses": node().address, "Token": token})
-            act(page, f"section[aria-label=Nodes] {row('n4')}", "Remove")
+            act(page, f"section[aria-label=Nodes] {row('n4')}", "Remove", confirm="n4")
             page.gone(f"section[aria-label=Nodes] {row('n4')}", "n4")
     cluster().wait_well()
 
@@ -356,8 +336,18 @@ def a_peer_is_added_and_its_failure_shows():
         act(page, "main", "Add", {"Address": west.address, "Token": token["token"], "Name": "west"})
         page.go("overview")
         page.see(".remotes .card.good", "west")
+        page.go("peers")
+        act(page, row("west"), "Sync")
+        page.press("main", "Create peering token")
+        page.press("dialog", "Confirm")
+        page.see(".token", "")
+        page.press("dialog", "Close")
+        page.go("overview")
         west.kill()
         page.see(".remotes .card.bad", "west")
+        page.go("peers")
+        act(page, row("west"), "Remove", confirm="west")
+        page.see(".empty", "Create a peering token")
 
 
 @case
@@ -385,10 +375,17 @@ def calendars_show_failed_polls():
         page.see("td", "ErrorInvalidUser")
         inspect(page, "calendars")
         graph.events[f"bob@{DOMAIN}"] = []
-        page.press(f"tr:has-text('bob@{DOMAIN}'):has(button)", "Read now")
+        page.press(f"tr:has-text('bob@{DOMAIN}'):has(button)", "Read calendar")
         page.press("dialog", "Confirm")
         page.gone("td", "ErrorInvalidUser")
         page.see("dialog [role=status]", "free")  # although the button's row is gone
+        page.press("dialog", "Close")
+        page.press("main", "Read a calendar")
+        page.fill("dialog", {"User": "bob"})
+        page.press("dialog", "Confirm")
+        page.see("dialog [role=status]", "free")
+        page.go("user/bob")
+        page.see("dd", "free")
         node().ctl("calendar", "remove", "m365", "--yes")
 
 
@@ -417,30 +414,24 @@ def a_backup_is_scheduled_taken_and_verified():
 
 
 @case
-def pages_are_accessible():
-    """Two kinds of object by default; in the long form every kind, and both themes."""
+def diagnosis_covers_all_nodes():
     with Dnsmasq([]) as dns, browser().open(node()) as page:
         node().ctl("setting", "set", "dns.servers", dns.server)
-        page.see("nav a", "Overview")
-        paths = page.evaluate("[...document.querySelectorAll('nav a')].map((a) => a.hash.slice(2))")
-        expect({"objects/trunk", "objects/ldapauth", "checks"} <= set(paths), paths)
-        for scheme in ("light", "dark") if cases.is_long else ("light",):
-            page.scheme(scheme)
-            for path in paths:
-                if (
-                    cases.is_long
-                    or "/" not in path
-                    or path in ("objects/enduser", "objects/ldapauth")
-                ):
-                    page.go(path)
-                    inspect(page, f"{scheme}-{path}")
-        page.go("nodes")
-        page.fill("header.top", {"Language": "ko"})
-        page.see("h2", "이중화 그룹")
-        expect(
-            page.evaluate("document.documentElement.lang") == "ko", "the page's language is not set"
-        )
-        inspect(page, "korean")
+        page.go("checks")
+        page.fill("main", {"Filter": "n3"})
+        page.see("td", "n3")
+        page.gone("td", "dns.")
+        page.press("main", "Run again")
+        page.see("td", "dns.")
+        page.go("expiry")
+        page.press("main", "Refresh")
+        page.see("tr:has-text('Server certificate')", "n2")
+        page.go("logs")
+        act(page, "main", "Set log level", {"Level": "info"})
+        page.fill("main", {"Node": "n3"})
+        page.press("main", "Refresh")
+        page.gone("td:nth-child(2)", "n1")
+        page.see("td:nth-child(2)", "n3")
 
 
 @case
@@ -465,8 +456,22 @@ def failover_fallback_and_a_killed_node():
         print(f"# the killed node showed after {seconds:.1f} s")
         expect(seconds <= 5 or not cases.is_long, "that is more than 5 s")
         inspect(page, "node-down")
+        page.see(".notice.warn", "n3")
         node().kill()
         page.see("[role=alert] a", "Open n2")
+
+
+@case
+def a_drained_node_is_amber_and_a_lost_quorum_red():
+    with contextlib.closing(Cluster(3)) as nodes, browser().open(nodes.nodes[0]) as page:
+        page.go("nodes")
+        act(page, f"{section('Nodes')} {row('n2')}", "Drain")
+        page.go("overview")
+        page.see("[data-node=n2].warn", "Drained")
+        for other in nodes.nodes[1:]:
+            other.kill()
+        page.see(f"{header('Topology')} .badge.bad", "No quorum")
+        inspect(page, "no-quorum")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Drives Chromium for browser.py. Reads [COMMAND, PAGE, ARGUMENT...] and answers {value} or {error},
 // one JSON document a line.   usage: node browser.mjs NODE_MODULES CHROMIUM
+import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { createInterface } from "node:readline";
 
@@ -15,6 +16,7 @@ const pages = [];
 const commands = {
   async open(_, origin, certificate) {
     const context = await browser.newContext({
+      permissions: ["clipboard-read", "clipboard-write"],
       ignoreHTTPSErrors: true, locale: "en-US", viewport: { width: 1360, height: 800 },
       clientCertificates: certificate ? [{ origin, certPath: `${certificate}.pem`, keyPath: `${certificate}.key` }] : [],
     });
@@ -65,6 +67,11 @@ const commands = {
       document.querySelector("dialog form") ? document.querySelector("dialog [role=alert]")?.textContent : "done");
     if (await page.locator("dialog [role=status]").count()) await commands.press(page, "dialog", "Close");
     return (await outcome.jsonValue()).replace(/^done$/, "");
+  },
+  // Presses a button, and returns the text of the file that it saves.
+  async download(page, within, name) {
+    const [file] = await Promise.all([page.waitForEvent("download"), commands.press(page, within, name)]);
+    return readFile(await file.path(), "utf8");
   },
   async visit(page, url) {
     await page.goto(url);

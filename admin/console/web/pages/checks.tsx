@@ -30,7 +30,7 @@ function Findings() {
           <p class={`notice ${count("FAIL") ? "bad" : count("WARN") ? "warn" : "good"}`}>
             {t("Failed: {0}. Warnings: {1}. Passed: {2}.", count("FAIL"), count("WARN"), count("PASS"))}
           </p>
-          <Table rows={findings.toSorted((a, b) => rank(a) - rank(b))} empty={t("Nothing was checked.")}
+          <Table rows={findings.toSorted((a, b) => rank(a) - rank(b))} pageRows={findings.length} empty={t("Nothing was checked.")}
             columns={["state", [t("Check"), ({ id }) => id], [t("Node"), (f) => (f.isClusterWide ? t("All") : f.node)],
                       [t("Finding"), ({ seen, fix }) => <div class="long">{capitalize(seen)}<Hint text={fix} /></div>]]} />
         </>

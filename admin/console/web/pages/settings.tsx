@@ -47,7 +47,7 @@ export function Settings({ argument }: { argument: string }) {
       <div class="filters"><Search name={t("Contains")} initial={argument} search={setText} /><Check name={t("Changed only")} set={setSetOnly} /></div>
       <Loaded query={query}>
         {({ settings }) => (
-          <Table rows={settings.filter(matches)} rowKey={(setting) => setting.name} hasSearch empty={t("Nothing matches the search.")} actions={settingActions}
+          <Table rows={settings.filter(matches)} rowKey={(setting) => setting.name} hasSearch pageRows={settings.length} empty={t("Nothing matches the search.")} actions={settingActions}
             columns={[[t("Name"), (s) => <>{s.currentName}<small lang="en">{s.help}</small></>],
                       [t("Value"), (s) => (s.isSet ? <strong>{s.value}</strong> : s.value)], [t("Default"), (s) => s.standard]]} />
         )}

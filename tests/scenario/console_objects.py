@@ -1,0 +1,195 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""The console's forms of every kind of configuration object, and its connection tests."""
+
+import contextlib
+import functools
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+import tokens
+from calendars import Graph
+from cases import case, expect
+from console_page import act, browser, inspect, inspect_all_pages, row, section, to_close, view
+from cryptography.hazmat.primitives import serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+from dnsmasq import Dnsmasq
+from empty_site import EmptySite
+from identity_provider import SamlProvider
+from provisioning import add_app_user, ctl_json
+from server import DOMAIN, PASSWORD, free_address
+from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
+from upgrade_site import admin_call
+
+# The pages of the kinds that are not at objects/NOUN.
+PAGES = {"backupschedule": "backups", "calendar": "calendars", "idp": "sso", "ils": "ils"}
+PAGES |= {"ldap": "ldap", "remotecluster": "ils", "sso": "sso"}
+
+
+@functools.cache
+def site():
+    made = to_close.enter_context(EmptySite())
+    dns = to_close.enter_context(Dnsmasq([]))
+    for node in (made.central, made.telephony):
+        node.ctl("cluster", "init", "--domain", DOMAIN)
+        node.insist("setting", "set", "dns.servers", dns.server)
+    add_app_user(made.telephony, "axl", "axl")
+    tokens.wait_for_keys(made.telephony)
+    return made
+
+
+@functools.cache
+def graph():
+    return to_close.enter_context(contextlib.closing(Graph(site().central)))
+
+
+def ldap_form():
+    return {
+        "Servers": site().slapd.tls_uri,
+        "CA certificate": site().ca.read_text(),
+        "Bind DN": MANAGER_DN,
+        "Bind password": MANAGER_PASSWORD,
+        "Search base": PEOPLE,
+    }
+
+
+def telephony_form():
+    return {
+        "Address": site().telephony.address,
+        "AXL user": "axl",
+        "AXL password": PASSWORD.format("axl"),
+        "CA certificate": site().ca.read_text(),
+    }
+
+
+def calendar_form():
+    return {
+        "Type": "graph",
+        "URL": graph().url,
+        "Token URL": f"{graph().url}/tenant/oauth2/v2.0/token",
+        "Client ID": "app",
+        "Client secret": graph().secret,
+        "CA certificate": site().ca.read_text(),
+    }
+
+
+def apns_form():
+    key = ec.generate_private_key(ec.SECP256R1()).private_bytes(
+        serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
+    )
+    ids = {"Key ID": "ABCDE12345", "Team ID": "FGHIJ67890", "Topic": "test.app"}
+    return {"Type": "apns", "Key": key.decode(), **ids, "URL": f"https://{free_address()}"}
+
+
+def samples(node):
+    """By noun: the values to add an object with, or None for a singleton; then a field to edit,
+    with its label and new value."""
+    described = ("description", "Description", "edited")
+    target = {"Target": str(node.folder), "Passphrase": "a horse", "Enabled": False}
+    return {
+        "acl": ({"Address": free_address()}, *described),
+        "appuser": ({"Password": "an application's"}, *described),
+        "backupschedule": (target, "keepCount", "Keep count", "9"),
+        "calendar": (calendar_form(), "pollSeconds", "Poll seconds", "777"),
+        "centralprofile": ({"Servers": "a.test"}, "servers", "Servers", "b.test"),
+        "domain": ({}, *described),
+        "edge": (None, "host", "Host", "edge.test"),
+        "gateway": ({"Address": free_address()}, *described),
+        "idp": ({"Metadata": SamlProvider().metadata()}, "userAttribute", "User attribute", "cn"),
+        "ils": (None, "syncMinutes", "Sync minutes", "17"),
+        "ldap": (ldap_form(), "pageSize", "Page size", "77"),
+        "ldapauth": (None, "searchBase", "Search base", PEOPLE),
+        "ldapfilter": ({"Filter": "(uid=*)"}, "filter", "Filter", "(mail=*)"),
+        "ldapsystem": (None, "userIdAttribute", "User ID attribute", "mail"),
+        "line": ({"Number": "1001"}, *described),
+        "oauthclient": ({"Redirect URIs": tokens.REDIRECT_URI}, *described),
+        "profile": ({}, *described),
+        "push": (None, "alertText", "Alert text", "Ping"),
+        "push-app": (apns_form(), "topic", "Topic", "test.other"),
+        "remotecluster": ({"Address": free_address()}, *described),
+        "sso": (None, "clockSkewSeconds", "Clock skew seconds", "77"),
+        "syslog": (None, "port", "Port", "7777"),
+        "telephony": (telephony_form(), "phonePresence", "Phone presence", False),
+        "template": ({}, *described),
+        "tlscontext": ({}, *described),
+        "tlspeer": ({}, *described),
+        "trunk": ({"Destinations": free_address()}, *described),
+        "ucservice": ({"Host": "a.test"}, *described),
+    }
+
+
+def add_edit_remove(page, node, kind, sample):
+    values, field, label, value = sample
+    noun, title = kind["noun"], kind["title"]
+    within = section(title[0].upper() + title[1:])
+    name = [] if kind["singleton"] else ["sample.test"]
+    page.go(PAGES.get(noun, f"objects/{noun}"))
+    if name:
+        act(page, within, "Add", {"Name": name[0], **values})
+        within = f"{within} {row(name[0])}"
+        view(page, within, name[0], name[0])
+    act(page, within, "Edit", {label: value})
+    stored = ctl_json(node, noun, "show", *name)
+    expect(stored[field] in (value, [value]) or str(stored[field]) == value, noun, stored)
+    if name:
+        act(page, within, "Remove")
+        expect(node.ctl(noun, "show", *name, may_fail=True).returncode, noun, "is still there")
+
+
+@case
+def every_kind_is_added_edited_and_removed():
+    schemas = admin_call(site().central, "/openapi.json").json()["components"]["schemas"]
+    kinds = {one["x-kind"]["noun"]: one["x-kind"] for one in schemas.values() if "x-kind" in one}
+    del kinds["enduser"]  # console_people has the user's page
+    for cluster, node in (("central", site().central), ("telephony", site().telephony)):
+        forms = samples(node)
+        with browser().open(node) as page:
+            for noun in [noun for noun, kind in kinds.items() if cluster in kind["clusters"]]:
+                add_edit_remove(page, node, kinds.pop(noun), forms[noun])
+    expect(not kinds, "no cluster has", kinds)
+
+
+@case
+def connections_are_tested_before_and_after_saving():
+    forms = (
+        ("ldap", "LDAP directory", ldap_form(), "Bind password"),
+        ("calendars", "Calendar server", calendar_form(), "Client secret"),
+        ("objects/telephony", "Telephony cluster", telephony_form(), "AXL password"),
+    )
+    with browser().open(site().central) as page:
+        for path, title, values, secret in forms:
+            page.go(path)
+            page.press(section(title), "Add")
+            page.fill("dialog", {"Name": "tested", **values, secret: "wrong"})
+            page.press("dialog", "Test connection")
+            page.see("dialog .tested.bad", "FAIL")
+            inspect(page, f"test-{path}")
+            page.fill("dialog", {secret: values[secret]})
+            page.press("dialog", "Test connection")
+            page.see("dialog .tested.good", "works")
+            expect(not (problem := page.submit()), problem)
+            view(page, f"{section(title)} {row('tested')}", "Test", "n1 works")
+        act(page, row("tested"), "Sync")
+        page.see(row("tested"), "Synchronized")
+        page.go("ldap")
+        page.see(section("LDAP sync"), "Not scheduled")
+        act(page, "main", "Preview")
+        page.go("jobs")
+        view(page, "tr:has-text('Preview'):has-text('succeeded')", "Report", "erin")
+        page.go("objects/ldapauth")
+        act(page, "main", "Edit", {"Enabled": True, **ldap_form()})
+        view(page, "main", "Test", "n1 works")
+
+
+@case
+def a_telephony_cluster_has_its_own_menu():
+    with browser().open(site().telephony) as page:
+        paths = set(inspect_all_pages(page, "telephony"))
+        expect({"ils", "objects/trunk", "users"} <= paths, paths)
+        expect(not {"pws", "rooms", "peers", "calendars", "objects/gateway"} & paths, paths)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(to_close.close))
