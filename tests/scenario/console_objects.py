@@ -111,7 +111,7 @@ def samples(node):
         "remotecluster": ({"Address": free_address()}, *described),
         "sso": (None, "clockSkewSeconds", "Clock skew seconds", "77"),
         "syslog": (None, "port", "Port", "7777"),
-        "telephony": (telephony_form(), "phonePresence", "Phone presence", False),
+        "telephony": (telephony_form(), "axlUser", "AXL user", "other"),
         "template": ({}, *described),
         "tlscontext": ({}, *described),
         "tlspeer": ({}, *described),
@@ -124,7 +124,7 @@ def add_edit_remove(page, node, kind, sample):
     values, field, label, value = sample
     noun, title = kind["noun"], kind["title"]
     within = section(title[0].upper() + title[1:])
-    name = [] if kind["singleton"] else ["sample.test"]
+    name = [] if kind["singleton"] else ["sample.test" if noun in ("domain", "tlspeer") else "sample"]
     page.go(PAGES.get(noun, f"objects/{noun}"))
     if name:
         act(page, within, "Add", {"Name": name[0], **values})

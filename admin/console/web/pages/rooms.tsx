@@ -77,7 +77,7 @@ export function Rooms() {
 
 function Options({ room: { room, options, hasPassword, createdUs, archive } }: { room: Room }) {
   const fields = optionFields();
-  const update = (edited: Values) => call("RoomService_Update", { room, options: edited });
+  const update = async (edited: Values) => (Object.keys(edited).length ? call("RoomService_Update", { room, options: edited }) : {});
   const shown: Values = { ...options, password: hasPassword, maxOccupants: options.maxOccupants || "" };
   const tools = (
     <>

@@ -47,7 +47,8 @@ export function CreateObject({ kind, values, look }: { kind: Kind; values?: Valu
 export function EditObject({ kind, object, without = [] }: { kind: Kind; object: StoredObject; without?: string[] }) {
   const id = `${kind.service}_Update`;
   const ask = Object.fromEntries(Object.entries(writableFields(kind, false)).filter(([key]) => !without.includes(key)));
+  const save = async (edited: Values) => (Object.keys(edited).length ? call(id, { name: object.name }, { ...edited, version: object.version }) : {});
   return <Action id={id} name={t("Edit")} subject={kind.singleton ? titleOf(kind) : object.name} ask={ask} initial={object}
                  test={kind.test ? (edited) => testConnection(kind, object.name, edited) : undefined}
-                 submit={(edited) => call(id, { name: object.name }, { ...edited, version: object.version })} />;
+                 submit={save} />;
 }
