@@ -158,6 +158,8 @@ def connections_are_tested_before_and_after_saving():
         ("calendars", "Calendar server", calendar_form(), "Client secret"),
         ("objects/telephony", "Telephony cluster", telephony_form(), "AXL password"),
     )
+    site().central.add_users("alice")
+    graph().events[f"alice@{DOMAIN}"] = []
     with browser().open(site().central) as page:
         for path, title, values, secret in forms:
             page.go(path)
