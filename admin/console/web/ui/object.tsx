@@ -33,7 +33,12 @@ export async function testConnection(kind: Kind, name: string, edited: Values) {
   return (
     <div class={`notice ${isPassed ? "good" : "bad"} tested`} aria-live="polite">
       <strong>{isPassed ? t("The connection from {0} works.", node) : t("The connection from {0} does not work.", node)}</strong>
-      {steps.map((step) => <div><Badge state={step.isPassed ? "PASS" : "FAIL"} /> {capitalize(step.text)} <code>{step.server}</code></div>)}
+      {steps.map((step, i) => (
+        <>
+          {step.server !== steps[i - 1]?.server && <code>{step.server}</code>}
+          <div><Badge state={step.isPassed ? "PASS" : "FAIL"} /> {capitalize(step.text)}</div>
+        </>
+      ))}
     </div>
   );
 }
