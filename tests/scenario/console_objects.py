@@ -5,6 +5,7 @@
 import contextlib
 import functools
 import pathlib
+import re
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -123,7 +124,8 @@ def samples(node):
 def add_edit_remove(page, node, kind, sample):
     values, field, label, value = sample
     noun, title = kind["noun"], kind["title"]
-    within = section(title[0].upper() + title[1:])
+    plural = title if kind["singleton"] else re.sub("ry$", "rie", title) + "s"
+    within = section(plural[0].upper() + plural[1:])
     name = [] if kind["singleton"] else ["sample.test" if noun in ("domain", "tlspeer") else "sample"]
     page.go(PAGES.get(noun, f"objects/{noun}"))
     if name:
@@ -154,9 +156,9 @@ def every_kind_is_added_edited_and_removed():
 @case
 def connections_are_tested_before_and_after_saving():
     forms = (
-        ("ldap", "LDAP directory", ldap_form(), "Bind password"),
-        ("calendars", "Calendar server", calendar_form(), "Client secret"),
-        ("objects/telephony", "Telephony cluster", telephony_form(), "AXL password"),
+        ("ldap", "LDAP directories", ldap_form(), "Bind password"),
+        ("calendars", "Calendar servers", calendar_form(), "Client secret"),
+        ("objects/telephony", "Telephony clusters", telephony_form(), "AXL password"),
     )
     site().central.add_users("alice")
     graph().events[f"alice@{DOMAIN}"] = []

@@ -112,15 +112,15 @@ def the_help_desk_finds_why_a_login_fails():
     """Each cause is one click from the search box, and the button that ends it is on that page."""
     slapd = site()[1]
     node().ctl("enduser", "update", "u1", "--im-enabled=false")
-    node().ctl("user", "disable", "u2")
+    node().ctl("user", "disable", "u1002")
     node().ctl("enduser", "add", "nora", "--last-name", "Newcomer")
     slapd.delete(person_dn("u3"))
     node().ctl("ldap", "sync", "corp")
-    for user in ("u1", "u2", "u3", "nora", "alcie"):
+    for user in ("u1", "u1002", "u3", "nora", "alcie"):
         fail(user)
     fail("u4", "last month's")
     with console_of("desk") as page:
-        find(page, "staff4@", "u4@")
+        find(page, f"staff4@{DOMAIN}", "u4@")
         page.see(".verdict.warn", "Wrong password")
         page.see(f"{section('Login')} td", node(1).name)
         expect("Set password" not in page.texts("main button"), "an LDAP user's password is offered")
@@ -129,10 +129,10 @@ def the_help_desk_finds_why_a_login_fails():
         page.see(".verdict.bad", "IM is off")
         act(page, "main", "Turn on IM")
         works("u1")
-        find(page, "Chloé Staff2", "u2@")
+        find(page, "Ben Staff1002", "u1002@")
         page.see(".verdict.bad", "Disabled")
         act(page, "main", "Enable")
-        works("u2")
+        works("u1002")
         find(page, "u3", "u3@")
         page.see(".verdict.bad", "Missing from LDAP")
         inspect(page, "user-missing")
@@ -188,6 +188,7 @@ def users_are_counted_sorted_and_filtered():
         page.fill("main", {"Role": "any"})
         page.see(".total", "Total: 2")
         page.type(FINDER, "Femi")
+        page.see(".suggestions", "Femi")
         inspect(page, "suggestions")
         page.click(".suggestions a:has-text('Show all')")
         page.see(".total", f"of {len(range(5, STAFF, len(FIRST_NAMES)))}")
@@ -322,8 +323,8 @@ def announcements_are_sent_kept_and_audited():
 def every_page_is_accessible():
     """In both themes and in Korean."""
     node().ctl("group", "add", "pair1", "n2", "n3")
-    node().ctl("team", "add", "research", "u20", "u21")
-    node().ctl("room", "add", "lobby", "--owner", "root")
+    node().ctl("team", "join", "research", "u20", "u21")
+    node().ctl("room", "add", "lobby", "root")
     clients = [signed_in(node(number % 3), f"u{number}") for number in range(200, 260)]
     with Dnsmasq([]) as dns, console_of("root") as page:
         node().ctl("setting", "set", "dns.servers", dns.server)

@@ -24,8 +24,9 @@ export function t(text: Text, ...values: (string | number)[]): string {
   return translate(text).replace(/\{(\d)\}/g, (_, n: string) => String(values[Number(n)]));
 }
 
+/** Leaves a name at the start as it is, such as "n1" or "example.com". */
 export function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
+  return /^[a-z]+([ ,:]|$)/.test(text) ? text.charAt(0).toUpperCase() + text.slice(1) : text;
 }
 
 /** "bindDn" is "Bind DN", "isDefault" is "Default", and "createdUs" is "Created". */

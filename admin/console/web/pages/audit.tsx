@@ -25,7 +25,7 @@ function Sentence(record: AuditRecord) {
   const { caller, summary, code, message } = record;
   return (
     <div class="long">
-      <strong>{caller || t("Somebody")}</strong> {summary}
+      <strong>{caller && caller !== "anonymous" ? caller : t("Somebody")}</strong> {summary}
       {code !== "OK" && <small><Badge state="Refused" /> {message}</small>}
     </div>
   );

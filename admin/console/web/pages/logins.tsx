@@ -23,7 +23,7 @@ export interface LoginEvent {
   advice: string;
 }
 
-export function LoginResult({ event: { isSuccess, text } }: { event: LoginEvent }) {
+function LoginResult({ event: { isSuccess, text } }: { event: LoginEvent }) {
   return <Badge state={isSuccess ? t("Logged in") : translate(capitalize(text))} tone={isSuccess ? "good" : "bad"} />;
 }
 

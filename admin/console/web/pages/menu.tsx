@@ -5,7 +5,7 @@ import { kinds, may, type Kind } from "../core/api";
 import { t } from "../core/i18n";
 import { pageOfNoun, pageTitles } from "../core/links";
 import type { Live } from "../core/live";
-import { titleOf } from "../ui/object";
+import { pluralOf } from "../ui/object";
 import { Access } from "./access";
 import { Announcements } from "./announcements";
 import { Audit } from "./audit";
@@ -49,7 +49,7 @@ const OBJECT_VIEWS = new Map<Kind, Page["View"]>();
 export function objectPage(kind: Kind): Page {
   const View = OBJECT_VIEWS.get(kind) ?? (() => <Objects kind={kind} />);
   OBJECT_VIEWS.set(kind, View); // a new function would lose the page's state at each event
-  return { path: `objects/${kind.noun}`, title: titleOf(kind), View };
+  return { path: `objects/${kind.noun}`, title: pluralOf(kind), View };
 }
 
 function fullMenu(cluster: string): Group[] {

@@ -8,7 +8,7 @@ import { useLoad, useQuery } from "../core/live";
 import type { StoredObject } from "../core/types";
 import { Action } from "../ui/action";
 import { sectionsOf } from "../ui/field";
-import { CreateObject, EditObject, testConnection, titleOf } from "../ui/object";
+import { CreateObject, EditObject, pluralOf, testConnection, titleOf } from "../ui/object";
 import { ListTable } from "../ui/table";
 import { Facts, Loaded, Search, Section, Viewer } from "../ui/widgets";
 
@@ -96,7 +96,7 @@ export function Collection({ kind, extraActions }: { kind: Kind; extraActions?: 
     </>
   );
   return (
-    <Section title={titleOf(kind)} command={`${kind.noun} list`} tools={tools}>
+    <Section title={pluralOf(kind)} command={`${kind.noun} list`} tools={tools}>
       <ListTable<StoredObject> id={`${kind.service}_List`} values={{ prefix }} list="objects" topics={[kind.type]}
         rowKey={(object) => object.uuid || object.name} columns={[[t("Name"), name, "name"], ...columns]}
         empty={prefix ? t("Nothing matches the search.") : `${t("There is none.")} ${purposeOf(kind.noun)}`}

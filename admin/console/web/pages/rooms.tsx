@@ -32,6 +32,7 @@ function optionFields(): Record<string, Schema> {
   const fields = resolve(requestFields("RoomService_Update").options ?? {}).properties ?? {};
   const more: Record<string, Schema> = {
     subject: { title: t("Room subject") },
+    nonAnonymous: { title: t("Addresses are visible") },
     privateMessages: { "x-choices": ["anyone", "participants", "moderators", "none"], "x-required": true },
   };
   const sectionOf = (key: string) =>

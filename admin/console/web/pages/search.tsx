@@ -12,8 +12,13 @@ import { LoginState } from "./users";
 
 const SUGGESTIONS = 8;
 
-function find(search: string) {
-  return call<{ users: User[]; total: string }>("UserService_List", { search, pageSize: SUGGESTIONS });
+/** The user who has exactly this ID or address comes first. */
+async function find(search: string) {
+  const [{ users, total }, exact] = await Promise.all([
+    call<{ users: User[]; total: string }>("UserService_List", { search, pageSize: SUGGESTIONS }),
+    search ? call<User>("UserService_Get", { user: search }).catch(() => undefined) : undefined,
+  ]);
+  return { total, users: exact ? [exact, ...users.filter(({ user }) => user !== exact.user)] : users };
 }
 
 function Suggestions({ search, close }: { search: string; close: () => void }) {

@@ -12,7 +12,7 @@ import { Badge, Facts, Hint, Loaded, Refresh, Section, SilentNodes } from "../ui
 import { SendMessage } from "./announcements";
 import { ArchivePolicy, policyText, PurgeArchive } from "./archive";
 import { ReadCalendar } from "./calendar";
-import { loginColumns, LoginResult, type LoginEvent } from "./logins";
+import { loginColumns, type LoginEvent } from "./logins";
 import { EndSession, sessionColumns, type Session } from "./sessions";
 import { AccountActions, LoginActions, ProfileActions, Trace } from "./user_actions";
 import { LoginState } from "./users";
@@ -31,18 +31,12 @@ export interface Person {
 
 function Verdict({ person }: { person: Person }) {
   const { canLogIn, state, text, hint } = person.login;
-  const last = person.history?.events[0];
+  const hasFailed = person.history?.events[0]?.isSuccess === false;
   return (
     <Section title={t("Login")} command="user show USER" tools={<><LoginActions person={person} /><Refresh /></>}>
-      <p class={`notice ${canLogIn ? "good" : "bad"} verdict`}>
-        <LoginState state={state} /> {capitalize(text)}{!/^presencectl (user|login) /.test(hint) && <Hint text={hint} />}
+      <p class={`notice ${!canLogIn ? "bad" : hasFailed ? "warn" : "good"} verdict`}>
+        <LoginState state={state} /><span>{capitalize(text)}{!/^presencectl (user|login) /.test(hint) && <Hint text={hint} />}</span>
       </p>
-      {last?.isSuccess === false && (
-        <p class="notice warn verdict">
-          <LoginResult event={last} /> {t("The last attempt failed at {0}, from {1} over {2}.", formatTime(last.timeUs), last.address, last.protocol)}
-          <small>{last.advice}</small>
-        </p>
-      )}
       <SilentNodes nodes={person.history?.silentNodes} />
       {person.hasHistory && (
         <Table rows={person.history?.events ?? []} columns={loginColumns()} pageRows={5}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The forms of configuration objects, built from their schemas.
 import { call, type Kind, type Schema, type Values } from "../core/api";
-import { capitalize, t, translate } from "../core/i18n";
+import { capitalize, language, t, translate } from "../core/i18n";
 import type { StoredObject } from "../core/types";
 import { Action } from "./action";
 import { Badge } from "./widgets";
@@ -14,6 +14,12 @@ interface ConnectionTest {
 
 export function titleOf(kind: Kind): string {
   return translate(capitalize(kind.title));
+}
+
+/** The title of a kind's page. */
+export function pluralOf(kind: Kind): string {
+  const title = titleOf(kind);
+  return kind.singleton || language !== "en" ? title : `${title.replace(/ry$/, "rie")}s`;
 }
 
 /** The fields of a kind that a form shows. A stored secret need not be entered again. */

@@ -99,6 +99,11 @@ function Grid<T>({ rows, columns, actions, rowKey, order, setOrder, canSort }: G
   );
 }
 
+/** Above a table whose pager may be out of sight. */
+function Count({ total }: { total: number }) {
+  return total ? <small class="count">{t("Total: {0}", formatCount(total))}</small> : null;
+}
+
 interface PagerProps {
   /** The number of rows on earlier pages, on this one, and on all, if that is known. */
   skipped: number;
@@ -144,6 +149,7 @@ export function Table<T>({ rows, empty, hasSearch, pageRows = PAGE_ROWS, ...grid
       {!hasSearch && (rows.length > FILTER_FROM_ROWS || view.filter) && (
         <div class="filters"><Search name={t("Filter")} initial={view.filter} search={(filter) => setView((old) => ({ ...old, filter, page: 0 }))} /></div>
       )}
+      {last > 0 && <Count total={found.length} />}
       <Grid {...grid} rows={shown} order={view.order} setOrder={(order) => setView({ ...view, order, page: 0 })} canSort={() => rows.length > 1} />
       {rows.length > 1 && <Pager skipped={page * pageRows} count={shown.length} total={found.length} previous={turn(page - 1)} next={turn(page + 1)} />}
     </>
@@ -197,6 +203,7 @@ export function PagedTable<T>({ id, values = {}, list, topics, sortBy, empty, ..
       if (!rows.length && !next && !token) return <p class="empty">{empty}</p>;
       return (
         <>
+          {(next || token) && <Count total={Number(page.total)} />}
           <Grid {...grid} rows={rows} order={order} setOrder={setOrder} canSort={(column) => !!sorting(column)} />
           <Pager skipped={skipped} count={rows.length} total={Number(page.total) || undefined}
             previous={token ? () => setPosition({ key, pages: pages.slice(0, -1) }) : undefined}
