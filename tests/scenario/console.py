@@ -5,6 +5,7 @@
 import contextlib
 import functools
 import json
+import os
 import pathlib
 import sys
 import time
@@ -22,6 +23,7 @@ from empty_site import CORP, EmptySite
 from provisioning import add_app_user, ctl_json
 from server import ADMIN_PORT, DOMAIN, PASSWORD, Cluster, Server
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
+from uploads import upload
 from wire import signed_in
 
 
@@ -385,6 +387,7 @@ def calendars_show_failed_polls():
         page.press("dialog", "Confirm")
         page.see("dialog [role=status]", "free")
         page.go("user/bob")
+        act(page, "main", "Read calendar")
         page.see("dd", "free")
         node().ctl("calendar", "remove", "m365", "--yes")
 
@@ -410,6 +413,13 @@ def a_backup_is_scheduled_taken_and_verified():
         page.see("td", "Last verification: passed")
         page.see("td", ctl_json(node(), "backup", "list")["backups"][0]["name"])
         inspect(page, "backups-taken")
+        node().ctl("backupschedule", "update", "nightly", "--megabytes-per-second", 1)
+        alice = signed_in(node(), "alice")
+        for _ in range(6):
+            upload(node(), alice, os.urandom(5_000_000))
+        act(page, "main", "Back up now")
+        act(page, "main", "Stop")
+        page.see("td .badge", "cancelled")
         node().ctl("backupschedule", "remove", "nightly", "--yes")
 
 
@@ -462,13 +472,22 @@ def failover_fallback_and_a_killed_node():
 
 
 @case
-def a_drained_node_is_amber_and_a_lost_quorum_red():
-    with contextlib.closing(Cluster(3)) as nodes, browser().open(nodes.nodes[0]) as page:
+def drain_recovery_and_a_lost_quorum():
+    with contextlib.closing(Cluster(5)) as nodes, browser().open(nodes.nodes[0]) as page:
+        nodes.nodes[0].ctl("group", "add", "pair1", "n4", "n5")
+        nodes.wait_well()
         page.go("nodes")
+        for failed in nodes.nodes[3:]:
+            failed.kill()
+        for name in ("n4", "n5"):
+            page.see(f"{section('Nodes')} {row(name)}", "Failed")
+        nodes.nodes[3].start_blank()
+        act(page, f"{section('Nodes')} {row('n4')}", "Recover")
+        page.see(f"{section('Nodes')} {row('n4')}", "Backup")
         act(page, f"{section('Nodes')} {row('n2')}", "Drain")
         page.go("overview")
         page.see("[data-node=n2].warn", "Drained")
-        for other in nodes.nodes[1:]:
+        for other in nodes.nodes[1:3]:
             other.kill()
         page.see(f"{header('Topology')} .badge.bad", "No quorum")
         inspect(page, "no-quorum")

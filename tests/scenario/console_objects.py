@@ -19,11 +19,15 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from dnsmasq import Dnsmasq
 from empty_site import EmptySite
 from identity_provider import SamlProvider
+from jobs import add_directory
+from occupant import form
 from provisioning import add_app_user, ctl_json
 from server import DOMAIN, PASSWORD, free_address
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
 from upgrade_site import admin_call
+from wire import signed_in
 
+PUBSUB = "http://jabber.org/protocol/pubsub"
 # The pages of the kinds that are not at objects/NOUN.
 PAGES = {"backupschedule": "backups", "calendar": "calendars", "idp": "sso", "ils": "ils"}
 PAGES |= {"ldap": "ldap", "remotecluster": "ils", "sso": "sso"}
@@ -185,6 +189,30 @@ def connections_are_tested_before_and_after_saving():
         page.go("objects/ldapauth")
         act(page, "main", "Edit", {"Enabled": True, **ldap_form()})
         view(page, "main", "Test", "n1 works")
+
+
+@case
+def a_job_is_stopped_and_push_devices_are_removed():
+    node = site().central
+    node.add_users("pia")
+    add_directory(node, "frozen", site().slapd)
+    node.ctl("push", "update", "--enabled", "true")
+    with browser().open(node) as page:
+        site().slapd.freeze()
+        node.ctl("ldap", "sync", "frozen", "--no-wait")
+        page.go("jobs")
+        act(page, "main", "Stop")
+        site().slapd.thaw()
+        page.see("tr:has-text('frozen')", "cancelled")
+        page.go("objects/push-app")
+        act(page, "main", "Add", {"Name": "ios", **apns_form()})
+        options = form({"FORM_TYPE": f"{PUBSUB}#publish-options", "app": "ios"})
+        enable = f"<enable xmlns='urn:xmpp:push:0' jid='{DOMAIN}' node='{'ab' * 32}'>"
+        signed_in(node, "pia", "phone").ask(f"{enable}{options}</enable>", "set")
+        page.go("user/pia")
+        page.see("td", "ios")
+        act(page, "main", "Remove push devices")
+        page.gone("td", "ios")
 
 
 @case

@@ -15,6 +15,7 @@ import cases
 import tokens
 from browser import Browser
 from cases import case, expect, wait_for
+from console_page import act
 from ils_site import (
     ILS_PASSWORD,
     LIMIT_S,
@@ -416,8 +417,12 @@ def the_console_joins_and_shows_a_network():
         expect(not (problem := page.submit()), problem)
         page.see("section[aria-label='ILS clusters'] .badge.good", "Up to Date")
         expect(not (violations := page.axe()), violations)
+        act(page, "main", "Sync")
         hub.kill()
         page.see("section[aria-label='ILS clusters'] .badge.bad", "Unreachable")
+        spoke.ctl("ils", "update", "--role", "hub", "--registration-server", "")
+        act(page, "section[aria-label='ILS clusters']", "Remove")
+        page.gone(".badge.bad", "Unreachable")
 
 
 if __name__ == "__main__":

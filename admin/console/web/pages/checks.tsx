@@ -53,11 +53,11 @@ export function Expiries() {
   const kinds = new Map(Object.entries({
     server: t("Server certificate"), sni: t("Server certificate"), client_ca: t("CA of clients"), admin_ca: t("CA of administrators"),
     link: t("Node link certificate"), cluster_ca: t("Cluster CA"), peering: t("Peering certificate"), saml_provider: t("Identity provider"),
-    saml_service: t("SAML certificate"), api_token: t("API token"), admin_certificate: t("Administrator certificate"),
+    saml_service: t("SAML certificate"), api_token: t("API token"), admin_certificate: t("Administrator certificate"), trusted_ca: t("Trusted CA"),
   }));
   const states = new Map([["VALID", t("Valid")], ["EXPIRING", t("Expires soon")], ["EXPIRED", t("Expired")]]);
   return (
-    <Section title={t("Certificates and credentials")} command="check certs" tools={<Refresh />}>
+    <Section title={t("Certificates and credentials")} command="diag expiry" tools={<Refresh />}>
       <ListTable<Record<"kind" | "name" | "node" | "state" | "renewal" | "expiresUs", string>> id="DiagService_ListExpiries" list="expiries" topics={[ON_ACTION]}
         columns={[[t("State"), ({ state }) => <Badge state={states.get(state) ?? state} tone={state === "VALID" ? "good" : state === "EXPIRED" ? "bad" : "warn"} />],
                   "expiresUs", [t("Kind"), ({ kind }) => kinds.get(kind) ?? kind], "name", [t("Node"), ({ node }) => node || t("All")],
