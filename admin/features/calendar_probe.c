@@ -3,6 +3,7 @@
 
 #include <strings.h>
 
+#include "admin/features/calendar_request.h"
 #include "base/sys/monoclock.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_user.h"
@@ -54,6 +55,7 @@ static bool calendar_probe_choose(const void *object, void *arg)
     if (is_served && (user->calendar_presence || !t->mailbox.address)) {
         t->mailbox.address = arena_text(arena, span_text(mailbox));
         t->mailbox.user_id = arena_text(arena, span_text(user->name));
+        t->mailbox.upn = arena_text(arena, span_text(user->user_principal_name));
     }
     return !(is_served && user->calendar_presence) &&
            ++t->user_count < CALENDAR_PROBE_USERS_MAX;
@@ -109,10 +111,8 @@ static void calendar_probe_answered(const struct webclient_response *response, v
 
 static void calendar_probe_continue(struct calendar_probe *t)
 {
-    const Presenced__Admin__V1__CalendarServer *server = t->probe->object;
     /* That client keeps no connections, so it can serve requests with any CA. */
     struct webclient *client = telephony_sync_client(services_context_of(t->probe->call));
-    const struct freebusy_request *next = &t->poll.request;
     const uint64_t now_ms = monoclock_ms();
 
     if (t->poll.state != FREEBUSY_SEND) {
@@ -126,21 +126,11 @@ static void calendar_probe_continue(struct calendar_probe *t)
         calendar_probe_finish(t);
         return;
     }
-    const bool has_password = !t->poll.protocol->uses_token;
-    t->probe->server = arena_text(&t->probe->call->arena, freebusy_origin(next->url));
-    webclient_send(client,
-                   &(struct webclient_request){
-                       .url = next->url,
-                       .method = next->method,
-                       .headers = next->headers,
-                       .body = next->body,
-                       .user = has_password ? server->user : NULL,
-                       .password = server->password,
-                       .uses_ntlm = has_password && strcmp(server->authentication, "ntlm") == 0,
-                       .ca = span_text(server->ca_certificate),
-                       .timeout_ms = (uint32_t)(t->deadline_ms - now_ms),
-                       .response_max = FREEBUSY_RESPONSE_MAX},
-                   calendar_probe_answered, t);
+    struct webclient_request request = calendar_request_of(
+        &t->poll, replica_view(services_context_of(t->probe->call)->replica));
+    request.timeout_ms = (uint32_t)(t->deadline_ms - now_ms);
+    t->probe->server = arena_text(&t->probe->call->arena, freebusy_origin(request.url));
+    webclient_send(client, &request, calendar_probe_answered, t);
 }
 
 void calendar_probe_test(struct rpc_call *call, const ProtobufCMessage *request)

@@ -28,7 +28,9 @@ static bool calendar_rules_graph(struct object_edit *edit,
 static bool calendar_rules_account(struct object_edit *edit,
                                    const Presenced__Admin__V1__CalendarServer *s)
 {
-    if (!s->url[0] || !s->user[0] || !s->password[0])
+    const bool is_kerberos = strcmp(s->authentication, "negotiate") == 0;
+
+    if (!s->url[0] || (!is_kerberos && (!s->user[0] || !s->password[0])))
         return INVALID(edit, NULL, "an EWS or CalDAV server needs url, user and password");
     if (strcmp(s->type, "caldav") == 0 && !strstr(s->url, "{user}") &&
         !strstr(s->url, "{mail}"))

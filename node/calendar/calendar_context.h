@@ -22,6 +22,15 @@ enum calendar_state {
     CALENDAR_STATES,
 };
 
+/* Users whose mailboxes may be slow or failing have their own queue, and share no request with
+ * the others. */
+enum { CALENDAR_HEALTHY, CALENDAR_SUSPECT, CALENDAR_QUEUES };
+
+struct calendar_queue {
+    struct calendar_user *first, *last; /* due for a poll */
+    size_t poll_count;                  /* in flight */
+};
+
 /* An enabled calendar server. A change of its object replaces it. */
 struct calendar_source {
     struct calendar_context *context;
@@ -31,12 +40,13 @@ struct calendar_source {
     const struct freebusy_protocol *protocol;
     struct webclient *client;
     struct freebusy_token token;
-    struct calendar_user *queue, **queue_end; /* due for a poll */
-    size_t user_count, own_count;             /* own: this node is responsible */
-    size_t poll_count;                        /* in flight */
-    double credit;                            /* requests that the rate limit allows now */
+    struct calendar_queue queues[CALENDAR_QUEUES];
+    size_t user_count, own_count; /* own: this node is responsible */
+    unsigned failure_count;       /* polls in a row that one mailbox may have caused to fail */
+    double credit;                /* requests that the rate limit allows now */
     uint64_t credited_ms, paused_until_ms, throttled_until_ms, back_off_ms;
     bool is_up; /* the last poll got a result */
+    bool is_suspects_turn;
 };
 
 struct calendar_user {
@@ -45,7 +55,9 @@ struct calendar_user {
     struct calendar_user *next;     /* in the source's queue */
     struct wheel_timer timer;
     struct metric *gauge; /* the gauge that counts the user, or NULL */
-    char *mailbox, *user_id;
+    char *mailbox, *user_id, *upn;
+    size_t batch_max; /* 0 unless the mailbox is suspect: the most mailboxes of its next poll */
+    bool has_failed_first;     /* a poll that began with this mailbox has failed */
     int64_t published_until_s; /* end of the publication; an upper bound if by another node */
     bool is_published_here;    /* this node has set published_until_s */
     bool is_own, is_queued, is_polling, is_publishing;

@@ -34,8 +34,8 @@ static void calendar_keep_source(struct calendar_context *context,
     if (*link)
         *link = source->next;
     source->next = *list;
-    source->queue = NULL;
-    source->queue_end = &source->queue;
+    for (size_t i = 0; i < CALENDAR_QUEUES; i++)
+        source->queues[i].first = NULL;
     source->user_count = source->own_count = 0;
     *list = source;
 }
@@ -103,6 +103,7 @@ static bool calendar_assign_user(const void *object, void *arg)
     user->source = source;
     calendar_set_text(&user->mailbox, mailbox);
     calendar_set_text(&user->user_id, entry->name);
+    calendar_set_text(&user->upn, entry->user_principal_name);
     return true;
 }
 

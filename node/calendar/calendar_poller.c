@@ -2,6 +2,7 @@
 #include "node/calendar/calendar_poller.h"
 
 #include "admin/features/calendar_admin.h"
+#include "admin/features/calendar_request.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
@@ -19,7 +20,9 @@
 enum {
     POLLER_WINDOW_S = 8 * 3600, /* more than the largest stale_seconds */
     POLLER_PAST_S = 60,         /* for nodes whose clocks are behind */
-    POLLER_TIMEOUT_MS = 20000,
+    POLLER_TIMEOUT_MS = 60000,  /* Exchange waits for other forests within the request */
+    POLLER_SLOW_MS = 5000,
+    POLLER_FAILURES_MAX = 3,
     POLLER_BURST_MS = 200, /* burst size of the rate limit */
     POLLER_BACK_OFF_MIN_MS = 1000,
     POLLER_BACK_OFF_MAX_MS = 60000,
@@ -31,6 +34,11 @@ enum {
 struct calendar_poll {
     struct freebusy freebusy;
     struct calendar_source *source;
+    struct calendar_queue *queue;
+    uint64_t begun_ms;
+    bool is_known_failure; /* its only mailbox has failed on its own before */
+    bool has_bad_first;    /* calendar_user.has_failed_first */
+    bool is_server_failure;
     const char **users; /* the IM address for each mailbox; a user may be removed meanwhile */
     struct calendar_admin_query *query; /* or NULL */
 };
@@ -65,7 +73,6 @@ struct calendar_source *calendar_poller_open(struct calendar_context *context, c
     }
     source->context = context;
     source->client = webclient_new(context->loop);
-    source->queue_end = &source->queue;
     return source;
 }
 
@@ -78,6 +85,26 @@ void calendar_poller_close(struct calendar_source *source)
 }
 
 /* ---- Results ---------------------------------------------------------------------------- */
+
+/* One more second for a fraction, which Graph may send. */
+static uint32_t poller_retry_after_s(const struct freebusy *f)
+{
+    return f->retry_after_s < POLLER_RETRY_AFTER_MAX_S ? f->retry_after_s + 1
+                                                       : POLLER_RETRY_AFTER_MAX_S;
+}
+
+/* Returns whether the poll has failed because of the server. */
+static bool poller_blames_server(const struct calendar_poll *poll)
+{
+    const struct freebusy *f = &poll->freebusy;
+    unsigned *count = &poll->source->failure_count;
+
+    if (f->state == FREEBUSY_DONE) {
+        *count = 0;
+        return false;
+    }
+    return !f->may_be_mailbox || (!poll->is_known_failure && ++*count >= POLLER_FAILURES_MAX);
+}
 
 static void poller_adjust_pace(struct calendar_source *source, const struct freebusy *f)
 {
@@ -103,10 +130,8 @@ static void poller_adjust_pace(struct calendar_source *source, const struct free
         source->back_off_ms = POLLER_BACK_OFF_MAX_MS;
     uint64_t pause_ms =
         f->state == FREEBUSY_UNAUTHORIZED ? POLLER_UNAUTHORIZED_MS : source->back_off_ms;
-    if (f->retry_after_s) /* one more second for a fraction, which Graph may send */
-        pause_ms = 1000 * (uint64_t)(f->retry_after_s < POLLER_RETRY_AFTER_MAX_S
-                                         ? f->retry_after_s + 1
-                                         : POLLER_RETRY_AFTER_MAX_S);
+    if (f->retry_after_s)
+        pause_ms = 1000 * (uint64_t)poller_retry_after_s(f);
     source->is_up = false;
     if (now_ms + pause_ms > source->paused_until_ms)
         source->paused_until_ms = now_ms + pause_ms;
@@ -114,21 +139,43 @@ static void poller_adjust_pace(struct calendar_source *source, const struct free
         source->throttled_until_ms = source->paused_until_ms;
 }
 
-static void poller_store(struct calendar_user *user, const struct freebusy *f,
-                         const struct freebusy_mailbox *mailbox)
+static void poller_update_suspicion(struct calendar_user *user,
+                                    const struct calendar_poll *poll, size_t index)
 {
+    const struct freebusy *f = &poll->freebusy;
+    const struct freebusy_mailbox *mailbox = &f->mailboxes[index];
+
+    if (f->may_be_mailbox)
+        user->batch_max = (f->mailbox_count + 1) / 2;
+    else if (mailbox->error && f->now_ms - poll->begun_ms >= POLLER_SLOW_MS)
+        user->batch_max = f->protocol->mailboxes_max;
+    else if (mailbox->error || mailbox->is_read)
+        user->batch_max = 0;
+    if (index == 0 && (f->may_be_mailbox || f->state == FREEBUSY_DONE))
+        user->has_failed_first = !mailbox->is_read || f->may_be_mailbox;
+}
+
+/* A user for whom nothing is stored stays due, and is polled again at once. */
+static void poller_store(struct calendar_user *user, const struct calendar_poll *poll,
+                         size_t index)
+{
+    const struct freebusy *f = &poll->freebusy;
+    const struct freebusy_mailbox *mailbox = &f->mailboxes[index];
     const int64_t now_s = calendar_user_now_s();
     const int64_t poll_s = f->server->poll_seconds, retry_s = POLLER_BACK_OFF_MAX_MS / 1000;
+    const bool is_done = f->state == FREEBUSY_DONE, is_read = is_done && !mailbox->error;
+    const bool is_blamed = index == 0 && (f->mailbox_count == 1 || f->retry_after_s);
 
-    if (f->state == FREEBUSY_DONE && !mailbox->is_read && !mailbox->error)
+    if (is_done ? !mailbox->is_read && !mailbox->error : !poll->is_server_failure && !is_blamed)
         return;
-    const bool is_read = f->state == FREEBUSY_DONE && !mailbox->error;
     metric_add(is_read ? user->context->polls_read : user->context->polls_failed, 1);
-    if (f->state == FREEBUSY_DONE)
+    if (is_done)
         calendar_user_store(user, is_read ? &mailbox->busy : NULL, mailbox->error,
                             now_s + poll_s);
-    else if (f->state == FREEBUSY_THROTTLED)
+    else if (f->state == FREEBUSY_THROTTLED && poll->is_server_failure)
         calendar_user_store(user, NULL, f->error, now_s);
+    else if (f->retry_after_s)
+        calendar_user_store(user, NULL, f->error, now_s + poller_retry_after_s(f));
     else
         calendar_user_store(user, NULL, f->error,
                             now_s + (poll_s < retry_s ? poll_s : retry_s));
@@ -139,7 +186,7 @@ static void poller_finish(struct calendar_poll *poll, bool is_cancelled)
     struct calendar_source *source = poll->source;
     struct freebusy *f = &poll->freebusy;
 
-    source->poll_count--;
+    poll->queue->poll_count--;
     for (size_t i = 0; i < f->mailbox_count; i++) {
         struct calendar_user *user =
             hashmap_find(&source->context->users, span_text(poll->users[i]));
@@ -148,8 +195,10 @@ static void poller_finish(struct calendar_poll *poll, bool is_cancelled)
         user->is_polling = false;
         if (is_cancelled)
             continue;
-        if (user->source == source && strcmp(user->mailbox, f->mailboxes[i].address) == 0)
-            poller_store(user, f, &f->mailboxes[i]);
+        if (user->source == source && strcmp(user->mailbox, f->mailboxes[i].address) == 0) {
+            poller_update_suspicion(user, poll, i);
+            poller_store(user, poll, i);
+        }
         calendar_user_update(user);
     }
     if (poll->query && is_cancelled)
@@ -177,20 +226,22 @@ static void poller_answered(const struct webclient_response *response, void *arg
         return;
     }
     f->now_ms = monoclock_ms();
-    if (response->outcome == WEBCLIENT_ANSWERED)
+    if (response->outcome == WEBCLIENT_ANSWERED) {
         freebusy_read(f, &answer);
-    else
-        freebusy_fail(f,
-                      response->outcome == WEBCLIENT_TOO_LARGE && f->mailbox_count == 1
-                          ? FREEBUSY_DONE
-                          : FREEBUSY_FAILED,
-                      "%.*s: %s", SPAN_ARG(freebusy_origin(f->request.url)), response->error);
+    } else {
+        freebusy_fail(f, FREEBUSY_FAILED, "%.*s: %s", SPAN_ARG(freebusy_origin(f->request.url)),
+                      response->error);
+        f->may_be_mailbox = !f->is_asking_token && (response->outcome == WEBCLIENT_TIMEOUT ||
+                                                    response->outcome == WEBCLIENT_TOO_LARGE);
+    }
     metric_add(source->context->requests[f->state], 1);
     if (f->state == FREEBUSY_SEND) {
         poller_send(poll);
         return;
     }
-    poller_adjust_pace(source, f);
+    poll->is_server_failure = poller_blames_server(poll);
+    if (poll->is_server_failure || f->state == FREEBUSY_DONE)
+        poller_adjust_pace(source, f);
     poller_finish(poll, false);
     calendar_poller_run(source);
 }
@@ -198,28 +249,18 @@ static void poller_answered(const struct webclient_response *response, void *arg
 static void poller_send(struct calendar_poll *poll)
 {
     struct calendar_source *source = poll->source;
-    const Presenced__Admin__V1__CalendarServer *server = source->server;
-    const struct freebusy_request *next = &poll->freebusy.request;
-    const bool has_password = !source->protocol->uses_token;
-    const struct webclient_request request = {
-        .url = next->url,
-        .method = next->method,
-        .headers = next->headers,
-        .body = next->body,
-        .user = has_password ? server->user : NULL,
-        .password = server->password,
-        .uses_ntlm = has_password && strcmp(server->authentication, "ntlm") == 0,
-        .ca = span_text(server->ca_certificate),
-        .keeps_connection = true,
-        .timeout_ms = POLLER_TIMEOUT_MS,
-        .response_max = FREEBUSY_RESPONSE_MAX};
+    struct webclient_request request =
+        calendar_request_of(&poll->freebusy, replica_view(source->context->replica));
 
+    request.keeps_connection = true;
+    request.timeout_ms = POLLER_TIMEOUT_MS;
     if (poll->freebusy.request_count >= source->protocol->requests_min)
         source->credit--;
     webclient_send(source->client, &request, poller_answered, poll);
 }
 
-static struct calendar_poll *poller_new(struct calendar_source *source)
+static struct calendar_poll *poller_new(struct calendar_source *source,
+                                        struct calendar_queue *queue)
 {
     struct calendar_poll *poll = mem_zeroed(1, sizeof(*poll));
     struct freebusy *f = &poll->freebusy;
@@ -227,6 +268,8 @@ static struct calendar_poll *poller_new(struct calendar_source *source)
     const int64_t now_s = calendar_user_now_s();
 
     poll->source = source;
+    poll->queue = queue;
+    poll->begun_ms = monoclock_ms();
     *f = (struct freebusy){.server = source->server,
                            .token = &source->token,
                            .window = {now_s - POLLER_PAST_S, now_s + POLLER_WINDOW_S},
@@ -236,45 +279,55 @@ static struct calendar_poll *poller_new(struct calendar_source *source)
     return poll;
 }
 
-/* Graph refuses a whole request if its first mailbox is missing, so a known one goes first. */
+/* Graph refuses a whole request if its first mailbox is in trouble, so a known one goes first.
+ */
 static void poller_add(struct calendar_poll *poll, struct calendar_user *user, bool is_known)
 {
     struct freebusy *f = &poll->freebusy;
     const size_t last = f->mailbox_count++, at = is_known ? 0 : last;
 
-    f->mailboxes[last].address = f->mailboxes[at].address;
-    f->mailboxes[last].user_id = f->mailboxes[at].user_id;
+    f->mailboxes[last] = f->mailboxes[at];
     poll->users[last] = poll->users[at];
     f->mailboxes[at].address = arena_text(&f->arena, span_text(user->mailbox));
     f->mailboxes[at].user_id = arena_text(&f->arena, span_text(user->user_id));
+    f->mailboxes[at].upn = arena_text(&f->arena, span_text(user->upn));
+    if (at == 0)
+        poll->has_bad_first = user->has_failed_first;
+    poll->is_known_failure = last == 0 && user->batch_max == 1 && user->has_failed_first;
     poll->users[at] = arena_text(&f->arena, span_text(user->address));
     user->is_polling = true;
 }
 
 static void poller_start(struct calendar_poll *poll)
 {
-    poll->source->poll_count++;
+    poll->queue->poll_count++;
     poll->source->credit -= poll->source->protocol->requests_min;
     freebusy_begin(&poll->freebusy);
     poller_send(poll);
 }
 
-static void poller_start_batch(struct calendar_source *source)
+static void poller_start_batch(struct calendar_source *source, struct calendar_queue *queue)
 {
-    struct calendar_poll *poll = poller_new(source);
+    struct calendar_poll *poll = poller_new(source, queue);
+    const size_t *count = &poll->freebusy.mailbox_count;
+    size_t max = source->protocol->mailboxes_max;
 
-    while (source->queue && poll->freebusy.mailbox_count < source->protocol->mailboxes_max) {
-        struct calendar_user *user = source->queue;
+    while (queue->first && *count < max) {
+        struct calendar_user *user = queue->first;
+        if (user->batch_max && *count >= user->batch_max)
+            break;
         CLEANUP(calendar_user_status_done)
         struct calendar_user_status status = calendar_user_status(user);
-        source->queue = user->next;
+        queue->first = user->next;
         user->is_queued = false;
         /* Another node's result may have arrived while the user waited. */
-        if (!user->is_polling && status.due_s <= calendar_user_now_s())
-            poller_add(poll, user, status.record && !status.record->error[0]);
+        if (user->is_polling || status.due_s > calendar_user_now_s())
+            continue;
+        const bool is_known = status.record && !status.record->error[0];
+        poller_add(poll, user, !user->has_failed_first && (is_known || poll->has_bad_first));
+        if (user->batch_max && user->batch_max < max)
+            max = user->batch_max;
     }
-    if (!source->queue)
-        source->queue_end = &source->queue;
     if (poll->freebusy.mailbox_count > 0) {
         poller_start(poll);
     } else {
@@ -283,11 +336,19 @@ static void poller_start_batch(struct calendar_source *source)
     }
 }
 
+static size_t poller_count(const struct calendar_source *source)
+{
+    return source->queues[CALENDAR_HEALTHY].poll_count +
+           source->queues[CALENDAR_SUSPECT].poll_count;
+}
+
 void calendar_poller_run(struct calendar_source *source)
 {
     const uint64_t now_ms = monoclock_ms();
     const bool needs_token = source->protocol->uses_token && now_ms >= source->token.renew_ms;
     const size_t max = source->is_up && !needs_token ? source->server->connections : 1;
+    struct calendar_queue *healthy = &source->queues[CALENDAR_HEALTHY];
+    struct calendar_queue *suspect = &source->queues[CALENDAR_SUSPECT];
 
     if (source->own_count == 0)
         return;
@@ -297,10 +358,16 @@ void calendar_poller_run(struct calendar_source *source)
     source->credited_ms = now_ms;
     if (source->credit > per_ms * POLLER_BURST_MS)
         source->credit = per_ms * POLLER_BURST_MS;
-    while (source->queue && source->credit > 0 && source->poll_count < max &&
-           now_ms >= source->paused_until_ms &&
-           !record_table_is_congested(source->context->records))
-        poller_start_batch(source);
+    while (source->credit > 0 && now_ms >= source->paused_until_ms &&
+           poller_count(source) < max && !record_table_is_congested(source->context->records)) {
+        const bool has_suspect = suspect->first && suspect->poll_count < (max + 1) / 2;
+        if (!healthy->first && !has_suspect)
+            break;
+        /* They take turns, so that neither queue starves when the rate is the limit. */
+        source->is_suspects_turn =
+            has_suspect && (!healthy->first || !source->is_suspects_turn);
+        poller_start_batch(source, source->is_suspects_turn ? suspect : healthy);
+    }
 }
 
 void calendar_poller_refresh(struct calendar_user *user, struct calendar_admin_query *query)
@@ -308,11 +375,11 @@ void calendar_poller_refresh(struct calendar_user *user, struct calendar_admin_q
     struct calendar_source *source = user->source;
 
     if (monoclock_ms() < source->throttled_until_ms ||
-        source->poll_count >= source->server->connections + POLLER_REFRESHES_MAX) {
+        poller_count(source) >= source->server->connections + POLLER_REFRESHES_MAX) {
         calendar_admin_answer(query, ERR_FULL);
         return;
     }
-    struct calendar_poll *poll = poller_new(source);
+    struct calendar_poll *poll = poller_new(source, &source->queues[CALENDAR_HEALTHY]);
     poll->query = query;
     poller_add(poll, user, true);
     poller_start(poll);

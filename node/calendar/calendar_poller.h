@@ -4,7 +4,10 @@
  * A node uses the part of requests_per_second that equals its part of the users. Until a poll
  * succeeds, and while there is no valid access token, one poll runs at a time. Throttling
  * pauses the server for the time that it names; a failure pauses it with exponential back-off.
- */
+ *
+ * A failure that one mailbox may have caused pauses the server only when it is the third in a
+ * row. Until then its mailboxes are suspect, and are polled again in batches of half the size,
+ * with another mailbox first. Suspect mailboxes get at most half of the connections. */
 #pragma once
 
 #include "node/calendar/calendar_context.h"

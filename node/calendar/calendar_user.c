@@ -44,6 +44,7 @@ void calendar_user_free(struct calendar_user *user)
     wheel_cancel(loop_wheel(user->context->loop), &user->timer);
     free(user->mailbox);
     free(user->user_id);
+    free(user->upn);
     free(user);
 }
 
@@ -215,10 +216,12 @@ void calendar_user_update(struct calendar_user *user)
                            source && user->is_own ? user->context->gauges[status.state] : NULL);
     if (source && user->is_own && status.due_s <= now_s && !user->is_queued &&
         !user->is_polling) {
+        struct calendar_queue *queue =
+            &source->queues[user->batch_max ? CALENDAR_SUSPECT : CALENDAR_HEALTHY];
         user->is_queued = true;
         user->next = NULL;
-        *source->queue_end = user;
-        source->queue_end = &user->next;
+        *(queue->first ? &queue->last->next : &queue->first) = user;
+        queue->last = user;
     }
     const int64_t until_s = status.state == CALENDAR_MEETING
                                 ? calendar_user_sooner(status.stale_s, status.until_s, now_s)

@@ -9,6 +9,7 @@
 #include "base/util/utf8.h"
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/object/object_store.h"
+#include "cluster/services/object/outbound_proxy.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_command.h"
 
@@ -166,6 +167,7 @@ static void push_channel_log_in(struct push_channel *c,
         push_channel_keep_bearer(c, bearer, PUSH_PROVIDER_APNS_TOKEN_S * 1000ULL);
     } else if (request.url) {
         c->is_logging_in = true;
+        request.proxy = outbound_proxy_read(im_view(c->worker->im), &arena);
         webclient_send(c->client, &request, push_channel_logged_in, c);
     } else {
         push_channel_report(c, "the key cannot sign");

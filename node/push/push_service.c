@@ -8,6 +8,7 @@
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/services/object/object_store.h"
+#include "cluster/services/object/outbound_proxy.h"
 #include "cluster/services/push/push_device.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/remote/remote_command.h"
@@ -247,8 +248,8 @@ static void notify_request(struct push_target *t, const Presenced__Admin__V1__Pu
         .alert_text = notify_alert(s, entry),
         .ttl_s = notify_is_call(entry) ? PUSH_SERVICE_CALL_TTL_S : PUSH_SERVICE_TTL_S,
         .now_s = wallclock_us() / 1000000};
-    const struct webclient_request request =
-        push_provider_request(app, bearer, &message, arena);
+    struct webclient_request request = push_provider_request(app, bearer, &message, arena);
+    request.proxy = outbound_proxy_read(notify_view(s), arena);
     t->is_apns = push_provider_is_apns(app);
     t->is_busy = device->pushed_us + NOTIFY_BUSY_US > wallclock_us();
     t->sent_ms = im_worker_now_ms(s->worker);

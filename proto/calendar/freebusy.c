@@ -109,11 +109,14 @@ void freebusy_read(struct freebusy *poll, const struct freebusy_response *respon
         freebusy_fail(poll, FREEBUSY_THROTTLED, "the server is throttling (HTTP %d)",
                       response->status);
     else if (response->status == 401 && !poll->protocol->uses_token)
-        freebusy_fail(poll, FREEBUSY_UNAUTHORIZED,
-                      "the server refuses the user, password or authentication scheme "
-                      "(HTTP 401)");
+        freebusy_fail(poll, FREEBUSY_UNAUTHORIZED, "the server refuses %s (HTTP 401)",
+                      strcmp(poll->server->authentication, "negotiate") == 0
+                          ? "Kerberos, or this node got no ticket with its client keytab"
+                          : "the user, password or authentication scheme");
     else
         poll->protocol->read(poll, response);
+    poll->may_be_mailbox =
+        !poll->is_asking_token && poll->protocol->may_be_mailbox(poll->state, response->status);
     if (poll->state == FREEBUSY_SEND && poll->request_count == FREEBUSY_REQUESTS_MAX)
         freebusy_fail(poll, poll->mailbox_count > 1 ? FREEBUSY_FAILED : FREEBUSY_DONE,
                       "the poll needs more than %d requests", FREEBUSY_REQUESTS_MAX);

@@ -21,7 +21,7 @@ enum {
 enum freebusy_state {
     FREEBUSY_SEND,
     FREEBUSY_DONE, /* each mailbox has its own result */
-    /* These concern the server; no mailbox has a result. */
+    /* These concern the whole poll; no mailbox has a result. */
     FREEBUSY_THROTTLED,
     FREEBUSY_UNAUTHORIZED,
     FREEBUSY_FAILED,
@@ -29,7 +29,7 @@ enum freebusy_state {
 
 /* A mailbox with neither a result nor an error was not queried: poll it again. */
 struct freebusy_mailbox {
-    const char *address, *user_id; /* input */
+    const char *address, *user_id, *upn; /* input; upn may be "" */
     struct busy_time busy;
     bool is_read;
     const char *error;
@@ -63,6 +63,8 @@ struct freebusy_protocol {
     bool uses_token;       /* otherwise the transport sends the server's user and password */
     void (*begin)(struct freebusy *poll);
     void (*read)(struct freebusy *poll, const struct freebusy_response *response);
+    /* Whether one mailbox can cause a response with this status, and so this state. */
+    bool (*may_be_mailbox)(enum freebusy_state state, int status);
 };
 
 struct freebusy {
@@ -76,7 +78,8 @@ struct freebusy {
 
     enum freebusy_state state;
     struct freebusy_request request;
-    const char *error;      /* for the states that concern the server */
+    const char *error;      /* for the states that concern the whole poll */
+    bool may_be_mailbox;    /* one mailbox may be the cause of that state, and not the server */
     uint32_t retry_after_s; /* 0: the server gave no delay */
     struct arena arena;     /* holds secrets: the caller wipes it */
 

@@ -47,9 +47,19 @@ static void caldav_begin(struct freebusy *poll)
  * is a day wider on both sides, because the server may place floating times in another zone. */
 static void caldav_ask_events(struct freebusy *poll)
 {
-    static const char *const properties[] = {"UID",    "DTSTART", "DTEND",   "DURATION",
-                                             "RRULE",  "RDATE",   "EXDATE",  "RECURRENCE-ID",
-                                             "STATUS", "TRANSP",  "ATTENDEE"};
+    static const char *const properties[] = {"UID",
+                                             "DTSTART",
+                                             "DTEND",
+                                             "DURATION",
+                                             "RRULE",
+                                             "RDATE",
+                                             "EXDATE",
+                                             "RECURRENCE-ID",
+                                             "STATUS",
+                                             "TRANSP",
+                                             "ATTENDEE",
+                                             "ORGANIZER",
+                                             ICALENDAR_BUSY_STATUS};
     CLEANUP(strbuf_done) struct strbuf body = {0};
     char start[BUSY_TIME_TEXT_SIZE], end[BUSY_TIME_TEXT_SIZE];
 
@@ -117,6 +127,8 @@ static const char *caldav_read_event(struct freebusy *poll, const struct xml_nod
     const char *error = icalendar_read(&reader, arena_text(arena, xml_node_text(data, arena)),
                                        &poll->mailboxes[0].busy);
     poll->work = reader.work;
+    if (error && reader.unknown_zone[0])
+        return freebusy_error(poll, "%s: %s", error, reader.unknown_zone);
     return error;
 }
 
@@ -162,8 +174,17 @@ static void caldav_read(struct freebusy *poll, const struct freebusy_response *r
     }
 }
 
-const struct freebusy_protocol freebusy_caldav_protocol = {.type = "caldav",
-                                                           .mailboxes_max = 1,
-                                                           .requests_min = 2,
-                                                           .begin = caldav_begin,
-                                                           .read = caldav_read};
+/* A proxy answers so for the users of one of its back ends. */
+static bool caldav_may_be_mailbox(enum freebusy_state state, int status)
+{
+    return state > FREEBUSY_DONE && status >= 502;
+}
+
+const struct freebusy_protocol freebusy_caldav_protocol = {
+    .type = "caldav",
+    .mailboxes_max = 1,
+    .requests_min = 2,
+    .begin = caldav_begin,
+    .read = caldav_read,
+    .may_be_mailbox = caldav_may_be_mailbox,
+};

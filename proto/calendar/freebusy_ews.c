@@ -148,8 +148,17 @@ static void ews_read(struct freebusy *poll, const struct freebusy_response *resp
         ews_read_mailbox(poll, mailbox++, result);
 }
 
-const struct freebusy_protocol freebusy_ews_protocol = {.type = "ews",
-                                                        .mailboxes_max = EWS_MAILBOXES_MAX,
-                                                        .requests_min = 1,
-                                                        .begin = ews_begin,
-                                                        .read = ews_read};
+/* One bad address makes a fault of the whole request. Throttling concerns the account. */
+static bool ews_may_be_mailbox(enum freebusy_state state, int status)
+{
+    return state == FREEBUSY_FAILED && (status == 500 || status == 504);
+}
+
+const struct freebusy_protocol freebusy_ews_protocol = {
+    .type = "ews",
+    .mailboxes_max = EWS_MAILBOXES_MAX,
+    .requests_min = 1,
+    .begin = ews_begin,
+    .read = ews_read,
+    .may_be_mailbox = ews_may_be_mailbox,
+};

@@ -72,7 +72,9 @@ static void graph_ask_schedules(struct freebusy *poll)
         "UTC", "availabilityViewInterval", GRAPH_SLOT_MINUTES);
     char *text = json_dumps(body, JSON_COMPACT);
     strbuf_printf(&url, "%.*s/v1.0/users/", SPAN_ARG(graph_origin(poll)));
-    http_params_encode(&url, span_text(poll->mailboxes[0].address));
+    const struct freebusy_mailbox *first = &poll->mailboxes[0];
+    http_params_encode(
+        &url, span_text(poll->server->use_upn && first->upn[0] ? first->upn : first->address));
     strbuf_add_text(&url, "/calendar/getSchedule");
     poll->is_asking_token = false;
     poll->request = (struct freebusy_request){
@@ -145,8 +147,8 @@ static void graph_read_schedule(struct freebusy *poll, struct freebusy_mailbox *
         int64_t start_s = 0, end_s = 0;
         if (!graph_read_time(item, "start", &start_s) || !graph_read_time(item, "end", &end_s))
             mailbox->error = "an event has no valid time in UTC";
-        else if (strcmp(status, "busy") == 0 ||
-                 (poll->server->tentative_is_busy && strcmp(status, "tentative") == 0))
+        else if (strcasecmp(status, "busy") == 0 ||
+                 (poll->server->tentative_is_busy && strcasecmp(status, "tentative") == 0))
             busy_time_add(&mailbox->busy, start_s, end_s);
     }
     mailbox->is_read = !mailbox->error;
@@ -214,9 +216,18 @@ static void graph_read(struct freebusy *poll, const struct freebusy_response *re
     json_decref(json);
 }
 
-const struct freebusy_protocol freebusy_graph_protocol = {.type = "graph",
-                                                          .mailboxes_max = GRAPH_SCHEDULES_MAX,
-                                                          .requests_min = 1,
-                                                          .uses_token = true,
-                                                          .begin = graph_begin,
-                                                          .read = graph_read};
+/* Limits, permissions and database failures all belong to the mailbox in the URL. */
+static bool graph_may_be_mailbox(enum freebusy_state state, int status)
+{
+    return state > FREEBUSY_DONE && status != 200;
+}
+
+const struct freebusy_protocol freebusy_graph_protocol = {
+    .type = "graph",
+    .mailboxes_max = GRAPH_SCHEDULES_MAX,
+    .requests_min = 1,
+    .uses_token = true,
+    .begin = graph_begin,
+    .read = graph_read,
+    .may_be_mailbox = graph_may_be_mailbox,
+};

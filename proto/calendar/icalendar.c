@@ -2,8 +2,11 @@
 #include "proto/calendar/icalendar.h"
 
 #include <libical/ical.h>
+#include <stdio.h>
 #include <strings.h>
 #include <time.h>
+#include <unicode/ucal.h>
+#include <unicode/ustring.h>
 
 #include "base/util/hashmap.h"
 
@@ -31,6 +34,7 @@ struct icalendar_object {
     /* Set of start times that EXDATE or RECURRENCE-ID remove from the series. An object has one
      * UID (RFC 4791, 4.1). */
     struct hashmap excluded;
+    icaltimezone *all_day_zone; /* of the series, if that consists of dates */
 };
 
 struct icalendar_time {
@@ -57,6 +61,40 @@ static icaltimezone *icalendar_system_zone(const char *name)
 bool icalendar_has_time_zone(const char *name)
 {
     return icalendar_system_zone(name) != NULL;
+}
+
+/* "W. Europe Standard Time", by ICU's copy of the CLDR table. */
+static icaltimezone *icalendar_windows_zone(const char *name)
+{
+    UChar windows[ICALENDAR_ZONE_SIZE], iana[ICALENDAR_ZONE_SIZE];
+    char text[ICALENDAR_ZONE_SIZE];
+    UErrorCode code = U_ZERO_ERROR;
+    int32_t size = 0;
+
+    (void)u_strFromUTF8(windows, ICALENDAR_ZONE_SIZE, &size, name, -1, &code);
+    size =
+        ucal_getTimeZoneIDForWindowsID(windows, size, NULL, iana, ICALENDAR_ZONE_SIZE, &code);
+    (void)u_strToUTF8(text, sizeof(text) - 1, &size, iana, size, &code);
+    if (U_FAILURE(code) || size == 0)
+        return NULL;
+    text[size] = '\0';
+    return icalendar_system_zone(text);
+}
+
+/* "/mozilla.org/20070129_1/America/New_York". A zone's name has at most three parts. */
+static icaltimezone *icalendar_prefixed_zone(const char *name)
+{
+    const char *slashes[3] = {NULL};
+    icaltimezone *zone = NULL;
+
+    for (const char *at = strchr(name, '/'); at; at = strchr(at + 1, '/')) {
+        slashes[0] = slashes[1];
+        slashes[1] = slashes[2];
+        slashes[2] = at;
+    }
+    for (size_t i = 0; !zone && i < 3; i++)
+        zone = slashes[i] ? icalendar_system_zone(slashes[i] + 1) : NULL;
+    return zone;
 }
 
 static bool icalendar_is_at_most_hourly(const struct icalrecurrencetype *rule)
@@ -91,6 +129,21 @@ static bool icalendar_is_plain_zone(icaltimezone *zone)
     return true;
 }
 
+/* NULL if the name is unknown, which the reader then reports. */
+static icaltimezone *icalendar_zone_of(const struct icalendar_object *object, const char *name)
+{
+    icaltimezone *zone = icalendar_system_zone(name);
+    icaltimezone *own = zone ? NULL : icalcomponent_get_timezone(object->root, name);
+
+    if (own && icalendar_is_plain_zone(own))
+        return own;
+    zone = zone ? zone : icalendar_windows_zone(name);
+    zone = zone ? zone : icalendar_prefixed_zone(name);
+    if (!zone)
+        (void)snprintf(object->reader->unknown_zone, ICALENDAR_ZONE_SIZE, "%s", name);
+    return zone;
+}
+
 static struct icalendar_time icalendar_time_of(const struct icalendar_object *object,
                                                icalproperty *p, struct icaltimetype value)
 {
@@ -101,12 +154,8 @@ static struct icalendar_time icalendar_time_of(const struct icalendar_object *ob
     time.local.zone = NULL;
     if (icaltime_is_utc(value) && !value.is_date)
         time.zone = icaltimezone_get_utc_timezone();
-    else if (name)
-        time.zone = icalendar_system_zone(name);
-    if (name && !time.zone) {
-        icaltimezone *own = icalcomponent_get_timezone(object->root, name);
-        time.zone = own && icalendar_is_plain_zone(own) ? own : NULL;
-    }
+    else if (name && name[0])
+        time.zone = icalendar_zone_of(object, name);
     time.zone = time.zone ? time.zone : object->default_zone;
     return time;
 }
@@ -142,23 +191,52 @@ static int64_t icalendar_instant_s(struct icalendar_time time)
 
 /* ---- Events ----------------------------------------------------------------------------- */
 
+/* Of an ATTENDEE or ORGANIZER. iCloud has the address only in EMAIL (RFC 7986, 6.2). */
+static bool icalendar_is_owner(const struct icalendar_reader *reader, icalproperty *p)
+{
+    const char *uri = icalproperty_get_value_as_string(p);
+    icalparameter *parameter = icalproperty_get_first_parameter(p, ICAL_EMAIL_PARAMETER);
+    const char *mail = parameter ? icalparameter_get_email(parameter) : NULL;
+
+    return (mail && strcasecmp(mail, reader->owner) == 0) ||
+           (uri && strncasecmp(uri, "mailto:", strlen("mailto:")) == 0 &&
+            strcasecmp(uri + strlen("mailto:"), reader->owner) == 0);
+}
+
+/* Outlook's "Show as": FREE, TENTATIVE, BUSY, OOF or WORKINGELSEWHERE; "" without one. */
+static const char *icalendar_busy_status(icalcomponent *event)
+{
+    EACH_PROPERTY(p, event, ICAL_X_PROPERTY)
+    {
+        const char *name = icalproperty_get_x_name(p), *value = icalproperty_get_x(p);
+        if (name && value && strcasecmp(name, ICALENDAR_BUSY_STATUS) == 0)
+            return value;
+    }
+    return "";
+}
+
 static bool icalendar_is_busy(const struct icalendar_reader *reader, icalcomponent *event)
 {
     icalproperty *transp = icalcomponent_get_first_property(event, ICAL_TRANSP_PROPERTY);
+    icalproperty *organizer = icalcomponent_get_first_property(event, ICAL_ORGANIZER_PROPERTY);
+    const bool is_organizer = organizer && icalendar_is_owner(reader, organizer);
     const icalproperty_status status = icalcomponent_get_status(event);
-    bool is_tentative = status == ICAL_STATUS_TENTATIVE;
+    const char *shown = icalendar_busy_status(event);
+    bool is_tentative = status == ICAL_STATUS_TENTATIVE || strcasecmp(shown, "TENTATIVE") == 0;
 
     if (status == ICAL_STATUS_CANCELLED ||
-        (transp && icalproperty_get_transp(transp) == ICAL_TRANSP_TRANSPARENT))
+        (transp && icalproperty_get_transp(transp) == ICAL_TRANSP_TRANSPARENT) ||
+        strcasecmp(shown, "FREE") == 0 || strcasecmp(shown, "OOF") == 0 ||
+        strcasecmp(shown, "WORKINGELSEWHERE") == 0)
         return false;
     EACH_PROPERTY(p, event, ICAL_ATTENDEE_PROPERTY)
     {
-        const char *uri = icalproperty_get_attendee(p);
         icalparameter *reply = icalproperty_get_first_parameter(p, ICAL_PARTSTAT_PARAMETER);
-        if (!uri || !reply || strncasecmp(uri, "mailto:", strlen("mailto:")) != 0 ||
-            strcasecmp(uri + strlen("mailto:"), reader->owner) != 0)
+        const icalparameter_partstat answer = /* the default is that of RFC 5545, 3.2.12 */
+            reply ? icalparameter_get_partstat(reply) : ICAL_PARTSTAT_NEEDSACTION;
+        if (!icalendar_is_owner(reader, p) ||
+            (is_organizer && answer == ICAL_PARTSTAT_NEEDSACTION))
             continue;
-        const icalparameter_partstat answer = icalparameter_get_partstat(reply);
         if (answer == ICAL_PARTSTAT_DECLINED || answer == ICAL_PARTSTAT_DELEGATED)
             return false;
         is_tentative = is_tentative || answer != ICAL_PARTSTAT_ACCEPTED;
@@ -180,8 +258,13 @@ static void icalendar_set_end(struct icalendar_event *e, struct icalendar_time e
     e->seconds = is_date ? 0 : icalendar_instant_s(end) - icalendar_instant_s(e->start);
 }
 
+/* Exchange names a day of an all-day series by its midnight in some time zone. */
 static void icalendar_exclude(struct icalendar_object *object, struct icalendar_time time)
 {
+    const bool is_midnight = !time.local.hour && !time.local.minute && !time.local.second;
+
+    if (object->all_day_zone && is_midnight)
+        time.zone = object->all_day_zone;
     const int64_t start_s = icalendar_instant_s(time);
     (void)hashmap_set(&object->excluded, span_of(&start_s, sizeof(start_s)), object);
 }
@@ -306,6 +389,14 @@ static void icalendar_add_events(struct icalendar_object *object)
 
     EACH_COMPONENT(event, object->root, ICAL_VEVENT_COMPONENT)
     {
+        icalproperty *p = icalcomponent_get_first_property(event, ICAL_DTSTART_PROPERTY);
+        if (p && icalproperty_get_dtstart(p).is_date &&
+            !icalcomponent_get_first_property(event, ICAL_RECURRENCEID_PROPERTY))
+            object->all_day_zone =
+                icalendar_time_of(object, p, icalproperty_get_dtstart(p)).zone;
+    }
+    EACH_COMPONENT(event, object->root, ICAL_VEVENT_COMPONENT)
+    {
         icalproperty *p = icalcomponent_get_first_property(event, ICAL_RECURRENCEID_PROPERTY);
         if (p)
             icalendar_exclude(object,
@@ -371,5 +462,7 @@ const char *icalendar_read(struct icalendar_reader *reader, const char *text,
     icalendar_add_events(&object);
     icalcomponent_free(object.root);
     hashmap_done(&object.excluded);
+    if (reader->unknown_zone[0])
+        return "an event has an unknown time zone";
     return reader->work > ICALENDAR_WORK_MAX ? "the events have too many occurrences" : NULL;
 }

@@ -13,8 +13,10 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from calendars import SECRET, SUBJECT, Exchange, Graph, Radicale, iso
 from cases import case, expect, wait_for
+from kerberos import CLIENT as PRINCIPAL
+from kerberos import Realm
 from provisioning import Axl, add_app_user, ctl_json, findings
-from server import DOMAIN, Cluster
+from server import DOMAIN, Cluster, Server
 from sip import Agent, pidf
 from sip_site import metric, sip_users, trunk
 from wire import CLIENT, signed_in
@@ -204,6 +206,78 @@ def ews_with_basic_and_ntlm():
         expect(not exchange.violations, exchange.violations)
 
 
+def expect_polled(server, users, count, limit_s=LIMIT_S):
+    """Each of the users is read so many more times."""
+    before = server.polls.copy()
+    wait_for(
+        f"{count} more polls",
+        lambda: all(server.polls[mail(user)] >= before[mail(user)] + count for user in users),
+        limit_s,
+    )
+
+
+def pauses():
+    return sum(n.log.read_text().count("polling is paused") for n in cluster().nodes)
+
+
+@case
+def graph_mailboxes_in_trouble_delay_no_others():
+    with scene(30) as s:
+        graph = s.start(Graph)
+        graph.events = {mail(user): now("Busy") for user in s.users}
+        graph.add_to(node(), "main", *FAST)
+        s.sees(s.users[0], MEETING)
+        others, before = s.users, pauses()
+        for refusal in ((503, {}), (500, {}), (429, {"Retry-After": 120}), (401, {})):
+            graph.refuses_next = refusal
+            wait_for("refusal", lambda: not graph.refuses_next)
+            others = [user for user in others if mail(user) not in graph.refusals]
+            expect_polled(graph, others, 2)
+        expect(pauses() == before, "the whole server was paused")
+
+
+@case
+def graph_names_the_mailbox_by_its_upn():
+    with scene() as s:
+        (user,) = s.users
+        graph = s.start(Graph)
+        graph.events[mail(user)], graph.url_names = now(), {f"{user}@login.test"}
+        node().ctl("enduser", "update", user, "--user-principal-name", f"{user}@login.test")
+        graph.add_to(node(), "main", "--use-upn")
+        s.sees(user, MEETING)
+
+
+@case
+def ews_mailboxes_in_trouble_delay_no_others():
+    with scene(30) as s:
+        slow, bad, *others = s.users
+        exchange = s.start(Exchange)
+        exchange.events = {mail(user): [] for user in (bad, *others)}
+        exchange.slow_s, exchange.slow_mailbox, exchange.bad_mailbox = 24, mail(slow), mail(bad)
+        exchange.add_to(node(), "main", *FAST)
+        wait_for("results", lambda: totals()["failing"] == 2, 120)
+        expect("SOAP fault" in state_of(bad)["error"], state_of(bad))
+        expect_polled(exchange, others, 3, exchange.slow_s - 4)
+
+
+@case
+def ews_with_kerberos():
+    with contextlib.ExitStack() as stack:
+        server = stack.enter_context(contextlib.closing(Server()))
+        exchange = stack.enter_context(contextlib.closing(Exchange(server)))
+        realm = Realm(server.folder / "realm", exchange.address)
+        exchange.scheme, exchange.realm = "Negotiate", stack.enter_context(contextlib.closing(realm))
+        exchange.events[f"alice@{DOMAIN}"] = now("Busy")
+        server.environment |= realm.node_environment
+        server.start().ctl("enduser", "add", "alice", "--calendar-presence")
+        options = ("--url", f"{exchange.url}/EWS/Exchange.asmx", "--ca-certificate", exchange.ca)
+        server.ctl("calendar", "add", "ex", "--type=ews", "--authentication=negotiate", *options)
+        done = server.ctl("calendar", "test", "ex", may_fail=True)
+        expect(done.returncode and "client keytab" in done.stdout, done)
+        realm.add_principal(PRINCIPAL, "client.keytab")
+        expect("meeting" in server.insist("calendar", "refresh", "alice").stdout)
+
+
 @case
 def configuration_and_provisioning():
     add = ("calendar", "add", "main", "--enabled=false", "--type")
@@ -243,7 +317,7 @@ def throttling_and_token_expiry():
             (user,) = s.users
             server = s.start(kind)
             server.events[mail(user)] = now(status)
-            server.throttle_s, server.token_s = 3, 4
+            server.throttle_s, server.token_s = 3, 3
             server.add_to(node(), "main", *FAST)
             s.sees(user, MEETING)
             expect(server.retried_at - server.refused_at >= 3, "it did not wait")

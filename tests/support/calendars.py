@@ -190,6 +190,9 @@ class Graph(Emulation):
         self.times = collections.defaultdict(collections.deque)  # None: the application's
         self.peaks = collections.Counter()
         self.pages, self.request_times = {}, []
+        self.refusals = {}  # by the mailbox in the URL: (status, headers)
+        self.refuses_next = None  # becomes the refusal of the next mailbox that has none
+        self.url_names = None  # if set, only these name a mailbox in the URL
 
     def options(self):
         urls = ("--url", self.url, "--token-url", f"{self.url}/tenant/oauth2/v2.0/token")
@@ -253,7 +256,13 @@ class Graph(Emulation):
             if wait_s:
                 return self.error(429, "TooManyRequests", **{"Retry-After": wait_s})
             time.sleep(self.latency_s)
-            if mailbox not in self.events:
+            with self.lock:
+                if self.refuses_next and mailbox not in self.refusals:
+                    self.refusals[mailbox], self.refuses_next = self.refuses_next, None
+            if mailbox in self.refusals:
+                status, headers = self.refusals[mailbox]
+                return self.error(status, "MailboxInfoStale", **headers)
+            if mailbox not in (self.url_names or self.events):
                 return self.error(404, "ErrorInvalidUser")
             return self.get_schedule(request, json.loads(body))
         finally:
@@ -296,12 +305,14 @@ class Graph(Emulation):
 
 
 class Exchange(Emulation):
-    """GetUserAvailability, with Basic or NTLMv2 authentication."""
+    """GetUserAvailability, with Basic, NTLMv2 or Kerberos authentication."""
 
     MAILBOXES_MAX, DAYS_MAX = 100, 42
     secret = "Password"
     NT_HASH = bytes.fromhex("a4f49c406510bdcab6824ee7c30fd852")  # of that password
     scheme = "Basic"
+    realm = None  # for the scheme Negotiate
+    slow_s, slow_mailbox, bad_mailbox = 0, None, None  # they delay or fail a whole request
 
     def options(self):
         url = self.url + "/EWS/Exchange.asmx"
@@ -313,6 +324,8 @@ class Exchange(Emulation):
         message = base64.b64decode(text)
         if scheme != self.scheme:
             return None if getattr(request, "has_ntlm", False) else self.scheme
+        if scheme == "Negotiate":
+            return None if self.realm.client_of(text).startswith("presence@") else scheme
         if scheme == "Basic":
             return None if message == b"CORP\\presence:Password" else scheme
         if message[8] == 1:  # MS-NLMP 2.2.1.2, with Unicode, extended security and target info
@@ -365,6 +378,10 @@ class Exchange(Emulation):
         ):
             self.violations.append(body)
             return self.fault("ErrorInvalidRequest")
+        named = [address.text for address in addresses]
+        if self.bad_mailbox in named:
+            return self.fault("ErrorInvalidSmtpAddress")
+        time.sleep(self.slow_s if self.slow_mailbox in named else 0)
         results = "".join(self.result(address.text, start, end) for address in addresses)
         return self.reply(
             200,

@@ -19,7 +19,7 @@ static const struct {
     {"Client login", " oauth oauthclient sso idp edge "},
     {"Telephony", " telephony ucservice profile centralprofile ils remotecluster "},
     {"Phones, SIP", " sip gateway trunk line acl tlspeer tlscontext "},
-    {"Other systems", " peer federation calendar pws "},
+    {"Other systems", " peer federation calendar pws proxy "},
 };
 enum { HELP_TOPICS = sizeof(help_topics) / sizeof(help_topics[0]) };
 

@@ -7,6 +7,7 @@
 #include "base/net/cidr.h"
 #include "base/net/egress.h"
 #include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 
@@ -24,7 +25,7 @@ struct webclient_transfer {
     struct strbuf request, response; /* both may hold secrets */
     struct strbuf networks;
     bool has_refused, has_connected; /* saw an address outside / inside the networks */
-    const char *refusal;             /* egress.h */
+    const char *refusal;             /* why the request is not sent */
     size_t response_max;
     char error[CURL_ERROR_SIZE];
     webclient_done_fn done;
@@ -212,23 +213,62 @@ static void webclient_set_policy(CURL *easy, const struct webclient_request *req
         (long)(request->prefers_http2 ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_1_1));
     (void)curl_easy_setopt(easy, CURLOPT_PIPEWAIT, request->prefers_http2 ? 1L : 0L);
     (void)curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
-    (void)curl_easy_setopt(easy, CURLOPT_PROXY, "");
     (void)curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    /* A kept connection would outlive a change of the CA. */
     (void)curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, request->keeps_connection ? 0L : 1L);
     /* Otherwise a timeout waits for the resolver thread, and blocks the loop. */
     (void)curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
     (void)curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)request->timeout_ms);
+    /* Only without a directory does libcurl keep the parsed bundle, which takes 40 ms. */
+    if (request->ca.size > 0 || request->ca_file || curl_version_info(CURLVERSION_NOW)->cainfo)
+        (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     if (request->ca.size > 0) {
         struct curl_blob ca = {(void *)(uintptr_t)request->ca.ptr, request->ca.size,
                                CURL_BLOB_COPY};
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &ca);
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
-        (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     } else if (request->ca_file) {
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO, request->ca_file);
-        (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     }
+}
+
+static void webclient_set_proxy(CURL *easy, const Presenced__Admin__V1__OutboundProxy *proxy)
+{
+    CLEANUP(strbuf_done) struct strbuf url = {0}, exceptions = {0};
+
+    if (!proxy) {
+        (void)curl_easy_setopt(easy, CURLOPT_PROXY, "");
+        return;
+    }
+    const bool is_ipv6 = proxy->host[0] != '[' && strchr(proxy->host, ':');
+    strbuf_printf(&url, "http://%s%s%s:%u", is_ipv6 ? "[" : "", proxy->host, is_ipv6 ? "]" : "",
+                  proxy->port);
+    for (size_t i = 0; i < proxy->n_exceptions; i++) {
+        const char *name = proxy->exceptions[i]; /* libcurl does not know "*.example.com" */
+        strbuf_printf(&exceptions, "%s%s", i ? "," : "",
+                      name + (span_has_prefix(span_text(name), SPAN("*.")) ? 1 : 0));
+    }
+    (void)curl_easy_setopt(easy, CURLOPT_PROXY, strbuf_span(&url).ptr);
+    (void)curl_easy_setopt(easy, CURLOPT_NOPROXY, strbuf_span(&exceptions).ptr);
+    if (proxy->user[0]) {
+        (void)curl_easy_setopt(easy, CURLOPT_PROXYUSERNAME, proxy->user);
+        (void)curl_easy_setopt(easy, CURLOPT_PROXYPASSWORD, proxy->password);
+    }
+}
+
+/* Returns NULL, or why the request must not be sent: libcurl would fall back to Basic. */
+static const char *webclient_set_login(CURL *easy, const struct webclient_request *request)
+{
+    static const unsigned long schemes[] = {[WEBCLIENT_BASIC] = CURLAUTH_BASIC,
+                                            [WEBCLIENT_NTLM] = CURLAUTH_NTLM,
+                                            [WEBCLIENT_NEGOTIATE] = CURLAUTH_NEGOTIATE};
+
+    if (!request->user)
+        return NULL;
+    if (curl_easy_setopt(easy, CURLOPT_HTTPAUTH, schemes[request->scheme]) != CURLE_OK)
+        return "this node's libcurl was built without that authentication scheme";
+    (void)curl_easy_setopt(easy, CURLOPT_USERNAME, request->user);
+    (void)curl_easy_setopt(easy, CURLOPT_PASSWORD, request->password);
+    return NULL;
 }
 
 void webclient_send(struct webclient *client, const struct webclient_request *request,
@@ -252,8 +292,11 @@ void webclient_send(struct webclient *client, const struct webclient_request *re
         t->headers = curl_slist_append(t->headers, *h);
 
     webclient_set_policy(easy, request);
+    webclient_set_proxy(easy, request->proxy);
     /* Without a URL the transfer fails asynchronously, before any name is resolved. */
     t->refusal = egress_refusal(request->is_lookup ? EGRESS_LOOKUP : EGRESS_ACT);
+    if (!t->refusal)
+        t->refusal = webclient_set_login(easy, request);
     (void)curl_easy_setopt(easy, CURLOPT_URL, t->refusal ? NULL : request->url);
     (void)curl_easy_setopt(easy, CURLOPT_HTTPHEADER, t->headers);
     (void)curl_easy_setopt(easy, CURLOPT_USERAGENT, "presenced");
@@ -266,12 +309,6 @@ void webclient_send(struct webclient *client, const struct webclient_request *re
         (void)curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, webclient_open_socket);
         (void)curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, t);
     }
-    if (request->user) {
-        (void)curl_easy_setopt(easy, CURLOPT_USERNAME, request->user);
-        (void)curl_easy_setopt(easy, CURLOPT_PASSWORD, request->password);
-    }
-    if (request->uses_ntlm)
-        (void)curl_easy_setopt(easy, CURLOPT_HTTPAUTH, CURLAUTH_NTLM);
     if (request->method)
         (void)curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method);
     if (!span_is_none(request->body)) {

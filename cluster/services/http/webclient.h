@@ -2,7 +2,7 @@
 /* HTTPS client on an event loop (libcurl's multi interface).
  *
  * HTTP/1.1 or HTTP/2 over TLS 1.2 or later, unless a request allows plain HTTP. The server's
- * certificate and name are always verified. Redirects are not followed and proxy variables of
+ * certificate and name are always verified. Redirects are not followed, and proxy variables of
  * the environment are ignored. Every request has a deadline and a limit on the response's size.
  *
  * Threads: the loop's own thread. */
@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/util/span.h"
+#include "presenced/admin/v1/proxy.pb-c.h"
 
 struct loop;
 struct webclient;
@@ -25,22 +26,29 @@ enum webclient_outcome {
     WEBCLIENT_CANCELLED, /* by webclient_free() */
 };
 
+enum webclient_scheme {
+    WEBCLIENT_BASIC,
+    WEBCLIENT_NTLM,
+    WEBCLIENT_NEGOTIATE, /* Kerberos, with the process's client keytab in place of a password */
+};
+
 /* Copied by webclient_send(). */
 struct webclient_request {
     const char *url;
     const char *const *headers;  /* "Name: value", ended by NULL; may be NULL */
     struct span body;            /* SPAN_NONE: GET, otherwise POST */
-    const char *user, *password; /* HTTP Basic; user NULL: none */
-    struct span ca;              /* PEM, trusted instead of the system's CAs; may be empty */
-    const char *ca_file;         /* the same from a file; may be NULL */
+    const char *user, *password; /* user NULL: no authentication */
+    enum webclient_scheme scheme;
+    const Presenced__Admin__V1__OutboundProxy *proxy; /* NULL: none. Not with `networks`. */
+    struct span ca;      /* PEM, trusted instead of the system's CAs; may be empty */
+    const char *ca_file; /* the same from a file; may be NULL */
     /* The only networks to connect to (cidr.h), checked after name resolution. NULL: any. */
     const char *networks;
     const char *method; /* in place of POST; may be NULL */
     bool is_lookup;     /* EGRESS_LOOKUP in place of EGRESS_ACT (egress.h) */
     bool allows_http;
-    bool uses_ntlm; /* in place of Basic */
-    /* Keeps the connection for later requests. Only for a client whose requests all trust the
-     * same CAs. */
+    /* Keeps the connection for later requests with the same `ca` and proxy. Not with `ca_file`
+     * or `networks`, whose changes it would outlive. */
     bool keeps_connection;
     bool prefers_http2;  /* and shares a kept connection among concurrent requests */
     uint32_t timeout_ms; /* for the whole request, name resolution included */

@@ -10,6 +10,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/http/webclient.h"
 #include "cluster/services/oauth/oauth_keys.h"
+#include "cluster/services/object/outbound_proxy.h"
 #include "cluster/services/sso/saml_verifier.h"
 #include "cluster/services/sso/sso_module.h"
 #include "proto/auth/sso/oidc_provider.h"
@@ -184,6 +185,7 @@ void sso_check_discovery(struct check_report *c)
     const struct webclient_request request = {
         .url = oidc_provider_discovery_url(probe->provider->issuer, &probe->arena),
         .ca = span_text(probe->provider->ca_certificate),
+        .proxy = outbound_proxy_read(replica_view(services->replica), &probe->arena),
         .is_lookup = true,
         .timeout_ms = SSO_CHECK_WAIT_MS,
         .response_max = OIDC_PROVIDER_DOCUMENT_MAX};

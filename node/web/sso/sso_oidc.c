@@ -8,10 +8,12 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/http/webclient.h"
+#include "cluster/services/object/outbound_proxy.h"
 #include "node/web/sso/sso_service.h"
 #include "proto/auth/sso/oidc_provider.h"
 #include "proto/auth/sso/oidc_token.h"
 #include "proto/http/http_params.h"
+#include "replication/replica.h"
 
 enum { OIDC_WAIT_MS = 10000, OIDC_CACHE_MS = 600000 };
 
@@ -91,7 +93,8 @@ static void oidc_fetch(struct sso_login *login, const char *what,
     request.timeout_ms = OIDC_WAIT_MS;
     request.response_max = OIDC_PROVIDER_DOCUMENT_MAX;
     service->fetch_count++;
-    request.is_lookup = true;
+    request.is_lookup = request.keeps_connection = true;
+    request.proxy = outbound_proxy_read(login->call->view, login->call->arena);
     webclient_send(service->client, &request, oidc_fetched, login);
 }
 

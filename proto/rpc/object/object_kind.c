@@ -9,6 +9,7 @@
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "proto/rpc/object/kinds_phone.h"
+#include "proto/rpc/object/kinds_proxy.h"
 #include "proto/rpc/object/kinds_push.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/kinds_telephony.h"
@@ -25,6 +26,7 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_calendar_table,  /* 190 to 199 */
     &kinds_push_table,      /* 200 to 209 */
     &kinds_backup_table,    /* 210 to 219 */
+    &kinds_proxy_table,     /* 230 to 239 */
 };
 
 const struct object_kind *object_kind_at(size_t n)

@@ -5,10 +5,12 @@
 #include "base/util/strbuf.h"
 #include "proto/calendar/icalendar.h"
 
-#define EVENT(lines) "BEGIN:VEVENT\nUID:1\n" lines "END:VEVENT\n"
-#define NINE         "DTSTART:20260328T090000Z\nDTEND:20260328T100000Z\n"
-#define BERLIN       ";TZID=Europe/Berlin:"
-#define SERIES(rule) "DTSTART" BERLIN "20260321T090000\nDURATION:PT1H\nRRULE:FREQ=" rule "\n"
+#define EVENT(lines)  "BEGIN:VEVENT\nUID:1\n" lines "END:VEVENT\n"
+#define NINE          "DTSTART:20260328T090000Z\nDTEND:20260328T100000Z\n"
+#define BERLIN        ";TZID=Europe/Berlin:"
+#define SERIES(rule)  "DTSTART" BERLIN "20260321T090000\nDURATION:PT1H\nRRULE:FREQ=" rule "\n"
+#define NOON_IN(zone) "DTSTART;TZID=" zone ":20260328T120000\nDURATION:PT1H\n"
+#define SUNDAYS       "DTSTART;VALUE=DATE:20260322\nRRULE:FREQ=WEEKLY\n"
 #define ZONE(rule)                                                                             \
     "BEGIN:VTIMEZONE\nTZID:W. Europe Standard Time\n"                                          \
     "BEGIN:STANDARD\nDTSTART:16010101T030000\nTZOFFSETFROM:+0200\nTZOFFSETTO:+0100\n"          \
@@ -42,6 +44,24 @@ static const struct row {
     {"declined", EVENT(NINE "ATTENDEE;PARTSTAT=DECLINED:MAILTO:Al@example.com\n"), ""},
     {"declined by another", EVENT(NINE "ATTENDEE;PARTSTAT=DECLINED:mailto:bo@example.com\n"),
      "28T09-28T10 "},
+    {"declined by EMAIL",
+     EVENT(NINE "ATTENDEE;EMAIL=al@example.com;PARTSTAT=DECLINED:urn:uuid:1\n"), ""},
+    {"unanswered by default", EVENT(NINE "ATTENDEE:mailto:al@example.com\n"), ""},
+    {"an organizer does not answer",
+     EVENT(NINE "ORGANIZER:mailto:al@example.com\n"
+                "ATTENDEE;PARTSTAT=NEEDS-ACTION:mailto:al@example.com\n"),
+     "28T09-28T10 "},
+    {"out of office", EVENT(NINE "TRANSP:OPAQUE\n" ICALENDAR_BUSY_STATUS ":OOF\n"), ""},
+    {"shown as tentative", EVENT(NINE ICALENDAR_BUSY_STATUS ":TENTATIVE\n"), ""},
+    {"shown as busy", EVENT(NINE ICALENDAR_BUSY_STATUS ":BUSY\n"), "28T09-28T10 "},
+    {"a Windows zone", EVENT(NOON_IN("Eastern Standard Time")), "28T16-28T17 "},
+    {"a zone with a prefix", EVENT(NOON_IN("/mozilla.org/20070129_1/America/New_York")),
+     "28T16-28T17 "},
+    {"a day that Exchange has moved",
+     EVENT(SUNDAYS) EVENT("RECURRENCE-ID" BERLIN "20260329T000000\n" NINE), "28T09-28T10 "},
+    {"a day that Exchange has excluded", EVENT(SUNDAYS "EXDATE" BERLIN "20260329T000000\n"),
+     ""},
+    {"a day excluded by its start in UTC", EVENT(SUNDAYS "EXDATE:20260328T150000Z\n"), ""},
     {"across summer time", EVENT(SERIES("DAILY")), "28T08-28T09 29T07-29T08 "},
     {"weekly", EVENT(SERIES("WEEKLY;BYDAY=SU")), "29T07-29T08 "},
     {"every other week", EVENT(SERIES("WEEKLY;INTERVAL=2")), ""},
@@ -66,7 +86,7 @@ static const struct row {
      EVENT("RECURRENCE-ID:20260328T080000Z\nSTATUS:CANCELLED\n" NINE) EVENT(SERIES("DAILY")),
      "29T07-29T08 "},
     {"the object's own zone", ZONE("YEARLY;BYDAY=-1SU;BYMONTH=3"), "29T10-29T11 "},
-    {"a zone that changes every second", ZONE("SECONDLY"), "29T03-29T04 "},
+    {"a zone that changes every second", ZONE("SECONDLY"), "29T10-29T11 "},
     {"every second", EVENT(SERIES("SECONDLY")), ""},
     {"a day that never comes", EVENT(SERIES("HOURLY;BYMONTH=2;BYMONTHDAY=30")), ""},
 };
@@ -118,6 +138,9 @@ static void test_errors(void **state)
     assert_non_null(strstr(icalendar_read(&reader, "", &busy), "not an iCalendar"));
     assert_non_null(strstr(icalendar_read(&reader, nested.data, &busy), "components"));
     assert_non_null(strstr(icalendar_read(&reader, rules.data, &busy), "occurrences"));
+    static const char unknown[] = "BEGIN:VCALENDAR\n" EVENT(NOON_IN("Mars")) "END:VCALENDAR\n";
+    assert_non_null(strstr(icalendar_read(&reader, unknown, &busy), "time zone"));
+    assert_string_equal(reader.unknown_zone, "Mars");
     assert_true(icalendar_has_time_zone("UTC"));
     assert_false(icalendar_has_time_zone("Europe/../UTC"));
     assert_false(icalendar_has_time_zone("Europe"));

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The next request of a poll, with the calendar server's credentials and the outbound proxy. */
+#pragma once
+
+#include "cluster/services/http/webclient.h"
+
+struct freebusy;
+struct statedb_view;
+
+/* It lives as long as the poll. The caller sets timeout_ms. */
+struct webclient_request calendar_request_of(struct freebusy *poll,
+                                             const struct statedb_view *view);

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the outbound proxy for webclient_request.proxy. Threads: any. */
+#pragma once
+
+#include "presenced/admin/v1/proxy.pb-c.h"
+
+struct arena;
+struct statedb_view;
+
+/* NULL if none is set. It has its password, so the caller wipes the arena. */
+const Presenced__Admin__V1__OutboundProxy *outbound_proxy_read(const struct statedb_view *view,
+                                                               struct arena *arena);

@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Kinds of configuration objects: the outbound proxy. */
+#pragma once
+
+#include "presenced/admin/v1/proxy.pb-c.h"
+#include "proto/rpc/object/object_kind.h"
+
+enum { KINDS_PROXY = 230 };
+
+extern const struct object_kind kinds_proxy;
+
+extern const struct object_kind_table kinds_proxy_table;
