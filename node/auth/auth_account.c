@@ -132,5 +132,5 @@ void auth_account_report_delegated(struct login_event *event,
 {
     event->account = account ? account->name : NULL;
     event->mechanism = "application";
-    login_event_report_as(event, account ? account->blocker : LOGIN_REASON_UNKNOWN_USER);
+    login_event_report_as(event, account ? account->blocker : LOGIN_REASON_UNKNOWN_SUBJECT);
 }

@@ -185,7 +185,7 @@ static enum auth_verdict token_check_subject(struct token_check *check)
 {
     check->store_rc = token_find_subject(check);
     if (check->store_rc <= 0)
-        return token_verdict(check, AUTH_REFUSED, LOGIN_REASON_UNKNOWN_USER,
+        return token_verdict(check, AUTH_REFUSED, LOGIN_REASON_UNKNOWN_SUBJECT,
                              "The token's user is not in this cluster");
     const int state = check->store_rc = token_check_grant(check);
     if (state == GRANT_DISABLED)

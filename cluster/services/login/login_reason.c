@@ -47,6 +47,9 @@ static const struct login_reason_row reasons[LOGIN_REASON_COUNT] = {
          "Have an operator read the cause in the log and test the identity provider."},
     [LOGIN_REASON_BAD_REQUEST] = {"bad-request", "the request was malformed",
                                   "Check the account settings of the client."},
+    [LOGIN_REASON_UNKNOWN_SUBJECT] =
+        {"unknown-subject", "authenticated elsewhere, but not a user here",
+         "Add the user, or correct the name in the application or identity provider."},
 };
 
 const struct login_reason_row *login_reason_row(enum login_reason reason)

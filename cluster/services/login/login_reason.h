@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Why a login failed: the one table behind the log, the API and the manual. Clients are never
- * told these reasons, because they reveal which users exist. Pure. */
+/* Why a login failed: the one table behind the log, the API and the manual. A client that has
+ * proved nothing is not told whether the user exists. Pure. */
 #pragma once
 
 #include "presenced/admin/v1/directory.pb-c.h"
@@ -26,6 +26,7 @@ enum login_reason {
     LOGIN_REASON_NO_ROLE,
     LOGIN_REASON_SSO_REFUSED,
     LOGIN_REASON_BAD_REQUEST,
+    LOGIN_REASON_UNKNOWN_SUBJECT, /* not a guess: a trusted party named the user */
     LOGIN_REASON_COUNT
 };
 

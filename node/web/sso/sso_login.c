@@ -203,7 +203,7 @@ void sso_login_accept(struct sso_login *login)
     else if (login->account.is_disabled)
         sso_claims_refuse(claims, "The account %.300s is disabled", login->account.name);
     if (rc == 0 || login->account.is_disabled)
-        login->reason = rc == 0 ? LOGIN_REASON_UNKNOWN_USER : login->account.blocker;
+        login->reason = rc == 0 ? LOGIN_REASON_UNKNOWN_SUBJECT : login->account.blocker;
     if (claims->refusal[0])
         sso_login_refuse(login, rc < 0 ? 503 : 403, claims->refusal);
     else
