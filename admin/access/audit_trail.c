@@ -33,7 +33,7 @@ enum {
     AUDIT_ANONYMOUS_STEP_MS = 60000,
     AUDIT_ANONYMOUS_KINDS = 3,
     AUDIT_SUPPRESSED_MS = 600000,
-    AUDIT_IMPORT_MS = 600000, /* the longest that an import's record waits for its last part */
+    AUDIT_IMPORT_MS = 30000, /* the longest that an import's record waits for its last part */
     AUDIT_IMPORT_USERS_SIZE = 2000,
     AUDIT_PAGE = 100,
     AUDIT_PAGE_MAX = 1000,
@@ -288,22 +288,27 @@ static bool audit_add_import(struct audit_trail *t, const struct rpc_call *call,
     return true;
 }
 
-/* A bulk upload has no effect until its last part queues the job, so only that one is recorded.
- * Returns whether the call needs no further record. */
+/* A bulk upload has no effect until its last part queues the job, so only that one is recorded,
+ * and any part that another caller adds. Returns whether the call needs no further record. */
 static bool audit_add_upload(struct services_context *services, const struct rpc_call *call)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
     const Presenced__Admin__V1__Job *job =
-        ask->job[0] && !ask->more
-            ? job_store_read(replica_view(services->replica), ask->job, &arena)
-            : NULL;
+        ask->job[0] ? job_store_read(replica_view(services->replica), ask->job, &arena) : NULL;
 
-    if (job)
-        audit_store_table(services, call->method->path, &call->caller, NULL, job->total,
-                          json_pack("{s:s,s:s,s:b}", "job", job->name, "subject", job->subject,
-                                    "dryRun", job->dry_run));
-    return job || ask->more;
+    if (!job || ask->more)
+        return job ? strcmp(job->submitted_by, call->caller.name) == 0
+                   : !ask->job[0] && ask->more;
+    json_t *columns = json_array();
+    for (size_t i = 0; i < ask->n_columns; i++)
+        (void)json_array_append_new(columns, json_string(ask->columns[i]));
+    audit_store_table(services, call->method->path, &call->caller, NULL, job->total,
+                      json_pack("{s:s,s:s,s:b,s:o,s:s}", "job", job->name, "subject",
+                                job->subject, "dryRun", job->dry_run, "columns", columns,
+                                "featureGroupTemplate",
+                                job->checkpoint->feature_group_template));
+    return true;
 }
 
 static void audit_add(struct services_context *services, const struct rpc_method *method,
