@@ -200,12 +200,15 @@ static void person_finish(struct rpc_call *call, struct admin_fanout_answers ans
 static void person_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__GetPersonRequest *ask = (const void *)request;
+    const char *address = directory_account_jid(call, ask->user);
+    Presenced__Admin__V1__User *account =
+        address ? directory_user_rpc_read(call, address) : NULL;
+
+    if (!account)
+        return;
     person_details *p =
         object_value_new(&presenced__admin__v1__person_details__descriptor, &call->arena);
-    const char *address = directory_account_jid(call, ask->user);
-
-    if (!address || !(p->account = directory_user_rpc_read(call, address)))
-        return;
+    p->account = account;
     Presenced__Admin__V1__EndUser *entry = NULL;
     if (directory_user_by_address(person_view(call), span_text(address), &call->arena,
                                   &entry) != 1) {
