@@ -8,6 +8,7 @@
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
@@ -372,6 +373,12 @@ static bool room_take_options(struct rpc_call *call, Store__RoomChange *change,
     if (!room_options_take(options, fields, count, &call->arena, change, &error)) {
         object_rpc_fail(call, &error);
         return false;
+    }
+    if (change->subject) {
+        struct cluster_settings settings;
+        (void)cluster_settings_load(&settings,
+                                    replica_view(services_context_of(call)->replica));
+        change->subject->is_unarchived = !settings.has_archive;
     }
     if (is_empty && !change->config->is_persistent) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,

@@ -234,6 +234,7 @@ def a_held_room_keeps_its_archive():
         ("room", "remove", room, "--yes"),
         ("archive", "purge", room, "--yes"),
         ("room", "update", room, "--archived=false"),
+        ("room", "update", room, "--persistent=false"),
     ):
         refused("on hold", *arguments)
     refused("standard or hold", "archive", "keep", "30", room)

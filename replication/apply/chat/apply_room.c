@@ -200,6 +200,12 @@ static const char *room_check_step(struct apply *a, struct room_change *ch,
     return NULL;
 }
 
+/* Only a persistent room keeps its archive when the hold ends. */
+static bool room_suits_hold(const Store__RoomConfig *config)
+{
+    return config->is_persistent && !config->is_passing;
+}
+
 static const char *room_check(struct apply *a, struct room_change *ch)
 {
     const Store__RoomChange *c = ch->command;
@@ -209,7 +215,7 @@ static const char *room_check(struct apply *a, struct room_change *ch)
         ch->by.affiliation != ROOM_PRIVILEGE_OWNER)
         return "not-allowed";
     if (read_room_is_held(ch->room.row) &&
-        (c->is_destroyed || (c->config && c->config->is_passing)))
+        (c->is_destroyed || (c->config && !room_suits_hold(c->config))))
         return "held";
     if (room_is_reserved_twice(c))
         return "nick-conflict";
@@ -398,15 +404,16 @@ static void room_configure(struct apply *a, struct room_change *ch, Store__RoomC
         room_configure_occupants(a, ch);
 }
 
-/* A hold also turns archiving on, so that the occupants are told (XEP-0045, 10.2.1). */
+/* A hold changes the configuration, so that the occupants are told (XEP-0045, 10.2.1). */
 static void room_set_archive(struct apply *a, struct room_change *ch)
 {
     apply_roomrow_set_archive(a, &ch->room, ch->command->archive);
-    if (!read_room_is_held(ch->room.row) || !ch->room.row->config->is_passing)
+    if (!read_room_is_held(ch->room.row) || room_suits_hold(ch->room.row->config))
         return;
     Store__RoomConfig *config = arena_zeroed(a->arena, sizeof(*config));
     *config = *ch->room.row->config;
     config->is_passing = false;
+    config->is_persistent = true;
     room_configure(a, ch, config);
 }
 
@@ -427,8 +434,9 @@ static void room_set_subject(struct apply *a, struct room_change *ch)
     subject->message = a->index;
     ch->room.row->subject = subject;
     apply_roomrow_put(a, &ch->room); /* the message goes to the mirrors that the row names */
-    apply_message_put_in_room(a, &put, ch->room.name, &about,
-                              !ch->room.row->config->is_passing);
+    apply_message_put_in_room(
+        a, &put, ch->room.name, &about,
+        read_room_archives(ch->room.row, ch->command->subject->is_unarchived));
 }
 
 /* XEP-0486: occupants are notified as for a configuration change. */

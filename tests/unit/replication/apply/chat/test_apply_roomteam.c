@@ -124,10 +124,11 @@ static void a_hold_outlasts_retention_and_the_last_occupant(void **state)
     assert_int_equal(trim(&s, ""), 1);
     assert_int_equal(trim(&s, ROOMCASE_TEA), 1);
 
+    Store__RoomChange temporary = STORE__ROOM_CHANGE__INIT;
+    temporary.config = roomcase_config(&s, "");
+    assert_string_equal(change_room(&s, &temporary), "held");
+
     /* The general trim has passed the message, so retention visits the room by name. */
-    Store__RoomChange keep = STORE__ROOM_CHANGE__INIT;
-    keep.config = roomcase_config(&s, "p");
-    assert_string_equal(change_room(&s, &keep), "");
     set_policy(&s, STORE__ARCHIVE_POLICY__KIND__STANDARD);
     assert_int_equal(read_account_policies(store_view(&s), SPAN_NONE, is_tea, &is_visited), 0);
     assert_true(is_visited);
