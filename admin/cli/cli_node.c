@@ -178,8 +178,7 @@ static void join_describe(const Presenced__Admin__V1__ClusterStatus *status,
                        status->node_name);
 }
 
-/* Polls until the new node is ready, printing its progress. */
-static int join_wait(struct cli_command *command)
+int cli_node_wait_until_joined(struct cli_command *command)
 {
     struct join_progress progress = {.is_terminal = isatty(STDERR_FILENO) == 1,
                                      .moved_ms = monoclock_ms()};
@@ -250,7 +249,7 @@ int cli_node_join(struct cli_command *command)
     if (command->format == CLI_TABLE || command->format == CLI_WIDE)
         (void)fprintf(stderr, "%s was admitted to the cluster %s\n", answer->node_name,
                       answer->domain);
-    return join_wait(command);
+    return cli_node_wait_until_joined(command);
 }
 
 /* ---- node list, node remove ------------------------------------------------------------- */

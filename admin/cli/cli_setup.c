@@ -141,6 +141,20 @@ static void setup_add_url(const struct setup *s, const char *rest, struct strbuf
                   rest);
 }
 
+static bool setup_has_upload_url(const struct setup *s)
+{
+    Presenced__Admin__V1__GetSettingRequest request =
+        PRESENCED__ADMIN__V1__GET_SETTING_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+
+    request.name = (char *)(uintptr_t) "upload.url";
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Setting *setting =
+        cli_command_call(s->command, "/presenced.admin.v1.SettingService/Get", &request.base,
+                         &presenced__admin__v1__setting__descriptor, &exit_code);
+    return setting && setting->value[0];
+}
+
 /* Links to uploaded files name upload.DOMAIN, which any node serves. If the certificate lacks
  * that name, they name this node. */
 static int setup_place_uploads(const struct setup *s)
@@ -150,7 +164,8 @@ static int setup_place_uploads(const struct setup *s)
         PRESENCED__ADMIN__V1__SET_SETTING_REQUEST__INIT;
 
     strbuf_printf(&shared, "upload.%s", s->domain.bytes);
-    if (s->node.is_telephony || cli_install_covers(&s->node, shared.data))
+    if (s->node.is_telephony || cli_install_covers(&s->node, shared.data) ||
+        setup_has_upload_url(s))
         return CLI_EXIT_OK;
     setup_add_url(s, "5443", &url);
     setting.name = (char *)(uintptr_t) "upload.url";
@@ -178,6 +193,7 @@ static int setup_enter_cluster(struct setup *s)
     }
     if (status->is_initialised) {
         (void)printf("%s is already a node of %s\n", s->name, status->domain);
+        exit_code = s->join ? cli_node_wait_until_joined(command) : setup_place_uploads(s);
     } else if (s->join) {
         command->args[0] = s->join;
         command->token = s->secret;

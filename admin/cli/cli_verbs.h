@@ -23,6 +23,8 @@ int cli_backup_verify(struct cli_command *command);
 int cli_restore_run(struct cli_command *command);
 int cli_node_token(struct cli_command *command);
 int cli_node_join(struct cli_command *command);
+/* Polls until a node that has joined is ready, printing its progress. */
+int cli_node_wait_until_joined(struct cli_command *command);
 int cli_node_list(struct cli_command *command);
 int cli_node_remove(struct cli_command *command);
 int cli_node_failover(struct cli_command *command);

@@ -23,6 +23,7 @@ typedef Presenced__Admin__V1__NodeStatus node_status;
 struct wait {
     const char *name;              /* of the node that falls back */
     const ProtobufCMessage *order; /* until the cluster has accepted it */
+    bool is_order_in_doubt;        /* it was sent, and no answer came */
     /* The answering node's log index and time when all else was right for the first time. */
     uint64_t index, since_us;
     char why[WAIT_TEXT_SIZE], hint[WAIT_TEXT_SIZE]; /* of the last look that was not the end */
@@ -116,8 +117,12 @@ static int wait_ask(struct cli_command *command, struct wait *w, struct cli_repl
             cli_client_call(command->client, "/presenced.admin.v1.ClusterService/GetStatus",
                             &request.base, &presenced__admin__v1__cluster_status__descriptor,
                             ret_reply);
-        if (ret_reply->status == RPC_STATUS_OK)
+        /* A repeated order is refused if the first one has had its effect. */
+        if (ret_reply->status == RPC_STATUS_OK ||
+            (w->order && w->is_order_in_doubt &&
+             ret_reply->status == RPC_STATUS_FAILED_PRECONDITION))
             return CLI_EXIT_OK;
+        w->is_order_in_doubt = true;
     }
     w->since_us = 0;
     (void)wait_for(w, strbuf_span(&ret_reply->hint).ptr, "",
