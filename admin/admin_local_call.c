@@ -84,7 +84,8 @@ static void local_call_prepare(struct admin_local_call *q, const char *path)
     (void)httpmsg_set_target(m, span_text(path));
     (void)httpmsg_add(m, SPAN("te"), SPAN("trailers"));
     (void)httpmsg_add(m, SPAN("content-type"), SPAN("application/grpc"));
-    (void)httpmsg_add(m, SPAN("grpc-timeout"), SPAN("30S"));
+    /* A forwarded call outlasts the deadline of the node that asks. */
+    (void)httpmsg_add(m, SPAN("grpc-timeout"), q->caller.node_id ? SPAN("60S") : SPAN("30S"));
     strbuf_clear(&q->text);
     strbuf_clear(&q->frame);
 }

@@ -162,6 +162,7 @@ static void monitor_close(void *state)
 {
     struct check_monitor *m = state;
     m->is_closing = true;
+    atomic_cell_set(&m->services->check_cancel, 1);
     wheel_cancel(loop_wheel(m->services->loop), &m->timer);
 }
 

@@ -224,6 +224,7 @@ static int64_t synced_write_ms(const char *directory)
 {
     char path[NODE_CONFIG_PATH_SIZE + 32];
     (void)snprintf(path, sizeof(path), "%s/.check-%ld", directory, (long)getpid());
+    (void)unlink(path); /* a killed process may have had this ID, as in a container */
     CLEANUP(close_socket)
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)

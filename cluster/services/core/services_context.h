@@ -8,6 +8,7 @@
 
 #include <stdint.h>
 
+#include "base/event/atomic_cell.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_table.h"
 
@@ -27,7 +28,8 @@ struct services_context {
     struct pool *pool;
     /* Checks wait for other servers; logins must not wait behind them. */
     struct pool *check_pool;
-    struct loop *loop; /* the admin loop */
+    struct atomic_cell check_cancel; /* nonzero at shutdown; ends a check's wait for a server */
+    struct loop *loop;               /* the admin loop */
     const char *version;
     uint64_t started_ms; /* monoclock */
     uint64_t started_us; /* wall clock at start, to detect clock jumps */

@@ -55,6 +55,7 @@ static void ldapcheck_servers(struct check_report *c, const struct ldapcheck_tar
     for (; probed < count && probed < LDAPCHECK_SERVERS_MAX && monoclock_ms() < deadline_ms &&
            !is_rejected;
          probed++) {
+        conns[probed].cancel = &c->services->check_cancel;
         results[probed] = ldapcheck_probe(t, probed, &conns[probed]);
         failed += results[probed] < 0;
         is_rejected = results[probed] == ERR_DENIED;
