@@ -47,6 +47,14 @@ static void fuzz_pieces(struct span bytes, size_t piece)
     rpc_frame_reader_done(&reader);
 }
 
+static void fuzz_words(struct span text)
+{
+    assert(rpc_call_timeout_parse(text) <= 99999999ULL * 3600000);
+    const enum rpc_role role = rpc_table_token_role_parse(text);
+    assert(rpc_table_role_parse(text) == (role == RPC_ROLE_SENDER ? RPC_ROLE_UNSET : role));
+    assert(role == RPC_ROLE_UNSET || span_is(text, rpc_table_role_name(role)));
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     if (size > 0)
@@ -61,10 +69,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
         assert(before - cursor_left(&in) == RPC_FRAME_PREFIX_SIZE + frame.body_size);
         fuzz_message(&frame);
     }
-    const struct span text = span_of(bytes, size);
-    assert(rpc_call_timeout_parse(text) <= 99999999ULL * 3600000);
-    const enum rpc_role role = rpc_table_token_role_parse(text);
-    assert(rpc_table_role_parse(text) == (role == RPC_ROLE_SENDER ? RPC_ROLE_UNSET : role));
-    assert(role == RPC_ROLE_UNSET || span_is(text, rpc_table_role_name(role)));
+    fuzz_words(span_of(bytes, size));
     return 0;
 }

@@ -32,7 +32,8 @@ the_server = None
 
 def load_messages():
     with tempfile.NamedTemporaryFile() as out:
-        subprocess.run(["protoc-c", f"--descriptor_set_out={out.name}", "-I.", *PROTOS],
+        subprocess.run(["protoc-c", f"--descriptor_set_out={out.name}", "--include_imports",
+                        "-I.", *PROTOS],
                        cwd=ROOT / "proto/rpc", check=True)
         files = descriptor_pb2.FileDescriptorSet.FromString(pathlib.Path(out.name).read_bytes())
     pool = descriptor_pool.DescriptorPool()

@@ -266,7 +266,8 @@ def ews_with_kerberos():
         server = stack.enter_context(contextlib.closing(Server()))
         exchange = stack.enter_context(contextlib.closing(Exchange(server)))
         realm = Realm(server.folder / "realm", exchange.address)
-        exchange.scheme, exchange.realm = "Negotiate", stack.enter_context(contextlib.closing(realm))
+        exchange.scheme = "Negotiate"
+        exchange.realm = stack.enter_context(contextlib.closing(realm))
         exchange.events[f"alice@{DOMAIN}"] = now("Busy")
         server.environment |= realm.node_environment
         server.start().ctl("enduser", "add", "alice", "--calendar-presence")

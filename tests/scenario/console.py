@@ -480,7 +480,7 @@ def drain_recovery_and_a_lost_quorum():
         for failed in nodes.nodes[3:]:
             failed.kill()
         for name in ("n4", "n5"):
-            page.see(f"{section('Nodes')} {row(name)}", "Failed")
+            page.see(f"{section('Nodes')} {row(name)}", "Down")
         nodes.nodes[3].start_blank()
         act(page, f"{section('Nodes')} {row('n4')}", "Recover")
         page.see(f"{section('Nodes')} {row('n4')}", "Backup")

@@ -111,6 +111,7 @@ def samples(node):
         "line": ({"Number": "1001"}, *described),
         "oauthclient": ({"Redirect URIs": tokens.REDIRECT_URI}, *described),
         "profile": ({}, *described),
+        "proxy": (None, "port", "Port", "7777"),
         "push": (None, "alertText", "Alert text", "Ping"),
         "push-app": (apns_form(), "topic", "Topic", "test.other"),
         "remotecluster": ({"Address": free_address()}, *described),
@@ -130,7 +131,8 @@ def add_edit_remove(page, node, kind, sample):
     noun, title = kind["noun"], kind["title"]
     plural = title if kind["singleton"] else re.sub("ry$", "rie", title) + "s"
     within = section(plural[0].upper() + plural[1:])
-    name = [] if kind["singleton"] else ["sample.test" if noun in ("domain", "tlspeer") else "sample"]
+    sample = "sample.test" if noun in ("domain", "tlspeer") else "sample"
+    name = [] if kind["singleton"] else [sample]
     page.go(PAGES.get(noun, f"objects/{noun}"))
     if name:
         act(page, within, "Add", {"Name": name[0], **values})

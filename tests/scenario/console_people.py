@@ -123,7 +123,7 @@ def the_help_desk_finds_why_a_login_fails():
         find(page, f"staff4@{DOMAIN}", "u4@")
         page.see(".verdict.warn", "Wrong password")
         page.see(f"{section('Login')} td", node(1).name)
-        expect("Set password" not in page.texts("main button"), "an LDAP user's password is offered")
+        expect("Set password" not in page.texts("main button"), "offered for an LDAP user")
         inspect(page, "user-wrong-password")
         find(page, "555 010001", "u1@")
         page.see(".verdict.bad", "IM is off")
@@ -257,7 +257,8 @@ def teams_and_rooms():
         page.see("dd", MARKUP)
         act(page, "main", "Remove password")
         bob = signed_in(node(1), "bob")
-        bob.send(f"<presence to='{room}/bob'><x xmlns='http://jabber.org/protocol/muc'/></presence>")
+        muc = "<x xmlns='http://jabber.org/protocol/muc'/>"
+        bob.send(f"<presence to='{room}/bob'>{muc}</presence>")
         bob.until(lambda element: element.findtext(CLIENT + "subject") == MARKUP)
         page.see(section("Occupants"), "bob@")
         act(page, "main", "Send a message", {"Text": "To the room"})

@@ -425,6 +425,7 @@ def both_states(s):
                 "client_key": {"file": "pki/admin.key"},
             },
         ),
+        ("proxy", {}, {"host": a, "port": 1, "user": "a", "password": secret, "exceptions": b}),
     ]
     telephony = [
         (

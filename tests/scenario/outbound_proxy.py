@@ -97,7 +97,8 @@ def push_through_apns_and_fcm():
         place = ("--url", providers.url, "--ca-certificate", node.pki / "ca.pem")
         node.ctl("push-app", "add", app, "--key-file", node.folder / "key", *options, *place)
         phone = signed_in(node, "bob", app)
-        fields = form({"FORM_TYPE": "http://jabber.org/protocol/pubsub#publish-options", "app": app})
+        form_type = "http://jabber.org/protocol/pubsub#publish-options"
+        fields = form({"FORM_TYPE": form_type, "app": app})
         enable = f"<enable xmlns='urn:xmpp:push:0' jid='{DOMAIN}' node='{token}'>{fields}</enable>"
         expect(phone.ask(enable, "set").get("type") == "result", "not registered")
         phone.leave()

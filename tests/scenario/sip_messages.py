@@ -22,7 +22,7 @@ clusters, numbers = [], iter(range(100))
 @functools.cache
 def nodes():
     clusters.append(Cluster(3))
-    clusters[0].nodes[0].add_users(*(f"{kind}{n}" for kind in "sx" for n in range(8)))
+    clusters[0].nodes[0].add_users(*(f"{kind}{n}" for kind in "sx" for n in range(9)))
     return clusters[0].nodes
 
 

@@ -311,6 +311,10 @@ class UpgradeSite(contextlib.ExitStack):
         """Release 0.2.0 has none. Without a host, nothing is sent."""
         self.n1.ctl("syslog", "update", "--facility", "16")
 
+    def add_outbound_proxy(self):
+        """Release 0.2.0 has none. Without a host, it is not used."""
+        self.n1.ctl("proxy", "update", "--port", "8080")
+
     def check_every_kind_has_a_sample(self):
         """A kind that the release lacks needs its sample after the upgrade."""
         found = [objects_of(node) for node in self.contents]
