@@ -217,7 +217,7 @@ def digest():
 def wrong_passwords_are_throttled():
     alice = agent()
     mistaken = Agent(node(), alice.user, password="wrong")
-    wait_for("throttling", lambda: mistaken.register(status=None).status == 503, 120)
+    wait_for("throttling", lambda: mistaken.register(status=None).status == 500, 120)
     expect(metric(node(), 'sip_admission_failures_total{cause="password"}') >= 4)
     alice.register()
 

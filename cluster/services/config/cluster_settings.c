@@ -23,6 +23,8 @@ static const char *const address_schemes[] = {"user-id", "directory-uri", NULL};
 
 static const char *const digests[] = {"md5", "sha-256", "both", NULL};
 
+static const char *const keepalives[] = {"nat", "all", "off", NULL};
+
 static const struct settings_key keys[] = {
     SETTINGS_DURATION(struct cluster_settings, resume_window_ms, "xmpp.resume_window", "5m",
                       "30s", "1h",
@@ -317,6 +319,11 @@ static const struct settings_key keys[] = {
                       "0s", "0s", "1m",
                       "Minimum time between two state notifications of a SIP subscription; RFC "
                       "3856 recommends 5s."),
+    SETTINGS_CHOICE(struct cluster_settings, sip_keepalive, "sip.keepalive", "nat", keepalives,
+                    "Which SIP clients get keep-alives: those behind NAT, all or none."),
+    SETTINGS_DURATION(struct cluster_settings, sip_keepalive_interval_ms,
+                      "sip.keepalive_interval", "25s", "1s", "1h",
+                      "Time between two keep-alives to a SIP client."),
     SETTINGS_CHOICE(struct cluster_settings, sip_digest, "sip.digest", "md5", digests,
                     "Algorithms of SIP digest authentication; some clients fail when they are "
                     "offered both."),

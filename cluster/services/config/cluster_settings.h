@@ -61,6 +61,12 @@ enum cluster_settings_digest {
     CLUSTER_SETTINGS_DIGEST_BOTH,
 };
 
+enum cluster_settings_keepalive {
+    CLUSTER_SETTINGS_KEEPALIVE_NAT,
+    CLUSTER_SETTINGS_KEEPALIVE_ALL,
+    CLUSTER_SETTINGS_KEEPALIVE_OFF,
+};
+
 /* rooms.default_*. New rooms get them through read_room_defaults(). */
 struct cluster_settings_room {
     bool is_persistent, is_listed, is_members_only, is_moderated, is_non_anonymous;
@@ -167,7 +173,9 @@ struct cluster_settings {
     char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
     uint64_t sip_expires_min_ms, sip_expires_max_ms;
     uint64_t sip_notify_interval_ms;
-    uint32_t sip_digest; /* enum cluster_settings_digest */
+    uint64_t sip_keepalive_interval_ms;
+    uint32_t sip_keepalive; /* enum cluster_settings_keepalive */
+    uint32_t sip_digest;    /* enum cluster_settings_digest */
     uint32_t sip_subscriptions_max, sip_user_subscriptions_max;
     uint32_t sip_user_registrations_max;
     bool sip_forwards_requests;

@@ -261,6 +261,11 @@ static void call_locate(struct sip_client_call *call)
     const bool is_secure =
         call->is_secure || (call->has_flow && call->flow.transport == SIP_HOP_TLS);
     call->is_located = true;
+    if (call->has_flow && call->flow.transport == SIP_HOP_WSS) { /* it accepts no connection */
+        call->hop = call->flow;
+        call_fail_attempt(call, 503, "the connection was closed");
+        return;
+    }
     if (sipmsg_uri_parse(call->next_uri, &arena, &uri) < 0 || uri.scheme == SIPMSG_OTHER) {
         call_fail_attempt(call, 503, "the next hop is not a SIP URI");
         return;
