@@ -134,7 +134,8 @@ def logs_of_all_nodes_are_listed_and_filtered():
     key = (n2.pki / "n2.key").read_bytes()
     (n2.pki / "n2.key").write_bytes((n2.pki / "n1.key").read_bytes())
     n2.process.send_signal(signal.SIGHUP)
-    lines = wait_for("error", lambda: ctl_json(n1, "log", "list", "--level", "error").get("lines"))
+    lines = wait_for("error", lambda: ctl_json(
+        n1, "log", "list", "does not match", "--level", "error").get("lines"))
     (n2.pki / "n2.key").write_bytes(key)
     expect(all(line["node"] == "n2" for line in lines), lines)
     expect(lines[0]["text"].count("does not match") == 1, lines[0])
