@@ -382,6 +382,9 @@ and *update*.
 *syslog show*, *syslog update* _OPTION_...
 	Show or set the syslog server that gets the audit trail.
 
+*proxy show*, *proxy update* _OPTION_...
+	Show or set the outbound proxy for calendars, push notifications and OpenID Connect.
+
 *completion* _SHELL_
 	Print a completion script.
 
