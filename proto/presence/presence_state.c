@@ -27,6 +27,37 @@ static struct span presence_state_copy(char **room, struct span text, size_t max
     return copy;
 }
 
+static size_t presence_state_dialog_count(const struct presence_state *s)
+{
+    return s->dialog_count < PRESENCE_DIALOG_MAX ? s->dialog_count : PRESENCE_DIALOG_MAX;
+}
+
+static size_t presence_state_dialogs_size(const struct presence_state *fields)
+{
+    size_t size = presence_state_dialog_count(fields) * sizeof(*fields->dialogs);
+    for (size_t i = 0; i < presence_state_dialog_count(fields); i++)
+        for (size_t k = 0; k < PRESENCE_DIALOG_TEXTS; k++)
+            size += presence_state_size(fields->dialogs[i].texts[k], PRESENCE_STATE_ID_MAX);
+    return size;
+}
+
+/* Copies the dialogs to aligned room, and returns the room after them. */
+static char *presence_state_copy_dialogs(struct presence_state *s,
+                                         const struct presence_state *fields, void *aligned)
+{
+    struct presence_dialog *dialogs = aligned;
+    s->dialogs = dialogs;
+    s->dialog_count = presence_state_dialog_count(fields);
+    char *room = (char *)(dialogs + s->dialog_count);
+    for (size_t i = 0; i < s->dialog_count; i++) {
+        dialogs[i] = fields->dialogs[i];
+        for (size_t k = 0; k < PRESENCE_DIALOG_TEXTS; k++)
+            dialogs[i].texts[k] =
+                presence_state_copy(&room, dialogs[i].texts[k], PRESENCE_STATE_ID_MAX);
+    }
+    return room;
+}
+
 struct presence_state *presence_state_new(const struct presence_state *fields)
 {
     enum { ID = PRESENCE_STATE_ID_MAX, NOTE = PRESENCE_STATE_NOTE_MAX };
@@ -41,9 +72,9 @@ struct presence_state *presence_state_new(const struct presence_state *fields)
         size += presence_state_size(t->id, ID) + presence_state_size(t->contact, ID) +
                 presence_state_size(t->note, NOTE) + presence_state_size(t->lang, ID);
     }
-    struct presence_state *s = mem_zeroed(1, size);
+    struct presence_state *s = mem_zeroed(1, size + presence_state_dialogs_size(fields));
     struct presence_state_tuple *tuples = (struct presence_state_tuple *)(s + 1);
-    char *room = (char *)(tuples + count);
+    char *room = presence_state_copy_dialogs(s, fields, tuples + count);
     shared_ref_value_init(&s->ref, presence_state_release);
     s->activities = fields->activities;
     s->note = presence_state_copy(&room, fields->note, NOTE);
@@ -59,6 +90,19 @@ struct presence_state *presence_state_new(const struct presence_state *fields)
         t->lang = presence_state_copy(&room, t->lang, ID);
     }
     return s;
+}
+
+struct presence_state *presence_state_with_dialogs(const struct presence_state *s,
+                                                   const struct presence_dialog *dialogs,
+                                                   size_t count)
+{
+    /* Another thread may be changing the reference count, so it is not read. */
+    const size_t start = offsetof(struct presence_state, activities);
+    struct presence_state fields = {0};
+    memcpy((char *)&fields + start, (const char *)s + start, sizeof(fields) - start);
+    fields.dialogs = dialogs;
+    fields.dialog_count = count;
+    return presence_state_new(&fields);
 }
 
 struct presence_state *presence_state_ref(struct presence_state *s)
@@ -83,13 +127,26 @@ static bool presence_state_same_tuple(const struct presence_state_tuple *a,
            span_equal(a->lang, b->lang);
 }
 
+static bool presence_state_same_dialogs(const struct presence_state *a,
+                                        const struct presence_state *b)
+{
+    bool is_equal = a->dialog_count == b->dialog_count;
+    for (size_t i = 0; is_equal && i < a->dialog_count; i++) {
+        const struct presence_dialog *x = &a->dialogs[i], *y = &b->dialogs[i];
+        is_equal = x->state == y->state && x->direction == y->direction;
+        for (size_t k = 0; is_equal && k < PRESENCE_DIALOG_TEXTS; k++)
+            is_equal = span_equal(x->texts[k], y->texts[k]);
+    }
+    return is_equal;
+}
+
 bool presence_state_equal(const struct presence_state *a, const struct presence_state *b)
 {
     bool is_equal = a->activities == b->activities && a->tuple_count == b->tuple_count &&
                     span_equal(a->note, b->note) && span_equal(a->lang, b->lang);
     for (size_t i = 0; is_equal && i < a->tuple_count; i++)
         is_equal = presence_state_same_tuple(&a->tuples[i], &b->tuples[i]);
-    return is_equal;
+    return is_equal && presence_state_same_dialogs(a, b);
 }
 
 bool presence_state_is_open(const struct presence_state *s)
@@ -147,14 +204,54 @@ static struct span presence_state_span(ProtobufCBinaryData bytes)
     return span_of(bytes.data, bytes.len);
 }
 
+struct packed_dialogs {
+    Live__Dialog messages[PRESENCE_DIALOG_MAX], *pointers[PRESENCE_DIALOG_MAX];
+    ProtobufCBinaryData texts[PRESENCE_DIALOG_MAX][PRESENCE_DIALOG_TEXTS];
+};
+
+static void presence_state_pack_dialogs(const struct presence_state *s,
+                                        struct packed_dialogs *room, Live__State *m)
+{
+    m->dialogs = room->pointers;
+    m->n_dialogs = presence_state_dialog_count(s);
+    for (size_t i = 0; i < m->n_dialogs; i++) {
+        Live__Dialog *to = room->pointers[i] = &room->messages[i];
+        live__dialog__init(to);
+        to->state = s->dialogs[i].state;
+        to->direction = s->dialogs[i].direction;
+        to->texts = room->texts[i];
+        for (; to->n_texts < PRESENCE_DIALOG_TEXTS; to->n_texts++)
+            to->texts[to->n_texts] = presence_state_bytes(s->dialogs[i].texts[to->n_texts]);
+    }
+}
+
+static size_t presence_state_unpack_dialogs(const Live__State *m,
+                                            struct presence_dialog *ret_dialogs)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < m->n_dialogs && count < PRESENCE_DIALOG_MAX; i++) {
+        const Live__Dialog *from = m->dialogs[i];
+        if (from->state > PRESENCE_DIALOG_CONFIRMED ||
+            from->direction > PRESENCE_DIALOG_RECIPIENT)
+            continue;
+        struct presence_dialog *to = &ret_dialogs[count++];
+        *to = (struct presence_dialog){.state = from->state, .direction = from->direction};
+        for (size_t k = 0; k < from->n_texts && k < PRESENCE_DIALOG_TEXTS; k++)
+            to->texts[k] = presence_state_span(from->texts[k]);
+    }
+    return count;
+}
+
 void presence_state_pack(const struct presence_state *s, struct strbuf *out)
 {
+    struct packed_dialogs dialogs;
     Live__Tuple tuples[PRESENCE_STATE_TUPLES_MAX], *pointers[PRESENCE_STATE_TUPLES_MAX];
     Live__State m = LIVE__STATE__INIT;
     m.activities = s->activities;
     m.note = presence_state_bytes(s->note);
     m.lang = presence_state_bytes(s->lang);
     m.tuples = pointers;
+    presence_state_pack_dialogs(s, &dialogs, &m);
     for (; m.n_tuples < s->tuple_count && m.n_tuples < PRESENCE_STATE_TUPLES_MAX;
          m.n_tuples++) {
         const struct presence_state_tuple *from = &s->tuples[m.n_tuples];
@@ -179,6 +276,7 @@ void presence_state_pack(const struct presence_state *s, struct strbuf *out)
 struct presence_state *presence_state_unpack(struct span bytes)
 {
     struct presence_state_tuple tuples[PRESENCE_STATE_TUPLES_MAX];
+    struct presence_dialog dialogs[PRESENCE_DIALOG_MAX];
     Live__State *m = live__state__unpack(NULL, bytes.size, (const uint8_t *)bytes.ptr);
     if (!m)
         return NULL;
@@ -200,6 +298,8 @@ struct presence_state *presence_state_unpack(struct span bytes)
                                           .is_open = from->is_open,
                                           .stamp_us = from->stamp_us};
     }
+    fields.dialogs = dialogs;
+    fields.dialog_count = presence_state_unpack_dialogs(m, dialogs);
     struct presence_state *s = presence_state_new(&fields);
     live__state__free_unpacked(m, NULL);
     return s;

@@ -14,6 +14,7 @@
 #include "base/event/shared_ref.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "proto/presence/presence_dialog.h"
 
 enum {
     PRESENCE_STATE_TUPLES_MAX = 32, /* further tuples are dropped */
@@ -57,13 +58,20 @@ struct presence_state {
     uint32_t activities;         /* of the person */
     struct span note, lang;      /* of the person or the whole document */
     const struct presence_state_tuple *tuples;
-    size_t tuple_count; /* composed: 0 if the user is offline */
+    size_t tuple_count;                    /* composed: 0 if the user is offline */
+    const struct presence_dialog *dialogs; /* their texts are cut like an id */
+    size_t dialog_count;
 };
 
 /* Copies `fields` with its tuples and text into one allocation, with one reference. */
 struct presence_state *presence_state_new(const struct presence_state *fields);
 struct presence_state *presence_state_ref(struct presence_state *s);
 void presence_state_unref(struct presence_state *s); /* accepts NULL */
+
+/* A copy of the state that has these dialogs instead of its own. */
+struct presence_state *presence_state_with_dialogs(const struct presence_state *s,
+                                                   const struct presence_dialog *dialogs,
+                                                   size_t count);
 
 /* Compares everything but the time stamps. */
 bool presence_state_equal(const struct presence_state *a, const struct presence_state *b);

@@ -11,6 +11,7 @@
 #include "node/im/hub/hub_send.h"
 #include "node/im/hub/im_hub_core.h"
 #include "node/im/presence/presentity.h"
+#include "proto/presence/call_state.h"
 
 /* A sweep visits every watcher, so account changes are batched. */
 enum { WATCHER_SWEEP_MS = 200, WATCHER_REQUEST_AGAIN_MS = 3000 };
@@ -188,12 +189,16 @@ static unsigned watcher_visit_state(struct watcher *w, const void *arg)
 void watcher_set_state(struct im_hub *hub, struct span user, struct presence_state *state)
 {
     struct watcher_group *g = hashmap_find(&hub->groups, user);
-    if (!g || (g->state && presence_state_equal(g->state, state)))
+    if (!g)
         return;
-    presence_state_unref(g->state);
-    g->state =
-        presence_state_ref(presence_state_equal(state, hub->offline) ? hub->offline : state);
-    watcher_each(hub, user, watcher_visit_state, NULL);
+    state = call_state_with_ended(g->state, state);
+    if (!g->state || !presence_state_equal(g->state, state)) {
+        presence_state_unref(g->state);
+        g->state = presence_state_ref(presence_state_equal(state, hub->offline) ? hub->offline
+                                                                                : state);
+        watcher_each(hub, user, watcher_visit_state, NULL);
+    }
+    presence_state_unref(state);
 }
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */

@@ -2,8 +2,10 @@
 /* Presence composition (RFC 4479, 6): merges a user's sessions and publications into the one
  * state that watchers see. A pure function, so all nodes reach the same result.
  *
- * - The result has the open tuples of all inputs. A tuple replaces an earlier one with its id,
- *   and a publication whose tuples are all replaced contributes nothing.
+ * - The result has the open tuples of all inputs. An id has meaning only within its input (RFC
+ *   3903, 10.4), so equal ones get a suffix. An input replaces the earlier ones with its key.
+ * - It has the current dialogs of all inputs, also while the user is signed out. An input that
+ *   reports a call without a dialog gets one.
  * - From a phone, "closed" with "busy" means on the phone, and "closed" alone means that the
  *   phone is not registered. A phone's "available" clears the DND of earlier phone state.
  * - Phones and calendars count only while the user is signed in, unless is_always_shown.
@@ -31,6 +33,7 @@ enum composition_origin {
 struct composition_input {
     enum composition_origin origin;
     const struct presence_state *state;
+    struct span key; /* may be empty */
 };
 
 struct composition {

@@ -241,8 +241,8 @@ static size_t presentity_read_sessions(const struct user *u, struct arena *arena
         size_t at = count;
         for (; at > 0 && ret_inputs[at - 1].state->tuples->stamp_us > l->shown->stamp_us; at--)
             ret_inputs[at] = ret_inputs[at - 1];
-        ret_inputs[at] =
-            (struct composition_input){COMPOSITION_SESSION, &ret_sessions[count++].state};
+        ret_inputs[at] = (struct composition_input){.origin = COMPOSITION_SESSION,
+                                                    .state = &ret_sessions[count++].state};
     }
     return count;
 }

@@ -31,7 +31,7 @@ struct backend {
 
 struct gateway_link {
     struct sip_context *context;
-    struct strbuf identity, host, next_hop, source;
+    struct strbuf identity, name, host, next_hop, source;
     bool subscribes;
     struct hashmap backends;
     struct phone_publisher *mirror; /* NULL without mirror_dnd */
@@ -47,6 +47,7 @@ static void backend_publish(struct backend *backend, struct presence_state *stat
     const struct publication_request request = {.user = span_text(backend->address),
                                                 .origin = COMPOSITION_PHONE,
                                                 .source = strbuf_span(&backend->link->source),
+                                                .key = strbuf_span(&backend->link->name),
                                                 .is_untagged = true,
                                                 .state = state,
                                                 .lifetime_s =
@@ -175,6 +176,7 @@ struct gateway_link *gateway_link_new(struct sip_context *context,
         metric_gauge("phone_backend_subscriptions",
                      "Active subscriptions of this node to presence gateways.");
     gateway_link_identify(&link->identity, gateway);
+    strbuf_add_text(&link->name, gateway->name);
     strbuf_add_text(&link->host, gateway->address);
     strbuf_printf(&link->source, "%s (subscription)", gateway->name);
     phone_document_next_hop(&link->next_hop, gateway->address, gateway->port,
@@ -198,6 +200,7 @@ void gateway_link_free(struct gateway_link *link, bool is_removed)
     phone_publisher_free(link->mirror);
     xml_document_parser_free(link->parser);
     strbuf_done(&link->identity);
+    strbuf_done(&link->name);
     strbuf_done(&link->host);
     strbuf_done(&link->next_hop);
     strbuf_done(&link->source);

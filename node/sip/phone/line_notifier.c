@@ -12,6 +12,7 @@
 #include "node/sip/core/sip_incoming.h"
 #include "node/sip/phone/line_watch.h"
 #include "node/sip/phone/phone_document.h"
+#include "proto/presence/call_state.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/sip/body/dialog_info.h"
 #include "proto/sip/body/pidf.h"
@@ -100,9 +101,11 @@ static void line_dialog_notify(struct line_dialog *d)
     else
         strbuf_printf(&headers, "Subscription-State: active;expires=%u\r\n",
                       d->expires_ms > now_ms ? (unsigned)((d->expires_ms - now_ms) / 1000) : 0);
+    struct presence_dialog dialogs[2];
+    const size_t count = call_state_of_activities(phone_document_activities(d->flags), dialogs);
     if (strcmp(d->type, DIALOG_INFO_TYPE) == 0)
         dialog_info_render(&body, span_text(d->local_uri), d->cseq,
-                           phone_document_activities(d->flags));
+                           &(struct dialog_info_view){.dialogs = dialogs, .count = count});
     else
         phone_document_pidf(&body, span_text(d->local_uri), d->flags);
     const struct sip_client_request request = {.method = SIPMSG_NOTIFY,

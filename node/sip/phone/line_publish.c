@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/telephony/phone/phone_state.h"
 #include "node/sip/core/sip_incoming.h"
+#include "proto/presence/call_state.h"
 #include "proto/sip/body/dialog_info.h"
 #include "proto/sip/body/pidf.h"
 #include "proto/sip/sip_address.h"
@@ -77,8 +78,10 @@ static bool line_change_read_body(struct line_change *c, bool is_dialog)
     int rc = 0;
 
     if (is_dialog) {
-        rc = dialog_info_parse(NULL, c->request->message->body, &c->request->arena, &info);
-        c->state.flags = line_change_call_flags(info.activities);
+        rc = dialog_info_parse(NULL, c->request->message->body, SPAN_NONE, &c->request->arena,
+                               &info);
+        c->state.flags =
+            line_change_call_flags(call_state_activities(info.dialogs, info.count));
     } else {
         rc = line_change_read_pidf(c, &info.error);
     }

@@ -10,8 +10,7 @@
 /* Flags of phone_state.h as activities of presence_state.h. */
 uint32_t phone_document_activities(uint32_t flags);
 
-/* Appends PIDF in Cisco's dialect. The tuple's id is always the same, so a document replaces
- * the earlier ones at the receiver, whether PUBLISH or NOTIFY carried them. */
+/* Appends PIDF in Cisco's dialect. The tuple's id is always "phone". */
 void phone_document_pidf(struct strbuf *out, struct span entity, uint32_t flags);
 
 /* Appends "sip:USER@HOST". user_id: as directory_user_fold_id() gives it. */

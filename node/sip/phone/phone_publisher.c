@@ -9,6 +9,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/telephony/phone/phone_state.h"
 #include "node/sip/core/sip_client.h"
 #include "node/sip/phone/phone_document.h"
 #include "proto/sip/body/pidf.h"
@@ -297,6 +298,7 @@ static void publisher_send(struct phone_publisher *p, struct published_user *use
 
     phone_document_user_uri(&uri, user->id, destination->host);
     sip_text_add_header(&headers, "Event", SPAN("presence"));
+    sip_text_add_header(&headers, PHONE_STATE_SCOPE_HEADER, SPAN("user"));
     sip_text_add_number(&headers, "Expires", is_removal ? 0 : p->config.expires);
     if (has_etag)
         sip_text_add_header(&headers, "SIP-If-Match", span_text(user->etag));

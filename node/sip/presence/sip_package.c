@@ -88,16 +88,19 @@ static uint64_t package_line_tag(struct sip_subscription *s, const struct sip_di
     (void)dialog;
     if (!state)
         return 0;
-    return 1 + (state->activities & (PRESENCE_STATE_ON_THE_PHONE | PRESENCE_STATE_ALERTING));
+    return dialog_info_tag(
+        &(struct dialog_info_view){.dialogs = state->dialogs, .count = state->dialog_count});
 }
 
 static void package_line_render(struct sip_subscription *s, const struct sip_dialog *dialog,
                                 struct sip_package_body *body)
 {
     struct strbuf *out = &s->notifier->body;
+    const struct presence_state *state = watcher_state(&s->watcher);
     strbuf_clear(out);
-    dialog_info_render(out, dialog->local_uri, body->version,
-                       watcher_state(&s->watcher)->activities);
+    dialog_info_render(
+        out, dialog->local_uri, body->version,
+        &(struct dialog_info_view){.dialogs = state->dialogs, .count = state->dialog_count});
     body->type = SPAN(DIALOG_INFO_TYPE);
     body->bytes = strbuf_span(out);
 }

@@ -13,6 +13,8 @@ static const struct object_field gateway_fields[] = {
      .section = "Connection"},
     {"other_addresses", "Another node of the system: a host, or a network such as 10.1.0.0/24.",
      .count_max = 32, .option = "other-address"},
+    {"domains", "A further host or domain in the URIs by which it names users and lines.",
+     .format = OBJECT_FORMAT_DOMAIN, .option = "domain"},
     {"port", "Its SIP port; 0: 5060, or 5061 with TLS.", .max = 65535},
     {"transport", "The transport to it; with tls, it is admitted only over TLS.",
      .flags = OBJECT_COLUMN, .choices = "udp|tcp|tls", .fallback = "tcp"},

@@ -85,11 +85,11 @@ static const struct row {
      {{PHONE, "p", OPEN, CALL, NULL}},
      "on-the-phone '' 1 on-the-phone",
      true},
-    {"a later tuple with the same id wins",
+    {"tuples with the same id do not hide each other",
      {{PHONE, "p", OPEN, CALL, "old"},
       {PHONE, "p", OPEN, 0, NULL},
       {SESSION, "r", OPEN, 0, NULL}},
-     "available '' 2 - in",
+     "on-the-phone 'old' 3 on-the-phone in",
      false},
     {"a resource does not replace a published tuple",
      {{CLIENT, "x", OPEN, BUSY, NULL}, {SESSION, "x", OPEN, 0, NULL}},
@@ -127,7 +127,7 @@ static void composes_as_the_table_says(void **state)
                 .id = span_text(s->id), .is_open = s->is_open, .note = span_text(s->note)};
             states[n] = (struct presence_state){
                 .activities = s->activities, .tuples = &tuples[n], .tuple_count = 1};
-            inputs[n] = (struct composition_input){s->origin, &states[n]};
+            inputs[n] = (struct composition_input){.origin = s->origin, .state = &states[n]};
         }
         const struct composition c = composition_merge(inputs, n, row->is_always_shown);
         strbuf_printf(&seen, "%s '%s' %zu %s%s%s", presence_state_name(c.state),
