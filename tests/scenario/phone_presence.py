@@ -264,8 +264,11 @@ def t18_several_gateways():
         for target in ("judy", "5000", ERIN_HOME):
             expect(east.ask(node, "PUBLISH", target, IN_A_CALL).status == 404, target)
         for target in ("judy", "77", "5000", ERIN_HOME[3:].lower()):
+            etag = ""
             for body, state in ((IN_A_CALL, "On the phone"), (pidf(), "available")):
-                expect(west.ask(node, "PUBLISH", target, body).status == 200, target)
+                answer = west.ask(node, "PUBLISH", target, body, {"SIP-If-Match": etag})
+                expect(answer.status == 200, target)
+                etag = answer["SIP-ETag"]
                 watcher.sees("judy", state)
         expect(watcher.state("ivy") == "On the phone")
 
