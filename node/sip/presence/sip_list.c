@@ -141,7 +141,8 @@ int sip_list_read(struct sip_incoming *request, struct span *ret_members)
             sip_incoming_reply_status(request, 400, "An entry of the list is not a URI");
             return -1;
         }
-        if (sip_target_find(request, &uri, &address) != SIP_TARGET_USER)
+        if (sip_target_find(request, &uri, &address) != SIP_TARGET_USER &&
+            !watcher_is_remote(request->context->hub, address))
             address = SPAN("");
         strbuf_printf(&members, "%.*s %.*s\n", SPAN_ARG(lists.entries[i].uri),
                       SPAN_ARG(address));

@@ -47,8 +47,10 @@ static bool resource_find(struct sip_incoming *request, struct sip_dialog *dialo
         dialog->presentity = own;
         return true;
     }
-    if (kind != SIP_TARGET_USER)
-        return resource_refuse(request, 404, "No such user in this cluster");
+    if (kind != SIP_TARGET_USER &&
+        !(is_presence && own.size &&
+          watcher_is_remote(request->context->hub, dialog->presentity)))
+        return resource_refuse(request, 404, "No such user");
     if (is_presence || span_is(m->event, "dialog")) {
         dialog->package = is_presence ? SIP_DIALOG_PRESENCE : SIP_DIALOG_LINE;
         return true;
