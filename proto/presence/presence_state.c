@@ -58,6 +58,12 @@ static char *presence_state_copy_dialogs(struct presence_state *s,
     return room;
 }
 
+/* Cutting would break its XML. */
+static struct span presence_state_rich(struct span rich)
+{
+    return rich.size <= PRESENCE_STATE_RICH_MAX ? rich : SPAN_NONE;
+}
+
 struct presence_state *presence_state_new(const struct presence_state *fields)
 {
     enum { ID = PRESENCE_STATE_ID_MAX, NOTE = PRESENCE_STATE_NOTE_MAX };
@@ -66,11 +72,13 @@ struct presence_state *presence_state_new(const struct presence_state *fields)
                              : PRESENCE_STATE_TUPLES_MAX;
     size_t size = sizeof(*fields) + count * sizeof(*fields->tuples) +
                   presence_state_size(fields->note, NOTE) +
-                  presence_state_size(fields->lang, ID);
+                  presence_state_size(fields->lang, ID) +
+                  presence_state_rich(fields->rich).size + 1;
     for (size_t i = 0; i < count; i++) {
         const struct presence_state_tuple *t = &fields->tuples[i];
         size += presence_state_size(t->id, ID) + presence_state_size(t->contact, ID) +
-                presence_state_size(t->note, NOTE) + presence_state_size(t->lang, ID);
+                presence_state_size(t->note, NOTE) + presence_state_size(t->lang, ID) +
+                presence_state_rich(t->rich).size + 1;
     }
     struct presence_state *s = mem_zeroed(1, size + presence_state_dialogs_size(fields));
     struct presence_state_tuple *tuples = (struct presence_state_tuple *)(s + 1);
@@ -79,6 +87,7 @@ struct presence_state *presence_state_new(const struct presence_state *fields)
     s->activities = fields->activities;
     s->note = presence_state_copy(&room, fields->note, NOTE);
     s->lang = presence_state_copy(&room, fields->lang, ID);
+    s->rich = presence_state_copy(&room, presence_state_rich(fields->rich), SIZE_MAX);
     s->tuples = tuples;
     s->tuple_count = count;
     for (size_t i = 0; i < count; i++) {
@@ -88,6 +97,7 @@ struct presence_state *presence_state_new(const struct presence_state *fields)
         t->contact = presence_state_copy(&room, t->contact, ID);
         t->note = presence_state_copy(&room, t->note, NOTE);
         t->lang = presence_state_copy(&room, t->lang, ID);
+        t->rich = presence_state_copy(&room, presence_state_rich(t->rich), SIZE_MAX);
     }
     return s;
 }
@@ -124,7 +134,7 @@ static bool presence_state_same_tuple(const struct presence_state_tuple *a,
            a->capabilities == b->capabilities && a->has_priority == b->has_priority &&
            (!a->has_priority || a->priority == b->priority) && span_equal(a->id, b->id) &&
            span_equal(a->contact, b->contact) && span_equal(a->note, b->note) &&
-           span_equal(a->lang, b->lang);
+           span_equal(a->lang, b->lang) && span_equal(a->rich, b->rich);
 }
 
 static bool presence_state_same_dialogs(const struct presence_state *a,
@@ -143,7 +153,8 @@ static bool presence_state_same_dialogs(const struct presence_state *a,
 bool presence_state_equal(const struct presence_state *a, const struct presence_state *b)
 {
     bool is_equal = a->activities == b->activities && a->tuple_count == b->tuple_count &&
-                    span_equal(a->note, b->note) && span_equal(a->lang, b->lang);
+                    span_equal(a->note, b->note) && span_equal(a->lang, b->lang) &&
+                    span_equal(a->rich, b->rich);
     for (size_t i = 0; is_equal && i < a->tuple_count; i++)
         is_equal = presence_state_same_tuple(&a->tuples[i], &b->tuples[i]);
     return is_equal && presence_state_same_dialogs(a, b);
@@ -250,6 +261,7 @@ void presence_state_pack(const struct presence_state *s, struct strbuf *out)
     m.activities = s->activities;
     m.note = presence_state_bytes(s->note);
     m.lang = presence_state_bytes(s->lang);
+    m.rich = presence_state_bytes(s->rich);
     m.tuples = pointers;
     presence_state_pack_dialogs(s, &dialogs, &m);
     for (; m.n_tuples < s->tuple_count && m.n_tuples < PRESENCE_STATE_TUPLES_MAX;
@@ -261,6 +273,7 @@ void presence_state_pack(const struct presence_state *s, struct strbuf *out)
         to->contact = presence_state_bytes(from->contact);
         to->note = presence_state_bytes(from->note);
         to->lang = presence_state_bytes(from->lang);
+        to->rich = presence_state_bytes(from->rich);
         to->activities = from->activities;
         to->capabilities = from->capabilities;
         to->priority = from->priority;
@@ -283,6 +296,7 @@ struct presence_state *presence_state_unpack(struct span bytes)
     struct presence_state fields = {.activities = m->activities,
                                     .note = presence_state_span(m->note),
                                     .lang = presence_state_span(m->lang),
+                                    .rich = presence_state_span(m->rich),
                                     .tuples = tuples};
     for (size_t i = 0; i < m->n_tuples && i < PRESENCE_STATE_TUPLES_MAX; i++) {
         const Live__Tuple *from = m->tuples[i];
@@ -291,6 +305,7 @@ struct presence_state *presence_state_unpack(struct span bytes)
                                           .contact = presence_state_span(from->contact),
                                           .note = presence_state_span(from->note),
                                           .lang = presence_state_span(from->lang),
+                                          .rich = presence_state_span(from->rich),
                                           .activities = from->activities,
                                           .capabilities = from->capabilities,
                                           .priority = from->priority,

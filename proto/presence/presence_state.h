@@ -19,6 +19,7 @@
 enum {
     PRESENCE_STATE_TUPLES_MAX = 32, /* further tuples are dropped */
     PRESENCE_STATE_ID_MAX = 256,    /* bytes of an id, contact or language; the rest is cut */
+    PRESENCE_STATE_RICH_MAX = 8192, /* bytes of `rich`; a longer one is dropped */
     PRESENCE_STATE_NOTE_MAX = 1024, /* bytes of a note; the rest is cut */
 };
 
@@ -46,6 +47,7 @@ enum presence_state_capability {
 struct presence_state_tuple {
     struct span id; /* any text; a PIDF renderer must make an XML ID of it */
     struct span contact, note, lang;
+    struct span rich; /* further content for SIP watchers (pidf_rich.h); usually empty */
     uint32_t activities, capabilities;
     uint32_t priority; /* of the contact, in thousandths; only with has_priority */
     bool has_priority;
@@ -57,6 +59,7 @@ struct presence_state {
     struct shared_ref_value ref; /* must be first */
     uint32_t activities;         /* of the person */
     struct span note, lang;      /* of the person or the whole document */
+    struct span rich;            /* of the person; see the tuple's */
     const struct presence_state_tuple *tuples;
     size_t tuple_count;                    /* composed: 0 if the user is offline */
     const struct presence_dialog *dialogs; /* their texts are cut like an id */

@@ -13,7 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect, wait_for
 from server import DOMAIN, Server
-from sip import Agent
+from sip import Agent, pidf
 from sip_site import metric, setting, sip_users
 from wire import show, signed_in
 
@@ -156,6 +156,20 @@ def a_client_behind_nat_gets_keepalives():
         agent.close()
         wait_for("a failure", lambda: metric(node(), "sip_keepalive_failures_total") == 1)
     expect(metric(node(), "sip_keepalive_flows") == 0)
+
+
+@case
+def rich_presence_reaches_a_sip_watcher():
+    agent, _, other = pair()
+    watch = Agent(node(), other).subscribe(agent.user)
+    etag = agent.publish(pidf(agent.user, activity="vacation"))["SIP-ETag"]
+    watch.until(lambda notify: "<rpid:vacation/>" in notify.body)
+    large = f"<r:class>{'x' * 8192}</r:class></dm:person>"
+    document = pidf(agent.user, activity="lunch").replace("</dm:person>", large)
+    etag = agent.publish(document, etag)["SIP-ETag"]
+    expect("xxx" not in watch.until(lambda notify: "<rpid:away/>" in notify.body).body)
+    agent.publish(pidf(agent.user, "closed", note="Back on Monday"), etag)
+    expect(">closed<" in watch.until(lambda notify: "Back on Monday" in notify.body).body)
 
 
 @case

@@ -187,6 +187,9 @@ static struct presence_state *composition_state(const struct composition_part *p
                                     .dialog_count = calls->count};
     for (size_t i = 0; i < count; i++) {
         const struct presence_state *s = parts[i].input->state;
+        const bool is_client = parts[i].input->origin == COMPOSITION_CLIENT;
+        if (is_client && parts[i].shown && s->rich.size)
+            fields.rich = s->rich;
         const bool agrees = presence_state_summary(parts[i].activities) ==
                             presence_state_summary(fields.activities);
         for (size_t k = 0; k < s->tuple_count; k++) {
@@ -197,6 +200,7 @@ static struct presence_state *composition_state(const struct composition_part *p
             t->id = composition_tuple_id(&fields, t->id, arena);
             fields.tuple_count++;
             t->is_open = true;
+            t->rich = is_client ? t->rich : SPAN_NONE;
             t->activities =
                 composition_activities(parts[i].input, t->activities) & parts[i].activities;
             if (agrees && t->note.size) {
@@ -208,6 +212,23 @@ static struct presence_state *composition_state(const struct composition_part *p
             fields.note = s->note;
             fields.lang = s->lang;
         }
+    }
+    return presence_state_new(&fields);
+}
+
+/* An offline user keeps the note and rich presence of the last client that published either. */
+static struct presence_state *composition_offline(const struct composition_part *parts,
+                                                  size_t count,
+                                                  const struct composition_calls *calls)
+{
+    struct presence_state fields = {.dialogs = calls->dialogs, .dialog_count = calls->count};
+    for (size_t i = count; i-- > 0 && !fields.note.size && !fields.rich.size;) {
+        const struct presence_state *s = parts[i].input->state;
+        if (parts[i].input->origin != COMPOSITION_CLIENT || s->tuple_count == 0)
+            continue;
+        fields.note = s->note.size ? s->note : s->tuples[0].note;
+        fields.lang = s->note.size ? s->lang : s->tuples[0].lang;
+        fields.rich = s->rich;
     }
     return presence_state_new(&fields);
 }
@@ -244,7 +265,8 @@ struct composition composition_merge(const struct composition_input *inputs, siz
         published_count++;
     }
     composition_calls(parts, count, &arena, &calls);
-    result.state = composition_state(parts, is_open ? count : 0, &calls, &arena);
+    result.state = is_open ? composition_state(parts, count, &calls, &arena)
+                           : composition_offline(parts, count, &calls);
     if (is_open && has_news)
         result.published = published_count == count
                                ? presence_state_ref(result.state)

@@ -13,6 +13,7 @@
  *   a call, a meeting or "busy" from any source is kept.
  * - An override alone decides the person's activities; of several, the latest does. It counts
  *   only while the user is signed in.
+ * - Rich presence passes only from clients; the person's is that of the last one.
  * - The note comes from the last input that has one and agrees with the person's summary. */
 #pragma once
 
