@@ -4,16 +4,15 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
-#include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/presence.h"
 #include "node/im/hub/hub_link.h"
-#include "node/im/presence/presentity.h"
 
 /* hub_link.contacts maps a user to a struct hashmap of these, by contact. */
 struct hub_contact {
     struct hub_link *link;
+    const struct hub_contact_hooks *hooks;
     struct wheel_timer report;
     struct presence **resources; /* available ones, oldest first */
     size_t count;
@@ -60,9 +59,7 @@ static void hub_contact_report(struct wheel_timer *t, void *arg)
 {
     (void)t;
     const struct hub_contact *c = arg;
-    struct presence_state *state = presentity_compose_remote(c->resources, c->count);
-    hub_link_emit_state(c->link, span_text(c->key), state);
-    presence_state_unref(state);
+    c->hooks->report(c->link, span_text(c->key), c->resources, c->count);
 }
 
 /* With no delay, the resources of one frame are still reported together. */
@@ -108,27 +105,11 @@ void hub_contact_received(struct im_worker *w, struct span user, struct presence
 
 /* ---- Probes ----------------------------------------------------------------------------- */
 
-/* A probe without a subscription would be answered with `unsubscribed`, which also denies a
- * pending request. It comes from a resource that no session has, so no client sees a peer's
- * answer. */
 static void hub_contact_probe(struct hub_contact *c)
 {
-    CLEANUP(strbuf_done) struct strbuf from = {0};
-    struct im_worker *w = c->link->worker;
-    const struct span user = hub_contact_user_of(span_text(c->key));
-    const struct span contact = hub_contact_address_of(span_text(c->key));
-
-    c->is_probed = w->is_open && !w->is_closing &&
-                   presentity_remote_permission(w->im, contact, user) == WATCHER_ACTIVE;
-    if (!c->is_probed)
-        return;
-    strbuf_add(&from, user);
-    strbuf_add(&from, SPAN("/" PRESENTITY_RESOURCE));
-    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PROBE);
-    actor_msg_add_user(n, contact);
-    n->presence = presence_new(
-        &(struct presence){.kind = PRESENCE_AVAILABLE, .from = strbuf_span(&from)});
-    actor_msg_send(w, n);
+    const struct span key = span_text(c->key);
+    c->is_probed =
+        c->hooks->probe(c->link->worker, hub_contact_user_of(key), hub_contact_address_of(key));
 }
 
 bool hub_contact_reauthorize(struct hub_link *link, struct span user)
@@ -165,7 +146,8 @@ static void hub_contact_free(struct hub_contact *c)
     free(c);
 }
 
-void hub_contact_watch(struct hub_link *link, struct span key, bool is_watched)
+void hub_contact_watch(struct hub_link *link, struct span key, bool is_watched,
+                       const struct hub_contact_hooks *hooks)
 {
     const struct span user = hub_contact_user_of(key), contact = hub_contact_address_of(key);
     struct hashmap *contacts = hashmap_find(&link->contacts, user);
@@ -177,6 +159,7 @@ void hub_contact_watch(struct hub_link *link, struct span key, bool is_watched)
     if (is_watched) {
         struct hub_contact *c = mem_zeroed(1, sizeof(*c) + key.size + 1);
         c->link = link;
+        c->hooks = hooks;
         c->report = (struct wheel_timer){.expired = hub_contact_report, .arg = c};
         memcpy(c->key, key.ptr, key.size);
         (void)hashmap_set(contacts, contact, c);

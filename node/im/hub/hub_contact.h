@@ -10,6 +10,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/util/span.h"
@@ -29,7 +30,17 @@ void hub_contact_add_key(struct strbuf *out, struct span contact, struct span us
 /* The user of such a name; empty for the name of a local presentity. */
 struct span hub_contact_user_of(struct span key);
 
-void hub_contact_watch(struct hub_link *link, struct span key, bool is_watched);
+struct hub_contact_hooks {
+    /* Returns false if the user may not probe the contact now. */
+    bool (*probe)(struct im_worker *w, struct span user, struct span contact);
+    /* The contact's available resources, oldest first. */
+    void (*report)(const struct hub_link *link, struct span key,
+                   struct presence *const *resources, size_t count);
+};
+
+/* hooks must outlive the link. */
+void hub_contact_watch(struct hub_link *link, struct span key, bool is_watched,
+                       const struct hub_contact_hooks *hooks);
 void hub_contact_stop_all(struct hub_link *link);
 
 /* Whether a hub watches the contact for this user. Both are bare JIDs. */

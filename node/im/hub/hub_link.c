@@ -174,11 +174,37 @@ void hub_link_receive_record(struct im_worker *w, uint64_t from, const Live__Rec
 
 /* ---- Presence --------------------------------------------------------------------------- */
 
+static void hub_link_state_done(struct hub_link_call *call, bool is_closed)
+{
+    (void)is_closed;
+    const struct hub_link_note *n = (struct hub_link_note *)call;
+    watcher_set_state(call->hub, n->first, n->state);
+}
+
+static void hub_link_emit_state(const struct hub_link *link, struct span user,
+                                struct presence_state *state)
+{
+    struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
+    n->call.done = hub_link_state_done;
+    n->state = presence_state_ref(state);
+    hub_link_emit(link, &n->call);
+}
+
+static void hub_link_report_contact(const struct hub_link *link, struct span key,
+                                    struct presence *const *resources, size_t count)
+{
+    struct presence_state *state = presentity_compose_remote(resources, count);
+    hub_link_emit_state(link, key, state);
+    presence_state_unref(state);
+}
+
 static void hub_link_watch_run(struct hub_link_call *call)
 {
     const struct hub_link_note *n = (struct hub_link_note *)call;
+    static const struct hub_contact_hooks hooks = {presentity_probe_remote,
+                                                   hub_link_report_contact};
     if (hub_contact_user_of(n->first).size) {
-        hub_contact_watch(call->link, n->first, n->is_on);
+        hub_contact_watch(call->link, n->first, n->is_on, &hooks);
         return;
     }
     if (!n->is_on) {
@@ -221,22 +247,6 @@ bool hub_link_wants(const struct im_worker *w, struct span user)
         if (link->is_observing || hashmap_find(&link->watched, user))
             return true;
     return false;
-}
-
-static void hub_link_state_done(struct hub_link_call *call, bool is_closed)
-{
-    (void)is_closed;
-    const struct hub_link_note *n = (struct hub_link_note *)call;
-    watcher_set_state(call->hub, n->first, n->state);
-}
-
-void hub_link_emit_state(const struct hub_link *link, struct span user,
-                         struct presence_state *state)
-{
-    struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
-    n->call.done = hub_link_state_done;
-    n->state = presence_state_ref(state);
-    hub_link_emit(link, &n->call);
 }
 
 static void hub_link_observed_done(struct hub_link_call *call, bool is_closed)

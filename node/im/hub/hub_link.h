@@ -71,8 +71,6 @@ void hub_link_free_call(struct hub_link_call *call); /* either thread */
 /* Whether a hub needs the user's composed state. */
 bool hub_link_wants(const struct im_worker *w, struct span user);
 void hub_link_composed(struct im_worker *w, struct span user, const struct composition *c);
-void hub_link_emit_state(const struct hub_link *link, struct span user,
-                         struct presence_state *state);
 
 /* The user's roster item for the contact changed. With SPAN_NONE: the account or its block
  * list. Any worker may report any user. */

@@ -60,6 +60,26 @@ enum watcher_permission presentity_remote_permission(const struct im *im,
     return is_pending ? WATCHER_PENDING : WATCHER_REJECTED;
 }
 
+/* A probe without a subscription would be answered with `unsubscribed`, which also denies a
+ * pending request. It comes from a resource that no session has, so no client sees a peer's
+ * answer. */
+bool presentity_probe_remote(struct im_worker *w, struct span subscriber,
+                             struct span presentity)
+{
+    CLEANUP(strbuf_done) struct strbuf from = {0};
+    if (!w->is_open || w->is_closing ||
+        presentity_remote_permission(w->im, presentity, subscriber) != WATCHER_ACTIVE)
+        return false;
+    strbuf_add(&from, subscriber);
+    strbuf_add(&from, SPAN("/" PRESENTITY_RESOURCE));
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PROBE);
+    actor_msg_add_user(n, presentity);
+    n->presence = presence_new(
+        &(struct presence){.kind = PRESENCE_AVAILABLE, .from = strbuf_span(&from)});
+    actor_msg_send(w, n);
+    return true;
+}
+
 /* A temporary watcher sends no subscription request, so a pre-approval counts as it is. */
 static bool presentity_admits(const struct im_worker *w, struct span user, struct span watcher)
 {

@@ -59,6 +59,10 @@ enum watcher_permission presentity_remote_permission(const struct im *im,
                                                      struct span presentity,
                                                      struct span subscriber);
 
+/* Probes a remote presentity for a subscriber of this worker, if that is permitted. */
+bool presentity_probe_remote(struct im_worker *w, struct span subscriber,
+                             struct span presentity);
+
 /* Composes the available resources of a remote presentity, oldest first. Returns a reference.
  */
 struct presence_state *presentity_compose_remote(struct presence *const *resources,
