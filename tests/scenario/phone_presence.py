@@ -368,6 +368,8 @@ def line_state_from_the_dialog_events_of_a_pbx():
         return pbx.ask(remote, "PUBLISH", 1002, body, headers)
 
     with PhonePeer() as pbx, added(remote, "acl", pbx.address), Watcher() as w, online("frank"):
+        answers = iter([(503, {})])  # the subscription outlives one failed NOTIFY
+        pbx.decide = lambda _: next(answers, (200, {}))
         expect(pbx.subscribe(remote, "1002", {"Event": "dialog"}).status == 200)
         ringing = publish(dialog_info("early"))
         pbx.wait_state("1002", lambda body: "early" in body)

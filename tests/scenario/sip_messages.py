@@ -161,6 +161,7 @@ def refusals_reach_the_sender():
 
 @case
 def the_sip_client_answers_a_subscription_request():
+    nodes()[0].ctl("setting", "set", "sip.forward_subscription_requests", "true")
     for status, answer in ((200, "subscribed"), (603, "unsubscribed")):
         agent, wire, _ = pair()
         agent.status_for = lambda request: None

@@ -21,6 +21,8 @@ static const char *const private_senders[] = {"anyone", "participants", "moderat
 
 static const char *const address_schemes[] = {"user-id", "directory-uri", NULL};
 
+static const char *const blf_watchers[] = {"contacts", "team", "everyone", NULL};
+
 static const char *const digests[] = {"md5", "sha-256", "both", NULL};
 
 static const char *const keepalives[] = {"nat", "all", "off", NULL};
@@ -337,9 +339,20 @@ static const struct settings_key keys[] = {
                  "Registered SIP contacts of one user; a further one replaces the one that "
                  "expires first."),
     SETTINGS_BOOL(struct cluster_settings, sip_forwards_requests,
-                  "sip.forward_subscription_requests", "true",
+                  "sip.forward_subscription_requests", "false",
                   "Whether a user's SIP clients are asked to approve subscription requests; "
                   "some clients approve all of them."),
+    SETTINGS_BOOL(struct cluster_settings, sip_has_registration_presence,
+                  "sip.presence_from_registration", "true",
+                  "Whether a registered SIP device makes its user available while no client "
+                  "reports a state; applies from a device's next REGISTER."),
+    SETTINGS_CHOICE(struct cluster_settings, sip_blf_watchers, "sip.blf_watchers", "contacts",
+                    blf_watchers,
+                    "Who may watch a user's busy lamp: approved contacts, also users who share "
+                    "a team with the user, or all users of the cluster."),
+    SETTINGS_BOOL(struct cluster_settings, sip_has_blf_pickup, "sip.blf_pickup", "false",
+                  "Whether busy lamps get the caller and the dialog identifiers that call "
+                  "pickup needs."),
     SETTINGS_TEXT(struct cluster_settings, sip_contact_host, "sip.contact_host", "",
                   "HOST[:PORT] in the Contact of SIP dialogs, which should lead to every node; "
                   "empty: each node's own address."),

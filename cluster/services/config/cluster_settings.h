@@ -54,6 +54,13 @@ enum cluster_settings_visibility {
     CLUSTER_SETTINGS_VISIBILITY_OFF,
 };
 
+/* Who may watch a user's busy lamp. */
+enum cluster_settings_blf {
+    CLUSTER_SETTINGS_BLF_CONTACTS,
+    CLUSTER_SETTINGS_BLF_TEAM,
+    CLUSTER_SETTINGS_BLF_EVERYONE,
+};
+
 /* The algorithms that a SIP digest challenge offers. */
 enum cluster_settings_digest {
     CLUSTER_SETTINGS_DIGEST_MD5,
@@ -178,7 +185,8 @@ struct cluster_settings {
     uint32_t sip_digest;    /* enum cluster_settings_digest */
     uint32_t sip_subscriptions_max, sip_user_subscriptions_max;
     uint32_t sip_user_registrations_max;
-    bool sip_forwards_requests;
+    uint32_t sip_blf_watchers; /* enum cluster_settings_blf */
+    bool sip_forwards_requests, sip_has_registration_presence, sip_has_blf_pickup;
     char sip_contact_host[CLUSTER_SETTINGS_URL_SIZE];
 };
 

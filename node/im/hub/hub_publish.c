@@ -81,6 +81,28 @@ void hub_publish(struct im_hub *hub, const struct publication_request *request,
     im_hub_call(hub, im_hub_link(hub, request->user), &c->call);
 }
 
+struct hub_publish_device_call {
+    struct hub_link_call call; /* must be first */
+    struct publication_device change;
+    char user[];
+};
+
+static void hub_publish_device_run(struct hub_link_call *call)
+{
+    const struct hub_publish_device_call *c = (struct hub_publish_device_call *)call;
+    publication_set_device(call->link->worker, span_text(c->user), &c->change);
+}
+
+void hub_publish_set_device(struct im_hub *hub, struct span user,
+                            const struct publication_device *change)
+{
+    struct hub_publish_device_call *c = mem_zeroed(1, sizeof(*c) + user.size + 1);
+    c->call.run = hub_publish_device_run;
+    c->change = *change;
+    memcpy(c->user, user.ptr, user.size);
+    hub_link_post(im_hub_link(hub, user), &c->call);
+}
+
 /* ---- Listing ---------------------------------------------------------------------------- */
 
 struct hub_publish_listing {

@@ -25,12 +25,18 @@ struct composition_part {
 
 static bool composition_is_client(const struct composition_part *p)
 {
-    return p->input->origin == COMPOSITION_CLIENT || p->input->origin == COMPOSITION_SESSION;
+    return p->input->origin == COMPOSITION_CLIENT || p->input->origin == COMPOSITION_SESSION ||
+           p->input->origin == COMPOSITION_REGISTRATION;
 }
 
 static bool composition_is_replaced(const struct composition_input *inputs, size_t count,
                                     size_t index)
 {
+    for (size_t i = 0; inputs[index].origin == COMPOSITION_REGISTRATION && i < count; i++)
+        if (inputs[i].origin == COMPOSITION_CLIENT || inputs[i].origin == COMPOSITION_SESSION
+                ? inputs[i].state->tuple_count > 0
+                : inputs[i].origin == COMPOSITION_REGISTRATION && i > index)
+            return true;
     for (size_t i = index + 1; inputs[index].key.size && i < count; i++)
         if (span_equal(inputs[i].key, inputs[index].key))
             return true;

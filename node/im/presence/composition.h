@@ -11,6 +11,7 @@
  * - Phones and calendars count only while the user is signed in, unless is_always_shown.
  * - The person is as reachable as the most reachable client (available before away), but DND,
  *   a call, a meeting or "busy" from any source is kept.
+ * - A registration counts as a client, but only while no session or client has a tuple.
  * - An override alone decides the person's activities; of several, the latest does. It counts
  *   only while the user is signed in.
  * - Rich presence passes only from clients; the person's is that of the last one.
@@ -27,8 +28,9 @@ enum composition_origin {
     COMPOSITION_CLIENT = 0, /* the user's own client or an application acting for the user */
     COMPOSITION_PHONE = 1,  /* a trunk, gateway or PBX */
     COMPOSITION_CALENDAR = 2,
-    COMPOSITION_SESSION = 3,  /* an XMPP session; not for publications */
-    COMPOSITION_OVERRIDE = 4, /* a state that the user has set manually */
+    COMPOSITION_SESSION = 3,      /* an XMPP session; not for publications */
+    COMPOSITION_OVERRIDE = 4,     /* a state that the user has set manually */
+    COMPOSITION_REGISTRATION = 5, /* a registered SIP device */
 };
 
 struct composition_input {

@@ -33,6 +33,8 @@ struct publication {
     char etag[PUBLICATION_ETAG_SIZE + 1], former_etag[PUBLICATION_ETAG_SIZE + 1];
     char *source;
     char *key; /* NULL: none */
+    uint64_t device;
+    enum publication_device_state device_state;
 };
 
 struct publication_job {
@@ -47,6 +49,12 @@ struct publication_job {
 static struct span publication_user(const struct record *r)
 {
     return span_first(r->key, span_index(r->key, '\0'));
+}
+
+/* The state that p, which may be NULL, contributes; NULL if none. */
+static const struct presence_state *publication_shown(const struct publication *p)
+{
+    return p && p->device_state != PUBLICATION_DEVICE_GONE ? p->state : NULL;
 }
 
 /* ---- Per-user lists --------------------------------------------------------------------- */
@@ -101,7 +109,7 @@ static void publication_attach(struct im_worker *w, struct record *r, struct pub
     }
     /* presentity_changed() schedules a composition only while the user is listed, so call it
      * before unlinking. */
-    if ((former ? former->state : NULL) != (p ? p->state : NULL))
+    if (publication_shown(former) != publication_shown(p))
         presentity_changed(w, publication_user(r));
     if (former) {
         publication_unlink(w, former);
@@ -131,6 +139,8 @@ static void publication_store(struct im_worker *w, struct span key, struct publi
     if (p->state)
         presence_state_pack(p->state, &state);
     m.origin = p->origin;
+    m.device = p->device;
+    m.device_state = p->device_state;
     m.source = publication_bytes(span_text(p->source));
     m.key = publication_bytes(span_text(p->key));
     m.etag = publication_bytes(span_text(p->etag));
@@ -169,10 +179,13 @@ static void publication_record_changed(void *arg, struct record *r)
         p->state = presence_state_unpack(span_of(m->state.data, m->state.len));
     /* An origin from a later version is treated like a calendar: shown only while the user is
      * signed in. */
-    p->origin = m->origin <= COMPOSITION_CALENDAR || m->origin == COMPOSITION_OVERRIDE
+    p->origin = m->origin <= COMPOSITION_CALENDAR || m->origin == COMPOSITION_OVERRIDE ||
+                        m->origin == COMPOSITION_REGISTRATION
                     ? (enum composition_origin)m->origin
                     : COMPOSITION_CALENDAR;
     p->modified_us = m->modified_us;
+    p->device = m->device;
+    p->device_state = (enum publication_device_state)m->device_state;
     p->issuer_node = m->issuer_node;
     p->issuer_epoch = m->issuer_epoch;
     p->stamp = (struct grant_stamp){m->credentials_index, m->login_ms};
@@ -234,7 +247,8 @@ static int publication_admit(struct im_worker *w, const struct publication_reque
     size_t count = 0;
     for (const struct publication *p = hashmap_find(&w->publications.users, request->user); p;
          p = p->next, count++) {
-        withdrawn = withdrawn || p->state ? withdrawn : p;
+        if (!publication_shown(p) || (!withdrawn && p->origin == COMPOSITION_REGISTRATION))
+            withdrawn = p;
         if (span_is(request->source, p->source) &&
             (!oldest || (publication_has_call(oldest) && !publication_has_call(p))))
             oldest = p;
@@ -257,16 +271,14 @@ static uint64_t publication_time(const struct im_worker *w, struct span user)
     return time_us;
 }
 
-/* Gives a publication another state, whose reference it takes. Its entity tag stays. */
-static void publication_rewrite(struct im_worker *w, const struct publication *former,
-                                struct presence_state *state)
+/* Stores a changed copy of a publication, and takes the reference to its state. The entity tag
+ * and the expiry stay. */
+static void publication_rewrite(struct im_worker *w, const struct publication *former)
 {
     const struct record *r = former->record;
     const uint64_t now_ms = im_worker_now_ms(w);
     struct publication *p = mem_zeroed(1, sizeof(*p));
     *p = *former;
-    p->state = state;
-    p->modified_us++;
     p->source = mem_text(former->source, strlen(former->source));
     p->key = former->key ? mem_text(former->key, strlen(former->key)) : NULL;
     publication_store(w, r->key, p, r->expires_ms > now_ms ? r->expires_ms - now_ms : 1);
@@ -300,7 +312,10 @@ static struct presence_state *publication_supersede(struct im_worker *w,
         struct presence_state *rest = has_dialogs ? call_state_without(p->state, state) : NULL;
         if (rest) {
             state = publication_advance(p->state, state, false);
-            publication_rewrite(w, p, rest);
+            struct publication copy = *p;
+            copy.state = rest;
+            copy.modified_us++;
+            publication_rewrite(w, &copy);
         } else if (p->key && span_is(request->key, p->key)) {
             publication_drop(w, p);
         }
@@ -323,6 +338,7 @@ static void publication_apply(struct publication_job *job, const struct publicat
     p->state = request->lifetime_s && state ? presence_state_ref(state) : NULL;
     p->origin = request->origin;
     p->stamp = request->stamp;
+    p->device = request->device;
     p->modified_us =
         request->state || !former ? publication_time(w, request->user) : former->modified_us;
     p->issuer_node = w->im->config.node_id;
@@ -343,6 +359,20 @@ static void publication_apply(struct publication_job *job, const struct publicat
     publication_store(w, strbuf_span(&key), p,
                       p->state ? request->lifetime_s * UINT64_C(1000)
                                : PUBLICATION_WITHDRAWN_MS);
+}
+
+/* Removes what a device published before it went away or restarted. */
+static void publication_drop_forgotten(struct im_worker *w,
+                                       const struct publication_request *request)
+{
+    for (const struct publication *p = hashmap_find(&w->publications.users, request->user),
+                                  *next = NULL;
+         p; p = next) {
+        next = p->next;
+        if (p->device == request->device && p->device_state != PUBLICATION_DEVICE_CONNECTED &&
+            span_is(request->source, p->source))
+            publication_drop(w, p);
+    }
 }
 
 static void publication_finish(struct publication_job *job, int rc)
@@ -371,6 +401,8 @@ static void publication_run(struct record_table_wait *wait)
         publication_finish(job, rc);
         return;
     }
+    if (!former && request->device)
+        publication_drop_forgotten(w, request);
     entropy_fill(random, sizeof(random));
     hex_write(span_of(random, PUBLICATION_ETAG_SIZE / 2), job->etag);
     publication_copy_etag(job->etag, publication_bytes(request->copied_etag));
@@ -403,6 +435,48 @@ void publication_submit(struct im_worker *w, const struct publication_request *r
         publication_run(&job->wait);
 }
 
+/* ---- Devices ---------------------------------------------------------------------------- */
+
+static bool publication_is_of(const struct publication *p, const struct publication_device *d)
+{
+    return p->state && p->device && (p->device == d->device || p->device == d->former);
+}
+
+static bool publication_has_successor(const struct publication *p,
+                                      const struct publication_device *d)
+{
+    for (const struct publication *later = p->next; later; later = later->next)
+        if (publication_is_of(later, d) && strcmp(later->source, p->source) == 0)
+            return true;
+    return false;
+}
+
+void publication_set_device(struct im_worker *w, struct span user,
+                            const struct publication_device *change)
+{
+    for (const struct publication *p = hashmap_find(&w->publications.users, user), *next = NULL;
+         p; p = next) {
+        next = p->next;
+        if (!publication_is_of(p, change))
+            continue;
+        const bool is_moved = p->device != change->device;
+        if (p->origin == COMPOSITION_REGISTRATION) {
+            if (is_moved || change->state == PUBLICATION_DEVICE_GONE)
+                publication_drop(w, p);
+        } else if (change->state == PUBLICATION_DEVICE_RESTARTED &&
+                   publication_has_successor(p, change)) {
+            publication_drop(w, p);
+        } else if (is_moved || change->state != PUBLICATION_DEVICE_CONNECTED ||
+                   p->device_state == PUBLICATION_DEVICE_GONE) {
+            struct publication copy = *p;
+            copy.state = presence_state_ref(p->state);
+            copy.device = change->device;
+            copy.device_state = change->state;
+            publication_rewrite(w, &copy);
+        }
+    }
+}
+
 /* ---- Queries ---------------------------------------------------------------------------- */
 
 static void publication_visit(const struct im_worker *w, const struct publication *p,
@@ -420,7 +494,7 @@ static void publication_visit(const struct im_worker *w, const struct publicatio
             .expires_s =
                 r->expires_ms > now_ms ? (uint32_t)((r->expires_ms - now_ms) / 1000) : 0,
             .owner_node = r->owner_node};
-        if (p->state)
+        if (publication_shown(p) && p->origin != COMPOSITION_REGISTRATION)
             each(arg, &info);
     }
 }
@@ -442,7 +516,7 @@ size_t publication_inputs(const struct im_worker *w, struct span user,
     size_t count = 0;
     for (const struct publication *p = hashmap_find(&w->publications.users, user);
          p && count < PUBLICATION_PER_USER_MAX; p = p->next)
-        if (p->state)
+        if (publication_shown(p))
             ret_inputs[count++] =
                 (struct composition_input){p->origin, p->state, span_text(p->key)};
     return count;

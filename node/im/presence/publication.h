@@ -54,6 +54,7 @@ struct publication_request {
     /* For a copy of another user's publication, as of a shared line: the entity tag that the
      * original got. A copy that does not exist yet is created. */
     struct span copied_etag;
+    uint64_t device; /* names the SIP device that publishes; 0: none */
 };
 
 /* etag: NUL-terminated, borrowed. rc is 0 or one of:
@@ -68,6 +69,25 @@ typedef void (*publication_done_fn)(void *arg, int rc, const char *etag);
 void publication_submit(struct im_worker *w, const struct publication_request *request,
                         publication_done_fn done, void *arg);
 
+/* Nodes exchange these numbers: never renumber. */
+enum publication_device_state {
+    PUBLICATION_DEVICE_CONNECTED,
+    /* Its publications are not shown, but their entity tags stay valid. */
+    PUBLICATION_DEVICE_GONE,
+    /* It may have forgotten its entity tags, so its next new publication replaces the old. */
+    PUBLICATION_DEVICE_RESTARTED,
+};
+
+struct publication_device {
+    uint64_t device, former; /* former: its name before it moved to another flow, or 0 */
+    enum publication_device_state state;
+};
+
+/* Applies the state to the device's publications, and removes the publication of a registration
+ * that has ended or moved. */
+void publication_set_device(struct im_worker *w, struct span user,
+                            const struct publication_device *change);
+
 struct publication_info {
     struct span user, source, etag;
     enum composition_origin origin;
@@ -75,7 +95,8 @@ struct publication_info {
     uint32_t expires_s; /* from now */
     uint64_t owner_node;
 };
-/* Visits the user's publications, or with SPAN_NONE all of this worker. */
+/* Visits the user's publications, or with SPAN_NONE all of this worker, except those of
+ * registrations and of devices that are gone. */
 typedef void (*publication_each_fn)(void *arg, const struct publication_info *info);
 void publication_each(struct im_worker *w, struct span user, publication_each_fn each,
                       void *arg);

@@ -262,7 +262,6 @@ static void call_locate(struct sip_client_call *call)
         call->is_secure || (call->has_flow && call->flow.transport == SIP_HOP_TLS);
     call->is_located = true;
     if (call->has_flow && call->flow.transport == SIP_HOP_WSS) { /* it accepts no connection */
-        call->hop = call->flow;
         call_fail_attempt(call, 503, "the connection was closed");
         return;
     }
@@ -393,6 +392,7 @@ struct sip_client_call *sip_client_send(struct sip_context *context,
         .timer = {.expired = call_timer_expired, .arg = call},
         .method = request->method,
         .flow = request->flow ? *request->flow : (struct sip_hop){.port = 0},
+        .hop = request->flow ? *request->flow : (struct sip_hop){.port = 0},
         .has_contact = request->has_contact,
         .is_secure = sip_text_is(span_first(request->uri, 5), "sips:"),
         .has_flow = request->flow != NULL,

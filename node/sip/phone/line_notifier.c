@@ -22,10 +22,12 @@
 
 enum { LINE_DIALOGS_MAX = 200000, LINE_EXPIRES_MAX = 3600, LINE_TAG_BYTES = 16 };
 
+enum { LINE_TRIES_MAX = 6, LINE_RETRY_MS = 500 /* doubles */, LINE_RETRY_AFTER_MAX_S = 300 };
+
 struct line_dialog {
     struct line_notifier *notifier;
     struct line_dialog *next; /* with the same key */
-    struct wheel_timer expiry;
+    struct wheel_timer expiry, retry;
     struct sip_client_call *call;
     struct sip_hop flow;
     char tag[2 * LINE_TAG_BYTES + 1];
@@ -34,6 +36,7 @@ struct line_dialog {
     const char *end_reason; /* the next NOTIFY ends the subscription */
     uint64_t expires_ms;
     uint32_t flags, cseq, remote_cseq;
+    uint8_t failure_count;
     bool is_dirty, is_ended;
 };
 
@@ -53,6 +56,7 @@ static void line_dialog_free(struct line_dialog *d)
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
         free(texts[i]);
     wheel_cancel(loop_wheel(d->notifier->context->loop), &d->expiry);
+    wheel_cancel(loop_wheel(d->notifier->context->loop), &d->retry);
     sip_client_cancel(d->call);
     free(d);
 }
@@ -74,13 +78,35 @@ static void line_dialog_remove(struct line_dialog *d)
 
 static void line_dialog_notify(struct line_dialog *d);
 
+static void line_dialog_retry(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    line_dialog_notify(arg);
+}
+
+static void line_dialog_retry_later(struct line_dialog *d, const struct sipmsg *response)
+{
+    struct loop *loop = d->notifier->context->loop;
+    const uint32_t asked_s = sip_text_seconds(sipmsg_header(response, "Retry-After"), 0);
+    const uint64_t wait_s = asked_s < LINE_RETRY_AFTER_MAX_S ? asked_s : LINE_RETRY_AFTER_MAX_S;
+
+    d->retry = (struct wheel_timer){.expired = line_dialog_retry, .arg = d};
+    wheel_set(loop_wheel(loop), &d->retry,
+              loop_now_ms(loop) +
+                  (wait_s ? wait_s * 1000 : (uint64_t)LINE_RETRY_MS << (d->failure_count - 1)));
+}
+
 static void line_dialog_answered(const struct sip_client_result *result, void *arg)
 {
     struct line_dialog *d = arg;
 
     d->call = NULL;
-    if (d->is_ended || result->status / 100 != 2)
+    d->failure_count = result->status / 100 == 2 ? 0 : (uint8_t)(d->failure_count + 1);
+    if (d->is_ended || !result->response || sip_client_ends_subscription(result->status) ||
+        d->failure_count >= LINE_TRIES_MAX)
         line_dialog_remove(d);
+    else if (d->failure_count > 0)
+        line_dialog_retry_later(d, result->response);
     else if (d->is_dirty)
         line_dialog_notify(d);
 }
@@ -94,6 +120,7 @@ static void line_dialog_notify(struct line_dialog *d)
     d->is_dirty = d->call != NULL;
     if (d->call)
         return;
+    wheel_cancel(loop_wheel(d->notifier->context->loop), &d->retry);
     d->is_ended = d->end_reason != NULL;
     sip_text_add_header(&headers, "Event", span_text(d->event));
     if (d->is_ended)

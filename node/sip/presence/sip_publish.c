@@ -8,6 +8,7 @@
 #include "node/im/hub/hub_publish.h"
 #include "node/sip/core/sip_grant.h"
 #include "node/sip/core/sip_target.h"
+#include "node/sip/registrar/sip_device.h"
 #include "proto/presence/call_state.h"
 #include "proto/sip/body/dialog_info.h"
 #include "proto/sip/body/pidf.h"
@@ -176,6 +177,9 @@ static void sip_publish_handle(struct sip_incoming *request, void *state)
         return;
     const bool is_client = !is_dialog && sip_publish_is_client(wait);
     change->origin = is_client ? COMPOSITION_CLIENT : COMPOSITION_PHONE;
+    bool is_direct = false;
+    if (is_client || !is_trunk)
+        change->device = sip_device_of(request, &is_direct);
     if (is_trunk && !is_client) /* a PBX gives the end of a call a lifetime of seconds */
         change->lifetime_s = sip_incoming_lifetime(request);
     else if (sip_incoming_grant(request, NULL, &change->lifetime_s))

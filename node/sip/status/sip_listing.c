@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "node/im/hub/hub_publish.h"
+#include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_package.h"
 #include "node/sip/registrar/sip_bindings.h"
 #include "replication/read/read.h"
@@ -38,11 +39,15 @@ static void listing_add_bindings(const struct sip_context *context,
 
 /* Whether the watcher sees the subscription as active. Read from the store, because only the
  * owning node has the subscription itself. */
-static bool listing_is_active(const struct statedb_view *view, const struct sip_dialog *dialog)
+static bool listing_is_active(const struct sip_context *context,
+                              const struct sip_dialog *dialog)
 {
+    const struct statedb_view *view = replica_view(context->replica);
     Store__RosterRow *row = NULL;
     if (dialog->subscriber.size == 0 || dialog->presentity.size == 0 ||
         span_equal(dialog->subscriber, dialog->presentity) ||
+        (dialog->package == SIP_DIALOG_LINE &&
+         sip_lamp_is_approved(context, dialog->subscriber, dialog->presentity)) ||
         read_is_blocked(view, dialog->presentity, dialog->subscriber) == 1)
         return true;
     if (read_roster_item(view, dialog->presentity, dialog->subscriber, &row) < 1)
@@ -69,9 +74,7 @@ static void listing_add_dialogs(const struct sip_context *context,
                                                                       : dialog.remote_uri,
                                     .event = span_text(package ? package->name : "unknown")};
         if (query->row_count == query->total) /* else it is only counted */
-            row.state = listing_is_active(replica_view(context->replica), &dialog)
-                            ? SPAN("active")
-                            : SPAN("pending");
+            row.state = listing_is_active(context, &dialog) ? SPAN("active") : SPAN("pending");
         listing_add_record(query, &row, record, &dialog.flow,
                            loop_now_ms(context->loop) + SIP_DIALOG_GRACE_MS);
     }

@@ -10,6 +10,7 @@ enum {
     CALENDAR = COMPOSITION_CALENDAR,
     SESSION = COMPOSITION_SESSION,
     OVERRIDE = COMPOSITION_OVERRIDE,
+    REGISTRATION = COMPOSITION_REGISTRATION,
     AWAY = PRESENCE_STATE_AWAY,
     XA = PRESENCE_STATE_EXTENDED_AWAY,
     BUSY = PRESENCE_STATE_BUSY,
@@ -34,6 +35,14 @@ static const struct row {
     bool is_always_shown;
 } rows[] = {
     {"nothing", {{0}}, "offline '' 0 -", false},
+    {"registrations sign the user in, with one tuple",
+     {{REGISTRATION, "d", OPEN, 0, NULL}, {REGISTRATION, "d", OPEN, 0, NULL}},
+     "available '' 1 available in",
+     false},
+    {"a registration does not end away",
+     {{REGISTRATION, "d", OPEN, 0, NULL}, {SESSION, "r", OPEN, AWAY, NULL}},
+     "away '' 1 - in",
+     false},
     {"a session", {{SESSION, "r", OPEN, AWAY, "lunch"}}, "away 'lunch' 1 - in", false},
     {"the most reachable client counts",
      {{SESSION, "a", OPEN, 0, "here"}, {SESSION, "b", OPEN, XA, "gone"}},
