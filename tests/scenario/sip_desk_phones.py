@@ -91,7 +91,7 @@ def another_device_does_not_end_a_subscription():
 @case
 def contacts_are_compared_as_uris():
     alice, _ = friends()
-    for contact in ("<sip:a@Desk.example;transport=TCP;x=1>", "<sip:a@desk.example;x=1;transport=tcp>"):
+    for contact in ("<sip:a@Desk;transport=TCP;x=1>", "<sip:a@desk;x=1;transport=tcp>"):
         expect(len(alice.register(headers={"Contact": contact}).all("Contact")) == 1)
     for device in (alice, Agent(server(), alice.user)) * 2:
         device.register(headers=PRIVATE)

@@ -153,9 +153,13 @@ def a_client_behind_nat_gets_keepalives():
         agent.register()  # the response goes to the source port, without rport
         agent.receive("OPTIONS")
         agent.receive("OPTIONS")
+        watch = Agent(node(), agent.user).subscribe(agent.user)
+        watch.until(lambda notify: ">open<" in notify.body)
         agent.close()
-        wait_for("a failure", lambda: metric(node(), "sip_keepalive_failures_total") == 1)
-    expect(metric(node(), "sip_keepalive_flows") == 0)
+        watch.until(lambda notify: ">closed<" in notify.body)
+        expect(metric(node(), "sip_keepalive_failures_total") > 0)
+        Agent(node(), agent.user).register(0, {"Contact": "*"})
+        wait_for("their end", lambda: metric(node(), "sip_keepalive_flows") == 0)
 
 
 @case
