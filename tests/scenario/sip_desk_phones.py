@@ -99,6 +99,15 @@ def contacts_are_compared_as_uris():
 
 
 @case
+def an_instance_replaces_its_contact_in_one_request():
+    alice, _ = friends()
+    old, new = (f'<sip:a@desk:{port}>;+sip.instance="<urn:uuid:1>"' for port in (5071, 5072))
+    alice.register(headers={"Contact": old})
+    response = alice.register(headers={"Contact": f"{new}, {old};expires=0"})
+    expect(response.all("Contact") == [f"{new};expires=600"], response)
+
+
+@case
 def presence_follows_registration_and_flow():
     alice, bob = friends("tcp")
     watch = bob.subscribe(alice.user)

@@ -115,6 +115,16 @@ static struct sip_bindings_value registrar_find_former(const struct registration
     return former;
 }
 
+/* Whether another contact of the request keeps this one's binding. After a reconnect, PJSIP
+ * registers its new URI and removes the old one, both with its instance ID. */
+static bool registrar_is_kept(const struct registration *r, size_t contact)
+{
+    for (size_t i = 0; i < r->request->message->contact_count; i++)
+        if (r->lifetimes_s[i] > 0 && memcmp(r->ids[i], r->ids[contact], sizeof(r->ids[i])) == 0)
+            return true;
+    return false;
+}
+
 static void registrar_apply(const struct registration *r)
 {
     const struct sipmsg *m = r->request->message;
@@ -147,7 +157,7 @@ static void registrar_apply(const struct registration *r)
         if (r->lifetimes_s[i] > 0)
             sip_bindings_put(r->registrar, span_of(r->ids[i], SIP_CONTACT_ID_SIZE), &value,
                              r->lifetimes_s[i]);
-        else if (record)
+        else if (record && !registrar_is_kept(r, i))
             sip_bindings_remove(r->registrar, record);
     }
     for (size_t i = 0; i < m->contact_count; i++)
