@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* STUN keep-alives on the UDP port of SIP (RFC 5626, 8; RFC 5389). Pure. */
+/* STUN keepalives on the UDP port of SIP (RFC 5626, 8; RFC 5389). Pure. */
 #pragma once
 
 #include <sys/socket.h>

@@ -32,6 +32,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
     const struct sockaddr_storage source = {.ss_family = size % 8 ? AF_INET : AF_INET6};
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct cpim cpim;
+    struct imdn imdn;
+    if (!cpim_parse(span_of(data, size), &cpim) && cpim.content_type.size == 0)
+        abort();
+    if (!imdn_parse(span_of(data, size), &arena, &imdn) &&
+        imdn_id_decode(imdn.message_id, &arena).size > IMDN_ID_MAX)
+        abort();
     check(CPIM_TYPE, span_of(data, size));
     check(IMDN_TYPE, span_of(data, size));
     check("text/html", span_of(data, size));

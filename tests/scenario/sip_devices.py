@@ -3,6 +3,7 @@
 """SIP clients that refuse messages, send CPIM or HTML, or are behind NAT."""
 
 import functools
+import json
 import pathlib
 import re
 import socket
@@ -14,7 +15,7 @@ import cases
 from cases import case, expect, wait_for
 from server import DOMAIN, Server
 from sip import Agent, pidf
-from sip_site import metric, setting, sip_users
+from sip_site import metric, records, setting, sip_users
 from wire import show, signed_in
 
 CPIM = {"Content-Type": "message/cpim"}
@@ -174,6 +175,30 @@ def rich_presence_reaches_a_sip_watcher():
     expect("xxx" not in watch.until(lambda notify: "<rpid:away/>" in notify.body).body)
     agent.publish(pidf(agent.user, "closed", note="Back on Monday"), etag)
     expect(">closed<" in watch.until(lambda notify: "Back on Monday" in notify.body).body)
+
+
+@case
+def lists_are_paged():
+    for user in sip_users(node(), "paged", "pages"):
+        agent = Agent(node(), user)
+        for _ in range(1001):
+            agent.subscribe(user, "dialog").next()
+    listed = json.loads(node().ctl("sip", "subscriptions", "-o", "json").stdout)
+    users = [row["user"] for row in listed["records"]]
+    expect(len(users) == int(listed["total"]) > 2000 and users == sorted(users), listed["total"])
+    for _ in range(3):
+        agent.publish(pidf(user))
+    expect(len(records(node(), "publications", user)) == 3)
+
+
+@case
+def a_user_of_a_second_domain_registers_at_the_address():
+    node().ctl("domain", "add", "second.test")
+    node().ctl("user", "add", "carol", "--entry", "--address", "carol@second.test")
+    node().ctl("enduser", "update", "carol", "--sip-password-stdin", stdin="secret")
+    agent = Agent(node(), f"carol@{node().address}", password="secret")
+    agent.username = "carol"
+    agent.register()
 
 
 @case

@@ -322,10 +322,10 @@ static const struct settings_key keys[] = {
                       "Minimum time between two state notifications of a SIP subscription; RFC "
                       "3856 recommends 5s."),
     SETTINGS_CHOICE(struct cluster_settings, sip_keepalive, "sip.keepalive", "nat", keepalives,
-                    "Which SIP clients get keep-alives: those behind NAT, all or none."),
+                    "Which SIP clients get keepalives: those behind NAT, all or none."),
     SETTINGS_DURATION(struct cluster_settings, sip_keepalive_interval_ms,
                       "sip.keepalive_interval", "25s", "1s", "1h",
-                      "Time between two keep-alives to a SIP client."),
+                      "Time between two keepalives to a SIP client."),
     SETTINGS_CHOICE(struct cluster_settings, sip_digest, "sip.digest", "md5", digests,
                     "Algorithms of SIP digest authentication; some clients fail when they are "
                     "offered both."),

@@ -135,9 +135,9 @@ struct sip_keepalives *sip_keepalive_new(struct sip_context *context)
     struct sip_keepalives *all = mem_zeroed(1, sizeof(*all));
     all->context = context;
     all->gauge =
-        metric_gauge("sip_keepalive_flows", "SIP clients that get keep-alives over UDP.");
+        metric_gauge("sip_keepalive_flows", "SIP clients that get keepalives over UDP.");
     all->failures = metric_counter("sip_keepalive_failures_total",
-                                   "SIP keep-alives over UDP that got no response.");
+                                   "SIP keepalives over UDP that got no response.");
     return all;
 }
 

@@ -395,6 +395,7 @@ static void *sip_delivery_added(const struct sip_registrar_binding *binding, voi
     struct sip_delivery *d = mem_zeroed(1, sizeof(*d));
     sip_hop_format(&address, &binding->flow);
     d->context = arg;
+    d->accepts_cpim = binding->accepts_cpim;
     d->id = mem_text(binding->id.ptr, binding->id.size);
     d->user = mem_text(binding->user.ptr, binding->user.size);
     d->address = strbuf_steal(&address);

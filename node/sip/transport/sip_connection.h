@@ -51,7 +51,7 @@ SSL *sip_connection_tls(struct sip_connection *connection);
 /* A request on it was admitted, so it may stay open. */
 void sip_connection_admit(struct sip_connection *connection, bool is_trunk);
 
-/* Sends TCP keep-alives after this idle time, and closes the connection if the client
+/* Sends TCP keepalives after this idle time, and closes the connection if the client
  * acknowledges nothing for 32 s more. */
 void sip_connection_keep_alive(struct sip_connection *connection, uint64_t idle_ms);
 

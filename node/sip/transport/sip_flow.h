@@ -28,7 +28,7 @@ bool sip_flow_watch(struct sip_context *context, const struct sip_hop *hop,
 /* Harmless if it does not watch. A module ends its watches when it closes. */
 void sip_flow_unwatch(struct sip_flow_watch *watch);
 
-/* For connections and keep-alives: notifies the watchers. Returns whether there were any. */
+/* For connections and keepalives: notifies the watchers. Returns whether there were any. */
 bool sip_flow_report(struct sip_transport *transport, const struct sip_hop *hop, bool is_alive);
 
 /* Whether Via or Contact shows that the source address of the request was translated. */
