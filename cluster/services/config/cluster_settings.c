@@ -309,6 +309,9 @@ static const struct settings_key keys[] = {
                       "1m", "7d", "How long a login to the console or the admin API lasts."),
     SETTINGS_DURATION(struct cluster_settings, audit_retention_ms, "audit.retention", "90d",
                       "1h", "3653d", "How long new audit records are kept."),
+    SETTINGS_DURATION(struct cluster_settings, sip_phone_source_timeout_ms,
+                      "sip.phone_source_timeout", "1m", "3s", "1h",
+                      "How long a gateway or PBX may be dead before its calls end."),
     SETTINGS_DURATION(struct cluster_settings, sip_expires_min_ms, "sip.expires_min", "1m",
                       "1s", "1h",
                       "Shortest SIP registration, publication or subscription; a request for "

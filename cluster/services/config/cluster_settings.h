@@ -178,6 +178,7 @@ struct cluster_settings {
     struct cluster_settings_federation federation;
     char cluster_id[CLUSTER_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
     char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
+    uint64_t sip_phone_source_timeout_ms;
     uint64_t sip_expires_min_ms, sip_expires_max_ms;
     uint64_t sip_notify_interval_ms;
     uint64_t sip_keepalive_interval_ms;

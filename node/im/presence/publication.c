@@ -493,7 +493,8 @@ static void publication_visit(const struct im_worker *w, const struct publicatio
             .state = p->state,
             .expires_s =
                 r->expires_ms > now_ms ? (uint32_t)((r->expires_ms - now_ms) / 1000) : 0,
-            .owner_node = r->owner_node};
+            .owner_node = r->owner_node,
+            .is_owned = record_table_is_owner(w->publications.table, r)};
         if (publication_shown(p) && p->origin != COMPOSITION_REGISTRATION)
             each(arg, &info);
     }

@@ -94,6 +94,7 @@ struct publication_info {
     struct presence_state *state;
     uint32_t expires_s; /* from now */
     uint64_t owner_node;
+    bool is_owned; /* by this node */
 };
 /* Visits the user's publications, or with SPAN_NONE all of this worker, except those of
  * registrations and of devices that are gone. */

@@ -4,7 +4,7 @@
  * The request goes over the given flow if that is usable. Otherwise the next hop is the first
  * route or the Request-URI, located as in RFC 3263; after a transport error, a timeout or a 503
  * the next address is tried. Connections are reused. A request of more than 1,300 bytes goes
- * over TCP instead of UDP if the peer accepts a connection. Challenges are not answered. */
+ * over TCP instead of UDP if the peer accepts a connection. Challenges are the caller's. */
 #pragma once
 
 #include "node/sip/core/sip_context.h"

@@ -10,6 +10,7 @@
 #include "proto/rpc/object/kinds_phone.h"
 #include "proto/sip/sip_address.h"
 #include "proto/sip/sip_text.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 static bool target_is_served(const struct sip_context *context, struct span domain)
@@ -37,13 +38,26 @@ static bool target_is_gateway_host(struct sip_incoming *request, struct span hos
             target_is_among(host, gateway->domains, gateway->n_domains));
 }
 
-/* The node's host name, or its name in a domain of the cluster. */
+struct node_search {
+    struct span name;
+    bool is_found;
+};
+
+static bool target_compare_node(const Store__NodeRow *row, void *arg)
+{
+    struct node_search *search = arg;
+    search->is_found = !row->is_removed && sip_text_is(search->name, row->name);
+    return !search->is_found;
+}
+
+/* This node's host name, or the name of any node in a domain of the cluster. */
 static bool target_is_node_name(const struct sip_context *context, struct span host)
 {
     const size_t dot = span_index(host, '.');
-    return sip_text_is(host, context->node->host) ||
-           (sip_text_is(span_first(host, dot), context->node->name) &&
-            (dot == host.size || target_is_served(context, span_from(host, dot + 1))));
+    struct node_search search = {.name = span_first(host, dot)};
+    if (dot == host.size || target_is_served(context, span_from(host, dot + 1)))
+        (void)read_node_table(replica_view(context->replica), target_compare_node, &search);
+    return search.is_found || sip_text_is(host, context->node->host);
 }
 
 bool sip_target_is_own_host(struct sip_incoming *request, struct span host)

@@ -33,7 +33,8 @@ struct line_dialog {
     char tag[2 * LINE_TAG_BYTES + 1];
     char *key, *call_id, *remote_tag, *local_uri, *remote_uri, *contact, *route, *event;
     const char *type;
-    const char *end_reason; /* the next NOTIFY ends the subscription */
+    const char *end_reason;       /* the next NOTIFY ends the subscription */
+    struct presence_state *calls; /* NULL if the subscriber gets none */
     uint64_t expires_ms;
     uint32_t flags, cseq, remote_cseq;
     uint8_t failure_count;
@@ -58,6 +59,7 @@ static void line_dialog_free(struct line_dialog *d)
     wheel_cancel(loop_wheel(d->notifier->context->loop), &d->expiry);
     wheel_cancel(loop_wheel(d->notifier->context->loop), &d->retry);
     sip_client_cancel(d->call);
+    presence_state_unref(d->calls);
     free(d);
 }
 
@@ -128,13 +130,12 @@ static void line_dialog_notify(struct line_dialog *d)
     else
         strbuf_printf(&headers, "Subscription-State: active;expires=%u\r\n",
                       d->expires_ms > now_ms ? (unsigned)((d->expires_ms - now_ms) / 1000) : 0);
-    struct presence_dialog dialogs[2];
-    const size_t count = call_state_of_activities(phone_document_activities(d->flags), dialogs);
     if (strcmp(d->type, DIALOG_INFO_TYPE) == 0)
         dialog_info_render(&body, span_text(d->local_uri), d->cseq,
-                           &(struct dialog_info_view){.dialogs = dialogs, .count = count});
+                           &(struct dialog_info_view){.dialogs = d->calls->dialogs,
+                                                      .count = d->calls->dialog_count});
     else
-        phone_document_pidf(&body, span_text(d->local_uri), d->flags);
+        phone_document_pidf(&body, span_text(d->local_uri), d->flags, d->calls);
     const struct sip_client_request request = {.method = SIPMSG_NOTIFY,
                                                .uri = span_text(d->contact),
                                                .from = span_text(d->local_uri),
@@ -172,6 +173,30 @@ static uint32_t line_notifier_flags(const struct statedb_view *view,
     return target->is_user ? flags & ~(uint32_t)PHONE_STATE_CLIENT_DND : flags;
 }
 
+/* Lamps get the dialogs, and so does a central cluster, which subscribes to a user's presence.
+ * Returns whether they changed. */
+static bool line_dialog_set_calls(struct line_dialog *d,
+                                  const struct phone_state_target *target,
+                                  struct presence_state *calls)
+{
+    const bool is_lamp = strcmp(d->type, DIALOG_INFO_TYPE) == 0;
+    struct presence_state *former = d->calls;
+
+    if (!is_lamp && !target->is_user)
+        return false;
+    d->calls = call_state_with_ended(is_lamp ? former : NULL, calls);
+    const bool is_changed = !former || !presence_state_equal(former, d->calls);
+    presence_state_unref(former);
+    return is_changed;
+}
+
+static struct presence_state *line_notifier_calls(const struct statedb_view *view,
+                                                  const struct phone_state_target *target)
+{
+    return phone_document_calls(view, target->is_published ? target->lines
+                                                           : (struct phone_line_list){0});
+}
+
 static void line_notifier_update(struct line_notifier *n, struct line_dialog *first)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -183,13 +208,16 @@ static void line_notifier_update(struct line_notifier *n, struct line_dialog *fi
         phone_state_find(view, span_text(first->key), SPAN(""), &arena);
     const uint32_t flags = line_notifier_flags(view, &target);
     const bool is_gone = target.lines.count == 0 || !target.is_published;
+    struct presence_state *calls = line_notifier_calls(view, &target);
     for (struct line_dialog *d = first; d; d = d->next) {
-        if (d->end_reason || (flags == d->flags && !is_gone))
+        if (d->end_reason ||
+            (!line_dialog_set_calls(d, &target, calls) && flags == d->flags && !is_gone))
             continue;
         d->flags = flags;
         d->end_reason = is_gone ? "noresource" : NULL;
         line_dialog_notify(d);
     }
+    presence_state_unref(calls);
 }
 
 static void line_notifier_line_changed(void *arg, const Presenced__Admin__V1__Line *line)
@@ -257,6 +285,10 @@ static struct line_dialog *line_dialog_new(struct line_notifier *n,
         .event = strbuf_steal(&event),
         .type = line_notifier_type(message),
         .flags = line_notifier_flags(replica_view(n->context->replica), target)};
+    struct presence_state *calls =
+        line_notifier_calls(replica_view(n->context->replica), target);
+    (void)line_dialog_set_calls(d, target, calls);
+    presence_state_unref(calls);
     entropy_fill(random, sizeof(random));
     (void)hex_write(span_of(random, sizeof(random)), d->tag);
     (void)hashmap_set(&n->by_tag, span_text(d->tag), d);

@@ -3,15 +3,17 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/mem.h"
 #include "cluster/services/telephony/phone/phone_state.h"
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/im/hub/hub_publish.h"
 #include "node/sip/core/sip_grant.h"
+#include "node/sip/core/sip_sources.h"
 #include "node/sip/core/sip_target.h"
 #include "node/sip/registrar/sip_device.h"
 #include "proto/presence/call_state.h"
 #include "proto/sip/body/dialog_info.h"
-#include "proto/sip/body/pidf.h"
+#include "proto/sip/body/pidf_calls.h"
 #include "proto/sip/sip_text.h"
 #include "replication/replica.h"
 
@@ -139,7 +141,9 @@ static bool sip_publish_read(struct publish_wait *wait, bool is_dialog)
     struct dialog_info dialog = {.error = NULL};
     const struct span body = request->message->body, line = span_text(wait->line.number);
     const int rc = is_dialog ? dialog_info_parse(parser, body, line, &request->arena, &dialog)
-                             : pidf_parse(parser, body, &request->arena, &pidf);
+                   : wait->change.key.size
+                       ? pidf_calls_parse(parser, body, &request->arena, &pidf)
+                       : pidf_parse(parser, body, &request->arena, &pidf);
     if (rc < 0) {
         sip_incoming_reply_status(request, rc == ERR_TOO_BIG ? 413 : 400,
                                   is_dialog ? dialog.error : pidf.error);
@@ -158,6 +162,15 @@ static bool sip_publish_read(struct publish_wait *wait, bool is_dialog)
     wait->change.state = is_dialog ? call_state_new(dialog.dialogs, dialog.count)
                                    : presence_state_new(&pidf.fields);
     return true;
+}
+
+static bool sip_publish_has_call(const struct presence_state *state)
+{
+    uint32_t activities = state->activities;
+    for (size_t i = 0; i < state->tuple_count; i++)
+        activities |= state->tuples[i].activities;
+    return activities &
+           (PRESENCE_STATE_ON_THE_PHONE | PRESENCE_STATE_BUSY | PRESENCE_STATE_ALERTING);
 }
 
 static void sip_publish_handle(struct sip_incoming *request, void *state)
@@ -192,10 +205,52 @@ static void sip_publish_handle(struct sip_incoming *request, void *state)
     }
     if (m->body.size > 0 && !sip_publish_read(wait, is_dialog))
         return;
+    if (is_trunk && !is_client)
+        sip_sources_heard(request, change->state && sip_publish_has_call(change->state)
+                                       ? change->lifetime_s
+                                       : 0);
     strbuf_add(&source, request->trunk.size ? request->trunk : SPAN("sip"));
     strbuf_add_text(&source, is_dialog ? "/dialog" : "");
     change->source = arena_copy(&request->arena, strbuf_span(&source));
     hub_publish(context->hub, change, sip_publish_stored, wait);
+}
+
+/* ---- Dead sources ----------------------------------------------------------------------- */
+
+struct dead_source {
+    struct sip_context *context;
+    char name[];
+};
+
+/* Only the owner of a publication removes it: other nodes may merely be cut off from its
+ * source. */
+static void sip_publish_end_call(void *arg, const struct publication_info *info)
+{
+    const struct dead_source *dead = arg;
+    const struct span name = span_text(dead->name), rest = span_from(info->source, name.size);
+    if (info->origin == COMPOSITION_PHONE && info->is_owned &&
+        span_has_prefix(info->source, name) && (rest.size == 0 || span_is(rest, "/dialog")) &&
+        sip_publish_has_call(info->state))
+        hub_publish(dead->context->hub,
+                    &(struct publication_request){.user = info->user,
+                                                  .origin = info->origin,
+                                                  .source = info->source,
+                                                  .etag = info->etag},
+                    NULL, NULL);
+}
+
+static void sip_publish_source_died(void *arg, struct span name)
+{
+    struct dead_source *dead = mem_zeroed(1, sizeof(*dead) + name.size + 1);
+    dead->context = arg;
+    memcpy(dead->name, name.ptr, name.size);
+    hub_publish_list(dead->context->hub, SPAN_NONE, sip_publish_end_call, free, dead);
+}
+
+static void *sip_publish_open(struct sip_context *context)
+{
+    sip_sources_observe(context, sip_publish_source_died, context);
+    return context;
 }
 
 static const struct sip_context_route sip_publish_routes[] = {
@@ -206,5 +261,5 @@ static const struct sip_context_route sip_publish_routes[] = {
     {.handle = NULL},
 };
 
-const struct sip_module sip_publish_module = {.routes = sip_publish_routes,
-                                              .is_central_only = true};
+const struct sip_module sip_publish_module = {
+    .routes = sip_publish_routes, .is_central_only = true, .open = sip_publish_open};

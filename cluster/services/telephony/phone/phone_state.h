@@ -47,7 +47,7 @@ const char *phone_state_name(uint32_t flags);
 /* The part of a LineState's name after the line. */
 const char *phone_state_source(const Presenced__Admin__V1__LineState *state);
 
-/* Add operations to a batch. value gives flags, expires_us and target. */
+/* Add operations to a batch. value gives the fields from flags on. */
 void phone_state_put(struct object_batch *batch, const Presenced__Admin__V1__Line *line,
                      const char *source, const Presenced__Admin__V1__LineState *value);
 void phone_state_delete(struct object_batch *batch,
