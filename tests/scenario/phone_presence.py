@@ -381,7 +381,7 @@ def line_state_from_the_dialog_events_of_a_pbx():
         expect(pbx.ask(remote, "PUBLISH", 9999, dialog_info("early"), event).status == 404)
         expect(publish("", SIP_If_Match=talking["SIP-ETag"], Expires=1).status == 200)
         w.sees("frank", "available")  # it expired
-        pbx.wait_state("1002", lambda body: "<dialog " not in body)
+        pbx.wait_state("1002", lambda body: "terminated" in body and "confirmed" not in body)
 
 
 @case

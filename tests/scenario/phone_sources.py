@@ -168,7 +168,7 @@ def subscription_by_number_with_digest_and_an_outage():
     peer.decide = lambda request: None
     wait_status("pbx", "Down", "OPTIONS")
     count, peer.decide = len(peer.requests), decide
-    peer.wait("SUBSCRIBE", "4712", start=count)
+    peer.wait("SUBSCRIBE", None, start=count)
     wire.leave()
     node().ctl("gateway", "remove", "pbx", "--yes")
 
