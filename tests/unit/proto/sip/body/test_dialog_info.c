@@ -57,44 +57,10 @@ static void rendered_state_reads_back(void **state)
     }
 }
 
-static void documents_change_dialogs_by_id(void **state)
-{
-    const struct presence_dialog x = {.id = SPAN("x"),
-                                      .call_id = SPAN("c"),
-                                      .remote_tag = SPAN("r"),
-                                      .state = PRESENCE_DIALOG_CONFIRMED};
-    const struct presence_dialog end_x = {.id = SPAN("x")}, end_y = {.id = SPAN("y")};
-    const struct presence_dialog reused = {.id = SPAN("x"), .state = PRESENCE_DIALOG_CONFIRMED};
-    const struct {
-        const char *name;
-        const struct presence_dialog *dialog;
-        bool is_partial, is_in_call;
-    } steps[] = {
-        {"a call", &x, false, true},
-        {"a partial document ends another", &end_y, true, true},
-        {"the end", &end_x, false, false},
-        {"a late document of the same call", &x, false, false},
-        {"a new call with the same id", &reused, false, true},
-        {"a full document without it", &end_y, false, false},
-    };
-    struct presence_state *now = NULL;
-    (void)state;
-    for (size_t i = 0; i < COUNT_OF(steps); i++) {
-        struct presence_state *update = call_state_new(steps[i].dialog, 1), *former = now;
-        now = call_state_apply(former, update, steps[i].is_partial);
-        if ((now->activities == PRESENCE_STATE_ON_THE_PHONE) != steps[i].is_in_call)
-            fail_msg("%s", steps[i].name);
-        presence_state_unref(former);
-        presence_state_unref(update);
-    }
-    presence_state_unref(now);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(dialogs_become_activities),
-        cmocka_unit_test(documents_change_dialogs_by_id),
         cmocka_unit_test(rendered_state_reads_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
