@@ -182,6 +182,15 @@ static bool sip_delivery_takes_no_text(const struct sip_client_result *result)
             !sipmsg_accepts(result->response, CPIM_TYPE));
 }
 
+/* After a failure of a client that is alive. */
+static void sip_delivery_count(struct sip_delivery *d, unsigned status)
+{
+    if (++d->failures >= SIP_DELIVERY_ATTEMPTS)
+        sip_delivery_bounce(d, status);
+    else
+        sip_delivery_step_in(d, (uint64_t)SIP_DELIVERY_RETRY_MIN_MS * d->failures);
+}
+
 static void sip_delivery_probed(const struct sip_client_result *result, void *arg)
 {
     struct sip_delivery *d = arg;
@@ -192,10 +201,8 @@ static void sip_delivery_probed(const struct sip_client_result *result, void *ar
     /* A proxy's error preceded the probe. */
     if (!d->is_alive)
         sip_delivery_pause(d);
-    else if (++d->failures >= SIP_DELIVERY_ATTEMPTS)
-        sip_delivery_bounce(d, 480);
     else
-        sip_delivery_step_in(d, SIP_DELIVERY_RETRY_MIN_MS);
+        sip_delivery_count(d, 480);
 }
 
 static void sip_delivery_probe(struct sip_delivery *d)
@@ -234,10 +241,8 @@ static void sip_delivery_answered(const struct sip_client_result *result, void *
         sip_delivery_pause(d);
     } else if (!sip_delivery_has_reached(d, result)) {
         sip_delivery_probe(d);
-    } else if (++d->failures >= SIP_DELIVERY_ATTEMPTS) {
-        sip_delivery_bounce(d, status);
     } else {
-        sip_delivery_step_in(d, (uint64_t)SIP_DELIVERY_RETRY_MIN_MS * d->failures);
+        sip_delivery_count(d, status);
     }
 }
 
