@@ -6,6 +6,7 @@ import contextlib
 import functools
 import pathlib
 import re
+import signal
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -502,6 +503,28 @@ def another_node_takes_over_subscription_and_dnd():
             peer.wait("SUBSCRIBE", "kim", sent_by_other)
             peer.wait("PUBLISH", "kim", lambda r: sent_by_other(r) and "<ce:dnd/>" in r.body)
         peer.wait("PUBLISH", "kim", lambda r: sent_by_other(r) and "<ce:available/>" in r.body)
+        responsible.start()
+        cluster.wait_well()
+
+
+@case
+def dnd_that_ends_during_a_takeover_is_cleared():
+    cluster = site()[0]
+    with gateway("cucm") as peer:
+        with online("kim"):
+            source = peer.wait("SUBSCRIBE", "kim").source[0]
+        responsible, other, third = sorted(cluster.nodes, key=lambda node: node.address != source)
+        with online("kim", other) as kim:
+            kim.send("<presence><show>dnd</show></presence>")
+            peer.wait("PUBLISH", "kim")
+            with Watcher(third) as watcher:
+                watcher.sees("kim", "dnd")
+            responsible.process.send_signal(signal.SIGSTOP)
+            try:
+                kim.send("<presence/>")
+                peer.wait("PUBLISH", "kim", lambda request: "<ce:available/>" in request.body)
+            finally:
+                responsible.kill()
         responsible.start()
         cluster.wait_well()
 

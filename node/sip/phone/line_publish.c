@@ -11,7 +11,7 @@
 #include "node/sip/core/sip_sources.h"
 #include "proto/presence/call_state.h"
 #include "proto/sip/body/dialog_info.h"
-#include "proto/sip/body/pidf.h"
+#include "proto/sip/body/pidf_calls.h"
 #include "proto/sip/sip_address.h"
 #include "proto/sip/sip_text.h"
 #include "replication/replica.h"
@@ -60,7 +60,8 @@ static uint32_t line_change_call_flags(uint32_t activities)
 static int line_change_read_pidf(struct line_change *c, const char **ret_error)
 {
     struct pidf_document document;
-    const int rc = pidf_parse(NULL, c->request->message->body, &c->request->arena, &document);
+    const int rc =
+        pidf_calls_parse(NULL, c->request->message->body, &c->request->arena, &document);
     const uint32_t activities = document.fields.activities;
 
     *ret_error = document.error;

@@ -141,7 +141,7 @@ static bool sip_publish_read(struct publish_wait *wait, bool is_dialog)
     struct dialog_info dialog = {.error = NULL};
     const struct span body = request->message->body, line = span_text(wait->line.number);
     const int rc = is_dialog ? dialog_info_parse(parser, body, line, &request->arena, &dialog)
-                   : wait->change.key.size
+                   : wait->change.origin == COMPOSITION_PHONE
                        ? pidf_calls_parse(parser, body, &request->arena, &pidf)
                        : pidf_parse(parser, body, &request->arena, &pidf);
     if (rc < 0) {

@@ -27,6 +27,30 @@ void pidf_calls_add(struct strbuf *out, const struct presence_dialog *dialogs, s
     strbuf_add_text(out, PIDF_CALLS_END);
 }
 
+static void pidf_calls_read_note(struct presence_state *fields, struct arena *arena)
+{
+    static const char *const notes[] = {"Ringing", "Ready",       "On the phone",
+                                        "On hold", "Unavailable", NULL};
+    const uint32_t call = PRESENCE_STATE_ON_THE_PHONE | PRESENCE_STATE_BUSY;
+    size_t i = 0;
+
+    while (notes[i] && !span_is(fields->note, notes[i]))
+        i++;
+    if (!notes[i])
+        return;
+    fields->note = fields->lang = SPAN_NONE;
+    if (i > 0)
+        return;
+    struct presence_state_tuple *tuples =
+        arena_zeroed(arena, fields->tuple_count * sizeof(*tuples));
+    for (size_t k = 0; k < fields->tuple_count; k++) {
+        tuples[k] = fields->tuples[k];
+        tuples[k].activities &= ~call;
+    }
+    fields->tuples = tuples;
+    fields->activities = (fields->activities & ~call) | PRESENCE_STATE_ALERTING;
+}
+
 int pidf_calls_parse(struct xml_document_parser *parser, struct span body, struct arena *arena,
                      struct pidf_document *ret_document)
 {
@@ -58,6 +82,7 @@ int pidf_calls_parse(struct xml_document_parser *parser, struct span body, struc
     if (dialogs) /* presence watchers must not get them as unknown content */
         (void)xml_node_remove_all(root, "dialog-info", DIALOG_INFO_NS);
     pidf_read_root(root, arena, ret_document);
+    pidf_calls_read_note(&ret_document->fields, arena);
     ret_document->fields.dialogs = dialogs;
     ret_document->fields.dialog_count = count;
     return 0;

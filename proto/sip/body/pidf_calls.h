@@ -9,6 +9,7 @@
 /* Adds dialogs to the PIDF document at the end of out. Those of one line must be adjacent. */
 void pidf_calls_add(struct strbuf *out, const struct presence_dialog *dialogs, size_t count);
 
-/* Like pidf_parse(), and with these dialogs. */
+/* Like pidf_parse(), for line state: with these dialogs, and without the notes by which
+ * Asterisk names a state. Its "Ringing" makes a line that is "on-the-phone" alerting. */
 int pidf_calls_parse(struct xml_document_parser *parser, struct span body, struct arena *arena,
                      struct pidf_document *ret_document);
