@@ -39,7 +39,7 @@ endfunction()
 add_layer(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CARES Threads::Threads)
 add_layer(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig::IDN
           PkgConfig::JANSSON PkgConfig::YAML PkgConfig::CJOSE PkgConfig::SOFIA PkgConfig::ICAL
-          PkgConfig::ICU)
+          PkgConfig::ICU PkgConfig::ZLIB)
 add_layer(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB PkgConfig::ZSTD)
 add_layer(cluster replication)
 add_layer(cluster/services cluster PkgConfig::CURL PkgConfig::LDAP)

@@ -161,7 +161,8 @@ int sip_server_open(const struct sip_context *context, struct sip_server **ret_s
     struct sip_context *own = &server->context;
     *ret_server = server;
     if (node->role == NODE_CONFIG_WITNESS ||
-        (!node->listeners.sip.is_enabled && !node->listeners.sips.is_enabled))
+        (!node->listeners.sip.is_enabled && !node->listeners.sips.is_enabled &&
+         !node->listeners.sip_wss.is_enabled))
         return 0;
     *own = *context;
     int rc = loop_new("sip", SERVER_MAILBOX_MAX, &own->loop);

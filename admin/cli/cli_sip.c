@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include <stdio.h>
-
 #include "admin/cli/cli_verbs.h"
-#include "base/util/cleanup.h"
+#include "admin/cli/core/cli_pages.h"
 #include "presenced/admin/v1/sip.pb-c.h"
 
 #define SERVICE "/presenced.admin.v1.SipService/"
@@ -22,6 +20,24 @@ enum sip_column {
     SIP_COLUMNS,
 };
 
+static void sip_add_rows(struct cli_table *table, const void *page, const void *arg)
+{
+    const Presenced__Admin__V1__SipRecordList *list = page;
+    const enum sip_column *columns = arg;
+    const char *cells[SIP_COLUMNS];
+    char room[CLI_OUTPUT_CELL];
+    for (size_t i = 0; i < list->n_records; i++) {
+        const Presenced__Admin__V1__SipRecord *r = list->records[i];
+        const char *expires = cli_output_duration(room, r->expires_seconds);
+        const char *values[SIP_COLUMNS] = {"",       r->user,    r->watcher,   r->event,
+                                           r->state, r->contact, r->source,    r->transport,
+                                           expires,  r->node,    r->user_agent};
+        for (size_t k = 0; columns[k] != SIP_COLUMN_END; k++)
+            cells[k] = values[columns[k]];
+        cli_output_row(table, cells);
+    }
+}
+
 /* The last wide_count columns appear only with -o wide. */
 static int sip_print_list(struct cli_command *command, const char *method,
                           const enum sip_column *columns, size_t wide_count)
@@ -30,37 +46,23 @@ static int sip_print_list(struct cli_command *command, const char *method,
         "",       "USER",      "WATCHER",  "EVENT", "STATE",     "CONTACT",
         "SOURCE", "TRANSPORT", ">EXPIRES", "NODE",  "USER-AGENT"};
     Presenced__Admin__V1__ListSipRequest request = PRESENCED__ADMIN__V1__LIST_SIP_REQUEST__INIT;
-    const char *cells[SIP_COLUMNS];
-    char room[CLI_OUTPUT_CELL];
-    int exit_code = CLI_EXIT_OK;
+    const char *headers[SIP_COLUMNS];
     size_t count = 0;
     if (command->arg_count > 0)
         request.user = (char *)(uintptr_t)command->args[0];
-    CLEANUP(cli_command_release)
-    Presenced__Admin__V1__SipRecordList *list =
-        cli_command_call(command, method, &request.base,
-                         &presenced__admin__v1__sip_record_list__descriptor, &exit_code);
-    if (!list || cli_command_print(command, list))
-        return exit_code;
     for (; columns[count] != SIP_COLUMN_END; count++)
-        cells[count] = titles[columns[count]];
-    struct cli_table *table =
-        cli_output_table(cells, command->format == CLI_WIDE ? count : count - wide_count);
-    for (size_t i = 0; i < list->n_records; i++) {
-        const Presenced__Admin__V1__SipRecord *r = list->records[i];
-        const char *expires = cli_output_duration(room, r->expires_seconds);
-        const char *values[SIP_COLUMNS] = {"",       r->user,    r->watcher,   r->event,
-                                           r->state, r->contact, r->source,    r->transport,
-                                           expires,  r->node,    r->user_agent};
-        for (size_t k = 0; k < count; k++)
-            cells[k] = values[columns[k]];
-        cli_output_row(table, cells);
-    }
-    cli_output_print(table);
-    if (list->total > list->n_records)
-        cli_output_error("name a user", "only %zu of %llu are shown", list->n_records,
-                         (unsigned long long)list->total);
-    return CLI_EXIT_OK;
+        headers[count] = titles[columns[count]];
+    const struct cli_pages pages = {
+        .path = method,
+        .request = &request.base,
+        .answer = &presenced__admin__v1__sip_record_list__descriptor,
+        .name = "records",
+        .total_key = "total",
+        .headers = headers,
+        .header_count = command->format == CLI_WIDE ? count : count - wide_count,
+        .add_rows_with = sip_add_rows,
+        .arg = columns};
+    return cli_pages_print(command, &pages);
 }
 
 static int sip_run_registrations(struct cli_command *command)

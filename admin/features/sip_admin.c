@@ -15,28 +15,48 @@ enum {
     SIP_ADMIN_TEXT_MAX = 800 << 10 /* keeps a response below 1 MiB */
 };
 
-void sip_admin_add(struct sip_admin_query *query, const struct sip_admin_row *row)
-{
-    query->total++;
-    if (query->row_count == SIP_ADMIN_ROWS_MAX ||
-        arena_size(&query->arena) > SIP_ADMIN_TEXT_MAX)
-        return;
-    struct sip_admin_row *copy = &query->rows[query->row_count++];
-    struct span *const texts[] = {&copy->user,    &copy->source,     &copy->transport,
-                                  &copy->contact, &copy->user_agent, &copy->watcher,
-                                  &copy->event,   &copy->state};
-    *copy = *row;
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
-        *texts[i] = texts[i]->size ? arena_copy(&query->arena, *texts[i]) : SPAN("");
-}
-
 static int sip_admin_compare(const void *left, const void *right)
 {
     const struct sip_admin_row *a = left, *b = right;
-    int order = span_compare(a->user, b->user);
-    if (order == 0)
-        order = span_compare(a->watcher, b->watcher);
-    return order ? order : span_compare(a->source, b->source);
+    return span_compare(a->key, b->key);
+}
+
+/* Keeps the first page and one more row, which shows that another page follows. */
+static void sip_admin_trim(struct sip_admin_query *query)
+{
+    qsort(query->rows, query->row_count, sizeof(*query->rows), sip_admin_compare);
+    if (query->row_count <= query->page_size)
+        return;
+    query->row_count = query->page_size + 1;
+    query->before = query->rows[query->page_size].key;
+}
+
+struct sip_admin_row *sip_admin_add(struct sip_admin_query *query,
+                                    const struct sip_admin_row *row)
+{
+    struct strbuf *key = &query->key;
+    const struct span parts[] = {row->user, row->watcher, row->source};
+    query->total++;
+    strbuf_clear(key);
+    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+        strbuf_add(key, parts[i]);
+        strbuf_add_byte(key, ' ');
+    }
+    strbuf_add_number(key, row->id);
+    if (span_compare(strbuf_span(key), query->after) <= 0 ||
+        (query->before.ptr && span_compare(strbuf_span(key), query->before) >= 0))
+        return NULL;
+    if (query->row_count == 2 * (query->page_size + 1))
+        sip_admin_trim(query);
+    struct sip_admin_row *copy = &query->rows[query->row_count++];
+    struct span *const texts[] = {&copy->user,    &copy->source,     &copy->transport,
+                                  &copy->contact, &copy->user_agent, &copy->watcher,
+                                  &copy->event,   &copy->state,      &copy->key};
+    *copy = *row;
+    copy->key = strbuf_span(key);
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+        *texts[i] = texts[i]->size ? arena_copy(&query->arena, *texts[i]) : SPAN("");
+    return copy;
 }
 
 static Presenced__Admin__V1__SipRecord *sip_admin_record(struct rpc_call *call,
@@ -66,6 +86,7 @@ static void sip_admin_discard(struct message *self)
 {
     struct sip_admin_query *query = (struct sip_admin_query *)self;
     arena_done(&query->arena);
+    strbuf_done(&query->key);
     free(query->rows);
     free(query);
 }
@@ -76,10 +97,16 @@ static void sip_admin_answered(struct message *self, void *owner)
     struct rpc_call *call = query->call;
     Presenced__Admin__V1__SipRecordList list = PRESENCED__ADMIN__V1__SIP_RECORD_LIST__INIT;
     (void)owner;
-    qsort(query->rows, query->row_count, sizeof(*query->rows), sip_admin_compare);
+    sip_admin_trim(query);
     list.records = arena_zeroed(&call->arena, query->row_count * sizeof(void *));
-    for (; list.n_records < query->row_count; list.n_records++)
+    for (size_t size = 0; list.n_records < query->row_count &&
+                          list.n_records < query->page_size && size < SIP_ADMIN_TEXT_MAX;
+         list.n_records++) {
         list.records[list.n_records] = sip_admin_record(call, &query->rows[list.n_records]);
+        size += presenced__admin__v1__sip_record__get_packed_size(list.records[list.n_records]);
+    }
+    if (list.n_records < query->row_count)
+        list.next_page_token = arena_text(&call->arena, query->rows[list.n_records - 1].key);
     list.total = query->total;
     if (query->rc == 0)
         rpc_call_finish(call, &list.base);
@@ -116,7 +143,11 @@ static void sip_admin_ask(struct rpc_call *call, const ProtobufCMessage *request
     query->user = user ? arena_copy(&query->arena, span_text(user)) : SPAN_NONE;
     query->call = call;
     query->home = services->loop;
-    query->rows = mem_zeroed(SIP_ADMIN_ROWS_MAX, sizeof(*query->rows));
+    query->after = arena_copy(&query->arena, span_text(ask->page_token));
+    query->page_size = ask->page_size > 0 && ask->page_size < SIP_ADMIN_ROWS_MAX
+                           ? ask->page_size
+                           : SIP_ADMIN_ROWS_MAX;
+    query->rows = mem_zeroed(2 * (query->page_size + 1), sizeof(*query->rows));
     const int rc = services->hooks->list_sip
                        ? services->hooks->list_sip(query, services->hooks->arg)
                        : ERR_NOT_FOUND;

@@ -187,6 +187,15 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 *listeners.sips.port* (0 to 65535)
 	Listen port for SIP over TLS; 0 lets the kernel choose. Default: 5061.
 
+*listeners.sip\_wss.enabled* (true, false)
+	Enable the listener for SIP over secure WebSocket. Default: true.
+
+*listeners.sip\_wss.address* (text)
+	Listen address for SIP over secure WebSocket; default the first of the xmpp listener.
+
+*listeners.sip\_wss.port* (0 to 65535)
+	Listen port for SIP over secure WebSocket; 0 lets the kernel choose. Default: 5063.
+
 *listeners.peering.enabled* (true, false)
 	Enable the listener for peer clusters or ILS, once set up. Default: true.
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/sip_modules.h"
 
+#include "node/sip/core/sip_sources.h"
 #include "node/sip/core/sip_subscriber.h"
 #include "node/sip/im/sip_delivery.h"
 #include "node/sip/im/sip_pager.h"
@@ -14,8 +15,17 @@
 #include "node/sip/sip_revocation.h"
 
 const struct sip_module *const sip_modules[] = {
-    &sip_subscriber_module, &sip_registrar_module, &sip_publish_module,
-    &sip_subscribe_module,  &sip_pager_module,     &sip_delivery_module,
-    &sip_revocation_module, &gateway_users_module, &line_notifier_module,
-    &line_publish_module,   &publish_trunk_module, NULL,
+    &sip_sources_module,
+    &sip_subscriber_module,
+    &sip_registrar_module,
+    &sip_publish_module,
+    &sip_subscribe_module,
+    &sip_pager_module,
+    &sip_delivery_module,
+    &sip_revocation_module,
+    &gateway_users_module,
+    &line_notifier_module,
+    &line_publish_module,
+    &publish_trunk_module,
+    NULL,
 };

@@ -48,17 +48,23 @@ struct span sip_digest_ha1(enum sip_digest_algorithm algorithm, struct span user
     return digest_hash(algorithm, (struct span[]){username, realm, password}, 3, ret_hex);
 }
 
-bool sip_digest_verify(const struct sip_digest *digest, struct span method, struct span ha1)
+static struct span digest_response(const struct sip_digest *digest, struct span method,
+                                   struct span ha1, char ret_hex[SIP_DIGEST_HEX_MAX])
 {
-    char ha2_hex[SIP_DIGEST_HEX_MAX], hex[SIP_DIGEST_HEX_MAX];
+    char ha2_hex[SIP_DIGEST_HEX_MAX];
     const struct span ha2 =
         digest_hash(digest->algorithm, (struct span[]){method, digest->uri}, 2, ha2_hex);
     const struct span with_qop[] = {ha1, digest->nonce, digest->nc, digest->cnonce, digest->qop,
                                     ha2};
     const struct span without_qop[] = {ha1, digest->nonce, ha2};
-    const struct span right = digest->qop.ptr
-                                  ? digest_hash(digest->algorithm, with_qop, 6, hex)
-                                  : digest_hash(digest->algorithm, without_qop, 3, hex);
+    return digest->qop.ptr ? digest_hash(digest->algorithm, with_qop, 6, ret_hex)
+                           : digest_hash(digest->algorithm, without_qop, 3, ret_hex);
+}
+
+bool sip_digest_verify(const struct sip_digest *digest, struct span method, struct span ha1)
+{
+    char hex[SIP_DIGEST_HEX_MAX];
+    const struct span right = digest_response(digest, method, ha1, hex);
     return right.size > 0 && ha1.size == right.size && digest->response.size == right.size &&
            CRYPTO_memcmp(right.ptr, digest->response.ptr, right.size) == 0;
 }
@@ -116,7 +122,7 @@ static int digest_read_params(struct span text, struct arena *arena, struct sip_
                   {"nonce", &digest->nonce},       {"uri", &digest->uri},
                   {"response", &digest->response}, {"qop", &digest->qop},
                   {"cnonce", &digest->cnonce},     {"nc", &digest->nc},
-                  {"algorithm", algorithm}};
+                  {"opaque", &digest->opaque},     {"algorithm", algorithm}};
     for (digest_skip(&text, " \t,"); text.size > 0; digest_skip(&text, " \t,")) {
         const struct span name = digest_take_token(&text);
         if (name.size == 0 || !span_has_prefix(text, SPAN("=")))
@@ -134,6 +140,64 @@ static int digest_read_params(struct span text, struct arena *arena, struct sip_
             *params[i].value = value;
         }
     }
+    return 0;
+}
+
+static bool digest_offers_auth(struct span qop)
+{
+    for (digest_skip(&qop, " \t,=\""); qop.size > 0 && qop.ptr[0]; digest_skip(&qop, " \t,=\""))
+        if (digest_is(digest_take_token(&qop), "auth"))
+            return true;
+    return false;
+}
+
+static void digest_add_quoted(struct strbuf *out, const char *name, struct span value)
+{
+    if (!value.ptr)
+        return;
+    strbuf_printf(out, "%s=\"", name);
+    for (size_t i = 0; i < value.size; i++) {
+        if (value.ptr[i] == '"' || value.ptr[i] == '\\')
+            strbuf_add_byte(out, '\\');
+        strbuf_add_byte(out, iscntrl((uint8_t)value.ptr[i]) ? ' ' : value.ptr[i]);
+    }
+    strbuf_add_text(out, "\", ");
+}
+
+int sip_digest_answer(struct span challenge, const struct sip_digest_client *client,
+                      struct strbuf *out)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct sip_digest d = {.algorithm = SIP_DIGEST_MD5};
+    struct span algorithm = SPAN_NONE;
+    char ha1_hex[SIP_DIGEST_HEX_MAX], hex[SIP_DIGEST_HEX_MAX];
+    if (!digest_is(digest_take_token(&challenge), "Digest"))
+        return ERR_NOT_FOUND;
+    if (digest_read_params(challenge, &arena, &d, &algorithm) < 0 || !d.realm.ptr ||
+        !d.nonce.ptr)
+        return ERR_PROTOCOL;
+    if (digest_is(algorithm, "SHA-256"))
+        d.algorithm = SIP_DIGEST_SHA256;
+    else if (algorithm.ptr && !digest_is(algorithm, "MD5"))
+        return ERR_NOT_FOUND;
+    if (d.qop.ptr && !digest_offers_auth(d.qop))
+        return ERR_NOT_FOUND;
+    d.uri = client->uri;
+    d.qop = d.qop.ptr ? SPAN("auth") : SPAN_NONE;
+    d.cnonce = d.qop.ptr ? client->cnonce : SPAN_NONE;
+    d.nc = SPAN("00000001");
+    const struct span ha1 =
+        sip_digest_ha1(d.algorithm, client->username, d.realm, client->password, ha1_hex);
+    strbuf_add_text(out, "Digest ");
+    digest_add_quoted(out, "username", client->username);
+    digest_add_quoted(out, "realm", d.realm);
+    digest_add_quoted(out, "nonce", d.nonce);
+    digest_add_quoted(out, "uri", d.uri);
+    digest_add_quoted(out, "response", digest_response(&d, client->method, ha1, hex));
+    digest_add_quoted(out, "opaque", d.opaque);
+    digest_add_quoted(out, "cnonce", d.cnonce);
+    strbuf_printf(out, "%salgorithm=%s", d.qop.ptr ? "qop=auth, nc=00000001, " : "",
+                  sip_digest_name(d.algorithm));
     return 0;
 }
 

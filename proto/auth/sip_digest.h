@@ -11,6 +11,7 @@
 #include "base/util/span.h"
 
 struct arena;
+struct strbuf;
 
 enum {
     SIP_DIGEST_HEX_MAX = 64,
@@ -26,7 +27,8 @@ struct sip_digest {
     enum sip_digest_algorithm algorithm;
     struct span username, realm, nonce, uri, response;
     struct span qop, cnonce, nc; /* SPAN_NONE from an RFC 2069 client */
-    uint32_t count;              /* nc as a number, or 0 */
+    struct span opaque;
+    uint32_t count; /* nc as a number, or 0 */
 };
 
 /* "MD5" or "SHA-256". */
@@ -44,6 +46,16 @@ int sip_digest_parse(struct span value, struct arena *arena, struct sip_digest *
 
 /* Whether the digest response is correct. The comparison takes constant time. */
 bool sip_digest_verify(const struct sip_digest *digest, struct span method, struct span ha1);
+
+struct sip_digest_client {
+    struct span username, password, method, uri, cnonce;
+};
+
+/* Appends the value of the Authorization header that answers a challenge, the value of a
+ * WWW-Authenticate or Proxy-Authenticate header. Returns 0, ERR_NOT_FOUND for another scheme,
+ * algorithm or quality of protection, or ERR_PROTOCOL. */
+int sip_digest_answer(struct span challenge, const struct sip_digest_client *client,
+                      struct strbuf *out);
 
 /* Makes a nonce for the client at an IP address. issued: seconds since 1970. */
 struct span sip_digest_nonce(const uint8_t key[SIP_DIGEST_KEY_SIZE], struct span client,

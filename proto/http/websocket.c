@@ -157,7 +157,7 @@ static int websocket_begin(struct websocket *w, struct websocket_event *ret_even
     const char *fault = head_fault(w, &head);
     if (fault)
         return websocket_fail(w, WEBSOCKET_PROTOCOL_ERROR, fault, ret_event);
-    if (head.opcode == OPCODE_BINARY)
+    if (head.opcode == OPCODE_BINARY && !w->accepts_binary)
         return websocket_fail(w, WEBSOCKET_UNSUPPORTED, "binary data", ret_event);
     if (head.opcode < OPCODE_CONTROL &&
         (w->message.size > w->message_max || head.size > w->message_max - w->message.size))
@@ -170,6 +170,8 @@ static int websocket_begin(struct websocket *w, struct websocket_event *ret_even
         return 0;
     w->taken += rest.size - cursor_left(&in);
     if (rc < 0) {
+        if (head.opcode != OPCODE_MORE)
+            w->is_binary = head.opcode == OPCODE_BINARY;
         w->is_in_piece = true;
         w->is_last_piece = head.is_last;
         w->left = head.size;
@@ -199,9 +201,10 @@ static int websocket_message(struct websocket *w, struct websocket_event *ret_ev
 {
     const struct span text = strbuf_span(&w->message);
     w->is_message_out = true;
-    if (!utf8_is_valid(text))
+    if (!w->is_binary && !utf8_is_valid(text))
         return websocket_fail(w, WEBSOCKET_BAD_DATA, "text that is not UTF-8", ret_event);
-    *ret_event = (struct websocket_event){.kind = WEBSOCKET_TEXT, .payload = text};
+    *ret_event = (struct websocket_event){
+        .kind = w->is_binary ? WEBSOCKET_BINARY : WEBSOCKET_TEXT, .payload = text};
     return 1;
 }
 
@@ -251,6 +254,11 @@ static void websocket_frame(struct strbuf *out, enum websocket_opcode opcode,
 void websocket_text(struct strbuf *out, struct span message)
 {
     websocket_frame(out, OPCODE_TEXT, message);
+}
+
+void websocket_binary(struct strbuf *out, struct span message)
+{
+    websocket_frame(out, OPCODE_BINARY, message);
 }
 
 void websocket_pong(struct strbuf *out, struct span payload)

@@ -5,7 +5,7 @@
  *
  * Refused, with a close code: unmasked frames, reserved bits and opcodes, non-minimal lengths,
  * fragments out of order, fragmented control frames, a message over message_max (before its
- * bytes are read), binary data, and invalid UTF-8.
+ * bytes are read), binary data unless accepts_binary is set, and text that is not UTF-8.
  *
  * Plain data; zero it and set message_max. An idle one holds no memory. Pure and
  * single-threaded. */
@@ -34,6 +34,7 @@ enum websocket_kind {
     WEBSOCKET_PONG,
     WEBSOCKET_CLOSE,  /* the peer has closed; nothing follows */
     WEBSOCKET_FAILED, /* code and why; nothing follows */
+    WEBSOCKET_BINARY, /* payload: a whole message */
 };
 
 struct websocket_event {
@@ -51,6 +52,7 @@ struct websocket {
     uint64_t left;         /* payload bytes left in the current frame */
     uint8_t mask[4];
     size_t mask_at;
+    bool accepts_binary, is_binary;
     bool is_in_piece, is_last_piece;
     bool is_in_message; /* another fragment follows */
     bool is_message_out;
@@ -68,6 +70,7 @@ int websocket_next(struct websocket *w, struct websocket_event *ret_event);
 
 /* Frames to send. */
 void websocket_text(struct strbuf *out, struct span message);
+void websocket_binary(struct strbuf *out, struct span message);
 void websocket_pong(struct strbuf *out, struct span payload);
 void websocket_close(struct strbuf *out, enum websocket_code code);
 

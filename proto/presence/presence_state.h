@@ -14,10 +14,12 @@
 #include "base/event/shared_ref.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
+#include "proto/presence/presence_dialog.h"
 
 enum {
     PRESENCE_STATE_TUPLES_MAX = 32, /* further tuples are dropped */
     PRESENCE_STATE_ID_MAX = 256,    /* bytes of an id, contact or language; the rest is cut */
+    PRESENCE_STATE_RICH_MAX = 8192, /* bytes of `rich`; a longer one is dropped */
     PRESENCE_STATE_NOTE_MAX = 1024, /* bytes of a note; the rest is cut */
 };
 
@@ -45,6 +47,7 @@ enum presence_state_capability {
 struct presence_state_tuple {
     struct span id; /* any text; a PIDF renderer must make an XML ID of it */
     struct span contact, note, lang;
+    struct span rich; /* further content for SIP watchers (pidf_rich.h); usually empty */
     uint32_t activities, capabilities;
     uint32_t priority; /* of the contact, in thousandths; only with has_priority */
     bool has_priority;
@@ -56,14 +59,22 @@ struct presence_state {
     struct shared_ref_value ref; /* must be first */
     uint32_t activities;         /* of the person */
     struct span note, lang;      /* of the person or the whole document */
+    struct span rich;            /* of the person; see the tuple's */
     const struct presence_state_tuple *tuples;
-    size_t tuple_count; /* composed: 0 if the user is offline */
+    size_t tuple_count;                    /* composed: 0 if the user is offline */
+    const struct presence_dialog *dialogs; /* their texts are cut like an id */
+    size_t dialog_count;
 };
 
 /* Copies `fields` with its tuples and text into one allocation, with one reference. */
 struct presence_state *presence_state_new(const struct presence_state *fields);
 struct presence_state *presence_state_ref(struct presence_state *s);
 void presence_state_unref(struct presence_state *s); /* accepts NULL */
+
+/* A copy of the state that has these dialogs instead of its own. */
+struct presence_state *presence_state_with_dialogs(const struct presence_state *s,
+                                                   const struct presence_dialog *dialogs,
+                                                   size_t count);
 
 /* Compares everything but the time stamps. */
 bool presence_state_equal(const struct presence_state *a, const struct presence_state *b);

@@ -4,9 +4,11 @@
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
 
-#define STANZA_PAYLOAD_CLIENT "jabber:client"
-#define STANZA_PAYLOAD_RPID   "urn:ietf:params:xml:ns:pidf:rpid"
-#define STANZA_PAYLOAD_STATES "http://jabber.org/protocol/chatstates"
+#define STANZA_PAYLOAD_CLIENT   "jabber:client"
+#define STANZA_PAYLOAD_RPID     "urn:ietf:params:xml:ns:pidf:rpid"
+#define STANZA_PAYLOAD_STATES   "http://jabber.org/protocol/chatstates"
+#define STANZA_PAYLOAD_RECEIPTS "urn:xmpp:receipts"
+#define STANZA_PAYLOAD_MARKERS  "urn:xmpp:chat-markers:0"
 
 /* When parsing, the first row with a given <show/> value wins. */
 static const struct stanza_payload_activity {
@@ -101,6 +103,22 @@ void stanza_payload_write_presence(const struct presence_state *s, struct strbuf
                       named->rpid);
 }
 
+static struct span stanza_payload_id(const struct xml_node *parent, const char *name,
+                                     const char *ns)
+{
+    const struct xml_node *child = xml_node_child(parent, name, ns);
+    return child ? xml_node_attr(child, "id") : SPAN_NONE;
+}
+
+static void stanza_payload_add_id(struct strbuf *out, const char *start, struct span id)
+{
+    if (id.size == 0)
+        return;
+    strbuf_add_text(out, start);
+    xml_writer_attr(out, "id", id);
+    strbuf_add_text(out, "/>");
+}
+
 void stanza_payload_read_message(struct span payload, struct arena *arena,
                                  struct stanza_payload_message *ret_message)
 {
@@ -110,6 +128,12 @@ void stanza_payload_read_message(struct span payload, struct arena *arena,
     ret_message->text = stanza_payload_text(parent, "body", arena, &ret_message->lang);
     ret_message->subject = stanza_payload_text(parent, "subject", arena, NULL);
     ret_message->thread = stanza_payload_text(parent, "thread", arena, NULL);
+    ret_message->wants_receipt =
+        xml_node_child(parent, "request", STANZA_PAYLOAD_RECEIPTS) != NULL;
+    ret_message->is_markable =
+        xml_node_child(parent, "markable", STANZA_PAYLOAD_MARKERS) != NULL;
+    ret_message->received_id = stanza_payload_id(parent, "received", STANZA_PAYLOAD_RECEIPTS);
+    ret_message->displayed_id = stanza_payload_id(parent, "displayed", STANZA_PAYLOAD_MARKERS);
     if (state)
         ret_message->typing = span_is(state->name, "composing") ? STANZA_PAYLOAD_TYPING_ACTIVE
                                                                 : STANZA_PAYLOAD_TYPING_IDLE;
@@ -120,6 +144,13 @@ void stanza_payload_write_message(const struct stanza_payload_message *m, struct
     stanza_payload_leaf(out, "subject", SPAN_NONE, m->subject);
     stanza_payload_leaf(out, "body", SPAN_NONE, m->text);
     stanza_payload_leaf(out, "thread", SPAN_NONE, m->thread);
+    if (m->wants_receipt)
+        strbuf_add_text(out, "<request xmlns='" STANZA_PAYLOAD_RECEIPTS "'/>");
+    if (m->is_markable)
+        strbuf_add_text(out, "<markable xmlns='" STANZA_PAYLOAD_MARKERS "'/>");
+    stanza_payload_add_id(out, "<received xmlns='" STANZA_PAYLOAD_RECEIPTS "'", m->received_id);
+    stanza_payload_add_id(out, "<displayed xmlns='" STANZA_PAYLOAD_MARKERS "'",
+                          m->displayed_id);
     if (m->typing != STANZA_PAYLOAD_TYPING_UNKNOWN)
         strbuf_printf(out, "<%s xmlns='" STANZA_PAYLOAD_STATES "'/>",
                       m->typing == STANZA_PAYLOAD_TYPING_ACTIVE ? "composing" : "active");

@@ -33,6 +33,8 @@ struct stanza_payload_message {
     struct span text, subject, thread;
     struct span lang; /* of the text, if it has its own; only read */
     enum stanza_payload_typing typing;
+    bool wants_receipt, is_markable;       /* XEP-0184, XEP-0333 */
+    struct span received_id, displayed_id; /* the answers to those */
 };
 
 void stanza_payload_read_message(struct span payload, struct arena *arena,

@@ -8,6 +8,7 @@
 #include "base/util/err.h"
 #include "base/util/utf8.h"
 #include "proto/auth/address.h"
+#include "proto/sip/sip_text.h"
 
 /* The byte encoded by two hex digits at the start of text, or -1. */
 static int uri_hex_byte(struct span text)
@@ -104,4 +105,51 @@ void sip_address_to_uri(struct strbuf *out, struct span address)
         strbuf_add(out, SPAN(";gr="));
     for (size_t i = 0; i < resource.size; i++)
         uri_add_byte(out, (uint8_t)resource.ptr[i], "-_.!~*'()[]/:&+$");
+}
+
+/* Removes the next byte from a text that is not empty, and decodes it. */
+static int uri_take_byte(struct span *text, bool ignores_case)
+{
+    const int escaped = text->ptr[0] == '%' ? uri_hex_byte(span_from(*text, 1)) : -1;
+    const int byte = escaped >= 0 ? escaped : (uint8_t)text->ptr[0];
+    *text = span_from(*text, escaped >= 0 ? 3 : 1);
+    return ignores_case ? tolower(byte) : byte;
+}
+
+static bool uri_part_equal(struct span a, struct span b, bool ignores_case)
+{
+    while (a.size > 0 && b.size > 0)
+        if (uri_take_byte(&a, ignores_case) != uri_take_byte(&b, ignores_case))
+            return false;
+    return a.size == b.size;
+}
+
+static struct span uri_param_name(struct span param)
+{
+    return span_first(param, span_index(param, '='));
+}
+
+/* Whether each of these parameters has the same value among the others, or may be absent. */
+static bool uri_params_agree(struct span params, struct span others)
+{
+    static const char *const needed[] = {"transport", "user", "ttl", "method", "maddr"};
+    for (struct span param; (param = sip_text_next(&params, ';')).ptr;) {
+        const struct span name = uri_param_name(param);
+        struct span rest = others, other = sip_text_next(&rest, ';');
+        while (other.ptr && !uri_part_equal(name, uri_param_name(other), true))
+            other = sip_text_next(&rest, ';');
+        if (other.ptr && !uri_part_equal(param, other, true))
+            return false;
+        for (size_t i = 0; !other.ptr && i < sizeof(needed) / sizeof(needed[0]); i++)
+            if (sip_text_is(name, needed[i]))
+                return false;
+    }
+    return true;
+}
+
+bool sip_address_is_equivalent(const struct sipmsg_uri *a, const struct sipmsg_uri *b)
+{
+    return a->scheme == b->scheme && a->port == b->port &&
+           uri_part_equal(a->user, b->user, false) && uri_part_equal(a->host, b->host, true) &&
+           uri_params_agree(a->params, b->params) && uri_params_agree(b->params, a->params);
 }

@@ -19,6 +19,9 @@ int sip_address_from_text(struct span uri, struct arena *arena, struct span *ret
 /* Appends "sip:user@domain" for a prepared address. A resource becomes the gr parameter. */
 void sip_address_to_uri(struct strbuf *out, struct span address);
 
+/* Whether two sip or sips URIs are equivalent (RFC 3261, 19.1.4). */
+bool sip_address_is_equivalent(const struct sipmsg_uri *a, const struct sipmsg_uri *b);
+
 /* Decodes the %-escapes of a user part or parameter once, into the arena. Returns 0, or
  * ERR_INVALID for a bad escape, a control character or bad UTF-8. */
 int sip_address_unescape(struct span text, struct arena *arena, struct span *ret_text);

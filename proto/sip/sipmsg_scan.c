@@ -47,6 +47,7 @@ enum { SCAN_FIELDS = sizeof(scan_fields) / sizeof(scan_fields[0]) };
 
 struct scan_state {
     struct sipmsg_scan *scan;
+    char *text;    /* the whole message */
     uint32_t seen; /* bits by index of scan_fields */
     size_t comma_count;
     struct span content_length;
@@ -91,6 +92,25 @@ static struct span scan_unfold(struct sipmsg_scan *scan, char *line, size_t size
     return sip_text_trim(span_of(line, size));
 }
 
+/* Phones send display names and product names in legacy character sets. Nothing reads those,
+ * so their bytes that are not UTF-8 become '_'. */
+static void scan_repair_names(char *text, struct span line)
+{
+    const struct span name = sip_text_trim(span_first(line, span_index(line, ':')));
+    const bool is_label = sip_text_is(name, "User-Agent") || sip_text_is(name, "Server") ||
+                          sip_text_is(name, "Organization");
+    struct span rest = is_label ? line : span_first(line, span_index(line, '<'));
+    if (!is_label && rest.size == line.size)
+        return;
+    for (rest = span_from(rest, name.size); rest.size > 0;) {
+        uint32_t character = 0;
+        const size_t size = utf8char_size(rest, &character);
+        if (size == 0)
+            text[rest.ptr - text] = '_';
+        rest = span_from(rest, size ? size : 1);
+    }
+}
+
 static bool scan_check_bytes(struct scan_state *state, struct span line)
 {
     unsigned controls = 0, bits = 0, commas = 0;
@@ -105,6 +125,8 @@ static bool scan_check_bytes(struct scan_state *state, struct span line)
     state->comma_count += commas;
     if (controls)
         return scan_fail(state->scan, 400, "A header field has a control character");
+    if (bits >= 0x80 && line.ptr != state->scan->start_line.ptr)
+        scan_repair_names(state->text, line);
     if (bits >= 0x80 && !utf8_is_valid(line))
         return scan_fail(state->scan, 400, "A header field is not UTF-8");
     if (commas > SIPMSG_COMMAS_MAX || state->comma_count > SIPMSG_ALL_COMMAS_MAX)
@@ -164,7 +186,7 @@ static void scan_body(const struct scan_state *state, struct span rest)
 
 void sipmsg_scan_run(char *text, size_t size, struct sipmsg_scan *ret_scan)
 {
-    struct scan_state state = {.scan = ret_scan};
+    struct scan_state state = {.scan = ret_scan, .text = text};
     size_t at = 0;
     ret_scan->start_line = ret_scan->body = SPAN("");
     ret_scan->header_count = ret_scan->fault = 0;

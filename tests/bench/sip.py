@@ -23,10 +23,11 @@ import postgres
 from cases import case, expect, wait_for
 from kamailio import Kamailio
 from server import DOMAIN, ROOT, Cluster
+from sip_site import add_gateway
 from sipp_load import SOURCE, Sipp, publisher, watcher
 
 USERS = int(os.environ.get("PRESENCED_BENCH_USERS", "75000"))
-CPU_FACTOR, RATE_FACTOR, SUBSCRIPTION_BYTES, RESYNC_S = 0.5, 3, 1024, 60  # the targets
+CPU_FACTOR, RATE_FACTOR, SUBSCRIPTION_BYTES, RESYNC_S = 0.4, 3, 1024, 60  # the targets
 ROUNDS, PUBLISHERS, MODIFICATIONS, CONCURRENT = 3, 500, 40, 32
 WATCHERS, CHANGES, SUBSCRIPTIONS = 1000, 12, min(USERS, 20000)
 SETTLE_S = 15  # for transactions to end and allocators to return memory
@@ -73,6 +74,7 @@ def presenced(nodes, users):
         )
         node.ctl("user", "import", listing, "--format", "xep0227")
         node.ctl("acl", "add", SOURCE)
+        add_gateway(node, SOURCE)
         node.ctl("setting", "set", "presence.show_offline_phones", "true")
         node.ctl("setting", "set", "roster.auto_accept", "true")
         cluster.wait_well()
@@ -106,7 +108,7 @@ def kamailio(url=None):
     settings = "".join(
         f'modparam("{name}", "db_url", "{url or ""}")\n' for name in ("presence", "presence_xml")
     )
-    modules = ("db_postgres",) * bool(url) + ("presence", "presence_xml")
+    modules = ("db_postgres",) * bool(url) + ("presence", "presence_xml", "presence_dialoginfo")
     with contextlib.closing(Kamailio(settings + script, modules, memory_mb=2048)) as server:
         yield server
 
@@ -123,12 +125,11 @@ def cpu_us(server):
     )
 
 
-def publish_round(server):
+def publish_round(server, event="presence"):
     """Returns CPU per PUBLISH and the rate."""
     count, begun = PUBLISHERS * (MODIFICATIONS + 2), cpu_us(server)
-    seconds = Sipp(
-        server.address, publisher(EACH_USER, MODIFICATIONS, True), PUBLISHERS, CONCURRENT
-    ).wait()
+    steps = publisher(EACH_USER, MODIFICATIONS, True, event=event)
+    seconds = Sipp(server.address, steps, PUBLISHERS, CONCURRENT).wait()
     return (cpu_us(server) - begun) / count, count / seconds
 
 
@@ -144,6 +145,16 @@ def cpu_per_publish():
         cost = alternate(lambda server: publish_round(server)[0], presenced=node, kamailio=peer)
     record(publish_cpu_us=cost)
     expect(cost["presenced"] <= CPU_FACTOR * cost["kamailio"], "CPU per PUBLISH:", cost)
+
+
+@case
+def cpu_per_dialog_publish():
+    with presenced(1, PUBLISHERS) as node, kamailio() as peer:
+        cost = alternate(
+            lambda server: publish_round(server, "dialog")[0], presenced=node, kamailio=peer
+        )
+    record(dialog_publish_cpu_us=cost)
+    expect(cost["presenced"] <= CPU_FACTOR * cost["kamailio"], "CPU per dialog PUBLISH:", cost)
 
 
 def notify_round(server, users):

@@ -15,6 +15,12 @@ PIDF = """<?xml version="1.0" encoding="UTF-8"?>
 <contact priority="0.8">sip:{user}</contact><note>state {number}</note></tuple>
 <dm:person id="person"><rpid:activities>{activity}</rpid:activities></dm:person>
 </presence>"""
+DIALOG_INFO = """<?xml version="1.0"?>
+<dialog-info xmlns="urn:ietf:params:xml:ns:dialog-info" version="{number}" state="full"
+ entity="sip:{user}"><dialog id="call" call-id="call" local-tag="a" remote-tag="b"
+ direction="recipient"><state>{state}</state>
+<remote><identity>sip:caller@example.org</identity><target uri="sip:caller@192.0.2.1"/></remote>
+</dialog></dialog-info>"""
 ANSWER = """<send><![CDATA[
 SIP/2.0 200 OK
 [last_Via:]
@@ -27,7 +33,7 @@ Content-Length: 0
 ]]></send>"""
 
 
-def request(method, user, sender, cseq, headers, body=""):
+def request(method, user, sender, cseq, headers, body="", event="presence"):
     return f"""<send retrans="500"><![CDATA[
 {method} sip:{user} SIP/2.0
 Via: SIP/2.0/[transport] [local_ip]:[local_port];branch=[branch];rport
@@ -36,7 +42,7 @@ From: <sip:{sender}>;tag=[pid]-[call_number]
 To: <sip:{user}>
 Call-ID: [call_id]
 CSeq: {cseq} {method}
-Event: presence
+Event: {event}
 {headers}
 Content-Length: [len]
 
@@ -44,7 +50,7 @@ Content-Length: [len]
 ]]></send>"""
 
 
-def publisher(user, modifications, is_removed, pause_ms=0):
+def publisher(user, modifications, is_removed, pause_ms=0, event="presence"):
     """Creates a publication, modifies it, and perhaps removes it."""
     keep = (
         '<recv response="200"><action><ereg regexp="[^ ]+" search_in="hdr" header="SIP-ETag:" '
@@ -55,6 +61,10 @@ def publisher(user, modifications, is_removed, pause_ms=0):
         body = PIDF.format(
             user=user, number=number, activity="<rpid:on-the-phone/>" if number % 2 else ""
         )
+        kind = "pidf"
+        if event == "dialog":
+            state = "confirmed" if number % 2 else "early"
+            kind, body = "dialog-info", DIALOG_INFO.format(user=user, number=number, state=state)
         match = "SIP-If-Match: [$etag]\n" if number else ""
         steps += [
             request(
@@ -62,15 +72,17 @@ def publisher(user, modifications, is_removed, pause_ms=0):
                 user,
                 user,
                 number + 1,
-                f"{match}Expires: 3600\nContent-Type: application/pidf+xml",
+                f"{match}Expires: 3600\nContent-Type: application/{kind}+xml",
                 body,
+                event,
             ),
             keep,
         ]
         steps += [f'<pause milliseconds="{pause_ms}"/>'] * bool(pause_ms)
     if is_removed:
+        removal = "SIP-If-Match: [$etag]\nExpires: 0"
         steps += [
-            request("PUBLISH", user, user, modifications + 2, "SIP-If-Match: [$etag]\nExpires: 0"),
+            request("PUBLISH", user, user, modifications + 2, removal, event=event),
             '<recv response="200"/>',
         ]
     return [*steps, '<Reference variables="etag"/>']

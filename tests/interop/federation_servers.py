@@ -10,6 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import federated_cases
 import occupant
+import remote_watchers
 from cases import case, expect
 from federated import LIMIT_S, Client, Ejabberd, Presenced, Prosody, dns_of, records
 from federated_cases import WANTS_TUNE, hear, word
@@ -123,6 +124,9 @@ def resume_in_their_room(cluster, owner, visitor):
 def everything_with(kind):
     with federation(kind) as (cluster, other):
         alice = Client(cluster.followers()[0], "alice", features=WANTS_TUNE)
+        watched = Client(other, "bob", "watched")
+        remote_watchers.watch_a_remote_user(cluster.followers()[0], watched)
+        watched.leave()
         bob = Client(other, "bob", features=WANTS_TUNE)
         federated_cases.see_and_chat(alice, bob)
         federated_cases.publish_and_notify(alice, bob)

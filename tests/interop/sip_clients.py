@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """baresip and linphone register, publish, watch and chat with an XMPP user, directly and through
-Kamailio as a proxy. linphone runs with `./tests/run interop sip_clients`."""
+Kamailio as a proxy. linphone also watches its contacts as a list on the server."""
 
 import contextlib
 import functools
@@ -16,7 +16,7 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import Skip, case, expect, wait_for
+from cases import case, expect, wait_for
 from kamailio import proxy_to
 from server import DOMAIN, Server, free_address
 from sip import SIP_PASSWORD, set_password
@@ -124,9 +124,12 @@ class Baresip(Client):
 
 
 class Linphone(Client):
+    list_setting = ""
+
+    def friends(self):
+        return ""
+
     def configure(self, user, outbound, transport):
-        if not cases.is_long or not shutil.which("linphonec"):
-            raise Skip(f"{cases.BY_NAME}: ./tests/run interop sip_clients")
         (self.folder / ".local/share/linphone").mkdir(parents=True)
         (self.folder / "rc").write_text(f"""[sip]
 bind_address={self.address}
@@ -136,6 +139,7 @@ sip_tls_port=0
 use_ipv6=0
 default_proxy=0
 ping_with_options=0
+{self.list_setting}
 [net]
 dns_srv_enabled=0
 [misc]
@@ -151,7 +155,7 @@ publish=1
 username={user}
 passwd={SIP_PASSWORD.format(user)}
 domain={DOMAIN}
-""")
+{self.friends()}""")
         return ["linphonec", "-c", self.folder / "rc"]
 
     def command(self, line):
@@ -173,6 +177,18 @@ domain={DOMAIN}
 
     def quit(self):
         self.command("quit")
+
+
+class LinphoneWithList(Linphone):
+    """It sends its three contacts in one compressed SUBSCRIBE (RFC 5367)."""
+
+    list_setting = f"rls_uri=sip:rls@{DOMAIN}"
+
+    def friends(self):
+        urls = (self.contact, f"sip:nobody@{DOMAIN}", "sip:zoe@elsewhere.example")
+        return "".join(
+            f"[friend_{n}]\nurl=<{url}>\npol=accept\nsubscribe=1\n" for n, url in enumerate(urls)
+        )
 
 
 def talk(kind, first_hop, transport):
@@ -238,6 +254,21 @@ def linphone_over_udp():
 @case
 def linphone_through_kamailio():
     talk(Linphone, proxy(), "tcp")
+
+
+@case
+def linphone_with_list_on_the_server():
+    number = next(numbers)
+    user, other = f"s{number}", f"x{number}"
+    set_password(node(), user)
+    node().ctl("user", "link", user, other)
+    wire = signed_in(node(), other)
+    with contextlib.closing(LinphoneWithList(user, other, node().address, "tcp")) as client:
+        client.expect("contact online", client.sees_online)
+        listed = json.loads(node().ctl("sip", "subscriptions", user, "-o", "json").stdout)
+        expect({row["event"] for row in listed["records"]} == {"list"}, listed)
+        wire.send("<presence type='unavailable'/>")
+        client.expect("contact offline", lambda: not client.sees_online())
 
 
 def isolate():

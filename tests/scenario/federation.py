@@ -16,6 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 import federated_cases
 import occupant
+import remote_watchers
 from cases import case, expect, wait_for
 from federated import Client, Presenced, certify, dns_of, records
 from federated_cases import WANTS_TUNE, word
@@ -167,6 +168,12 @@ def pep_follows_subscriptions_and_interests():
     ours, theirs = world()
     federated_cases.notify_by_interest(client(ours), client(theirs, features=WANTS_TUNE))
     federated_cases.notify_without_presence(client(ours), client(theirs))
+
+
+@case
+def sip_and_the_web_service_watch_a_federated_user():
+    ours, theirs = world()
+    remote_watchers.watch_a_remote_user(ours, client(theirs))
 
 
 @case

@@ -248,7 +248,7 @@ def both_states(s):
         ("ldapsystem", {}, {"server_type": "openldap", "user_id_attribute": "uid"}),
         (
             "gateway",
-            {"name": "a", "address": free_address()},
+            {"name": "a", "address": free_address(), "username": "a", "password": secret},
             {
                 "address": free_address(),
                 "other_addresses": free_address(),
@@ -258,6 +258,10 @@ def both_states(s):
                 "tls_context": "a",
                 "subscribe": False,
                 "mirror_dnd": False,
+                "domains": "pbx.example",
+                "subscribe_by": "number",
+                "event": "dialog",
+                "username": "b",
                 **note,
             },
         ),

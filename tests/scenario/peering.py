@@ -13,6 +13,7 @@ import cases
 import epas
 import events
 import occupant
+import remote_watchers
 import sip_site
 import uploads
 from cases import case, expect, wait_for
@@ -257,6 +258,26 @@ def phone_state_crosses():
     expect(phone.get("from").startswith(bare_of(alice) + "/"), show(phone))
     trunk.publish(etag=etag, expires=0)
     grace.until(lambda e: (e.get("from"), e.get("type")) == (phone.get("from"), "unavailable"))
+
+
+@case
+def sip_and_the_web_service_watch_a_user_of_the_peer():
+    east, west = pair()
+    grace = signed_in(west, new_user(west, "grace"), "desk")
+    remote_watchers.watch_a_remote_user(east, grace)
+    phone, watch = remote_watchers.approved_watch(east, grace)
+    with phone:
+        sip_site.trunk(west, name_of(grace), is_gateway=True).publish(
+            pidf(name_of(grace), activity="on-the-phone"))
+        watch.until(remote_watchers.shows("on-the-phone"))
+        own = signed_in(east, phone.user)
+        item = f"xmlns='urn:xmpp:blocking'><item jid='{bare_of(grace)}'/>"
+        own.ask(f"<block {item}</block>", "set")
+        watch.until(remote_watchers.shows(">closed<"))
+        own.ask(f"<unblock {item}</unblock>", "set")
+        watch.until(remote_watchers.shows(">open<"))
+        phone.subscribe("nobody", status=404)
+        phone.subscribe("grace@elsewhere.test", status=404)
 
 
 @case
@@ -516,11 +537,14 @@ def an_outage_queues_bounces_and_heals():
         node.ctl("setting", "set", "presence.temporary", "true")
     watcher = Watcher(signed_in(east, name_of(alice), "watcher", has_presence=False))
     expect(watcher.watch(bare_of(grace)) == grace.jid)
+    phone, watch = remote_watchers.approved_watch(east, grace)
+    wait_drained(east)
     for node in (east, west):
         node.ctl("setting", "set", "peering.outage_after", "3s")
         node.relay.cut()
     presence_of(alice, grace.jid, "unavailable", 60)
     watcher.sees({}, 60)
+    watch.until(remote_watchers.shows(">closed<"))
     wait_state(east, "west", "down")
     expect("west is down" in findings(east, "peers")["peers.link"])
     expect(
@@ -545,6 +569,8 @@ def an_outage_queues_bounces_and_heals():
     alice.until(lambda e: seen.append(e) or presences(seen, bare_of(grace)), 60)
     expect(seen[-1].get("type") is None, show(seen[-1]))
     watcher.sees({grace.jid: "available"}, 60)
+    watch.until(remote_watchers.shows(">open<"))
+    phone.close()
     watcher.wire.leave()
     wait_drained(east)
     expect(bodies(fence(alice, grace, 60)) == [str(n) for n in range(10)])

@@ -6,6 +6,7 @@ import contextlib
 import functools
 import pathlib
 import re
+import signal
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
@@ -264,8 +265,11 @@ def t18_several_gateways():
         for target in ("judy", "5000", ERIN_HOME):
             expect(east.ask(node, "PUBLISH", target, IN_A_CALL).status == 404, target)
         for target in ("judy", "77", "5000", ERIN_HOME[3:].lower()):
+            etag = ""
             for body, state in ((IN_A_CALL, "On the phone"), (pidf(), "available")):
-                expect(west.ask(node, "PUBLISH", target, body).status == 200, target)
+                answer = west.ask(node, "PUBLISH", target, body, {"SIP-If-Match": etag})
+                expect(answer.status == 200, target)
+                etag = answer["SIP-ETag"]
                 watcher.sees("judy", state)
         expect(watcher.state("ivy") == "On the phone")
 
@@ -365,6 +369,8 @@ def line_state_from_the_dialog_events_of_a_pbx():
         return pbx.ask(remote, "PUBLISH", 1002, body, headers)
 
     with PhonePeer() as pbx, added(remote, "acl", pbx.address), Watcher() as w, online("frank"):
+        answers = iter([(503, {})])  # the subscription outlives one failed NOTIFY
+        pbx.decide = lambda _: next(answers, (200, {}))
         expect(pbx.subscribe(remote, "1002", {"Event": "dialog"}).status == 200)
         ringing = publish(dialog_info("early"))
         pbx.wait_state("1002", lambda body: "early" in body)
@@ -376,7 +382,7 @@ def line_state_from_the_dialog_events_of_a_pbx():
         expect(pbx.ask(remote, "PUBLISH", 9999, dialog_info("early"), event).status == 404)
         expect(publish("", SIP_If_Match=talking["SIP-ETag"], Expires=1).status == 200)
         w.sees("frank", "available")  # it expired
-        pbx.wait_state("1002", lambda body: "<dialog " not in body)
+        pbx.wait_state("1002", lambda body: "terminated" in body and "confirmed" not in body)
 
 
 @case
@@ -497,6 +503,28 @@ def another_node_takes_over_subscription_and_dnd():
             peer.wait("SUBSCRIBE", "kim", sent_by_other)
             peer.wait("PUBLISH", "kim", lambda r: sent_by_other(r) and "<ce:dnd/>" in r.body)
         peer.wait("PUBLISH", "kim", lambda r: sent_by_other(r) and "<ce:available/>" in r.body)
+        responsible.start()
+        cluster.wait_well()
+
+
+@case
+def dnd_that_ends_during_a_takeover_is_cleared():
+    cluster = site()[0]
+    with gateway("cucm") as peer:
+        with online("kim"):
+            source = peer.wait("SUBSCRIBE", "kim").source[0]
+        responsible, other, third = sorted(cluster.nodes, key=lambda node: node.address != source)
+        with online("kim", other) as kim:
+            kim.send("<presence><show>dnd</show></presence>")
+            peer.wait("PUBLISH", "kim")
+            with Watcher(third) as watcher:
+                watcher.sees("kim", "dnd")
+            responsible.process.send_signal(signal.SIGSTOP)
+            try:
+                kim.send("<presence/>")
+                peer.wait("PUBLISH", "kim", lambda request: "<ce:available/>" in request.body)
+            finally:
+                responsible.kill()
         responsible.start()
         cluster.wait_well()
 

@@ -113,6 +113,27 @@ def dialogs_outlive_nodes_and_quorum():
 
 
 @case
+def dialogs_follow_a_device_to_other_nodes():
+    """Behind NAT and without a refresh: after a reconnect, and after a node failure."""
+    made = cluster()
+    first, second, last = made.nodes
+    alice_name, bob_name = friends(made)
+    alice, bob = Agent(last, alice_name), Agent(first, bob_name, "tcp")
+    private = {"Contact": "<sip:ua@192.168.1.10;transport=tcp>"}
+    bob.register(headers=private)
+    watch = bob.subscribe(alice.user, headers=private)
+    watch.next()
+    etag = None
+    for node in (second, last):
+        if node is last:
+            second.kill()
+        bob.move(node)
+        bob.register(headers=private)
+        etag = alice.publish(pidf(alice.user, note=node.name), etag)["SIP-ETag"]
+        expect(node.address in watch.until(noted(node.name), LIMIT_S)["Contact"], watch.last)
+
+
+@case
 def dialogs_outlive_a_clean_stop():
     made = cluster()
     first, second, _ = made.nodes

@@ -153,7 +153,7 @@ def refusals_reach_the_sender():
     agent.message("nobody", "x", status=404)
     agent.message("sip:a@elsewhere.test", "x", status=404)
     agent.message(other, "", status=400)
-    agent.message(other, "<b/>", {"Content-Type": "text/html"}, 415)
+    agent.message(other, "x", {"Content-Type": "image/png"}, 415)
     agent.message(other, "x", {"Content-Type": "text/plain;charset=koi8-r"}, 415)
     wire.ask(f"<block xmlns='urn:xmpp:blocking'><item jid='{jid(agent)}'/></block>", "set")
     agent.message(other, "x", status=480)
@@ -161,6 +161,7 @@ def refusals_reach_the_sender():
 
 @case
 def the_sip_client_answers_a_subscription_request():
+    nodes()[0].ctl("setting", "set", "sip.forward_subscription_requests", "true")
     for status, answer in ((200, "subscribed"), (603, "unsubscribed")):
         agent, wire, _ = pair()
         agent.status_for = lambda request: None

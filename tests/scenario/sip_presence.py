@@ -178,10 +178,12 @@ def subscribe_refusals_and_formats():
     expect(cisco["Content-Type"] == "application/cpim-pidf+xml", cisco)
     by_address = bob.subscribe(f"sip:{alice.user}@{server().address}").next()
     expect(f'entity="{uri(alice.user)}"' in by_address.body, by_address)
-    for name, most in (("sip.subscriptions_per_user_max", 2), ("sip.subscriptions_max", 1)):
+    for name, most, status in (("sip.subscriptions_per_user_max", 2, 403),
+                               ("sip.subscriptions_max", 1, 503)):
         with setting(server(), name, most):
-            refusal = bob.subscribe(alice.user, status=503).response
-        expect(name in refusal["Warning"] and refusal["Retry-After"], refusal)
+            refusal = bob.subscribe(alice.user, status=status).response
+        expect(name in refusal["Warning"], refusal)
+        expect(bool(refusal["Retry-After"]) == (status == 503), refusal)
 
 
 @case
@@ -373,7 +375,7 @@ def list_in_request():
                "recipient-list", "Content-Type": "application/resource-lists+xml"}
     alice.subscribe("rls", headers=headers, body=body[:-3], status=400)
     with setting(server(), "sip.subscriptions_per_user_max", 3):
-        alice.subscribe("rls", headers=headers, body=body, status=503)
+        alice.subscribe("rls", headers=headers, body=body, status=403)
     watch = alice.subscribe("rls", headers=headers, body=body)
     _, resources = resources_in(watch.next())
     expect([resources[m] for m in members[1:]] == ["pending", "terminated", "terminated"],

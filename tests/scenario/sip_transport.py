@@ -217,7 +217,7 @@ def digest():
 def wrong_passwords_are_throttled():
     alice = agent()
     mistaken = Agent(node(), alice.user, password="wrong")
-    wait_for("throttling", lambda: mistaken.register(status=None).status == 503, 120)
+    wait_for("throttling", lambda: mistaken.register(status=None).status == 500, 120)
     expect(metric(node(), 'sip_admission_failures_total{cause="password"}') >= 4)
     alice.register()
 
@@ -278,7 +278,7 @@ BAD_HEADERS = [
     (400, b"Subject: bare\n"), (400, b"X: y\r\n" * 130), (400, b"X: " + b"y" * 9000 + b"\r\n"),
     (400, b"Contact: " + b"a:b," * 1000 + b"a:b\r\n"), (400, b'Contact: "open <sip:a@b>\r\n'),
     (400, b"Record-Route: <sip:a;lr>\r\n" * 17), (400, b"SIP-If-Match: a, b\r\n"),
-    (420, b"Require: 100rel\r\n"), (415, b"Content-Encoding: gzip\r\n")]
+    (420, b"Require: 100rel\r\n"), (415, b"Content-Encoding: br\r\n")]
 BAD_CHANGES = [
     (505, b" SIP/2.0\r\nVia", b" SIP/3.0\r\nVia"), (416, b"PUBLISH sip:", b"PUBLISH tel:"),
     (400, b" PUBLISH\r\n", b" OPTIONS\r\n"), (400, b"CSeq: ", b"CSeq: 2147483648"),

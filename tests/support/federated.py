@@ -17,8 +17,9 @@ from wire import CLIENT, Wire
 LIMIT_S = 60
 
 
-def certify(pki, name, *domains):
+def certify(pki, name, *domains, address=None):
     names = ",".join(f"DNS:{d},DNS:conference.{d}" for d in domains)
+    names += f",IP:{address}" if address else ""
     make_certificate(pki, name, f"/CN={name}", f"subjectAltName={names}")
 
 
@@ -26,7 +27,7 @@ class Presenced(Server):
     def __init__(self, domain=DOMAIN, **options):
         self.domain = domain
         super().__init__(**options)
-        certify(self.pki, self.name, domain)
+        certify(self.pki, self.name, domain, address=self.address)
 
     def write_config(self, extra=""):
         super().write_config(extra)

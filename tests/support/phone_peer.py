@@ -114,11 +114,13 @@ class PhonePeer:
         return render(f"SIP/2.0 {status} Answer", copied | contact | headers)
 
     def wait(self, method, user, test=lambda request: True, start=0):
-        """The first such request from position start on."""
+        """The first such request from position start on; with user None, for any."""
         return wait_for(
             f"{method} for {user}",
             lambda: [
-                r for r in self.requests[start:] if (r.method, r.user) == (method, user) and test(r)
+                r
+                for r in self.requests[start:]
+                if r.method == method and user in (None, r.user) and test(r)
             ],
             LIMIT_S,
         )[0]
@@ -154,7 +156,7 @@ class PhonePeer:
         contact = {"Contact": f"<sip:{user}@{self.address}:5060>", "Expires": 600}
         return self.ask(node, "SUBSCRIBE", user, headers=contact | (headers or {}))
 
-    def notify(self, subscribe, body):
+    def notify(self, subscribe, body, further=None):
         """Notifies in the dialog of a SUBSCRIBE that this peer accepted."""
         headers = {
             "From": subscribe["To"] + ";tag=peer",
@@ -164,7 +166,7 @@ class PhonePeer:
             "Contact": f"<sip:{self.address}:5060>",
         }
         sender = types.SimpleNamespace(address=subscribe.source[0])
-        answer = self.ask(sender, "NOTIFY", "presence", body, headers)
+        answer = self.ask(sender, "NOTIFY", "presence", body, headers | (further or {}))
         expect(answer.status == 200, answer)
 
     def wait_state(self, user, test):

@@ -243,7 +243,7 @@ class Agent:
             self.stream.sendall(data)
 
     def authorization(self, method, target):
-        algorithm = param(self.challenge, "algorithm")
+        algorithm = param(self.challenge, "algorithm") or "MD5"
         realm, nonce = param(self.challenge, "realm"), param(self.challenge, "nonce")
 
         def digest(*parts):

@@ -17,7 +17,7 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
     const bool is_table = command->format == CLI_TABLE || command->format == CLI_WIDE;
     struct cli_table *table =
         is_table ? cli_output_table(pages->headers, pages->header_count) : NULL;
-    json_t *list = json_array();
+    json_t *list = json_array(), *document = json_pack("{s:O}", pages->name, list);
     CLEANUP(strbuf_done) struct strbuf token = {0};
     int exit_code = CLI_EXIT_OK;
 
@@ -36,6 +36,9 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
         } else {
             json_t *part = rpc_json_of(page);
             (void)json_array_extend(list, json_object_get(part, pages->name));
+            if (pages->total_key && json_object_get(part, pages->total_key))
+                (void)json_object_set(document, pages->total_key,
+                                      json_object_get(part, pages->total_key));
             json_decref(part);
         }
         strbuf_clear(&token);
@@ -44,11 +47,11 @@ int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)
     if (table) {
         cli_output_print(table);
     } else if (exit_code == CLI_EXIT_OK) {
-        json_t *document = json_pack("{s:O}", pages->name, list);
         if (pages->more_key)
             (void)json_object_set_new(document, pages->more_key, json_false());
-        cli_output_json(document, command->format);
+        cli_output_json(json_incref(document), command->format);
     }
+    json_decref(document);
     json_decref(list);
     return exit_code;
 }

@@ -9,8 +9,9 @@ struct cli_pages {
     const char *path;
     ProtobufCMessage *request; /* its page_token is filled in */
     const ProtobufCMessageDescriptor *answer;
-    const char *name;     /* of the list field in the response */
-    const char *more_key; /* if set, a key that the document has with the value false */
+    const char *name;      /* of the list field in the response */
+    const char *more_key;  /* if set, a key that the document has with the value false */
+    const char *total_key; /* if set, a key that the document takes from the last page */
     const char *const *headers;
     size_t header_count;
     void (*add_rows)(struct cli_table *table, const void *page);

@@ -21,7 +21,11 @@ static const char *const private_senders[] = {"anyone", "participants", "moderat
 
 static const char *const address_schemes[] = {"user-id", "directory-uri", NULL};
 
+static const char *const blf_watchers[] = {"contacts", "team", "everyone", NULL};
+
 static const char *const digests[] = {"md5", "sha-256", "both", NULL};
+
+static const char *const keepalives[] = {"nat", "all", "off", NULL};
 
 static const struct settings_key keys[] = {
     SETTINGS_DURATION(struct cluster_settings, resume_window_ms, "xmpp.resume_window", "5m",
@@ -305,6 +309,9 @@ static const struct settings_key keys[] = {
                       "1m", "7d", "How long a login to the console or the admin API lasts."),
     SETTINGS_DURATION(struct cluster_settings, audit_retention_ms, "audit.retention", "90d",
                       "1h", "3653d", "How long new audit records are kept."),
+    SETTINGS_DURATION(struct cluster_settings, sip_phone_source_timeout_ms,
+                      "sip.phone_source_timeout", "1m", "3s", "1h",
+                      "How long a gateway or PBX may be dead before its calls end."),
     SETTINGS_DURATION(struct cluster_settings, sip_expires_min_ms, "sip.expires_min", "1m",
                       "1s", "1h",
                       "Shortest SIP registration, publication or subscription; a request for "
@@ -317,6 +324,11 @@ static const struct settings_key keys[] = {
                       "0s", "0s", "1m",
                       "Minimum time between two state notifications of a SIP subscription; RFC "
                       "3856 recommends 5s."),
+    SETTINGS_CHOICE(struct cluster_settings, sip_keepalive, "sip.keepalive", "nat", keepalives,
+                    "Which SIP clients get keepalives: those behind NAT, all or none."),
+    SETTINGS_DURATION(struct cluster_settings, sip_keepalive_interval_ms,
+                      "sip.keepalive_interval", "25s", "1s", "1h",
+                      "Time between two keepalives to a SIP client."),
     SETTINGS_CHOICE(struct cluster_settings, sip_digest, "sip.digest", "md5", digests,
                     "Algorithms of SIP digest authentication; some clients fail when they are "
                     "offered both."),
@@ -330,9 +342,20 @@ static const struct settings_key keys[] = {
                  "Registered SIP contacts of one user; a further one replaces the one that "
                  "expires first."),
     SETTINGS_BOOL(struct cluster_settings, sip_forwards_requests,
-                  "sip.forward_subscription_requests", "true",
+                  "sip.forward_subscription_requests", "false",
                   "Whether a user's SIP clients are asked to approve subscription requests; "
                   "some clients approve all of them."),
+    SETTINGS_BOOL(struct cluster_settings, sip_has_registration_presence,
+                  "sip.presence_from_registration", "true",
+                  "Whether a registered SIP device makes its user available while no client "
+                  "reports a state; applies from a device's next REGISTER."),
+    SETTINGS_CHOICE(struct cluster_settings, sip_blf_watchers, "sip.blf_watchers", "contacts",
+                    blf_watchers,
+                    "Who may watch a user's busy lamp: approved contacts, also users who share "
+                    "a team with the user, or all users of the cluster."),
+    SETTINGS_BOOL(struct cluster_settings, sip_has_blf_pickup, "sip.blf_pickup", "false",
+                  "Whether busy lamps get the caller and the dialog identifiers that call "
+                  "pickup needs."),
     SETTINGS_TEXT(struct cluster_settings, sip_contact_host, "sip.contact_host", "",
                   "HOST[:PORT] in the Contact of SIP dialogs, which should lead to every node; "
                   "empty: each node's own address."),

@@ -54,11 +54,24 @@ enum cluster_settings_visibility {
     CLUSTER_SETTINGS_VISIBILITY_OFF,
 };
 
+/* Who may watch a user's busy lamp. */
+enum cluster_settings_blf {
+    CLUSTER_SETTINGS_BLF_CONTACTS,
+    CLUSTER_SETTINGS_BLF_TEAM,
+    CLUSTER_SETTINGS_BLF_EVERYONE,
+};
+
 /* The algorithms that a SIP digest challenge offers. */
 enum cluster_settings_digest {
     CLUSTER_SETTINGS_DIGEST_MD5,
     CLUSTER_SETTINGS_DIGEST_SHA256,
     CLUSTER_SETTINGS_DIGEST_BOTH,
+};
+
+enum cluster_settings_keepalive {
+    CLUSTER_SETTINGS_KEEPALIVE_NAT,
+    CLUSTER_SETTINGS_KEEPALIVE_ALL,
+    CLUSTER_SETTINGS_KEEPALIVE_OFF,
 };
 
 /* rooms.default_*. New rooms get them through read_room_defaults(). */
@@ -165,12 +178,16 @@ struct cluster_settings {
     struct cluster_settings_federation federation;
     char cluster_id[CLUSTER_SETTINGS_CLUSTER_ID_SIZE]; /* cluster.id */
     char dns_servers[CLUSTER_SETTINGS_URL_SIZE];
+    uint64_t sip_phone_source_timeout_ms;
     uint64_t sip_expires_min_ms, sip_expires_max_ms;
     uint64_t sip_notify_interval_ms;
-    uint32_t sip_digest; /* enum cluster_settings_digest */
+    uint64_t sip_keepalive_interval_ms;
+    uint32_t sip_keepalive; /* enum cluster_settings_keepalive */
+    uint32_t sip_digest;    /* enum cluster_settings_digest */
     uint32_t sip_subscriptions_max, sip_user_subscriptions_max;
     uint32_t sip_user_registrations_max;
-    bool sip_forwards_requests;
+    uint32_t sip_blf_watchers; /* enum cluster_settings_blf */
+    bool sip_forwards_requests, sip_has_registration_presence, sip_has_blf_pickup;
     char sip_contact_host[CLUSTER_SETTINGS_URL_SIZE];
 };
 

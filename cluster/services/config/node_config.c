@@ -79,6 +79,7 @@ static const struct settings_key node_keys[] = {
                   LISTENER_FIRST),
     LISTENER_KEYS(sip, "true", "5060", "SIP over UDP and TCP", LISTENER_XMPP),
     LISTENER_KEYS(sips, "true", "5061", "SIP over TLS", LISTENER_XMPP),
+    LISTENER_KEYS(sip_wss, "true", "5063", "SIP over secure WebSocket", LISTENER_XMPP),
     LISTENER_KEYS(peering, "true", "7400", "peer clusters or ILS, once set up", LISTENER_FIRST),
     LISTENER_KEYS(federation, "true", "5269", "XMPP servers, while federation is enabled",
                   LISTENER_FIRST),
@@ -242,6 +243,8 @@ static const char *config_judge(void *arg, const char *key, const char *value)
         config->listeners.sip.is_optional = false;
     if (span_has_prefix(span_text(key), SPAN("listeners.sips.")))
         config->listeners.sips.is_optional = false;
+    if (span_has_prefix(span_text(key), SPAN("listeners.sip_wss.")))
+        config->listeners.sip_wss.is_optional = false;
     return NULL;
 }
 
@@ -255,6 +258,7 @@ static void config_apply_kind(struct node_config *config)
     config->listeners.federation.is_enabled = config->listeners.federation_tls.is_enabled =
         false;
     config->listeners.pws.is_enabled = config->listeners.pws_http.is_enabled = false;
+    config->listeners.sip_wss.is_enabled = false;
     config->listeners.services.is_optional = config->listeners.profiles.is_optional = false;
     if (config->limits.workers == 0)
         config->limits.workers = 1;
@@ -305,6 +309,11 @@ static void config_complete(struct node_config *config, const char *wildcard)
     config_default_listener(&config->listeners.link, first, NULL);
     config_default_listener(&config->listeners.sip, config->listeners.xmpp.address, NULL);
     config_default_listener(&config->listeners.sips, config->listeners.xmpp.address, NULL);
+    config_default_listener(&config->listeners.sip_wss, config->listeners.xmpp.address, NULL);
+    /* A node file that turns SIP off need not name this listener too. */
+    if (!config->listeners.sip.is_enabled && !config->listeners.sips.is_enabled &&
+        config->listeners.sip_wss.is_optional)
+        config->listeners.sip_wss.is_enabled = false;
     /* By default the admin listener binds to loopback. So does the component listener, which
      * has no TLS. */
     const char *own = strncmp(first, "127.", 4) == 0 ? first : "127.0.0.1";
@@ -335,7 +344,7 @@ int node_config_parse_with(const char *file, struct span text, node_config_resol
      * starts if their ports are in use. */
     config->listeners.services.is_optional = config->listeners.profiles.is_optional = true;
     config->listeners.sip.is_optional = config->listeners.sips.is_optional = true;
-    config->listeners.pws.is_optional = true;
+    config->listeners.pws.is_optional = config->listeners.sip_wss.is_optional = true;
 
     static const char *const required[] = {"name", "addresses", "tls.cert", "tls.key", NULL};
     const struct node_yaml schema = {

@@ -6,6 +6,7 @@
 #include "base/event/loop.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
+#include "node/im/hub/hub_contact.h"
 #include "node/im/hub/im_hub_core.h"
 #include "node/im/record/record_channel.h"
 #include "node/im/record/record_table_core.h"
@@ -173,9 +174,39 @@ void hub_link_receive_record(struct im_worker *w, uint64_t from, const Live__Rec
 
 /* ---- Presence --------------------------------------------------------------------------- */
 
+static void hub_link_state_done(struct hub_link_call *call, bool is_closed)
+{
+    (void)is_closed;
+    const struct hub_link_note *n = (struct hub_link_note *)call;
+    watcher_set_state(call->hub, n->first, n->state);
+}
+
+static void hub_link_emit_state(const struct hub_link *link, struct span user,
+                                struct presence_state *state)
+{
+    struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
+    n->call.done = hub_link_state_done;
+    n->state = presence_state_ref(state);
+    hub_link_emit(link, &n->call);
+}
+
+static void hub_link_report_contact(const struct hub_link *link, struct span key,
+                                    struct presence *const *resources, size_t count)
+{
+    struct presence_state *state = presentity_compose_remote(resources, count);
+    hub_link_emit_state(link, key, state);
+    presence_state_unref(state);
+}
+
 static void hub_link_watch_run(struct hub_link_call *call)
 {
     const struct hub_link_note *n = (struct hub_link_note *)call;
+    static const struct hub_contact_hooks hooks = {presentity_probe_remote,
+                                                   hub_link_report_contact};
+    if (hub_contact_user_of(n->first).size) {
+        hub_contact_watch(call->link, n->first, n->is_on, &hooks);
+        return;
+    }
     if (!n->is_on) {
         hashmap_remove(&call->link->watched, n->first);
         return;
@@ -218,13 +249,6 @@ bool hub_link_wants(const struct im_worker *w, struct span user)
     return false;
 }
 
-static void hub_link_state_done(struct hub_link_call *call, bool is_closed)
-{
-    (void)is_closed;
-    const struct hub_link_note *n = (struct hub_link_note *)call;
-    watcher_set_state(call->hub, n->first, n->state);
-}
-
 static void hub_link_observed_done(struct hub_link_call *call, bool is_closed)
 {
     (void)is_closed;
@@ -253,12 +277,8 @@ void hub_link_composed(struct im_worker *w, struct span user, const struct compo
     for (struct hub_link *link = w->hubs; link; link = link->next) {
         if (link->is_observing)
             hub_link_report(link, user, c);
-        if (!hashmap_find(&link->watched, user))
-            continue;
-        struct hub_link_note *n = hub_link_note_new(user, SPAN_NONE);
-        n->call.done = hub_link_state_done;
-        n->state = presence_state_ref(c->state);
-        hub_link_emit(link, &n->call);
+        if (hashmap_find(&link->watched, user))
+            hub_link_emit_state(link, user, c->state);
     }
 }
 
@@ -273,9 +293,9 @@ static void hub_link_reauthorize_done(struct hub_link_call *call, bool is_closed
 
 void hub_link_reauthorize(struct im_worker *w, struct span user, struct span contact)
 {
-    for (const struct hub_link *link = w->hubs; link; link = link->next) {
+    for (struct hub_link *link = w->hubs; link; link = link->next) {
         /* An account change also affects the watchers that have this user as subscriber. */
-        if (!hashmap_find(&link->watched, user) &&
+        if (!hub_contact_reauthorize(link, user) && !hashmap_find(&link->watched, user) &&
             (contact.size || w != im_worker_of(w->im, user)))
             continue;
         struct hub_link_note *n = hub_link_note_new(user, contact);
@@ -317,6 +337,7 @@ static void hub_link_detach_run(struct hub_link_call *call)
     *at = link->next;
     link->hub = NULL;
     hashmap_done(&link->watched);
+    hub_contact_stop_all(link);
     hashmap_done(&link->observed);
     hashmap_done(&link->receivers);
     loop_reply(link->hub_loop, ((struct hub_link_note *)call)->detached);

@@ -26,6 +26,7 @@ struct hub_link {
     struct loop *hub_loop;
     struct hub_link *next;    /* in the worker's list */
     struct hashmap watched;   /* set of bare JIDs */
+    struct hashmap contacts;  /* see hub_contact.h */
     struct hashmap observed;  /* signed-in user to whether DND is set */
     struct hashmap receivers; /* id to struct hub_receiver_session */
     size_t call_count;        /* running calls; the link outlives them */
@@ -55,7 +56,8 @@ struct hub_link *hub_link_attach(struct im_hub *hub, struct loop *loop, struct i
 void hub_link_detach(struct hub_link *link, struct message *detached);
 /* Passes a request to the worker, which takes ownership. */
 void hub_link_post(struct hub_link *link, struct hub_link_call *call);
-/* Starts or stops reporting a user's composed state. The current state is reported first. */
+/* Starts or stops reporting a user's composed state. The current state is reported first. A key
+ * of hub_contact.h in place of the user names a remote contact. */
 void hub_link_watch(struct hub_link *link, struct span user, bool is_watched);
 void hub_link_observe(struct hub_link *link, bool is_observing);
 

@@ -61,7 +61,8 @@ static struct span hub_publish_copy(char **room, struct span text)
 void hub_publish(struct im_hub *hub, const struct publication_request *request,
                  hub_publish_done_fn done, void *arg)
 {
-    const size_t size = request->user.size + request->source.size + request->etag.size + 3;
+    const size_t size = request->user.size + request->source.size + request->etag.size +
+                        request->key.size + request->copied_etag.size + 5;
     struct hub_publish_call *c = mem_zeroed(1, sizeof(*c) + size);
     char *room = c->text;
     c->call = (struct hub_link_call){
@@ -70,12 +71,36 @@ void hub_publish(struct im_hub *hub, const struct publication_request *request,
     c->request.user = hub_publish_copy(&room, request->user);
     c->request.source = hub_publish_copy(&room, request->source);
     c->request.etag = hub_publish_copy(&room, request->etag);
+    c->request.key = hub_publish_copy(&room, request->key);
+    c->request.copied_etag = hub_publish_copy(&room, request->copied_etag);
     if (request->state)
         presence_state_ref(request->state);
     c->done = done;
     c->arg = arg;
     c->rc = hub->call_count >= IM_HUB_CALLS_MAX ? ERR_FULL : 0;
     im_hub_call(hub, im_hub_link(hub, request->user), &c->call);
+}
+
+struct hub_publish_device_call {
+    struct hub_link_call call; /* must be first */
+    struct publication_device change;
+    char user[];
+};
+
+static void hub_publish_device_run(struct hub_link_call *call)
+{
+    const struct hub_publish_device_call *c = (struct hub_publish_device_call *)call;
+    publication_set_device(call->link->worker, span_text(c->user), &c->change);
+}
+
+void hub_publish_set_device(struct im_hub *hub, struct span user,
+                            const struct publication_device *change)
+{
+    struct hub_publish_device_call *c = mem_zeroed(1, sizeof(*c) + user.size + 1);
+    c->call.run = hub_publish_device_run;
+    c->change = *change;
+    memcpy(c->user, user.ptr, user.size);
+    hub_link_post(im_hub_link(hub, user), &c->call);
 }
 
 /* ---- Listing ---------------------------------------------------------------------------- */
@@ -107,6 +132,7 @@ static void hub_publish_list_add(void *arg, const struct publication_info *info)
     *copy = *info;
     copy->user = arena_copy(&c->arena, info->user);
     copy->source = arena_copy(&c->arena, info->source);
+    copy->etag = arena_copy(&c->arena, info->etag);
     presence_state_ref(copy->state);
 }
 

@@ -18,6 +18,10 @@ typedef void (*hub_publish_done_fn)(void *arg, int rc, struct span etag);
 void hub_publish(struct im_hub *hub, const struct publication_request *request,
                  hub_publish_done_fn done, void *arg);
 
+/* publication_set_device(), in order with hub_publish(). It is never refused. */
+void hub_publish_set_device(struct im_hub *hub, struct span user,
+                            const struct publication_device *change);
+
 /* Lists the publications of a user, or of all users with SPAN_NONE, in no order. each() is
  * called asynchronously for each, with borrowed data, and then done() once. */
 typedef void (*hub_publish_each_fn)(void *arg, const struct publication_info *info);

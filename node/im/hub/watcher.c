@@ -8,31 +8,51 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
+#include "node/im/hub/hub_contact.h"
 #include "node/im/hub/hub_send.h"
 #include "node/im/hub/im_hub_core.h"
 #include "node/im/presence/presentity.h"
+#include "proto/presence/call_state.h"
 
 /* A sweep visits every watcher, so account changes are batched. */
 enum { WATCHER_SWEEP_MS = 200, WATCHER_REQUEST_AGAIN_MS = 3000 };
 
-/* The watchers of one presentity. */
+/* The watchers of one local presentity, or one user's watchers of a remote contact. */
 struct watcher_group {
     struct im_hub *hub;
     struct watcher *first;
     struct presence_state *state; /* NULL until the worker has sent it */
     bool is_iterated;
-    char presentity[];
+    size_t presentity_size; /* the start of the key */
+    char key[];             /* the presentity, or a key of hub_contact.h */
 };
 
 /* A subscription request in flight. */
 struct watcher_request {
     struct im_hub *hub;
-    char *presentity, *subscriber;
+    char *key, *subscriber;
 };
 
 struct span watcher_presentity(const struct watcher *w)
 {
-    return span_text(w->group->presentity);
+    return span_of(w->group->key, w->group->presentity_size);
+}
+
+static bool watcher_group_is_remote(const struct watcher_group *g)
+{
+    return g->key[g->presentity_size] != '\0';
+}
+
+bool watcher_is_remote(const struct im_hub *hub, struct span address)
+{
+    return span_index(address, ' ') == address.size && im_peer_of(hub->im, address);
+}
+
+static void watcher_link_group(const struct watcher_group *g, bool is_watched)
+{
+    const struct span key = span_text(g->key);
+    const struct span user = watcher_group_is_remote(g) ? hub_contact_user_of(key) : key;
+    hub_link_watch(im_hub_link(g->hub, user), key, is_watched);
 }
 
 struct presence_state *watcher_state(const struct watcher *w)
@@ -44,18 +64,17 @@ static void watcher_release_group(struct watcher_group *g)
 {
     if (g->first || g->is_iterated)
         return;
-    const struct span presentity = span_text(g->presentity);
-    hub_link_watch(im_hub_link(g->hub, presentity), presentity, false);
-    hashmap_remove(&g->hub->groups, presentity);
+    watcher_link_group(g, false);
+    hashmap_remove(&g->hub->groups, span_text(g->key));
     presence_state_unref(g->state);
     free(g);
 }
 
 /* Calls visit() for each watcher, and changed() if that returns changes. */
-static void watcher_each(struct im_hub *hub, struct span presentity,
+static void watcher_each(struct im_hub *hub, struct span key,
                          unsigned (*visit)(struct watcher *w, const void *arg), const void *arg)
 {
-    struct watcher_group *g = hashmap_find(&hub->groups, presentity);
+    struct watcher_group *g = hashmap_find(&hub->groups, key);
     if (!g)
         return;
     g->is_iterated = true;
@@ -75,8 +94,11 @@ static unsigned watcher_authorize(struct watcher *w)
 {
     const enum watcher_permission former = w->permission;
     const struct presence_state *seen = watcher_state(w);
-    w->permission = presentity_permission(w->group->hub->im, watcher_presentity(w),
-                                          w->subscriber, w->is_approved);
+    const struct im *im = w->group->hub->im;
+    const struct span presentity = watcher_presentity(w);
+    w->permission = watcher_group_is_remote(w->group)
+                        ? presentity_remote_permission(im, presentity, w->subscriber)
+                        : presentity_permission(im, presentity, w->subscriber, w->is_approved);
     w->is_asking = w->is_asking && w->permission == WATCHER_REJECTED;
     if (w->is_asking)
         w->permission = WATCHER_PENDING;
@@ -101,13 +123,13 @@ static void watcher_requested(void *arg, int rc, const char *reason)
     struct watcher_request *request = arg;
     struct im_hub *hub = request->hub;
     if (rc >= 0 || rc == ERR_DENIED) {
-        watcher_each(hub, span_text(request->presentity), watcher_visit_requested,
+        watcher_each(hub, span_text(request->key), watcher_visit_requested,
                      request->subscriber);
     } else if (rc != ERR_CLOSED) {
         hub->has_failed_request = true;
         watcher_sweep_later(hub, WATCHER_REQUEST_AGAIN_MS);
     }
-    free(request->presentity);
+    free(request->key);
     free(request->subscriber);
     free(request);
 }
@@ -118,16 +140,19 @@ static void watcher_request(const struct watcher *w)
     const struct presence ask = {.kind = PRESENCE_ASK, .from = w->subscriber, .to = presentity};
     struct watcher_request *request = mem_zeroed(1, sizeof(*request));
     request->hub = w->group->hub;
-    request->presentity = mem_text(presentity.ptr, presentity.size);
+    request->key = mem_text(w->group->key, strlen(w->group->key));
     request->subscriber = mem_text(w->subscriber.ptr, w->subscriber.size);
     hub_send_subscription(request->hub, &ask, watcher_requested, request);
 }
 
 static unsigned watcher_visit_swept(struct watcher *w, const void *changed_users)
 {
-    const unsigned changes = w->subscriber.size && hashmap_find(changed_users, w->subscriber)
-                                 ? watcher_authorize(w)
-                                 : 0;
+    /* A remote contact's account changes here when the contact moves to this cluster. */
+    const bool is_concerned =
+        (w->subscriber.size && hashmap_find(changed_users, w->subscriber)) ||
+        (watcher_group_is_remote(w->group) &&
+         hashmap_find(changed_users, watcher_presentity(w)));
+    const unsigned changes = is_concerned ? watcher_authorize(w) : 0;
     if (w->is_asking && w->group->hub->has_failed_request)
         watcher_request(w);
     return changes;
@@ -170,7 +195,10 @@ static unsigned watcher_visit_contact(struct watcher *w, const void *arg)
 
 void watcher_reauthorize(struct im_hub *hub, struct span user, struct span contact)
 {
+    CLEANUP(strbuf_done) struct strbuf key = {0};
     watcher_each(hub, user, watcher_visit_contact, &contact);
+    hub_contact_add_key(&key, contact, user);
+    watcher_each(hub, strbuf_span(&key), watcher_visit_contact, &user);
     if (contact.size || hashmap_count(&hub->groups) == 0)
         return;
     hashmap_set(&hub->changed_users, user, hub);
@@ -188,25 +216,34 @@ static unsigned watcher_visit_state(struct watcher *w, const void *arg)
 void watcher_set_state(struct im_hub *hub, struct span user, struct presence_state *state)
 {
     struct watcher_group *g = hashmap_find(&hub->groups, user);
-    if (!g || (g->state && presence_state_equal(g->state, state)))
+    if (!g)
         return;
-    presence_state_unref(g->state);
-    g->state =
-        presence_state_ref(presence_state_equal(state, hub->offline) ? hub->offline : state);
-    watcher_each(hub, user, watcher_visit_state, NULL);
+    state = call_state_with_ended(g->state, state);
+    if (!g->state || !presence_state_equal(g->state, state)) {
+        presence_state_unref(g->state);
+        g->state = presence_state_ref(presence_state_equal(state, hub->offline) ? hub->offline
+                                                                                : state);
+        watcher_each(hub, user, watcher_visit_state, NULL);
+    }
+    presence_state_unref(state);
 }
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */
 
 void watcher_start(struct im_hub *hub, struct watcher *w, struct span presentity)
 {
-    struct watcher_group *g = hashmap_find(&hub->groups, presentity);
+    CLEANUP(strbuf_done) struct strbuf pair = {0};
+    if (w->subscriber.size && watcher_is_remote(hub, presentity))
+        hub_contact_add_key(&pair, presentity, w->subscriber);
+    const struct span key = pair.size ? strbuf_span(&pair) : presentity;
+    struct watcher_group *g = hashmap_find(&hub->groups, key);
     if (!g) {
-        g = mem_zeroed(1, sizeof(*g) + presentity.size + 1);
+        g = mem_zeroed(1, sizeof(*g) + key.size + 1);
         g->hub = hub;
-        memcpy(g->presentity, presentity.ptr, presentity.size);
-        hashmap_set(&hub->groups, presentity, g);
-        hub_link_watch(im_hub_link(hub, presentity), presentity, true);
+        g->presentity_size = presentity.size;
+        memcpy(g->key, key.ptr, key.size);
+        hashmap_set(&hub->groups, key, g);
+        watcher_link_group(g, true);
     }
     w->group = g;
     w->former = NULL;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Watchers (RFC 2778): follow the composed presence of a local user from a hub's loop. All
- * watchers of a presentity share one state, so a front end can render it once.
+/* Watchers (RFC 2778): follow the composed presence of a user from a hub's loop. All
+ * watchers of a local presentity share one state, so a front end can render it once.
  *
  * The presentity's roster and block list authorize a watcher. A subscriber without permission
  * causes a subscription request (RFC 6121, 3.1) and is pending until the presentity answers.
+ * A remote presentity (hub_contact.h) needs a local subscriber, whose roster authorizes it.
  *
  * Threads: the hub's loop. Callbacks are asynchronous, and may stop any watcher. */
 #pragma once
@@ -56,3 +57,6 @@ void watcher_stop(struct watcher *w); /* harmless if it is not started */
  * states for as long as the caller holds a reference. */
 struct presence_state *watcher_state(const struct watcher *w);
 struct span watcher_presentity(const struct watcher *w);
+
+/* Whether the bare JID is at a peer cluster or a federated domain. */
+bool watcher_is_remote(const struct im_hub *hub, struct span address);

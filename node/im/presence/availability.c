@@ -10,6 +10,7 @@
 #include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/hub/hub_contact.h"
 #include "node/im/message/announcement.h"
 #include "node/im/message/inbox.h"
 #include "node/im/remote/remote_presence.h"
@@ -405,6 +406,8 @@ void availability_received(struct im_worker *w, struct span user, struct presenc
 {
     struct user *u = user_find(w, user);
     const struct span bare = im_bare(p->from);
+    if (is_directed)
+        hub_contact_received(w, user, p);
     if (!u || !u->sessions || user_blocks(u, p->from))
         return;
     /* Unavailable presence needs no subscription: it follows the removal of one. */

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/presence/composition.h"
 
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "proto/presence/call_state.h"
+
 enum {
     /* These activities apply if any source reports them. */
     COMPOSITION_OCCUPIED = PRESENCE_STATE_ALERTING | PRESENCE_STATE_BUSY |
@@ -20,18 +25,21 @@ struct composition_part {
 
 static bool composition_is_client(const struct composition_part *p)
 {
-    return p->input->origin == COMPOSITION_CLIENT || p->input->origin == COMPOSITION_SESSION;
+    return p->input->origin == COMPOSITION_CLIENT || p->input->origin == COMPOSITION_SESSION ||
+           p->input->origin == COMPOSITION_REGISTRATION;
 }
 
-/* A resource and a published tuple with the same id are different services. */
 static bool composition_is_replaced(const struct composition_input *inputs, size_t count,
-                                    size_t index, struct span id)
+                                    size_t index)
 {
-    for (size_t i = index + 1; i < count; i++)
-        for (size_t k = 0; k < inputs[i].state->tuple_count; k++)
-            if (inputs[i].origin == inputs[index].origin &&
-                span_equal(inputs[i].state->tuples[k].id, id))
-                return true;
+    for (size_t i = 0; inputs[index].origin == COMPOSITION_REGISTRATION && i < count; i++)
+        if (inputs[i].origin == COMPOSITION_CLIENT || inputs[i].origin == COMPOSITION_SESSION
+                ? inputs[i].state->tuple_count > 0
+                : inputs[i].origin == COMPOSITION_REGISTRATION && i > index)
+            return true;
+    for (size_t i = index + 1; inputs[index].key.size && i < count; i++)
+        if (span_equal(inputs[i].key, inputs[index].key))
+            return true;
     return false;
 }
 
@@ -49,12 +57,16 @@ static struct composition_part composition_part_of(const struct composition_inpu
     const struct composition_input *input = &inputs[index];
     const struct presence_state *s = input->state;
     struct composition_part part = {.input = input};
+    if (composition_is_replaced(inputs, count, index)) {
+        static const struct presence_state nothing;
+        static const struct composition_input replaced = {COMPOSITION_PHONE, &nothing, {0}};
+        return (struct composition_part){.input = &replaced};
+    }
     for (size_t i = 0; i < s->tuple_count; i++) {
         const struct presence_state_tuple *t = &s->tuples[i];
         const bool is_occupied = input->origin == COMPOSITION_PHONE &&
                                  ((s->activities | t->activities) & COMPOSITION_OCCUPIED);
-        if ((t->is_open || is_occupied) &&
-            !composition_is_replaced(inputs, count, index, t->id)) {
+        if (t->is_open || is_occupied) {
             part.shown |= UINT32_C(1) << i;
             part.activities |= t->activities;
         }
@@ -102,22 +114,99 @@ static uint32_t composition_person(const struct composition_part *parts, size_t 
     return absent == UINT32_MAX ? activities : activities | absent;
 }
 
+/* The id with a suffix, for the nth use of it. */
+static struct span composition_rename(struct span id, size_t n, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    strbuf_printf(&text, "%.*s-%zu", SPAN_ARG(utf8_cut(id, PRESENCE_STATE_ID_MAX - 8)), n);
+    return arena_copy(arena, strbuf_span(&text));
+}
+
+static struct span composition_tuple_id(const struct presence_state *fields, struct span id,
+                                        struct arena *arena)
+{
+    struct span unique = id;
+    for (size_t i = 0, n = 1; i < fields->tuple_count;)
+        if (span_equal(fields->tuples[i++].id, unique)) {
+            unique = composition_rename(id, ++n, arena);
+            i = 0;
+        }
+    return unique;
+}
+
+/* The dialogs of the result. */
+struct composition_calls {
+    struct presence_dialog dialogs[PRESENCE_DIALOG_MAX];
+    size_t count;
+};
+
+/* A call that several sources report is listed once, in its most advanced state. */
+static void composition_add_dialog(struct composition_calls *calls,
+                                   const struct presence_dialog *d, struct arena *arena)
+{
+    struct span id = d->id;
+    for (size_t i = 0, n = 1; i < calls->count;) {
+        struct presence_dialog *known = &calls->dialogs[i++];
+        if (!span_equal(known->id, id))
+            continue;
+        if (span_equal(known->call_id, d->call_id) && span_equal(known->line, d->line)) {
+            *known = d->state >= known->state ? *d : *known;
+            known->id = id;
+            return;
+        }
+        id = composition_rename(d->id, ++n, arena);
+        i = 0;
+    }
+    if (calls->count < PRESENCE_DIALOG_MAX) {
+        calls->dialogs[calls->count] = *d;
+        calls->dialogs[calls->count++].id = id;
+    }
+}
+
+static void composition_calls(const struct composition_part *parts, size_t count,
+                              struct arena *arena, struct composition_calls *calls)
+{
+    struct presence_dialog implied[2];
+    uint32_t activities = 0;
+    calls->count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct presence_state *s = parts[i].input->state;
+        activities |= parts[i].activities;
+        for (size_t k = 0; k < s->dialog_count; k++)
+            if (s->dialogs[k].state != PRESENCE_DIALOG_TERMINATED)
+                composition_add_dialog(calls, &s->dialogs[k], arena);
+    }
+    activities &= ~call_state_activities(calls->dialogs, calls->count);
+    for (size_t i = 0, n = call_state_of_activities(activities, implied); i < n; i++)
+        composition_add_dialog(calls, &implied[i], arena);
+}
+
 static struct presence_state *composition_state(const struct composition_part *parts,
-                                                size_t count)
+                                                size_t count,
+                                                const struct composition_calls *calls,
+                                                struct arena *arena)
 {
     struct presence_state_tuple tuples[PRESENCE_STATE_TUPLES_MAX];
     struct presence_state fields = {.activities = composition_person(parts, count),
-                                    .tuples = tuples};
+                                    .tuples = tuples,
+                                    .dialogs = calls->dialogs,
+                                    .dialog_count = calls->count};
     for (size_t i = 0; i < count; i++) {
         const struct presence_state *s = parts[i].input->state;
+        const bool is_client = parts[i].input->origin == COMPOSITION_CLIENT;
+        if (is_client && parts[i].shown && s->rich.size)
+            fields.rich = s->rich;
         const bool agrees = presence_state_summary(parts[i].activities) ==
                             presence_state_summary(fields.activities);
         for (size_t k = 0; k < s->tuple_count; k++) {
             if (!(parts[i].shown >> k & 1) || fields.tuple_count == PRESENCE_STATE_TUPLES_MAX)
                 continue;
-            struct presence_state_tuple *t = &tuples[fields.tuple_count++];
+            struct presence_state_tuple *t = &tuples[fields.tuple_count];
             *t = s->tuples[k];
+            t->id = composition_tuple_id(&fields, t->id, arena);
+            fields.tuple_count++;
             t->is_open = true;
+            t->rich = is_client ? t->rich : SPAN_NONE;
             t->activities =
                 composition_activities(parts[i].input, t->activities) & parts[i].activities;
             if (agrees && t->note.size) {
@@ -133,10 +222,29 @@ static struct presence_state *composition_state(const struct composition_part *p
     return presence_state_new(&fields);
 }
 
+/* An offline user keeps the note and rich presence of the last client that published either. */
+static struct presence_state *composition_offline(const struct composition_part *parts,
+                                                  size_t count,
+                                                  const struct composition_calls *calls)
+{
+    struct presence_state fields = {.dialogs = calls->dialogs, .dialog_count = calls->count};
+    for (size_t i = count; i-- > 0 && !fields.note.size && !fields.rich.size;) {
+        const struct presence_state *s = parts[i].input->state;
+        if (parts[i].input->origin != COMPOSITION_CLIENT || s->tuple_count == 0)
+            continue;
+        fields.note = s->note.size ? s->note : s->tuples[0].note;
+        fields.lang = s->note.size ? s->lang : s->tuples[0].lang;
+        fields.rich = s->rich;
+    }
+    return presence_state_new(&fields);
+}
+
 struct composition composition_merge(const struct composition_input *inputs, size_t count,
                                      bool is_always_shown)
 {
     struct composition_part parts[COMPOSITION_INPUTS_MAX];
+    CLEANUP(arena_done) struct arena arena = {0};
+    struct composition_calls calls;
     struct composition result = {0};
     count = count < COMPOSITION_INPUTS_MAX ? count : COMPOSITION_INPUTS_MAX;
     for (size_t i = 0; i < count; i++) {
@@ -162,9 +270,12 @@ struct composition composition_merge(const struct composition_input *inputs, siz
                    (parts[i].shown && composition_is_client(&parts[i]));
         published_count++;
     }
-    result.state = composition_state(parts, is_open ? count : 0);
+    composition_calls(parts, count, &arena, &calls);
+    result.state = is_open ? composition_state(parts, count, &calls, &arena)
+                           : composition_offline(parts, count, &calls);
     if (is_open && has_news)
-        result.published = published_count == count ? presence_state_ref(result.state)
-                                                    : composition_state(parts, published_count);
+        result.published = published_count == count
+                               ? presence_state_ref(result.state)
+                               : composition_state(parts, published_count, &calls, &arena);
     return result;
 }

@@ -41,6 +41,45 @@ enum watcher_permission presentity_permission(const struct im *im, struct span p
     return is_pending ? WATCHER_PENDING : WATCHER_REJECTED;
 }
 
+enum watcher_permission presentity_remote_permission(const struct im *im,
+                                                     struct span presentity,
+                                                     struct span subscriber)
+{
+    Store__RosterRow *row = NULL;
+    if (!user_is_enabled(im, subscriber) || !im_peer_of(im, presentity))
+        return WATCHER_NO_USER;
+    if (read_is_blocked(im_view(im), subscriber, presentity) != 0)
+        return WATCHER_BLOCKED;
+    /* NOLINTNEXTLINE(readability-suspicious-call-argument): the subscriber's roster */
+    if (read_roster_item(im_view(im), subscriber, presentity, &row) < 1)
+        return WATCHER_REJECTED;
+    const bool is_to = row->is_to, is_pending = row->is_pending_out;
+    store__roster_row__free_unpacked(row, NULL);
+    if (is_to)
+        return WATCHER_ACTIVE;
+    return is_pending ? WATCHER_PENDING : WATCHER_REJECTED;
+}
+
+/* A probe without a subscription would be answered with `unsubscribed`, which also denies a
+ * pending request. It comes from a resource that no session has, so no client sees a peer's
+ * answer. */
+bool presentity_probe_remote(struct im_worker *w, struct span subscriber,
+                             struct span presentity)
+{
+    CLEANUP(strbuf_done) struct strbuf from = {0};
+    if (!w->is_open || w->is_closing ||
+        presentity_remote_permission(w->im, presentity, subscriber) != WATCHER_ACTIVE)
+        return false;
+    strbuf_add(&from, subscriber);
+    strbuf_add(&from, SPAN("/" PRESENTITY_RESOURCE));
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PROBE);
+    actor_msg_add_user(n, presentity);
+    n->presence = presence_new(
+        &(struct presence){.kind = PRESENCE_AVAILABLE, .from = strbuf_span(&from)});
+    actor_msg_send(w, n);
+    return true;
+}
+
 /* A temporary watcher sends no subscription request, so a pre-approval counts as it is. */
 static bool presentity_admits(const struct im_worker *w, struct span user, struct span watcher)
 {
@@ -212,20 +251,20 @@ struct presentity_session {
 };
 
 /* arena: NULL if the payload is not needed. */
-static void presentity_read_session(const struct live_session *l, struct arena *arena,
+static void presentity_read_session(const struct presence *shown, struct arena *arena,
                                     struct presentity_session *ret)
 {
-    const int priority = l->shown->priority;
+    const int priority = shown->priority;
     ret->state = (struct presence_state){.tuples = &ret->tuple, .tuple_count = 1};
     ret->tuple = (struct presence_state_tuple){
-        .id = l->resource,
+        .id = im_resource(shown->from).size ? im_resource(shown->from) : SPAN("bare"),
         .capabilities = PRESENCE_STATE_TEXT,
         .priority = priority > 0 ? (uint32_t)priority * 1000 / 127 : 0, /* RFC 8048, 6.2 */
         .has_priority = priority >= 0,
         .is_open = true,
-        .stamp_us = l->shown->stamp_us};
+        .stamp_us = shown->stamp_us};
     if (arena)
-        stanza_payload_read_presence(l->shown->body, l->shown->lang, arena, &ret->tuple);
+        stanza_payload_read_presence(shown->body, shown->lang, arena, &ret->tuple);
 }
 
 /* Oldest presence first, so that all nodes compose the same state. */
@@ -237,14 +276,31 @@ static size_t presentity_read_sessions(const struct user *u, struct arena *arena
     for (const struct live_session *l = u ? u->live_sessions : NULL; l; l = l->next) {
         if (!l->shown || l->is_hidden || count == PRESENTITY_SESSIONS_MAX)
             continue;
-        presentity_read_session(l, arena, &ret_sessions[count]);
+        presentity_read_session(l->shown, arena, &ret_sessions[count]);
         size_t at = count;
         for (; at > 0 && ret_inputs[at - 1].state->tuples->stamp_us > l->shown->stamp_us; at--)
             ret_inputs[at] = ret_inputs[at - 1];
-        ret_inputs[at] =
-            (struct composition_input){COMPOSITION_SESSION, &ret_sessions[count++].state};
+        ret_inputs[at] = (struct composition_input){.origin = COMPOSITION_SESSION,
+                                                    .state = &ret_sessions[count++].state};
     }
     return count;
+}
+
+struct presence_state *presentity_compose_remote(struct presence *const *resources,
+                                                 size_t count)
+{
+    struct composition_input inputs[PRESENTITY_SESSIONS_MAX];
+    struct presentity_session sessions[PRESENTITY_SESSIONS_MAX];
+    CLEANUP(arena_done) struct arena arena = {0};
+    size_t used = 0;
+    for (; used < count && used < PRESENTITY_SESSIONS_MAX; used++) {
+        presentity_read_session(resources[used], &arena, &sessions[used]);
+        inputs[used] = (struct composition_input){.origin = COMPOSITION_SESSION,
+                                                  .state = &sessions[used].state};
+    }
+    const struct composition c = composition_merge(inputs, used, false);
+    presence_state_unref(c.published);
+    return c.state;
 }
 
 static void presentity_compose(struct im_worker *w, struct span user)

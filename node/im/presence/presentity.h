@@ -53,6 +53,21 @@ struct presentity_leases {
 enum watcher_permission presentity_permission(const struct im *im, struct span presentity,
                                               struct span subscriber, bool is_approved);
 
+/* The same for a presentity at a peer cluster or a federated domain, by the subscriber's own
+ * roster. Any thread. */
+enum watcher_permission presentity_remote_permission(const struct im *im,
+                                                     struct span presentity,
+                                                     struct span subscriber);
+
+/* Probes a remote presentity for a subscriber of this worker, if that is permitted. */
+bool presentity_probe_remote(struct im_worker *w, struct span subscriber,
+                             struct span presentity);
+
+/* Composes the available resources of a remote presentity, oldest first. Returns a reference.
+ */
+struct presence_state *presentity_compose_remote(struct presence *const *resources,
+                                                 size_t count);
+
 /* Handles temporary presence, or a temporary probe, to a user of this worker. */
 void presentity_take_temporary(struct im_worker *w, struct presence *p);
 void presentity_close(struct im_worker *w);

@@ -13,6 +13,7 @@
 #include "node/im/core/user.h"
 #include "node/im/presence/presentity.h"
 #include "node/im/record/record_table_core.h"
+#include "proto/presence/call_state.h"
 #include "replication/replica.h"
 
 enum {
@@ -31,6 +32,9 @@ struct publication {
     struct grant_stamp stamp;
     char etag[PUBLICATION_ETAG_SIZE + 1], former_etag[PUBLICATION_ETAG_SIZE + 1];
     char *source;
+    char *key; /* NULL: none */
+    uint64_t device;
+    enum publication_device_state device_state;
 };
 
 struct publication_job {
@@ -45,6 +49,12 @@ struct publication_job {
 static struct span publication_user(const struct record *r)
 {
     return span_first(r->key, span_index(r->key, '\0'));
+}
+
+/* The state that p, which may be NULL, contributes; NULL if none. */
+static const struct presence_state *publication_shown(const struct publication *p)
+{
+    return p && p->device_state != PUBLICATION_DEVICE_GONE ? p->state : NULL;
 }
 
 /* ---- Per-user lists --------------------------------------------------------------------- */
@@ -84,6 +94,7 @@ static void publication_free(struct publication *p)
 {
     presence_state_unref(p->state);
     free(p->source);
+    free(p->key);
     free(p);
 }
 
@@ -98,7 +109,7 @@ static void publication_attach(struct im_worker *w, struct record *r, struct pub
     }
     /* presentity_changed() schedules a composition only while the user is listed, so call it
      * before unlinking. */
-    if ((former ? former->state : NULL) != (p ? p->state : NULL))
+    if (publication_shown(former) != publication_shown(p))
         presentity_changed(w, publication_user(r));
     if (former) {
         publication_unlink(w, former);
@@ -128,7 +139,10 @@ static void publication_store(struct im_worker *w, struct span key, struct publi
     if (p->state)
         presence_state_pack(p->state, &state);
     m.origin = p->origin;
+    m.device = p->device;
+    m.device_state = p->device_state;
     m.source = publication_bytes(span_text(p->source));
+    m.key = publication_bytes(span_text(p->key));
     m.etag = publication_bytes(span_text(p->etag));
     m.former_etag = publication_bytes(span_text(p->former_etag));
     m.issuer_node = p->issuer_node;
@@ -165,14 +179,18 @@ static void publication_record_changed(void *arg, struct record *r)
         p->state = presence_state_unpack(span_of(m->state.data, m->state.len));
     /* An origin from a later version is treated like a calendar: shown only while the user is
      * signed in. */
-    p->origin = m->origin <= COMPOSITION_CALENDAR || m->origin == COMPOSITION_OVERRIDE
+    p->origin = m->origin <= COMPOSITION_CALENDAR || m->origin == COMPOSITION_OVERRIDE ||
+                        m->origin == COMPOSITION_REGISTRATION
                     ? (enum composition_origin)m->origin
                     : COMPOSITION_CALENDAR;
     p->modified_us = m->modified_us;
+    p->device = m->device;
+    p->device_state = (enum publication_device_state)m->device_state;
     p->issuer_node = m->issuer_node;
     p->issuer_epoch = m->issuer_epoch;
     p->stamp = (struct grant_stamp){m->credentials_index, m->login_ms};
     p->source = mem_text(m->source.data, m->source.len);
+    p->key = m->key.len ? mem_text(m->key.data, m->key.len) : NULL;
     publication_copy_etag(p->etag, m->etag);
     publication_copy_etag(p->former_etag, m->former_etag);
     live__publication__free_unpacked(m, NULL);
@@ -213,6 +231,11 @@ static struct publication *publication_find(const struct im_worker *w,
     return p;
 }
 
+static bool publication_has_call(const struct publication *p)
+{
+    return p->state && call_state_activities(p->state->dialogs, p->state->dialog_count);
+}
+
 /* Checks a new publication, and makes room for it. */
 static int publication_admit(struct im_worker *w, const struct publication_request *request)
 {
@@ -224,13 +247,16 @@ static int publication_admit(struct im_worker *w, const struct publication_reque
     size_t count = 0;
     for (const struct publication *p = hashmap_find(&w->publications.users, request->user); p;
          p = p->next, count++) {
-        withdrawn = withdrawn || p->state ? withdrawn : p;
-        oldest = oldest || !span_is(request->source, p->source) ? oldest : p;
+        if (!publication_shown(p) || (!withdrawn && p->origin == COMPOSITION_REGISTRATION))
+            withdrawn = p;
+        if (span_is(request->source, p->source) &&
+            (!oldest || (publication_has_call(oldest) && !publication_has_call(p))))
+            oldest = p;
     }
     if (count < PUBLICATION_PER_USER_MAX || request->lifetime_s == 0)
         return 0;
     if (!withdrawn && !oldest)
-        return ERR_FULL;
+        return ERR_TOO_BIG;
     publication_drop(w, withdrawn ? withdrawn : oldest);
     return 0;
 }
@@ -245,22 +271,82 @@ static uint64_t publication_time(const struct im_worker *w, struct span user)
     return time_us;
 }
 
+/* Stores a changed copy of a publication, and takes the reference to its state. The entity tag
+ * and the expiry stay. */
+static void publication_rewrite(struct im_worker *w, const struct publication *former)
+{
+    const struct record *r = former->record;
+    const uint64_t now_ms = im_worker_now_ms(w);
+    struct publication *p = mem_zeroed(1, sizeof(*p));
+    *p = *former;
+    p->source = mem_text(former->source, strlen(former->source));
+    p->key = former->key ? mem_text(former->key, strlen(former->key)) : NULL;
+    publication_store(w, r->key, p, r->expires_ms > now_ms ? r->expires_ms - now_ms : 1);
+}
+
+static struct presence_state *publication_advance(const struct presence_state *former,
+                                                  struct presence_state *update,
+                                                  bool is_partial)
+{
+    struct presence_state *state = call_state_apply(former, update, is_partial);
+    presence_state_unref(update);
+    return state;
+}
+
+/* Removes what the request supersedes from the source's other publications, and returns a
+ * reference to the new state of its own. */
+static struct presence_state *publication_supersede(struct im_worker *w,
+                                                    const struct publication_request *request,
+                                                    const struct publication *own)
+{
+    struct presence_state *state = presence_state_ref(request->state);
+    const bool has_dialogs = request->content != PUBLICATION_PRESENCE;
+    if (!has_dialogs && request->key.size == 0)
+        return state;
+    for (const struct publication *p = hashmap_find(&w->publications.users, request->user),
+                                  *next = NULL;
+         p; p = next) {
+        next = p->next;
+        if (p == own || !p->state || !span_is(request->source, p->source))
+            continue;
+        struct presence_state *rest = has_dialogs ? call_state_without(p->state, state) : NULL;
+        if (rest) {
+            state = publication_advance(p->state, state, false);
+            struct publication copy = *p;
+            copy.state = rest;
+            copy.modified_us++;
+            publication_rewrite(w, &copy);
+        } else if (p->key && span_is(request->key, p->key)) {
+            publication_drop(w, p);
+        }
+    }
+    return has_dialogs && own && own->state
+               ? publication_advance(own->state, state,
+                                     request->content == PUBLICATION_DIALOGS_PARTIAL)
+               : state;
+}
+
+/* state: NULL for a refresh or a removal. */
 static void publication_apply(struct publication_job *job, const struct publication *former,
-                              struct span id)
+                              struct presence_state *state, struct span id)
 {
     const struct publication_request *request = job->request;
     struct im_worker *w = job->worker;
     CLEANUP(strbuf_done) struct strbuf key = {0};
     struct publication *p = mem_zeroed(1, sizeof(*p));
-    struct presence_state *state = request->state || !former ? request->state : former->state;
+    state = state || !former ? state : former->state;
     p->state = request->lifetime_s && state ? presence_state_ref(state) : NULL;
     p->origin = request->origin;
     p->stamp = request->stamp;
+    p->device = request->device;
     p->modified_us =
         request->state || !former ? publication_time(w, request->user) : former->modified_us;
     p->issuer_node = w->im->config.node_id;
     p->issuer_epoch = w->im->config.node_epoch;
     p->source = mem_text(request->source.ptr, request->source.size);
+    const struct span replaces =
+        request->state || !former ? request->key : span_text(former->key);
+    p->key = replaces.size ? mem_text(replaces.ptr, replaces.size) : NULL;
     memcpy(p->etag, job->etag, sizeof(p->etag));
     publication_copy_etag(p->former_etag, publication_bytes(request->etag));
     if (former) {
@@ -273,6 +359,20 @@ static void publication_apply(struct publication_job *job, const struct publicat
     publication_store(w, strbuf_span(&key), p,
                       p->state ? request->lifetime_s * UINT64_C(1000)
                                : PUBLICATION_WITHDRAWN_MS);
+}
+
+/* Removes what a device published before it went away or restarted. */
+static void publication_drop_forgotten(struct im_worker *w,
+                                       const struct publication_request *request)
+{
+    for (const struct publication *p = hashmap_find(&w->publications.users, request->user),
+                                  *next = NULL;
+         p; p = next) {
+        next = p->next;
+        if (p->device == request->device && p->device_state != PUBLICATION_DEVICE_CONNECTED &&
+            span_is(request->source, p->source))
+            publication_drop(w, p);
+    }
 }
 
 static void publication_finish(struct publication_job *job, int rc)
@@ -295,16 +395,23 @@ static void publication_run(struct record_table_wait *wait)
     char random[PUBLICATION_ETAG_SIZE / 2 + PUBLICATION_ID_SIZE];
     int rc = w->is_closing ? ERR_CLOSED : 0;
     if (rc == 0 && !former)
-        rc = request->etag.size ? ERR_EXISTS : publication_admit(w, request);
+        rc = request->etag.size && !request->copied_etag.size ? ERR_EXISTS
+                                                              : publication_admit(w, request);
     if (rc < 0) {
         publication_finish(job, rc);
         return;
     }
+    if (!former && request->device)
+        publication_drop_forgotten(w, request);
     entropy_fill(random, sizeof(random));
     hex_write(span_of(random, PUBLICATION_ETAG_SIZE / 2), job->etag);
+    publication_copy_etag(job->etag, publication_bytes(request->copied_etag));
+    struct presence_state *state =
+        request->state ? publication_supersede(w, request, former) : NULL;
     if (former || request->lifetime_s)
-        publication_apply(job, former,
+        publication_apply(job, former, state,
                           span_of(random + PUBLICATION_ETAG_SIZE / 2, PUBLICATION_ID_SIZE));
+    presence_state_unref(state);
     job->wait.done = publication_synced;
     record_table_sync(w->publications.table, &job->wait);
 }
@@ -328,6 +435,48 @@ void publication_submit(struct im_worker *w, const struct publication_request *r
         publication_run(&job->wait);
 }
 
+/* ---- Devices ---------------------------------------------------------------------------- */
+
+static bool publication_is_of(const struct publication *p, const struct publication_device *d)
+{
+    return p->state && p->device && (p->device == d->device || p->device == d->former);
+}
+
+static bool publication_has_successor(const struct publication *p,
+                                      const struct publication_device *d)
+{
+    for (const struct publication *later = p->next; later; later = later->next)
+        if (publication_is_of(later, d) && strcmp(later->source, p->source) == 0)
+            return true;
+    return false;
+}
+
+void publication_set_device(struct im_worker *w, struct span user,
+                            const struct publication_device *change)
+{
+    for (const struct publication *p = hashmap_find(&w->publications.users, user), *next = NULL;
+         p; p = next) {
+        next = p->next;
+        if (!publication_is_of(p, change))
+            continue;
+        const bool is_moved = p->device != change->device;
+        if (p->origin == COMPOSITION_REGISTRATION) {
+            if (is_moved || change->state == PUBLICATION_DEVICE_GONE)
+                publication_drop(w, p);
+        } else if (change->state == PUBLICATION_DEVICE_RESTARTED &&
+                   publication_has_successor(p, change)) {
+            publication_drop(w, p);
+        } else if (is_moved || change->state != PUBLICATION_DEVICE_CONNECTED ||
+                   p->device_state == PUBLICATION_DEVICE_GONE) {
+            struct publication copy = *p;
+            copy.state = presence_state_ref(p->state);
+            copy.device = change->device;
+            copy.device_state = change->state;
+            publication_rewrite(w, &copy);
+        }
+    }
+}
+
 /* ---- Queries ---------------------------------------------------------------------------- */
 
 static void publication_visit(const struct im_worker *w, const struct publication *p,
@@ -339,12 +488,14 @@ static void publication_visit(const struct im_worker *w, const struct publicatio
         const struct publication_info info = {
             .user = publication_user(r),
             .source = span_text(p->source),
+            .etag = span_text(p->etag),
             .origin = p->origin,
             .state = p->state,
             .expires_s =
                 r->expires_ms > now_ms ? (uint32_t)((r->expires_ms - now_ms) / 1000) : 0,
-            .owner_node = r->owner_node};
-        if (p->state)
+            .owner_node = r->owner_node,
+            .is_owned = record_table_is_owner(w->publications.table, r)};
+        if (publication_shown(p) && p->origin != COMPOSITION_REGISTRATION)
             each(arg, &info);
     }
 }
@@ -366,8 +517,9 @@ size_t publication_inputs(const struct im_worker *w, struct span user,
     size_t count = 0;
     for (const struct publication *p = hashmap_find(&w->publications.users, user);
          p && count < PUBLICATION_PER_USER_MAX; p = p->next)
-        if (p->state)
-            ret_inputs[count++] = (struct composition_input){p->origin, p->state};
+        if (publication_shown(p))
+            ret_inputs[count++] =
+                (struct composition_input){p->origin, p->state, span_text(p->key)};
     return count;
 }
 

@@ -20,7 +20,17 @@ struct record_table;
 
 enum {
     PUBLICATION_ETAG_SIZE = 32,    /* hexadecimal digits */
-    PUBLICATION_PER_USER_MAX = 16, /* a further one replaces the oldest of the same source */
+    PUBLICATION_PER_USER_MAX = 16, /* a further one replaces an old one of the same source */
+};
+
+/* How the state of a request relates to earlier ones. */
+enum publication_content {
+    PUBLICATION_PRESENCE, /* it replaces the state of its publication */
+    /* It is from call_state_new(), and is applied by the rules of call_state.h. Its dialogs are
+     * removed from the source's other publications, whose entity tags the source may have lost.
+     */
+    PUBLICATION_DIALOGS_FULL,
+    PUBLICATION_DIALOGS_PARTIAL,
 };
 
 struct publication_request {
@@ -37,27 +47,57 @@ struct publication_request {
     struct presence_state *state; /* borrowed; NULL to refresh or remove */
     uint32_t lifetime_s;          /* 0 removes it */
     struct grant_stamp stamp;     /* of a user's SIP device, else zero */
+    enum publication_content content;
+    /* If not empty: the state replaces that of the user's earlier publications with this key.
+     * Those of the same source are removed. */
+    struct span key;
+    /* For a copy of another user's publication, as of a shared line: the entity tag that the
+     * original got. A copy that does not exist yet is created. */
+    struct span copied_etag;
+    uint64_t device; /* names the SIP device that publishes; 0: none */
 };
 
 /* etag: NUL-terminated, borrowed. rc is 0 or one of:
  *   ERR_NOT_FOUND  no such user, or the user is disabled
  *   ERR_EXISTS     the entity tag matches no publication (SIP 412)
  *   ERR_INVALID    a new publication without state
- *   ERR_FULL       too many publications, or the node is overloaded */
+ *   ERR_FULL       the node is overloaded
+ *   ERR_TOO_BIG    the user has too many publications */
 typedef void (*publication_done_fn)(void *arg, int rc, const char *etag);
 
 /* Applies the request, which must stay valid until done() is called. That may be at once. */
 void publication_submit(struct im_worker *w, const struct publication_request *request,
                         publication_done_fn done, void *arg);
 
+/* Nodes exchange these numbers: never renumber. */
+enum publication_device_state {
+    PUBLICATION_DEVICE_CONNECTED,
+    /* Its publications are not shown, but their entity tags stay valid. */
+    PUBLICATION_DEVICE_GONE,
+    /* It may have forgotten its entity tags, so its next new publication replaces the old. */
+    PUBLICATION_DEVICE_RESTARTED,
+};
+
+struct publication_device {
+    uint64_t device, former; /* former: its name before it moved to another flow, or 0 */
+    enum publication_device_state state;
+};
+
+/* Applies the state to the device's publications, and removes the publication of a registration
+ * that has ended or moved. */
+void publication_set_device(struct im_worker *w, struct span user,
+                            const struct publication_device *change);
+
 struct publication_info {
-    struct span user, source;
+    struct span user, source, etag;
     enum composition_origin origin;
     struct presence_state *state;
     uint32_t expires_s; /* from now */
     uint64_t owner_node;
+    bool is_owned; /* by this node */
 };
-/* Visits the user's publications, or with SPAN_NONE all of this worker. */
+/* Visits the user's publications, or with SPAN_NONE all of this worker, except those of
+ * registrations and of devices that are gone. */
 typedef void (*publication_each_fn)(void *arg, const struct publication_info *info);
 void publication_each(struct im_worker *w, struct span user, publication_each_fn each,
                       void *arg);

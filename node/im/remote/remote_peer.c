@@ -8,6 +8,7 @@
 #include "node/im/core/presence.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/hub/hub_contact.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/remote/remote_domain.h"
@@ -70,15 +71,17 @@ struct packet *remote_peer_packet_of(const Peering__Stanza *stanza, uint64_t ind
 
 /* ---- Presence --------------------------------------------------------------------------- */
 
-/* Records the presence that the user is shown. Returns false for a duplicate. */
-static bool remote_peer_note(struct remote_peer *peer, struct user *u, const struct presence *p)
+/* Records the presence that the user's sessions or watchers are shown. Returns false for a
+ * duplicate. */
+static bool remote_peer_note(struct remote_peer *peer, struct user *u, const struct presence *p,
+                             bool is_watched)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     strbuf_add(&key, im_bare(p->to));
     strbuf_add_byte(&key, '\0');
     strbuf_add(&key, p->from);
-    if (!u || !u->sessions || p->kind == PRESENCE_UNAVAILABLE) {
+    if ((!is_watched && (!u || !u->sessions)) || p->kind == PRESENCE_UNAVAILABLE) {
         free(hashmap_remove(&peer->shown, strbuf_span(&key)));
         return true;
     }
@@ -91,7 +94,8 @@ static bool remote_peer_note(struct remote_peer *peer, struct user *u, const str
         (void)hashmap_set(&peer->shown, strbuf_span(&key), shown);
     }
     shown->stamp_us = p->stamp_us;
-    shown->snapshot = user_contact(u, im_bare(p->from)).is_to ? peer->snapshot : 0;
+    shown->snapshot =
+        is_watched || user_contact(u, im_bare(p->from)).is_to ? peer->snapshot : 0;
     return !is_known || !span_is_none(im_resource(p->to));
 }
 
@@ -132,7 +136,8 @@ static void remote_peer_presence(struct im_worker *w, struct remote_peer *peer,
         return;
     }
     const bool is_tracked = fields.kind != PRESENCE_FAULT && peer->id != ROUTING_FEDERATION;
-    if ((is_tracked && !remote_peer_note(peer, u, &fields)) || !u)
+    const bool is_watched = hub_contact_is_watched(w, user, im_bare(fields.from));
+    if ((is_tracked && !remote_peer_note(peer, u, &fields, is_watched)) || (!u && !is_watched))
         return;
     struct presence *p = presence_new(&fields);
     availability_received(w, user, p, true);
@@ -204,6 +209,7 @@ static void remote_peer_probe_all(struct im_worker *w, uint64_t peer)
         if (probes.user->sessions)
             user_each_contact(probes.user, remote_peer_probe, &probes);
     }
+    hub_contact_probe_peer(w, peer);
 }
 
 void remote_peer_watch(struct im_worker *w, uint64_t outage_ms)

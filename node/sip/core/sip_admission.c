@@ -130,14 +130,17 @@ static bool admission_serves(const struct sip_admission *a, struct span domain)
 }
 
 /* The realm is the domain of From if that is ours, so the challenge does not reveal which users
- * exist. */
+ * exist. With another host, such as a node's, it must be the domain for which the user's
+ * password was hashed. */
 static struct span admission_realm(const struct sip_admission *a, struct sip_incoming *request)
 {
     struct address_part part;
-    struct span domain;
+    struct span domain, user;
     if (address_domain(request->message->from.uri.host, &part, &domain) == 0 &&
         admission_serves(a, domain))
         return arena_copy(&request->arena, domain);
+    if (sip_target_find(request, &request->message->from.uri, &user) == SIP_TARGET_USER)
+        return address_domain_of(user);
     return span_text(a->context->domain);
 }
 
@@ -168,6 +171,17 @@ static bool admission_challenge(struct sip_admission *a, struct sip_incoming *re
 static bool admission_refuse(struct sip_incoming *request, unsigned status, const char *why)
 {
     sip_incoming_reply_status(request, status, why);
+    return false;
+}
+
+/* Not 503, which a proxy takes for the failure of this node (RFC 3261, 21.5.4), and not 403,
+ * after which phones stop registering. */
+static bool admission_throttle(struct sip_incoming *request)
+{
+    sip_incoming_reply(request, &(struct sip_incoming_response){
+                                    .status = 500,
+                                    .warning = "Too many failed logins from this address",
+                                    .headers = SPAN("Retry-After: 5\r\n")});
     return false;
 }
 
@@ -236,7 +250,7 @@ static bool admission_check_password(struct sip_admission *a, struct sip_incomin
     if (auth_penalty_ask_within(throttle, account, peer, now_ms, 0, &delay_ms) < 0) {
         metric_add(a->throttled, 1);
         admission_report(request, digest, peer, user, LOGIN_REASON_THROTTLED);
-        return admission_refuse(request, 503, "Too many failed logins from this address");
+        return admission_throttle(request);
     }
     const char *ha1 = digest->algorithm == SIP_DIGEST_MD5 ? credential.md5 : credential.sha256;
     if (sip_digest_verify(digest, request->message->method_name, span_text(ha1)) && user) {
@@ -366,14 +380,17 @@ bool sip_admission_check(struct sip_admission *admission, struct sip_incoming *r
     struct sip_transport *transport = admission->context->transport;
     struct sip_connection *connection = sip_connection_find(transport, &request->source);
     SSL *ssl = connection ? sip_connection_tls(connection) : NULL;
+    const bool is_websocket = request->source.transport == SIP_HOP_WSS;
     const struct phone_admission_source source = {
         .address = &peer,
-        .is_tls = request->source.transport == SIP_HOP_TLS,
+        .is_tls = request->source.transport == SIP_HOP_TLS || is_websocket,
         .certificate = ssl ? SSL_get0_peer_certificate(ssl) : NULL,
         .chain = ssl ? SSL_get_peer_cert_chain(ssl) : NULL};
     sip_hop_to_socket(&request->source, &peer);
+    /* Any web page can open a WebSocket from the address of a trusted peer. */
     const struct phone_admission_verdict verdict =
-        phone_admission_check(transport->admission, &source);
+        is_websocket ? (struct phone_admission_verdict){.reason = "it uses WebSocket"}
+                     : phone_admission_check(transport->admission, &source);
     const bool may_be_user =
         (admit & SIP_ADMIT_USER) && (!verdict.is_known || verdict.is_trusted ||
                                      sipmsg_header(request->message, "Authorization").ptr);

@@ -261,6 +261,10 @@ static void call_locate(struct sip_client_call *call)
     const bool is_secure =
         call->is_secure || (call->has_flow && call->flow.transport == SIP_HOP_TLS);
     call->is_located = true;
+    if (call->has_flow && call->flow.transport == SIP_HOP_WSS) { /* it accepts no connection */
+        call_fail_attempt(call, 503, "the connection was closed");
+        return;
+    }
     if (sipmsg_uri_parse(call->next_uri, &arena, &uri) < 0 || uri.scheme == SIPMSG_OTHER) {
         call_fail_attempt(call, 503, "the next hop is not a SIP URI");
         return;
@@ -388,6 +392,7 @@ struct sip_client_call *sip_client_send(struct sip_context *context,
         .timer = {.expired = call_timer_expired, .arg = call},
         .method = request->method,
         .flow = request->flow ? *request->flow : (struct sip_hop){.port = 0},
+        .hop = request->flow ? *request->flow : (struct sip_hop){.port = 0},
         .has_contact = request->has_contact,
         .is_secure = sip_text_is(span_first(request->uri, 5), "sips:"),
         .has_flow = request->flow != NULL,

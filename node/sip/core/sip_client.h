@@ -4,7 +4,7 @@
  * The request goes over the given flow if that is usable. Otherwise the next hop is the first
  * route or the Request-URI, located as in RFC 3263; after a transport error, a timeout or a 503
  * the next address is tried. Connections are reused. A request of more than 1,300 bytes goes
- * over TCP instead of UDP if the peer accepts a connection. Challenges are not answered. */
+ * over TCP instead of UDP if the peer accepts a connection. Challenges are the caller's. */
 #pragma once
 
 #include "node/sip/core/sip_context.h"
@@ -47,7 +47,7 @@ struct sip_client_result { /* borrowed for the callback */
     unsigned status;
     const struct sipmsg *response; /* NULL if there was none */
     const char *error;             /* the cause if there was none, else NULL */
-    struct sip_hop hop;            /* the last hop tried */
+    struct sip_hop hop;            /* the last hop tried, else the flow */
 };
 
 typedef void (*sip_client_done_fn)(const struct sip_client_result *result, void *arg);
@@ -60,6 +60,15 @@ struct sip_client_call *sip_client_send(struct sip_context *context,
 
 /* Stops the retransmissions; done is not called. NULL is allowed. */
 void sip_client_cancel(struct sip_client_call *call);
+
+/* The statuses that end a subscription (RFC 6665, 4.2.2), except 482, which our own retry can
+ * cause. */
+static inline bool sip_client_ends_subscription(unsigned status)
+{
+    return status == 404 || status == 405 || status == 410 || status == 416 ||
+           (status >= 480 && status <= 485 && status != 482) || status == 489 ||
+           status == 501 || status == 604;
+}
 
 /* For the SIP server. Remaining calls are cancelled. */
 struct sip_client *sip_client_new(struct sip_context *context);

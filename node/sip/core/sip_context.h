@@ -46,6 +46,7 @@ struct sip_context {
     struct sip_requests *requests;
     struct sip_client *client;
     struct sip_subscribers *subscribers;
+    struct sip_sources *sources;
     struct sip_registrar *registrar; /* NULL on a telephony node */
     struct sip_notifier *notifier;   /* likewise */
 };

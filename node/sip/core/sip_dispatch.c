@@ -5,15 +5,17 @@
 
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/sip/core/sip_admission.h"
 #include "node/sip/core/sip_client.h"
 #include "node/sip/core/sip_requests.h"
+#include "proto/sip/body/body_coding.h"
 #include "proto/sip/sip_text.h"
 
 enum { DISPATCH_ROUTES_MAX = 32 };
 
-#define DISPATCH_SUPPORTED "eventlist, recipient-list-subscribe, path"
+#define DISPATCH_SUPPORTED "eventlist, recipient-list-subscribe, path, outbound"
 
 struct dispatch_entry {
     const struct sip_context_route *route;
@@ -63,6 +65,7 @@ static void dispatch_reply_allowed(const struct sip_dispatch *d, struct sip_inco
         sip_text_add_header(&headers, "Allow-Events", strbuf_span(&events));
     if (status == 200) {
         sip_text_add_header(&headers, "Accept", strbuf_span(&types));
+        sip_text_add_header(&headers, "Accept-Encoding", SPAN(BODY_CODING_ACCEPTED));
         sip_text_add_header(&headers, "Supported", SPAN(DISPATCH_SUPPORTED));
     }
     sip_incoming_reply(request, &(struct sip_incoming_response){
@@ -107,7 +110,7 @@ static const struct dispatch_entry *dispatch_find(const struct sip_dispatch *d,
     return found;
 }
 
-/* These two reply and return false if the request is refused. */
+/* These three reply and return false if the request is refused. */
 static bool dispatch_check_extensions(struct sip_incoming *request)
 {
     CLEANUP(strbuf_done) struct strbuf unknown = {0};
@@ -125,27 +128,37 @@ static bool dispatch_check_extensions(struct sip_incoming *request)
     return unknown.size == 0;
 }
 
-static bool dispatch_check_body(struct sip_incoming *request,
+static bool dispatch_decode_body(struct sip_incoming *request, struct sipmsg *m,
+                                 struct span encoding)
+{
+    const int rc = body_coding_decode(encoding, m->body, &request->arena, &m->body);
+    if (rc == ERR_TOO_BIG)
+        sip_incoming_reply_status(request, 413, "A decompressed body has at most 65535 bytes");
+    else if (rc < 0)
+        sip_incoming_reply_status(request, 400, "The body does not match Content-Encoding");
+    return rc == 0;
+}
+
+static bool dispatch_check_body(struct sip_incoming *request, struct sipmsg *m,
                                 const struct sip_context_route *route)
 {
-    const struct sipmsg *m = request->message;
     if (m->body.size == 0)
         return true;
     const struct span encoding = sipmsg_header(m, "Content-Encoding");
     if (!m->content_type.ptr)
         sip_incoming_reply_status(request, 400, "The body has no Content-Type");
-    else if (encoding.size > 0 && !sip_text_is(encoding, "identity"))
-        dispatch_reply_header(request, 415, "Accept-Encoding", SPAN("identity"));
+    else if (!body_coding_is_known(encoding))
+        dispatch_reply_header(request, 415, "Accept-Encoding", SPAN(BODY_CODING_ACCEPTED));
     else if (route->accept && !dispatch_list_has(span_text(route->accept), m->content_type))
         dispatch_reply_header(request, 415, "Accept", span_text(route->accept));
     else
-        return true;
+        return dispatch_decode_body(request, m, encoding);
     return false;
 }
 
-static void dispatch_request(struct sip_dispatch *d, struct sip_incoming *request)
+static void dispatch_request(struct sip_dispatch *d, struct sip_incoming *request,
+                             struct sipmsg *m)
 {
-    const struct sipmsg *m = request->message;
     if (!d->is_serving) {
         sip_incoming_reply_status(request, 503, "This node is not serving");
         return;
@@ -161,7 +174,7 @@ static void dispatch_request(struct sip_dispatch *d, struct sip_incoming *reques
     }
     sip_context_refresh(d->context);
     if (sip_admission_check(d->admission, request, entry->route->admit) &&
-        dispatch_check_body(request, entry->route) && sip_requests_begin(request))
+        dispatch_check_body(request, m, entry->route) && sip_requests_begin(request))
         entry->route->handle(request, entry->state);
 }
 
@@ -188,7 +201,7 @@ void sip_dispatch_received(struct sip_dispatch *dispatch, struct span bytes, uns
     else if (message->fault)
         sip_incoming_reply_status(request, message->fault, message->fault_reason);
     else
-        dispatch_request(dispatch, request);
+        dispatch_request(dispatch, request, message);
 }
 
 void sip_dispatch_add(struct sip_dispatch *dispatch, const struct sip_context_route *routes,

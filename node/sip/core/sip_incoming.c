@@ -72,6 +72,14 @@ void sip_incoming_reply_status(struct sip_incoming *request, unsigned status,
                      .status = status, .warning = warning, .headers = strbuf_span(&header)});
 }
 
+uint32_t sip_incoming_lifetime(const struct sip_incoming *request)
+{
+    const uint32_t max = (uint32_t)(request->context->settings->sip_expires_max_ms / 1000);
+    const struct sipmsg *m = request->message;
+    const uint32_t asked = m->has_expires ? m->expires : INCOMING_EXPIRES_S;
+    return asked < max ? asked : max;
+}
+
 bool sip_incoming_grant(struct sip_incoming *request, const struct sipmsg_contact *contact,
                         uint32_t *ret_seconds)
 {

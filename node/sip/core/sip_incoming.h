@@ -48,3 +48,6 @@ void sip_incoming_reply_status(struct sip_incoming *request, unsigned status,
  * An absent one is an hour. If it is too short, replies with 423 and returns false. */
 bool sip_incoming_grant(struct sip_incoming *request, const struct sipmsg_contact *contact,
                         uint32_t *ret_seconds);
+
+/* The lifetime to grant for the request's Expires, however short it is. */
+uint32_t sip_incoming_lifetime(const struct sip_incoming *request);

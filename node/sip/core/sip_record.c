@@ -4,6 +4,9 @@
 #include "base/util/cursor.h"
 #include "node/sip/transport/sip_hop.h"
 
+/* Older nodes read a transport modulo 3, so they take this one for TLS. */
+enum { SIP_RECORD_WSS = SIP_HOP_WSS + SIP_HOP_TLS };
+
 static void sip_record_add_varint(struct strbuf *out, uint64_t number)
 {
     for (; number >= 0x80; number >>= 7)
@@ -37,7 +40,8 @@ void sip_record_pack(const struct sip_record_field *fields, const void *object,
             strbuf_add(out, span_of(hop->address, sizeof(hop->address)));
             sip_record_add_varint(out, hop->connection);
             sip_record_add_varint(out, hop->port);
-            sip_record_add_varint(out, hop->transport);
+            sip_record_add_varint(out, hop->transport == SIP_HOP_WSS ? SIP_RECORD_WSS
+                                                                     : hop->transport);
         }
     }
 }
@@ -50,7 +54,9 @@ static struct sip_hop sip_record_read_hop(struct cursor *in)
         memcpy(hop.address, address, sizeof(hop.address));
     hop.connection = (uint32_t)cursor_varint(in);
     hop.port = (uint16_t)cursor_varint(in);
-    hop.transport = (uint16_t)(cursor_varint(in) % SIP_HOP_TRANSPORTS);
+    const uint64_t transport = cursor_varint(in);
+    hop.transport =
+        (uint16_t)(transport == SIP_RECORD_WSS ? SIP_HOP_WSS : transport % SIP_HOP_WSS);
     return hop;
 }
 

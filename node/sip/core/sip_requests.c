@@ -3,6 +3,7 @@
 
 #include "base/sys/metric.h"
 #include "base/util/mem.h"
+#include "node/sip/core/sip_keepalive.h"
 #include "node/sip/transport/sip_transport.h"
 #include "proto/sip/sip_txn.h"
 
@@ -28,6 +29,7 @@ struct open_request {
 
 struct sip_requests {
     struct sip_context *context;
+    struct sip_keepalives *keepalives;
     struct hashmap txns;
     struct open_request *open;
     size_t open_count, kept_size;
@@ -107,7 +109,9 @@ struct sip_incoming *sip_requests_wrap(struct sip_context *context, struct sipms
                                         .message = message,
                                         .source = *source,
                                         .admitted = SIP_ADMIT_ANYONE};
-    if (source->transport == SIP_HOP_UDP && !message->via.has_rport) /* RFC 3261, 18.2.2 */
+    /* RFC 3261, 18.2.2. But behind NAT only the source port is open, with or without rport. */
+    if (source->transport == SIP_HOP_UDP && !message->via.has_rport &&
+        !sip_hop_is_other_address(source, message->via.host))
         o->incoming.source.port = message->via.port ? message->via.port : REQUESTS_SIP_PORT;
     return &o->incoming;
 }
@@ -193,6 +197,9 @@ void sip_requests_complete(struct sip_incoming *request, unsigned status)
         metric_add(r->responses[status / 100], 1);
         (void)sip_transport_send(context->transport, &request->source, strbuf_span(&r->text));
     }
+    if (status < 300 && request->admitted == SIP_ADMIT_USER &&
+        (o->message->method == SIPMSG_REGISTER || o->message->method == SIPMSG_SUBSCRIBE))
+        sip_keepalive_start(r->keepalives, request);
     if (o->txn && o->txn->state.state == SIP_TXN_COMPLETED)
         requests_keep(r, o->txn);
     else if (o->txn)
@@ -204,6 +211,7 @@ struct sip_requests *sip_requests_new(struct sip_context *context)
 {
     struct sip_requests *r = mem_zeroed(1, sizeof(*r));
     r->context = context;
+    r->keepalives = sip_keepalive_new(context);
     r->timer = (struct wheel_timer){.expired = requests_timer_expired, .arg = r};
     for (int i = 2; i < REQUESTS_CLASSES; i++)
         r->responses[i] = metric_counter("sip_responses_total", "SIP responses sent, by class.",
@@ -224,6 +232,7 @@ void sip_requests_free(struct sip_requests *requests)
     while (requests->oldest)
         requests_drop_oldest(requests);
     wheel_cancel(loop_wheel(requests->context->loop), &requests->timer);
+    sip_keepalive_free(requests->keepalives);
     hashmap_done(&requests->txns);
     strbuf_done(&requests->text);
     free(requests);

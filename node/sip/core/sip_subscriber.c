@@ -7,6 +7,7 @@
 #include "base/util/mem.h"
 #include "node/sip/core/sip_incoming.h"
 #include "node/sip/core/sip_random.h"
+#include "proto/auth/sip_digest.h"
 #include "proto/sip/sip_text.h"
 #include "proto/sip/sip_txn.h"
 
@@ -32,7 +33,9 @@ struct sip_subscriber {
     struct sip_client_call *call;
     struct wheel_timer timer;
     uint32_t retry_ms;
-    bool is_closed; /* only waiting for its last NOTIFY */
+    uint32_t sent_expires;
+    bool has_credentials; /* the last request had */
+    bool is_closed;       /* only waiting for its last NOTIFY */
 
     /* The dialog. */
     char tag[SIP_RANDOM_TAG_SIZE], call_id[SIP_RANDOM_TAG_SIZE];
@@ -55,7 +58,9 @@ static void subscriber_wake(struct sip_subscriber *s, uint64_t due_ms)
     wheel_set(loop_wheel(s->all->context->loop), &s->timer, due_ms);
 }
 
-static void subscriber_send(struct sip_subscriber *s, uint32_t expires)
+/* credentials: a header line, or empty. */
+static void subscriber_send_with(struct sip_subscriber *s, uint32_t expires,
+                                 struct span credentials)
 {
     CLEANUP(strbuf_done) struct strbuf headers = {0};
     struct sip_client_request request = s->config.request;
@@ -64,6 +69,9 @@ static void subscriber_send(struct sip_subscriber *s, uint32_t expires)
         sip_text_add_header(&headers, "Accept", span_text(s->config.accept));
     sip_text_add_number(&headers, "Expires", expires);
     strbuf_add(&headers, request.headers);
+    strbuf_add(&headers, credentials);
+    s->sent_expires = expires;
+    s->has_credentials = credentials.size > 0;
     request.headers = strbuf_span(&headers);
     request.call_id = span_of(s->call_id, sizeof(s->call_id));
     request.from_tag = span_of(s->tag, sizeof(s->tag));
@@ -78,6 +86,36 @@ static void subscriber_send(struct sip_subscriber *s, uint32_t expires)
         request.flow = &s->peer;
     sip_client_cancel(s->call);
     s->call = sip_client_send(s->all->context, &request, subscriber_answered, s);
+}
+
+static void subscriber_send(struct sip_subscriber *s, uint32_t expires)
+{
+    subscriber_send_with(s, expires, SPAN(""));
+}
+
+/* Repeats the request with an answer to the first challenge that we support (RFC 8760, 2.4). */
+static bool subscriber_authenticate(struct sip_subscriber *s, const struct sipmsg *response)
+{
+    CLEANUP(strbuf_done) struct strbuf header = {0};
+    const bool is_proxy = response->status == 407;
+    char cnonce[SIP_RANDOM_TAG_SIZE];
+    if (s->has_credentials || s->config.username.size == 0)
+        return false;
+    const struct sip_digest_client client = {
+        s->config.username, s->config.password, SPAN("SUBSCRIBE"),
+        s->target.size > 0 ? strbuf_span(&s->target) : s->config.request.uri,
+        sip_random_tag(s->all->context->random, cnonce)};
+    strbuf_add_text(&header, is_proxy ? "Proxy-Authorization: " : "Authorization: ");
+    for (size_t i = 0; i < response->header_count; i++) {
+        const struct sipmsg_header *h = &response->headers[i];
+        if (!sip_text_is(h->name, is_proxy ? "Proxy-Authenticate" : "WWW-Authenticate") ||
+            sip_digest_answer(h->value, &client, &header) < 0)
+            continue;
+        strbuf_add_text(&header, "\r\n");
+        subscriber_send_with(s, s->sent_expires, strbuf_span(&header));
+        return true;
+    }
+    return false;
 }
 
 static void subscriber_end_dialog(struct sip_subscriber *s)
@@ -100,7 +138,7 @@ static void subscriber_free(struct sip_subscriber *s)
     strbuf_done(&s->remote_tag);
     strbuf_done(&s->target);
     strbuf_done(&s->route);
-    arena_done(&s->arena);
+    arena_wipe(&s->arena);
     free(s);
 }
 
@@ -191,6 +229,8 @@ static void subscriber_answered(const struct sip_client_result *result, void *ar
             subscriber_plan_refresh(s, m->has_expires ? m->expires : s->config.expires, true);
         return;
     }
+    if (m && (status == 401 || status == 407) && subscriber_authenticate(s, m))
+        return;
     const uint32_t least = m ? sip_text_seconds(sipmsg_header(m, "Min-Expires"), 0) : 0;
     if (status == 423 && least > s->config.expires && !s->is_closed) {
         s->config.expires = least;
@@ -305,12 +345,25 @@ struct sip_subscriber *sip_subscriber_open(struct sip_context *context,
         .is_flow_only = given->is_flow_only,
         .tls_name = arena_text(&s->arena, span_text(given->tls_name)),
         .tls_ca = arena_text(&s->arena, span_text(given->tls_ca))};
+    s->config.username = arena_copy(&s->arena, config->username);
+    s->config.password = arena_copy(&s->arena, config->password);
     if (given->flow)
         s->flow = *given->flow;
     s->timer = (struct wheel_timer){.expired = subscriber_timer_expired, .arg = s};
     metric_add(s->all->gauge, 1);
     subscriber_start_dialog(s);
     return s;
+}
+
+void sip_subscriber_refresh(struct sip_subscriber *subscriber)
+{
+    if (!subscriber->is_started) {
+        wheel_cancel(loop_wheel(subscriber->all->context->loop), &subscriber->timer);
+        subscriber->retry_ms = 0;
+        subscriber_start_dialog(subscriber);
+    } else if (subscriber->is_notified && !subscriber->call) {
+        subscriber_send(subscriber, subscriber->config.expires);
+    }
 }
 
 void sip_subscriber_close(struct sip_subscriber *subscriber)

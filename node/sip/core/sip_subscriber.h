@@ -35,6 +35,8 @@ struct sip_subscriber_config {
     const char *event;  /* "presence"; static */
     const char *accept; /* "application/pidf+xml"; static */
     uint32_t expires;   /* seconds to ask for; 0: 3600 */
+    /* For digest challenges; an empty username answers none. Copied. */
+    struct span username, password;
     /* Never called inside the functions below. It may close the subscription. */
     void (*changed)(const struct sip_subscriber_news *news, void *arg);
     void *arg;
@@ -42,6 +44,9 @@ struct sip_subscriber_config {
 
 struct sip_subscriber *sip_subscriber_open(struct sip_context *context,
                                            const struct sip_subscriber_config *config);
+
+/* Refreshes it now, or starts a new dialog now if it is waiting to. */
+void sip_subscriber_refresh(struct sip_subscriber *subscriber);
 
 /* Unsubscribes in the background; changed is not called any more. NULL is allowed. */
 void sip_subscriber_close(struct sip_subscriber *subscriber);

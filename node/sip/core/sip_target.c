@@ -2,48 +2,106 @@
 #include "node/sip/core/sip_target.h"
 
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/config/node_config.h"
 #include "cluster/services/directory/directory_domain.h"
-#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/object/object_store.h"
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "proto/auth/address.h"
+#include "proto/rpc/object/kinds_phone.h"
 #include "proto/sip/sip_address.h"
+#include "proto/sip/sip_text.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-static bool target_is_our_host(const struct sip_context *context, struct span host)
+static bool target_is_served(const struct sip_context *context, struct span domain)
+{
+    return span_is(domain, context->domain) ||
+           directory_domain_is_served(replica_view(context->replica), domain);
+}
+
+static bool target_is_among(struct span host, char *const *names, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (sip_text_is(host, names[i]))
+            return true;
+    return false;
+}
+
+static bool target_is_gateway_host(struct sip_incoming *request, struct span host)
+{
+    const Presenced__Admin__V1__PresenceGateway *gateway = NULL;
+    return request->is_gateway &&
+           object_store_read(replica_view(request->context->replica), &kinds_phone_gateway,
+                             request->trunk, &request->arena, &gateway) == 1 &&
+           (sip_text_is(host, gateway->address) ||
+            target_is_among(host, gateway->other_addresses, gateway->n_other_addresses) ||
+            target_is_among(host, gateway->domains, gateway->n_domains));
+}
+
+struct node_search {
+    struct span name;
+    bool is_found;
+};
+
+static bool target_compare_node(const Store__NodeRow *row, void *arg)
+{
+    struct node_search *search = arg;
+    search->is_found = !row->is_removed && sip_text_is(search->name, row->name);
+    return !search->is_found;
+}
+
+/* This node's host name, or the name of any node in a domain of the cluster. */
+static bool target_is_node_name(const struct sip_context *context, struct span host)
+{
+    const size_t dot = span_index(host, '.');
+    struct node_search search = {.name = span_first(host, dot)};
+    if (dot == host.size || target_is_served(context, span_from(host, dot + 1)))
+        (void)read_node_table(replica_view(context->replica), target_compare_node, &search);
+    return search.is_found || sip_text_is(host, context->node->host);
+}
+
+bool sip_target_is_own_host(struct sip_incoming *request, struct span host)
 {
     struct sip_hop hop;
+    const struct sip_context *context = request->context;
     const struct span contact = span_text(context->settings->sip_contact_host);
-    return sip_hop_set_address(&hop, host) ||
-           span_equal(host, span_first(contact, span_index(contact, ':')));
+    return target_is_served(context, host) || sip_hop_set_address(&hop, host) ||
+           span_equal(host, span_first(contact, span_index(contact, ':'))) ||
+           target_is_node_name(context, host) || target_is_gateway_host(request, host);
+}
+
+enum sip_target_kind sip_target_find_line(struct sip_incoming *request,
+                                          const struct sipmsg_uri *uri, bool is_any_host,
+                                          struct span *ret_address, struct span *ret_number)
+{
+    const struct sip_context *context = request->context;
+    struct span address;
+    bool is_number = false;
+    *ret_address = *ret_number = SPAN_NONE;
+    if (uri->user.size == 0 || sip_address_from_uri(uri, &request->arena, &address) < 0)
+        return SIP_TARGET_INVALID;
+    *ret_address = address;
+    const struct span domain = address_domain_of(address);
+    const bool is_served = target_is_served(context, domain);
+    const bool is_own = is_served || is_any_host || sip_target_is_own_host(request, domain);
+    const char *gateway = request->is_gateway ? request->trunk.ptr : NULL;
+    struct span name = span_first(address, address.size - domain.size - 1);
+    const char *user =
+        phone_users_of_uri(context->users, gateway, name, domain, is_own, &is_number);
+    if (!user && span_index(name, '\\') < name.size && /* a user ID is not escaped */
+        sip_address_unescape(uri->user, &request->arena, &name) == 0)
+        user = phone_users_of_uri(context->users, gateway, name, domain, is_own, &is_number);
+    if (!user)
+        return is_served ? SIP_TARGET_UNKNOWN : SIP_TARGET_FOREIGN;
+    if (!span_is(address, user))
+        *ret_address = arena_copy(&request->arena, span_text(user));
+    *ret_number = is_number ? name : SPAN_NONE;
+    return SIP_TARGET_USER;
 }
 
 enum sip_target_kind sip_target_find(struct sip_incoming *request, const struct sipmsg_uri *uri,
                                      struct span *ret_address)
 {
-    const struct sip_context *context = request->context;
-    const struct statedb_view *view = replica_view(context->replica);
-    struct span address;
-    *ret_address = SPAN_NONE;
-    if (uri->user.size == 0 || sip_address_from_uri(uri, &request->arena, &address) < 0)
-        return SIP_TARGET_INVALID;
-    *ret_address = address;
-    const struct span domain = address_domain_of(address);
-    const bool is_served =
-        span_is(domain, context->domain) || directory_domain_is_served(view, domain);
-
-    Presenced__Admin__V1__EndUser *entry = NULL;
-    if (!is_served && !request->is_gateway && !target_is_our_host(context, domain) &&
-        directory_user_find(view, address, &request->arena, &entry) != 1)
-        return SIP_TARGET_FOREIGN;
-    const char *gateway = request->is_gateway ? request->trunk.ptr : NULL;
-    struct span name = span_first(address, address.size - domain.size - 1);
-    const char *user = phone_users_of_uri(context->users, gateway, name, domain);
-    if (!user && span_index(name, '\\') < name.size && /* a user ID is not escaped */
-        sip_address_unescape(uri->user, &request->arena, &name) == 0)
-        user = phone_users_of_uri(context->users, gateway, name, domain);
-    if (!user)
-        return is_served ? SIP_TARGET_UNKNOWN : SIP_TARGET_FOREIGN;
-    if (!span_is(address, user))
-        *ret_address = arena_copy(&request->arena, span_text(user));
-    return SIP_TARGET_USER;
+    struct span number;
+    return sip_target_find_line(request, uri, false, ret_address, &number);
 }

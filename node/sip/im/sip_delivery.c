@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
@@ -14,34 +15,56 @@
 #include "node/im/hub/hub_receiver.h"
 #include "node/im/hub/hub_send.h"
 #include "node/sip/im/sip_approval.h"
-#include "node/sip/registrar/sip_registrar.h"
-#include "proto/presence/stanza_payload.h"
-#include "proto/sip/body/iscomposing.h"
+#include "node/sip/registrar/sip_bindings.h"
+#include "node/sip/transport/sip_connection.h"
+#include "proto/sip/body/message_body.h"
 #include "proto/sip/sip_address.h"
 #include "proto/sip/sip_error_map.h"
 #include "proto/sip/sip_text.h"
+#include "replication/read/read.h"
 
-enum { SIP_DELIVERY_RETRY_MIN_MS = 2000, SIP_DELIVERY_RETRY_MAX_MS = 300000 };
+enum {
+    SIP_DELIVERY_RETRY_MIN_MS = 2000,
+    SIP_DELIVERY_RETRY_MAX_MS = 300000,
+    SIP_DELIVERY_PROBE_MS = 4000,
+    SIP_DELIVERY_ATTEMPTS = 3,
+    SIP_DELIVERY_AGENT_MAX = 64, /* bytes of User-Agent that are compared */
+};
 
 /* One binding. */
 struct sip_delivery {
     struct sip_context *context;
     char *id, *user, *address;
-    /* NULL: waiting for `retry`, or the client refuses messages. */
+    /* NULL: waiting for `retry`, or for a REGISTER because the client takes no messages. */
     struct hub_receiver *receiver;
-    struct sip_client_call *call;
-    const struct packet *packet; /* of the call; NULL for a composition indication */
+    struct sip_client_call *call, *probe;
     struct sip_approval *approvals;
     struct wheel_timer retry;
+    struct wheel_timer step; /* during a call, for the probe; else for the next attempt */
     uint64_t retry_ms;
     uint32_t cseq;
-    bool refuses_messages, refuses_typing;
+    bool is_proxied, refuses_typing, accepts_cpim, needs_cpim;
+
+    /* The current message. */
+    const struct packet *packet;
+    uint64_t hash;     /* recognizes it when the receiver starts again */
+    unsigned failures; /* that count toward a bounce */
+    bool is_text, is_cpim, wants_receipt;
+    bool is_alive;        /* the probe was answered */
+    bool used_connection; /* it was written to the client's own connection */
 };
+
+static void sip_delivery_end_attempt(struct sip_delivery *d)
+{
+    wheel_cancel(loop_wheel(d->context->loop), &d->step);
+    sip_client_cancel(STEAL(d->call));
+    sip_client_cancel(STEAL(d->probe));
+}
 
 static void sip_delivery_stop(struct sip_delivery *d)
 {
     wheel_cancel(loop_wheel(d->context->loop), &d->retry);
-    sip_client_cancel(STEAL(d->call));
+    sip_delivery_end_attempt(d);
     hub_receiver_stop(STEAL(d->receiver));
 }
 
@@ -58,24 +81,140 @@ static void sip_delivery_pause(void *arg)
 
 /* ---- Messages --------------------------------------------------------------------------- */
 
-static void sip_delivery_bounce(const struct sip_delivery *d, unsigned status)
+static void sip_delivery_next(struct sip_delivery *d)
 {
-    CLEANUP(strbuf_done) struct strbuf payload = {0};
-    stanza_payload_write_error(sip_error_map_condition(status), &payload);
-    const struct packet error = {.kind = PACKET_FAULT,
-                                 .class = PACKET_PASS,
-                                 .from = span_text(d->user),
-                                 .to = d->packet->from,
-                                 .id = d->packet->id,
-                                 .body = strbuf_span(&payload)};
-    hub_send_message(d->context->hub, &error, NULL, NULL);
+    d->hash = d->retry_ms = 0;
+    d->used_connection = false;
+    hub_receiver_next(d->receiver);
 }
 
-/* Whether the status concerns this message, so that the next one may be accepted. */
-static bool sip_delivery_is_refusal(unsigned status)
+static void sip_delivery_step_in(struct sip_delivery *d, uint64_t delay_ms)
 {
-    return status == 400 || status == 403 || status == 413 || status == 488 || status == 513 ||
-           status == 603 || status == 606;
+    wheel_set(loop_wheel(d->context->loop), &d->step, loop_now_ms(d->context->loop) + delay_ms);
+}
+
+/* Returns the message to its sender, and goes on with the next. */
+static void sip_delivery_bounce(struct sip_delivery *d, unsigned status)
+{
+    CLEANUP(strbuf_done) struct strbuf payload = {0}, text = {0}, id = {0};
+    const char *condition = sip_error_map_condition(status);
+    struct packet error = {.kind = PACKET_FAULT,
+                           .class = PACKET_PASS,
+                           .from = span_text(d->user),
+                           .to = d->packet->from,
+                           .id = d->packet->id};
+    if (im_resource(error.to).size > 0) {
+        stanza_payload_write_error(condition, &payload);
+    } else {
+        strbuf_printf(&text, "Your message was not delivered: %s (SIP %u).", condition, status);
+        strbuf_add(&id, SPAN(MESSAGE_BODY_NOTICE));
+        strbuf_add(&id, error.id);
+        stanza_payload_write_message(
+            &(struct stanza_payload_message){.text = strbuf_span(&text)}, &payload);
+        error.kind = PACKET_CHAT;
+        error.class = PACKET_QUEUE;
+        error.id = strbuf_span(&id);
+    }
+    error.body = strbuf_span(&payload);
+    if (!span_has_prefix(d->packet->id, SPAN(MESSAGE_BODY_NOTICE)))
+        hub_send_message(d->context->hub, &error, NULL, NULL);
+    sip_delivery_next(d);
+}
+
+/* For a client without IMDN, its 200 is the receipt. Only a sender who may see the user's
+ * presence gets it (XEP-0184, 8). */
+static void sip_delivery_send_receipt(const struct sip_delivery *d)
+{
+    CLEANUP(strbuf_done) struct strbuf payload = {0};
+    Store__RosterRow *row = NULL;
+    if (read_roster_item(im_view(d->context->im), span_text(d->user), im_bare(d->packet->from),
+                         &row) < 1)
+        return;
+    stanza_payload_write_message(&(struct stanza_payload_message){.received_id = d->packet->id},
+                                 &payload);
+    const struct packet receipt = {.kind = PACKET_CHAT,
+                                   .class = d->context->settings->keeps_receipts ? PACKET_KEEP
+                                                                                 : PACKET_QUEUE,
+                                   .is_carbon_received = true,
+                                   .from = span_text(d->user),
+                                   .to = d->packet->from,
+                                   .body = strbuf_span(&payload)};
+    if (row->is_from)
+        hub_send_message(d->context->hub, &receipt, NULL, NULL);
+    store__roster_row__free_unpacked(row, NULL);
+}
+
+/* Whether another attempt would get the same status. */
+static bool sip_delivery_is_final(unsigned status)
+{
+    return status == 400 || status == 403 || status == 413 || status == 415 || status == 488 ||
+           status == 513 || status == 603 || status == 606;
+}
+
+/* Whether the client itself answered, and not a proxy that cannot reach it. */
+static bool sip_delivery_has_reached(const struct sip_delivery *d,
+                                     const struct sip_client_result *result)
+{
+    const unsigned status = result->status;
+    return result->response &&
+           !(d->is_proxied &&
+             (status == 408 || status == 430 || status == 477 || status == 480 ||
+              status == 500 || status == 503 || status == 504));
+}
+
+/* After a 415: switches between plain text and CPIM, if that may help. */
+static bool sip_delivery_change_format(struct sip_delivery *d, const struct sipmsg *response)
+{
+    if (d->failures > 0 || (!d->is_cpim && (!sipmsg_has_item(response, "Accept", CPIM_TYPE) ||
+                                            sipmsg_accepts(response, "text/plain"))))
+        return false;
+    d->accepts_cpim = d->needs_cpim = !d->is_cpim;
+    d->failures++;
+    return true;
+}
+
+/* Whether the client takes no text at all, like many desk phones. */
+static bool sip_delivery_takes_no_text(const struct sip_client_result *result)
+{
+    return result->status == 405 || result->status == 501 ||
+           (result->status == 415 && sipmsg_header(result->response, "Accept").ptr &&
+            !sipmsg_accepts(result->response, "text/plain") &&
+            !sipmsg_accepts(result->response, CPIM_TYPE));
+}
+
+/* After a failure of a client that is alive. */
+static void sip_delivery_count(struct sip_delivery *d, unsigned status)
+{
+    if (++d->failures >= SIP_DELIVERY_ATTEMPTS)
+        sip_delivery_bounce(d, status);
+    else
+        sip_delivery_step_in(d, (uint64_t)SIP_DELIVERY_RETRY_MIN_MS * d->failures);
+}
+
+static void sip_delivery_probed(const struct sip_client_result *result, void *arg)
+{
+    struct sip_delivery *d = arg;
+    d->probe = NULL;
+    d->is_alive = sip_delivery_has_reached(d, result);
+    if (d->call)
+        return;
+    /* A proxy's error preceded the probe. */
+    if (!d->is_alive)
+        sip_delivery_pause(d);
+    else
+        sip_delivery_count(d, 480);
+}
+
+static void sip_delivery_probe(struct sip_delivery *d)
+{
+    CLEANUP(strbuf_done) struct strbuf user = {0};
+    sip_address_to_uri(&user, span_text(d->user));
+    struct sip_client_request request = {
+        .method = SIPMSG_OPTIONS, .from = strbuf_span(&user), .to = strbuf_span(&user)};
+    if (sip_registrar_address(d->context->registrar, span_text(d->id), &request))
+        d->probe = sip_client_send(d->context, &request, sip_delivery_probed, d);
+    else
+        sip_delivery_pause(d);
 }
 
 static void sip_delivery_answered(const struct sip_client_result *result, void *arg)
@@ -83,21 +222,28 @@ static void sip_delivery_answered(const struct sip_client_result *result, void *
     struct sip_delivery *d = arg;
     const unsigned status = result->status;
     d->call = NULL;
+    sip_delivery_end_attempt(d);
     if (status < 300) {
-        d->retry_ms = 0;
-    } else if (!d->packet && result->response) {
-        d->refuses_typing = true;
-    } else if (status == 405 || status == 415 || status == 501) { /* such as a desk phone */
-        d->refuses_messages = true;
+        if (status == 200 && d->wants_receipt && !d->is_cpim)
+            sip_delivery_send_receipt(d);
+        sip_delivery_next(d);
+    } else if (!d->is_text && (sip_delivery_has_reached(d, result) || d->is_alive)) {
+        d->refuses_typing = d->refuses_typing || !d->is_cpim;
+        sip_delivery_next(d);
+    } else if (status == 415 && sip_delivery_change_format(d, result->response)) {
+        sip_delivery_step_in(d, 0);
+    } else if (sip_delivery_takes_no_text(result)) {
+        d->used_connection = false;
         sip_delivery_stop(d);
-        return;
-    } else if (d->packet && sip_delivery_is_refusal(status)) {
-        sip_delivery_bounce(d, status);
-    } else {
+    } else if (sip_delivery_is_final(status) || (status == 408 && d->is_alive)) {
+        sip_delivery_bounce(d, status); /* 408: it ignores this message, as PJSIP a long one */
+    } else if (!result->response || !d->is_text) {
         sip_delivery_pause(d);
-        return;
+    } else if (!sip_delivery_has_reached(d, result)) {
+        sip_delivery_probe(d);
+    } else {
+        sip_delivery_count(d, status);
     }
-    hub_receiver_next(d->receiver);
 }
 
 static void sip_delivery_add_headers(struct strbuf *out, const struct packet *p,
@@ -126,37 +272,94 @@ static bool sip_delivery_is_call_id(struct span thread)
            (at == thread.size || sip_text_is_token(span_from(thread, at + 1)));
 }
 
-static void sip_delivery_message(void *arg, const struct packet *p)
+static void sip_delivery_attempt(struct sip_delivery *d)
 {
-    struct sip_delivery *d = arg;
     CLEANUP(arena_done) struct arena arena = {0};
-    CLEANUP(strbuf_done) struct strbuf from = {0}, to = {0}, headers = {0}, typing = {0};
+    CLEANUP(strbuf_done) struct strbuf from = {0}, to = {0}, headers = {0}, body = {0};
+    const struct packet *p = d->packet;
     struct stanza_payload_message content;
     struct sip_client_request request = {.method = SIPMSG_MESSAGE, .cseq = ++d->cseq};
     stanza_payload_read_message(p->body, &arena, &content);
-    if (content.text.size) {
-        sip_delivery_add_headers(&headers, p, &content);
-        request.content_type = SPAN("text/plain;charset=UTF-8");
-        request.body = content.text;
-    } else if (content.typing != STANZA_PAYLOAD_TYPING_UNKNOWN && !d->refuses_typing) {
-        iscomposing_render(&typing, content.typing == STANZA_PAYLOAD_TYPING_ACTIVE);
-        request.content_type = SPAN(ISCOMPOSING_TYPE);
-        request.body = strbuf_span(&typing);
-    } else { /* such as a receipt, which SIP cannot carry */
-        hub_receiver_next(d->receiver);
-        return;
-    }
+    if (d->refuses_typing)
+        content.typing = STANZA_PAYLOAD_TYPING_UNKNOWN;
+    if (p->room.size > 0) /* a notification would go to the whole room */
+        content.wants_receipt = content.is_markable = false;
     sip_address_to_uri(&from, span_is_none(p->room) ? im_bare(p->from) : p->room);
     sip_address_to_uri(&to, span_text(d->user));
-    request.from = strbuf_span(&from);
-    request.to = strbuf_span(&to);
+    const struct message_body_envelope envelope = {
+        .from = strbuf_span(&from),
+        .to = strbuf_span(&to),
+        .id = p->id,
+        .salt = d->hash,
+        .stamp_us = p->stamp_us ? p->stamp_us : monoclock_wall_us(),
+        .accepts_cpim = d->accepts_cpim,
+        .needs_cpim = d->needs_cpim};
+    request.content_type = message_body_write(&content, &envelope, &body);
+    if (span_is_none(request.content_type)) {
+        sip_delivery_next(d);
+        return;
+    }
+    d->is_text = content.text.size > 0;
+    d->is_cpim = span_is(request.content_type, CPIM_TYPE);
+    d->wants_receipt = d->is_text && content.wants_receipt && p->id.size > 0;
+    d->is_alive = false;
+    if (d->is_text)
+        sip_delivery_add_headers(&headers, p, &content);
+    request.from = envelope.from;
+    request.to = envelope.to;
     request.headers = strbuf_span(&headers);
+    request.body = strbuf_span(&body);
     request.call_id = sip_delivery_is_call_id(content.thread) ? content.thread : SPAN_NONE;
-    d->packet = content.text.size ? p : NULL;
-    if (sip_registrar_address(d->context->registrar, span_text(d->id), &request))
-        d->call = sip_client_send(d->context, &request, sip_delivery_answered, d);
-    else
+    if (!sip_registrar_address(d->context->registrar, span_text(d->id), &request)) {
         sip_delivery_pause(d);
+        return;
+    }
+    d->is_proxied = !request.is_flow_only || request.route.size > 0;
+    d->used_connection =
+        d->used_connection ||
+        (!d->is_proxied && sip_connection_find(d->context->transport, request.flow));
+    d->call = sip_client_send(d->context, &request, sip_delivery_answered, d);
+    sip_delivery_step_in(d, SIP_DELIVERY_PROBE_MS);
+}
+
+static void sip_delivery_step(struct wheel_timer *timer, void *arg)
+{
+    struct sip_delivery *d = arg;
+    (void)timer;
+    if (d->call)
+        sip_delivery_probe(d);
+    else
+        sip_delivery_attempt(d);
+}
+
+static void sip_delivery_message(void *arg, const struct packet *p)
+{
+    struct sip_delivery *d = arg;
+    const uint64_t hash =
+        (hashmap_hash(p->from) * 31 + hashmap_hash(p->id)) * 31 + hashmap_hash(p->body);
+    d->failures = hash == d->hash ? d->failures : 0;
+    d->hash = hash;
+    d->packet = p;
+    if (d->failures >= SIP_DELIVERY_ATTEMPTS)
+        sip_delivery_bounce(d, 480);
+    else
+        sip_delivery_attempt(d);
+}
+
+void sip_delivery_note_cpim(const struct sip_incoming *request)
+{
+    const struct span agent =
+        span_first(sipmsg_header(request->message, "User-Agent"), SIP_DELIVERY_AGENT_MAX);
+    for (const struct sip_bindings_entry *e =
+             sip_bindings_of(request->context->registrar, request->sender);
+         e; e = e->next) {
+        const struct sip_bindings_value value = sip_bindings_read(e->record);
+        if (e->is_announced &&
+            memcmp(value.flow.address, request->source.address, sizeof(value.flow.address)) ==
+                0 &&
+            span_equal(span_first(value.user_agent, SIP_DELIVERY_AGENT_MAX), agent))
+            ((struct sip_delivery *)e->observer_data)->accepts_cpim = true;
+    }
 }
 
 static void sip_delivery_request(void *arg, struct span subscriber)
@@ -197,10 +400,12 @@ static void *sip_delivery_added(const struct sip_registrar_binding *binding, voi
     struct sip_delivery *d = mem_zeroed(1, sizeof(*d));
     sip_hop_format(&address, &binding->flow);
     d->context = arg;
+    d->accepts_cpim = binding->accepts_cpim;
     d->id = mem_text(binding->id.ptr, binding->id.size);
     d->user = mem_text(binding->user.ptr, binding->user.size);
     d->address = strbuf_steal(&address);
     d->retry = (struct wheel_timer){.expired = sip_delivery_start, .arg = d};
+    d->step = (struct wheel_timer){.expired = sip_delivery_step, .arg = d};
     sip_delivery_start(NULL, d);
     return d;
 }
@@ -209,8 +414,12 @@ static void sip_delivery_refreshed(void *data, void *arg)
 {
     (void)arg;
     struct sip_delivery *d = data;
-    if (!d->receiver && !d->refuses_messages)
-        sip_delivery_start(NULL, d);
+    if (d->receiver)
+        return;
+    /* Some clients close the connection over a message, and register again. */
+    d->failures += d->used_connection;
+    d->used_connection = false;
+    sip_delivery_start(NULL, d);
 }
 
 static void sip_delivery_removed(void *data, bool is_moved, void *arg)

@@ -2,11 +2,16 @@
 /* Delivers a user's messages and subscription requests to each registered SIP client.
  *
  * The node that owns a binding sends one MESSAGE at a time (RFC 3428, 8), beginning with the
- * inbox. A message leaves the inbox when the client accepts it, or when the client refuses that
- * message and it is bounced. After any other failure it stays there, and delivery starts again
- * later. Subscription requests go to sip_approval.h. */
+ * inbox. A message leaves the inbox when the client accepts it, or when it is bounced. Failures
+ * count toward a bounce only if the client is alive; while it is out of reach, its messages
+ * wait. To tell the two apart, a MESSAGE without a response is followed by OPTIONS.
+ * Subscription requests go to sip_approval.h. */
 #pragma once
 
-#include "node/sip/core/sip_context.h"
+#include "node/sip/core/sip_incoming.h"
+
+/* The sender of this request understands CPIM and IMDN. It applies to the sender's bindings on
+ * this node that have the same address and User-Agent. */
+void sip_delivery_note_cpim(const struct sip_incoming *request);
 
 extern const struct sip_module sip_delivery_module;

@@ -7,18 +7,16 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "base/util/utf8.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/im/core/im.h"
 #include "node/im/hub/hub_send.h"
 #include "node/sip/core/sip_target.h"
-#include "proto/presence/stanza_payload.h"
-#include "proto/sip/body/iscomposing.h"
+#include "node/sip/im/sip_delivery.h"
+#include "proto/sip/body/message_body.h"
 #include "proto/sip/sip_error_map.h"
 #include "proto/sip/sip_text.h"
 #include "replication/read/read_address.h"
 #include "replication/replica.h"
-
-#define SIP_PAGER_ACCEPT "text/plain, " ISCOMPOSING_TYPE
 
 struct sip_pager {
     struct sip_pager_call *calls;
@@ -59,62 +57,46 @@ static void sip_pager_sent(void *arg, int rc, const char *reason)
     free(call);
 }
 
-static struct span sip_pager_from_latin1(struct span text, struct arena *arena)
+static enum packet_class sip_pager_class(const struct sip_context *context,
+                                         const struct message_body *body)
 {
-    char *out = arena_zeroed(arena, text.size * 2 + 1);
-    size_t size = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        const uint8_t byte = (uint8_t)text.ptr[i];
-        if (byte >= 0x80)
-            out[size++] = (char)(0xc0 | byte >> 6);
-        out[size++] = (char)(byte >= 0x80 ? 0x80 | (byte & 0x3f) : byte);
-    }
-    return span_of(out, size);
-}
-
-/* Returns 0, or the status and cause with which to refuse the request. */
-static unsigned sip_pager_read(struct sip_incoming *request, struct stanza_payload_message *ret,
-                               const char **ret_cause)
-{
-    const struct sipmsg *m = request->message;
-    const struct span charset = sip_text_param(sipmsg_header(m, "Content-Type"), "charset");
-    const bool is_latin1 = sip_text_is(charset, "iso-8859-1");
-    *ret_cause = "the message has no body";
-    if (m->body.size == 0)
-        return 400;
-    if (span_is(m->content_type, ISCOMPOSING_TYPE)) {
-        const int rc = iscomposing_parse(NULL, m->body, &request->arena, ret_cause);
-        ret->typing = rc ? STANZA_PAYLOAD_TYPING_ACTIVE : STANZA_PAYLOAD_TYPING_IDLE;
-        return rc < 0 ? 400 : 0;
-    }
-    *ret_cause = "the charset must be UTF-8, US-ASCII or ISO-8859-1";
-    if (charset.size && !is_latin1 && !sip_text_is(charset, "utf-8") &&
-        !sip_text_is(charset, "us-ascii"))
-        return 415;
-    ret->text = is_latin1 ? sip_pager_from_latin1(m->body, &request->arena) : m->body;
-    ret->subject = sipmsg_header(m, "Subject");
-    ret->thread = m->call_id;
-    *ret_cause = "the text is not UTF-8";
-    return utf8_is_valid(ret->text) ? 0 : 400;
+    const struct stanza_payload_message *content = &body->content;
+    if (content->text.size > 0)
+        return span_has_prefix(body->id, SPAN(MESSAGE_BODY_NOTICE)) ? PACKET_QUEUE
+                                                                    : PACKET_KEEP;
+    if (content->typing != STANZA_PAYLOAD_TYPING_UNKNOWN)
+        return PACKET_PASS;
+    return context->settings->keeps_receipts ? PACKET_KEEP : PACKET_QUEUE;
 }
 
 static void sip_pager_send(struct sip_pager *pager, struct sip_incoming *request,
-                           struct span to, const struct stanza_payload_message *content)
+                           struct span to, const struct message_body *body)
 {
     CLEANUP(strbuf_done) struct strbuf payload = {0}, id = {0};
     const struct sipmsg *m = request->message;
+    struct stanza_payload_message content = body->content;
     struct span languages = sipmsg_header(m, "Content-Language");
     const struct span lang = sip_text_next(&languages, ',');
-    stanza_payload_write_message(content, &payload);
+    if (body->knows_cpim)
+        sip_delivery_note_cpim(request);
+    if (content.text.size > 0) {
+        content.subject = content.subject.size ? content.subject : sipmsg_header(m, "Subject");
+        content.thread = m->call_id;
+    }
+    stanza_payload_write_message(&content, &payload);
+    if (payload.size == 0) { /* a notification that XMPP cannot express */
+        sip_incoming_reply_status(request, 200, NULL);
+        return;
+    }
     strbuf_printf(&id, "%.*s-%u", SPAN_ARG(m->call_id), m->cseq);
     const struct packet fields = {.kind = PACKET_CHAT,
-                                  .class = content->text.size ? PACKET_KEEP : PACKET_PASS,
+                                  .class = sip_pager_class(request->context, body),
                                   .is_carbon_sent = true,
                                   .is_carbon_received = true,
-                                  .is_important = content->text.size > 0,
+                                  .is_important = content.text.size > 0,
                                   .from = request->sender,
                                   .to = to,
-                                  .id = strbuf_span(&id),
+                                  .id = body->id.size ? body->id : strbuf_span(&id),
                                   .lang =
                                       lang.size && sip_text_is_token(lang) ? lang : SPAN_NONE,
                                   .body = strbuf_span(&payload)};
@@ -128,7 +110,7 @@ static void sip_pager_send(struct sip_pager *pager, struct sip_incoming *request
 
 static void sip_pager_handle(struct sip_incoming *request, void *state)
 {
-    struct stanza_payload_message content = {0};
+    struct message_body body;
     struct span to = SPAN_NONE;
     const char *cause = NULL;
     enum sip_target_kind kind = sip_target_find(request, &request->message->uri, &to);
@@ -136,7 +118,9 @@ static void sip_pager_handle(struct sip_incoming *request, void *state)
         read_address_forward(replica_view(request->context->replica), to, monoclock_wall_us(),
                              &request->arena, &to) == 1)
         kind = SIP_TARGET_USER;
-    const unsigned status = sip_pager_read(request, &content, &cause);
+    const unsigned status =
+        message_body_read(sipmsg_header(request->message, "Content-Type"),
+                          request->message->body, &request->arena, &body, &cause);
     if (request->sender.size == 0) {
         sip_incoming_reply_status(request, 403, "From is not the address of a user");
     } else if (kind == SIP_TARGET_INVALID) {
@@ -147,10 +131,10 @@ static void sip_pager_handle(struct sip_incoming *request, void *state)
         const struct sip_incoming_response response = {
             .status = status,
             .warning = cause,
-            .headers = status == 415 ? SPAN("Accept: " SIP_PAGER_ACCEPT "\r\n") : SPAN_NONE};
+            .headers = status == 415 ? SPAN("Accept: " MESSAGE_BODY_ACCEPT "\r\n") : SPAN_NONE};
         sip_incoming_reply(request, &response);
     } else {
-        sip_pager_send(state, request, to, &content);
+        sip_pager_send(state, request, to, &body);
     }
 }
 
@@ -170,7 +154,7 @@ static void sip_pager_close(void *state)
 
 static const struct sip_context_route sip_pager_routes[] = {
     {.method = SIPMSG_MESSAGE,
-     .accept = SIP_PAGER_ACCEPT,
+     .accept = MESSAGE_BODY_ACCEPT,
      .admit = SIP_ADMIT_USER | SIP_ADMIT_TRUNK,
      .handle = sip_pager_handle},
     {0},

@@ -1,166 +1,122 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/phone/gateway_link.h"
 
-#include "base/sys/log.h"
+#include <strings.h>
+
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/telephony/phone/phone_state.h"
-#include "node/im/hub/hub_publish.h"
-#include "node/sip/core/sip_subscriber.h"
+#include "cluster/services/telephony/phone/phone_status.h"
+#include "cluster/services/telephony/phone/phone_users.h"
+#include "node/sip/core/sip_sources.h"
+#include "node/sip/phone/gateway_backend.h"
 #include "node/sip/phone/phone_document.h"
 #include "node/sip/phone/phone_publisher.h"
-#include "proto/sip/body/pidf.h"
-#include "proto/sip/sip_address.h"
+#include "replication/replica.h"
 
-enum {
-    /* Lifetimes in seconds. They bound how long state outlives a failed gateway or node. */
-    BACKEND_EXPIRES = 600,
-    BACKEND_STATE_LIFETIME = BACKEND_EXPIRES + 60,
-    MIRROR_EXPIRES = 300,
-};
-
-/* One user's back-end subscription. */
-struct backend {
-    struct gateway_link *link;
-    struct sip_subscriber *subscriber; /* NULL: the gateway refused it */
-    bool is_active, has_state;
-    char address[];
-};
+enum { LINK_NUMBERS_MAX = 8 }; /* of one user; each takes one of the user's publications */
 
 struct gateway_link {
-    struct sip_context *context;
-    struct strbuf identity, host, next_hop, source;
-    bool subscribes;
-    struct hashmap backends;
+    struct gateway_backend_shared shared;
+    struct strbuf next_hop;
+    struct hashmap backends;        /* by the user's address */
     struct phone_publisher *mirror; /* NULL without mirror_dnd */
-    struct xml_document_parser *parser;
-    struct metric *active_count;
+    bool is_down;
 };
 
-/* ---- Back-end subscriptions ------------------------------------------------------------- */
-
-/* state NULL withdraws it. The source is the same on every node, so a takeover replaces it. */
-static void backend_publish(struct backend *backend, struct presence_state *state)
-{
-    const struct publication_request request = {.user = span_text(backend->address),
-                                                .origin = COMPOSITION_PHONE,
-                                                .source = strbuf_span(&backend->link->source),
-                                                .is_untagged = true,
-                                                .state = state,
-                                                .lifetime_s =
-                                                    state ? BACKEND_STATE_LIFETIME : 0};
-    if (state || backend->has_state)
-        hub_publish(backend->link->context->hub, &request, NULL, NULL);
-    backend->has_state = state != NULL;
-}
-
-static void backend_set_active(struct backend *backend, bool is_active)
-{
-    metric_add(backend->link->active_count, (int)is_active - (int)backend->is_active);
-    backend->is_active = is_active;
-}
-
-static void backend_notified(struct backend *backend, const struct sipmsg *notify)
+/* Appends the user parts to subscribe to, each followed by a NUL. */
+static void link_add_targets(const struct gateway_link *link,
+                             const struct gateway_link_user *user, struct strbuf *targets)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct pidf_document document;
+    const Presenced__Admin__V1__PresenceGateway *gateway = link->shared.gateway;
 
-    if (notify->body.size == 0) {
-        backend_publish(backend, NULL);
-    } else if (pidf_parse(backend->link->parser, notify->body, &arena, &document) < 0) {
-        log_debug("phone: a gateway's NOTIFY is ignored", LOG_STR("user", backend->address),
-                  LOG_STR("why", document.error));
-    } else {
-        struct presence_state *state = presence_state_new(&document.fields);
-        backend_publish(backend, state);
-        presence_state_unref(state);
+    if (strcmp(gateway->subscribe_by, "number") != 0) {
+        strbuf_add(targets, span_of(user->id, strlen(user->id) + 1));
+        return;
     }
+    for (size_t i = 0, count = 0; i < user->lines.count && count < LINK_NUMBERS_MAX; i++) {
+        const Presenced__Admin__V1__Line *line = user->lines.at[i];
+        if (line->gateway[0] && strcasecmp(line->gateway, gateway->name) != 0)
+            continue;
+        strbuf_add(targets, span_of(line->number, strlen(line->number) + 1));
+        count++;
+    }
+    const struct span digits = phone_users_digits(span_text(user->telephone_number), &arena);
+    if (targets->size == 0 && digits.size > 0)
+        strbuf_add(targets, span_of(digits.ptr, digits.size + 1));
 }
-
-static void backend_changed(const struct sip_subscriber_news *news, void *arg)
-{
-    struct backend *backend = arg;
-
-    backend_set_active(backend, news->state == SIP_SUBSCRIBER_ACTIVE);
-    if (!backend->is_active)
-        backend_publish(backend, NULL);
-    else if (news->notify)
-        backend_notified(backend, news->notify);
-    if (news->state == SIP_SUBSCRIBER_REFUSED)
-        sip_subscriber_close(STEAL(backend->subscriber));
-}
-
-static void backend_open(struct gateway_link *link, const struct gateway_link_user *user)
-{
-    CLEANUP(strbuf_done) struct strbuf uri = {0}, from = {0};
-    const size_t size = strlen(user->address);
-    struct backend *backend = mem_zeroed(1, sizeof(*backend) + size + 1);
-
-    backend->link = link;
-    memcpy(backend->address, user->address, size);
-    phone_document_user_uri(&uri, user->id, link->host.data);
-    sip_address_to_uri(&from, span_text(user->address));
-    const struct sip_subscriber_config config = {
-        .request = {.uri = strbuf_span(&uri),
-                    .from = strbuf_span(&from),
-                    .next_hop = strbuf_span(&link->next_hop)},
-        .event = "presence",
-        .accept = PIDF_TYPE ", " PIDF_CPIM_TYPE,
-        .expires = BACKEND_EXPIRES,
-        .changed = backend_changed,
-        .arg = backend};
-    backend->subscriber = sip_subscriber_open(link->context, &config);
-    (void)hashmap_set(&link->backends, span_text(user->address), backend);
-}
-
-static void backend_free(struct backend *backend, bool withdraws)
-{
-    if (withdraws)
-        backend_publish(backend, NULL);
-    backend_set_active(backend, false);
-    sip_subscriber_close(backend->subscriber);
-    free(backend);
-}
-
-/* ---- The link --------------------------------------------------------------------------- */
 
 void gateway_link_update(struct gateway_link *link, const struct gateway_link_user *user)
 {
-    const bool is_wanted =
-        link->subscribes && user->id && user->is_responsible && user->is_signed_in;
-    struct backend *backend = hashmap_find(&link->backends, span_text(user->address));
+    CLEANUP(strbuf_done) struct strbuf targets = {0};
+    const struct span address = span_text(user->address);
+    struct gateway_backend *backend = hashmap_find(&link->backends, address);
 
-    if (backend && (!is_wanted || (user->retries && !backend->subscriber))) {
-        (void)hashmap_remove(&link->backends, span_text(user->address));
-        backend_free(STEAL(backend), user->is_responsible);
+    if (link->shared.gateway->subscribe && user->id && user->is_responsible &&
+        user->is_signed_in)
+        link_add_targets(link, user, &targets);
+    if (backend && !gateway_backend_has_targets(backend, strbuf_span(&targets))) {
+        (void)hashmap_remove(&link->backends, address);
+        gateway_backend_free(STEAL(backend), user->is_responsible);
     }
-    if (is_wanted && !backend)
-        backend_open(link, user);
+    if (backend && (user->retries || user->refreshes))
+        gateway_backend_retry(backend, user->refreshes);
+    if (!backend && targets.size > 0)
+        (void)hashmap_set(
+            &link->backends, address,
+            gateway_backend_open(&link->shared, user->address, strbuf_span(&targets)));
     if (!link->mirror || !user->id)
         return;
     if (!user->is_responsible)
         phone_publisher_forget(link->mirror, user->id);
     else if (user->is_dnd)
-        phone_publisher_set(link->mirror, user->id, PHONE_STATE_CLIENT_DND);
+        phone_publisher_set(link->mirror, user->id, PHONE_STATE_CLIENT_DND, NULL);
     else if (user->was_dnd || phone_publisher_has(link->mirror, user->id))
         phone_publisher_finish(link->mirror, user->id, 0);
 }
 
-static void gateway_link_identify(struct strbuf *out,
-                                  const Presenced__Admin__V1__PresenceGateway *gateway)
+bool gateway_link_tick(struct gateway_link *link)
 {
-    strbuf_printf(out, "%s\n%s\n%u %s %d %d", gateway->name, gateway->address, gateway->port,
-                  gateway->transport, gateway->subscribe, gateway->mirror_dnd);
+    struct gateway_backend_shared *shared = &link->shared;
+    struct replica *replica = shared->context->replica;
+    const struct sip_sources_status probe =
+        sip_sources_gateway_status(shared->context, span_text(shared->gateway->name));
+    const bool has_returned = link->is_down && probe.is_up;
+    struct replica_status status;
+
+    link->is_down = probe.is_known && !probe.is_up;
+    replica_status(replica, &status);
+    if (status.is_leader && probe.is_known)
+        (void)phone_status_store(replica, shared->gateway, PHONE_STATUS_PROBE, probe.is_up,
+                                 probe.error);
+    if (shared->has_news)
+        shared->has_news = !phone_status_store(replica, shared->gateway, PHONE_STATUS_SUBSCRIBE,
+                                               !shared->error[0], shared->error);
+    return has_returned;
 }
 
-bool gateway_link_matches(const struct gateway_link *link,
-                          const Presenced__Admin__V1__PresenceGateway *gateway)
+static void link_identify(struct strbuf *out, const Presenced__Admin__V1__PresenceGateway *g)
 {
-    CLEANUP(strbuf_done) struct strbuf identity = {0};
-    gateway_link_identify(&identity, gateway);
-    return span_equal(strbuf_span(&identity), strbuf_span(&link->identity));
+    strbuf_printf(out, "%s\n%s\n%s\n%u %s %d %d %s %s\n%s\n%s", g->uuid, g->name, g->address,
+                  g->port, g->transport, g->subscribe, g->mirror_dnd, g->event, g->subscribe_by,
+                  g->username, g->password);
+}
+
+bool gateway_link_adopt(struct gateway_link *link,
+                        const Presenced__Admin__V1__PresenceGateway *gateway)
+{
+    CLEANUP(strbuf_wipe) struct strbuf former = {0}, next = {0};
+
+    link_identify(&former, link->shared.gateway);
+    link_identify(&next, gateway);
+    if (!span_equal(strbuf_span(&former), strbuf_span(&next)))
+        return false;
+    link->shared.gateway = gateway;
+    link->shared.has_news = link->shared.has_result; /* a status belongs to one version */
+    return true;
 }
 
 struct gateway_link *gateway_link_new(struct sip_context *context,
@@ -168,23 +124,22 @@ struct gateway_link *gateway_link_new(struct sip_context *context,
 {
     struct gateway_link *link = mem_zeroed(1, sizeof(*link));
 
-    link->context = context;
-    link->subscribes = gateway->subscribe;
-    link->parser = xml_document_parser_new();
-    link->active_count =
-        metric_gauge("phone_backend_subscriptions",
-                     "Active subscriptions of this node to presence gateways.");
-    gateway_link_identify(&link->identity, gateway);
-    strbuf_add_text(&link->host, gateway->address);
-    strbuf_printf(&link->source, "%s (subscription)", gateway->name);
     phone_document_next_hop(&link->next_hop, gateway->address, gateway->port,
                             gateway->transport);
-    const struct phone_publisher_destination destination = {link->host.data,
+    link->shared = (struct gateway_backend_shared){
+        .context = context,
+        .gateway = gateway,
+        .next_hop = strbuf_span(&link->next_hop),
+        .active_count =
+            metric_gauge("phone_backend_subscriptions",
+                         "Active subscriptions of this node to presence gateways.")};
+    sip_sources_set_gateway(context, span_text(gateway->name), link->shared.next_hop);
+    const struct phone_publisher_destination destination = {gateway->address,
                                                             link->next_hop.data};
     if (gateway->mirror_dnd)
         link->mirror = phone_publisher_new(
-            context,
-            &(struct phone_publisher_config){gateway->name, &destination, 1, MIRROR_EXPIRES});
+            context, &(struct phone_publisher_config){gateway->name, &destination, 1,
+                                                      GATEWAY_LINK_DND_S});
     return link;
 }
 
@@ -193,13 +148,11 @@ void gateway_link_free(struct gateway_link *link, bool is_removed)
     void *backend = NULL;
 
     for (size_t at = 0; hashmap_next(&link->backends, &at, NULL, &backend);)
-        backend_free(backend, is_removed);
+        gateway_backend_free(backend, is_removed);
     hashmap_done(&link->backends);
+    sip_sources_set_gateway(link->shared.context, span_text(link->shared.gateway->name),
+                            SPAN_NONE);
     phone_publisher_free(link->mirror);
-    xml_document_parser_free(link->parser);
-    strbuf_done(&link->identity);
-    strbuf_done(&link->host);
     strbuf_done(&link->next_hop);
-    strbuf_done(&link->source);
     free(link);
 }

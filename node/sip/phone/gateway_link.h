@@ -3,28 +3,40 @@
  * users, and their DND published to the gateway. gateway_users.h selects the users. */
 #pragma once
 
+#include "cluster/services/telephony/phone/phone_line.h"
 #include "node/sip/core/sip_context.h"
 #include "proto/rpc/object/kinds_phone.h"
 
 struct gateway_link;
 
+enum { GATEWAY_LINK_DND_S = 300 }; /* the lifetime of DND at the gateway */
+
+/* The gateway is borrowed until gateway_link_adopt() replaces it. */
 struct gateway_link *gateway_link_new(struct sip_context *context,
                                       const Presenced__Admin__V1__PresenceGateway *gateway);
 
 /* Ends the subscriptions. With is_removed, their state is withdrawn too. */
 void gateway_link_free(struct gateway_link *link, bool is_removed);
 
-/* Whether the link was made for a gateway with the same name, address and options. */
-bool gateway_link_matches(const struct gateway_link *link,
-                          const Presenced__Admin__V1__PresenceGateway *gateway);
+/* Whether the link was made for a gateway with the same name, address and options. If so,
+ * it uses this object from now on. */
+bool gateway_link_adopt(struct gateway_link *link,
+                        const Presenced__Admin__V1__PresenceGateway *gateway);
+
+/* Call it each second. Stores the gateway's status, and returns true when an outage has ended.
+ */
+bool gateway_link_tick(struct gateway_link *link);
 
 struct gateway_link_user {
     const char *address;
-    const char *id;      /* as directory_user_fold_id() gives it; NULL: the user was removed */
+    const char *id; /* as directory_user_fold_id() gives it; NULL: the user was removed */
+    const char *telephone_number;
+    struct phone_line_list lines;
     bool is_responsible; /* false: another node handles the user */
     bool is_signed_in, is_dnd;
-    bool was_dnd; /* the gateway may still have DND set */
-    bool retries; /* retry a subscription that the gateway refused */
+    bool was_dnd;   /* the gateway may still have DND set */
+    bool retries;   /* retry a subscription that the gateway refused */
+    bool refreshes; /* also refresh the others, which the gateway may have lost */
 };
 
 /* Starts or ends the user's subscription, and sets or clears DND, as needed. */

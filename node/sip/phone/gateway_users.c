@@ -21,7 +21,10 @@ enum {
 
 struct gateway_user {
     struct gateway_user *next; /* in a queue */
-    bool is_queued, is_signed_in, is_dnd, was_dnd, retries;
+    bool is_queued, is_signed_in, is_dnd, was_dnd, retries, refreshes;
+    /* DND ended while another node was responsible, which may have failed before it told the
+     * gateway. Until this time the gateway may still have it set. */
+    uint64_t dnd_until_ms;
     char address[];
 };
 
@@ -62,6 +65,9 @@ static void gateway_user_update(struct gateway_users *g, struct gateway_user *us
     const bool is_responsible = im_hub_is_responsible(g->context->hub, address);
     Presenced__Admin__V1__EndUser *entry = NULL;
 
+    const uint64_t now_ms = loop_now_ms(g->context->loop);
+    const bool was_dnd = user->was_dnd || now_ms < user->dnd_until_ms;
+
     (void)directory_user_by_address(view, address, &arena, &entry);
     const char *id = entry ? directory_user_fold_id(span_text(entry->name), &arena) : NULL;
     const struct phone_line_list lines = is_responsible
@@ -69,17 +75,25 @@ static void gateway_user_update(struct gateway_users *g, struct gateway_user *us
                                              : (struct phone_line_list){0};
     for (size_t i = 0; i < g->count; i++) {
         const bool is_own = entry && gateway_has_user(g->gateways[i]->name, entry, lines);
-        gateway_link_update(g->links[i], &(struct gateway_link_user){
-                                             .address = user->address,
-                                             .id = id,
-                                             .is_responsible = is_responsible,
-                                             .is_signed_in = is_own && user->is_signed_in,
-                                             .is_dnd = is_own && user->is_dnd,
-                                             .was_dnd = is_own && user->was_dnd,
-                                             .retries = user->retries});
+        gateway_link_update(g->links[i],
+                            &(struct gateway_link_user){
+                                .address = user->address,
+                                .id = id,
+                                .telephone_number = entry ? entry->telephone_number : "",
+                                .lines = lines,
+                                .is_responsible = is_responsible,
+                                .is_signed_in = is_own && user->is_signed_in,
+                                .is_dnd = is_own && user->is_dnd,
+                                .was_dnd = is_own && was_dnd,
+                                .retries = user->retries,
+                                .refreshes = user->refreshes});
     }
+    if (!is_responsible && user->was_dnd && !user->is_dnd)
+        user->dnd_until_ms = now_ms + GATEWAY_LINK_DND_S * UINT64_C(1000);
+    else if (is_responsible || now_ms >= user->dnd_until_ms)
+        user->dnd_until_ms = 0;
     user->was_dnd = user->is_dnd;
-    user->retries = false;
+    user->retries = user->refreshes = false;
 }
 
 static void gateway_users_step(struct wheel_timer *timer, void *arg)
@@ -94,7 +108,7 @@ static void gateway_users_step(struct wheel_timer *timer, void *arg)
             g->queue_end = &g->queue;
         user->is_queued = false;
         gateway_user_update(g, user);
-        if (!user->is_signed_in)
+        if (!user->is_signed_in && !user->dnd_until_ms)
             free(hashmap_remove(&g->users, span_text(user->address)));
     }
     if (g->queue)
@@ -136,20 +150,21 @@ static void gateway_user_changed(void *arg, struct span address, bool is_signed_
 
 /* ---- All users -------------------------------------------------------------------------- */
 
-static void gateway_users_queue_all(struct gateway_users *g, bool retries)
+static void gateway_users_queue_all(struct gateway_users *g, bool retries, bool refreshes)
 {
     void *value = NULL;
 
     for (size_t at = 0; hashmap_next(&g->users, &at, NULL, &value);) {
         struct gateway_user *user = value;
         user->retries |= retries;
+        user->refreshes |= refreshes;
         gateway_user_queue(g, user);
     }
 }
 
 static void gateway_users_nodes_changed(void *arg)
 {
-    gateway_users_queue_all(arg, false);
+    gateway_users_queue_all(arg, false, false);
 }
 
 static void gateway_users_stop_observing(struct gateway_users *g)
@@ -179,14 +194,15 @@ static void gateway_users_reload(struct gateway_users *g)
     g->links = arena_zeroed(&g->arena, g->count * sizeof(void *));
     for (size_t i = 0; i < g->count; i++) {
         for (size_t k = 0; !g->links[i] && k < former_count; k++)
-            if (former[k] && gateway_link_matches(former[k], g->gateways[i]))
+            if (former[k] && gateway_link_adopt(former[k], g->gateways[i]))
                 g->links[i] = STEAL(former[k]);
-        if (!g->links[i])
-            g->links[i] = gateway_link_new(g->context, g->gateways[i]);
     }
     for (size_t k = 0; k < former_count; k++)
         if (former[k])
             gateway_link_free(former[k], true);
+    for (size_t i = 0; i < g->count; i++)
+        if (!g->links[i])
+            g->links[i] = gateway_link_new(g->context, g->gateways[i]);
     if (g->count > 0 && former_count == 0)
         im_hub_observe(
             g->context->hub,
@@ -211,9 +227,12 @@ static void gateway_users_tick(void *state)
     g->gateway_version = gateway_version;
     if (retries)
         g->retried_ms = now_ms;
-    if (retries || (user_version != g->user_version && !g->queue)) {
+    bool has_returned = false;
+    for (size_t i = 0; i < g->count; i++)
+        has_returned |= gateway_link_tick(g->links[i]);
+    if (retries || has_returned || (user_version != g->user_version && !g->queue)) {
         g->user_version = user_version;
-        gateway_users_queue_all(g, retries);
+        gateway_users_queue_all(g, retries, has_returned);
     }
 }
 

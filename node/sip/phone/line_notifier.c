@@ -12,6 +12,7 @@
 #include "node/sip/core/sip_incoming.h"
 #include "node/sip/phone/line_watch.h"
 #include "node/sip/phone/phone_document.h"
+#include "proto/presence/call_state.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/sip/body/dialog_info.h"
 #include "proto/sip/body/pidf.h"
@@ -21,18 +22,22 @@
 
 enum { LINE_DIALOGS_MAX = 200000, LINE_EXPIRES_MAX = 3600, LINE_TAG_BYTES = 16 };
 
+enum { LINE_TRIES_MAX = 6, LINE_RETRY_MS = 500 /* doubles */, LINE_RETRY_AFTER_MAX_S = 300 };
+
 struct line_dialog {
     struct line_notifier *notifier;
     struct line_dialog *next; /* with the same key */
-    struct wheel_timer expiry;
+    struct wheel_timer expiry, retry;
     struct sip_client_call *call;
     struct sip_hop flow;
     char tag[2 * LINE_TAG_BYTES + 1];
     char *key, *call_id, *remote_tag, *local_uri, *remote_uri, *contact, *route, *event;
     const char *type;
-    const char *end_reason; /* the next NOTIFY ends the subscription */
+    const char *end_reason;       /* the next NOTIFY ends the subscription */
+    struct presence_state *calls; /* NULL if the subscriber gets none */
     uint64_t expires_ms;
     uint32_t flags, cseq, remote_cseq;
+    uint8_t failure_count;
     bool is_dirty, is_ended;
 };
 
@@ -52,7 +57,9 @@ static void line_dialog_free(struct line_dialog *d)
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
         free(texts[i]);
     wheel_cancel(loop_wheel(d->notifier->context->loop), &d->expiry);
+    wheel_cancel(loop_wheel(d->notifier->context->loop), &d->retry);
     sip_client_cancel(d->call);
+    presence_state_unref(d->calls);
     free(d);
 }
 
@@ -73,13 +80,35 @@ static void line_dialog_remove(struct line_dialog *d)
 
 static void line_dialog_notify(struct line_dialog *d);
 
+static void line_dialog_retry(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    line_dialog_notify(arg);
+}
+
+static void line_dialog_retry_later(struct line_dialog *d, const struct sipmsg *response)
+{
+    struct loop *loop = d->notifier->context->loop;
+    const uint32_t asked_s = sip_text_seconds(sipmsg_header(response, "Retry-After"), 0);
+    const uint64_t wait_s = asked_s < LINE_RETRY_AFTER_MAX_S ? asked_s : LINE_RETRY_AFTER_MAX_S;
+
+    d->retry = (struct wheel_timer){.expired = line_dialog_retry, .arg = d};
+    wheel_set(loop_wheel(loop), &d->retry,
+              loop_now_ms(loop) +
+                  (wait_s ? wait_s * 1000 : (uint64_t)LINE_RETRY_MS << (d->failure_count - 1)));
+}
+
 static void line_dialog_answered(const struct sip_client_result *result, void *arg)
 {
     struct line_dialog *d = arg;
 
     d->call = NULL;
-    if (d->is_ended || result->status / 100 != 2)
+    d->failure_count = result->status / 100 == 2 ? 0 : (uint8_t)(d->failure_count + 1);
+    if (d->is_ended || !result->response || sip_client_ends_subscription(result->status) ||
+        d->failure_count >= LINE_TRIES_MAX)
         line_dialog_remove(d);
+    else if (d->failure_count > 0)
+        line_dialog_retry_later(d, result->response);
     else if (d->is_dirty)
         line_dialog_notify(d);
 }
@@ -93,6 +122,7 @@ static void line_dialog_notify(struct line_dialog *d)
     d->is_dirty = d->call != NULL;
     if (d->call)
         return;
+    wheel_cancel(loop_wheel(d->notifier->context->loop), &d->retry);
     d->is_ended = d->end_reason != NULL;
     sip_text_add_header(&headers, "Event", span_text(d->event));
     if (d->is_ended)
@@ -102,9 +132,10 @@ static void line_dialog_notify(struct line_dialog *d)
                       d->expires_ms > now_ms ? (unsigned)((d->expires_ms - now_ms) / 1000) : 0);
     if (strcmp(d->type, DIALOG_INFO_TYPE) == 0)
         dialog_info_render(&body, span_text(d->local_uri), d->cseq,
-                           phone_document_activities(d->flags));
+                           &(struct dialog_info_view){.dialogs = d->calls->dialogs,
+                                                      .count = d->calls->dialog_count});
     else
-        phone_document_pidf(&body, span_text(d->local_uri), d->flags);
+        phone_document_pidf(&body, span_text(d->local_uri), d->flags, d->calls);
     const struct sip_client_request request = {.method = SIPMSG_NOTIFY,
                                                .uri = span_text(d->contact),
                                                .from = span_text(d->local_uri),
@@ -142,6 +173,30 @@ static uint32_t line_notifier_flags(const struct statedb_view *view,
     return target->is_user ? flags & ~(uint32_t)PHONE_STATE_CLIENT_DND : flags;
 }
 
+/* Lamps get the dialogs, and so does a central cluster, which subscribes to a user's presence.
+ * Returns whether they changed. */
+static bool line_dialog_set_calls(struct line_dialog *d,
+                                  const struct phone_state_target *target,
+                                  struct presence_state *calls)
+{
+    const bool is_lamp = strcmp(d->type, DIALOG_INFO_TYPE) == 0;
+    struct presence_state *former = d->calls;
+
+    if (!is_lamp && !target->is_user)
+        return false;
+    d->calls = call_state_with_ended(is_lamp ? former : NULL, calls);
+    const bool is_changed = !former || !presence_state_equal(former, d->calls);
+    presence_state_unref(former);
+    return is_changed;
+}
+
+static struct presence_state *line_notifier_calls(const struct statedb_view *view,
+                                                  const struct phone_state_target *target)
+{
+    return phone_document_calls(view, target->is_published ? target->lines
+                                                           : (struct phone_line_list){0});
+}
+
 static void line_notifier_update(struct line_notifier *n, struct line_dialog *first)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -153,13 +208,16 @@ static void line_notifier_update(struct line_notifier *n, struct line_dialog *fi
         phone_state_find(view, span_text(first->key), SPAN(""), &arena);
     const uint32_t flags = line_notifier_flags(view, &target);
     const bool is_gone = target.lines.count == 0 || !target.is_published;
+    struct presence_state *calls = line_notifier_calls(view, &target);
     for (struct line_dialog *d = first; d; d = d->next) {
-        if (d->end_reason || (flags == d->flags && !is_gone))
+        if (d->end_reason ||
+            (!line_dialog_set_calls(d, &target, calls) && flags == d->flags && !is_gone))
             continue;
         d->flags = flags;
         d->end_reason = is_gone ? "noresource" : NULL;
         line_dialog_notify(d);
     }
+    presence_state_unref(calls);
 }
 
 static void line_notifier_line_changed(void *arg, const Presenced__Admin__V1__Line *line)
@@ -227,6 +285,10 @@ static struct line_dialog *line_dialog_new(struct line_notifier *n,
         .event = strbuf_steal(&event),
         .type = line_notifier_type(message),
         .flags = line_notifier_flags(replica_view(n->context->replica), target)};
+    struct presence_state *calls =
+        line_notifier_calls(replica_view(n->context->replica), target);
+    (void)line_dialog_set_calls(d, target, calls);
+    presence_state_unref(calls);
     entropy_fill(random, sizeof(random));
     (void)hex_write(span_of(random, sizeof(random)), d->tag);
     (void)hashmap_set(&n->by_tag, span_text(d->tag), d);

@@ -8,9 +8,10 @@
 #include "base/util/hex.h"
 #include "base/util/mem.h"
 #include "cluster/services/telephony/phone/phone_state.h"
-#include "node/sip/core/sip_incoming.h"
+#include "node/sip/core/sip_sources.h"
+#include "proto/presence/call_state.h"
 #include "proto/sip/body/dialog_info.h"
-#include "proto/sip/body/pidf.h"
+#include "proto/sip/body/pidf_calls.h"
 #include "proto/sip/sip_address.h"
 #include "proto/sip/sip_text.h"
 #include "replication/replica.h"
@@ -19,6 +20,7 @@ enum {
     LINE_PUBLISH_EXPIRES_DEFAULT = 3600,
     LINE_PUBLISH_EXPIRES_MAX = 86400,
     LINE_PUBLISH_ETAG_BYTES = 16,
+    LINE_PUBLISH_CALL = PHONE_STATE_BUSY | PHONE_STATE_RINGING,
     LINE_PUBLISH_LINES_MAX = 16, /* per target; keeps the command small */
 };
 
@@ -32,6 +34,7 @@ struct line_commit {
 };
 
 struct line_publisher {
+    struct sip_context *context;
     struct line_commit *commits;
 };
 
@@ -41,7 +44,9 @@ struct line_change {
     const struct statedb_view *view;
     struct phone_state_target target;
     Presenced__Admin__V1__LineState state;
-    int dnd; /* from the document: 1 set, 0 clear, -1 neither */
+    int dnd;                      /* from the document: 1 set, 0 clear, -1 neither */
+    struct presence_state *calls; /* from a dialog document, else NULL */
+    bool is_partial;
     struct object_batch batch;
 };
 
@@ -55,7 +60,8 @@ static uint32_t line_change_call_flags(uint32_t activities)
 static int line_change_read_pidf(struct line_change *c, const char **ret_error)
 {
     struct pidf_document document;
-    const int rc = pidf_parse(NULL, c->request->message->body, &c->request->arena, &document);
+    const int rc =
+        pidf_calls_parse(NULL, c->request->message->body, &c->request->arena, &document);
     const uint32_t activities = document.fields.activities;
 
     *ret_error = document.error;
@@ -77,14 +83,52 @@ static bool line_change_read_body(struct line_change *c, bool is_dialog)
     int rc = 0;
 
     if (is_dialog) {
-        rc = dialog_info_parse(NULL, c->request->message->body, &c->request->arena, &info);
-        c->state.flags = line_change_call_flags(info.activities);
+        rc = dialog_info_parse(NULL, c->request->message->body,
+                               span_text(c->target.lines.at[0]->number), &c->request->arena,
+                               &info);
+        c->calls = call_state_new(info.dialogs, info.count);
+        c->is_partial = info.is_partial;
     } else {
         rc = line_change_read_pidf(c, &info.error);
     }
     if (rc < 0)
         sip_incoming_reply_status(c->request, rc == ERR_TOO_BIG ? 413 : 400, info.error);
     return rc == 0;
+}
+
+static void line_state_set_calls(Presenced__Admin__V1__LineState *state,
+                                 const struct presence_state *calls, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf packed = {0};
+
+    presence_state_pack(calls, &packed);
+    state->calls =
+        (ProtobufCBinaryData){packed.size, (uint8_t *)arena_text(arena, strbuf_span(&packed))};
+    state->flags = line_change_call_flags(calls->activities);
+}
+
+/* Applies a dialog document to the publication that it modifies, or takes the dialogs that it
+ * names out of another publication of the same peer. */
+static void line_change_merge(struct line_change *c, const Presenced__Admin__V1__Line *line,
+                              const Presenced__Admin__V1__LineState *source, bool is_match)
+{
+    struct presence_state *former =
+        presence_state_unpack(span_of(source->calls.data, source->calls.len));
+    struct presence_state *update = c->calls;
+    struct presence_state *rest =
+        former && !is_match ? call_state_without(former, update) : NULL;
+
+    if (is_match || rest) {
+        c->calls = call_state_apply(former, update, is_match && c->is_partial);
+        presence_state_unref(update);
+    }
+    if (rest) {
+        Presenced__Admin__V1__LineState state = *source;
+        line_state_set_calls(&state, rest, &c->request->arena);
+        phone_state_put(&c->batch, line, phone_state_source(source), &state);
+    }
+    presence_state_unref(rest);
+    presence_state_unref(former);
 }
 
 /* Deletes the state that the request replaces on one line. Returns whether its entity tag was
@@ -108,8 +152,13 @@ static bool line_change_replace(struct line_change *c, const Presenced__Admin__V
                  (!oldest || (!source->flags && oldest->flags) ||
                   (!source->flags == !oldest->flags && source->version < oldest->version)))
             oldest = source;
-        if (is_match && message->body.size == 0)
+        if (is_match && message->body.size == 0) {
             c->state.flags = source->flags;
+            c->state.calls = source->calls;
+        }
+        if (c->calls && source->calls.len &&
+            (is_match || span_is(c->request->trunk, source->publisher)))
+            line_change_merge(c, line, source, is_match);
         is_found |= is_match;
     }
     /* Leave room for the API's sources. Idle publications are evicted first. */
@@ -133,6 +182,10 @@ static bool line_change_stage(struct line_change *c, const struct line_commit *c
         sip_incoming_reply_status(c->request, 412, NULL);
         return false;
     }
+    if (c->calls)
+        line_state_set_calls(&c->state, c->calls, &c->request->arena);
+    sip_sources_heard(c->request, c->state.flags & LINE_PUBLISH_CALL ? commit->expires : 0);
+    c->state.publisher = arena_text(&c->request->arena, c->request->trunk);
     c->state.expires_us = wallclock_us() + commit->expires * 1000000ULL;
     for (size_t i = 0; commit->expires > 0 && i < lines.count; i++)
         phone_state_put(&c->batch, lines.at[i], commit->etag, &c->state);
@@ -223,12 +276,47 @@ static void line_publish_handle(struct sip_incoming *request, void *state)
     if (message->body.size == 0 || line_change_read_body(&c, is_dialog))
         line_commit_begin(state, &c);
     object_batch_done(&c.batch);
+    presence_state_unref(c.calls);
+}
+
+struct dead_source {
+    struct span name;
+    struct object_batch batch;
+    size_t count;
+};
+
+static bool line_publish_end_call(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__LineState *state = object;
+    struct dead_source *dead = arg;
+
+    if ((state->flags & LINE_PUBLISH_CALL) && span_is(dead->name, state->publisher)) {
+        phone_state_delete(&dead->batch, state);
+        dead->count++;
+    }
+    return !object_batch_is_full(&dead->batch);
+}
+
+static void line_publish_source_died(void *arg, struct span name)
+{
+    const struct line_publisher *publisher = arg;
+    struct replica *replica = publisher->context->replica;
+    struct dead_source dead = {.name = name};
+
+    (void)object_store_list(replica_view(replica), &kinds_phone_line_state, SPAN(""), SPAN(""),
+                            line_publish_end_call, &dead);
+    if (dead.count > 0)
+        replica_append(replica, object_batch_command(&dead.batch));
+    object_batch_done(&dead.batch);
 }
 
 static void *line_publish_open(struct sip_context *context)
 {
-    (void)context;
-    return mem_zeroed(1, sizeof(struct line_publisher));
+    struct line_publisher *publisher = mem_zeroed(1, sizeof(*publisher));
+
+    publisher->context = context;
+    sip_sources_observe(context, line_publish_source_died, publisher);
+    return publisher;
 }
 
 static void line_publish_close(void *state)

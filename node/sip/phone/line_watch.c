@@ -13,7 +13,7 @@ enum { WATCH_REST_FACTOR = 4 };
 
 /* The lines that are not idle. */
 struct line_flags {
-    struct hashmap by_uuid; /* uint32_t, in the arena */
+    struct hashmap by_uuid; /* uint64_t, in the arena: a hash of the dialogs, then 32 flags */
     struct arena arena;
     uint64_t now_us, next_expiry_us;
 };
@@ -28,9 +28,9 @@ struct line_watch {
     uint64_t state_rest_ms, config_rest_ms; /* earliest times of the next reads */
 };
 
-static uint32_t line_flags_get(const struct line_flags *flags, struct span uuid)
+static uint64_t line_flags_get(const struct line_flags *flags, struct span uuid)
 {
-    const uint32_t *value = hashmap_find(&flags->by_uuid, uuid);
+    const uint64_t *value = hashmap_find(&flags->by_uuid, uuid);
     return value ? *value : 0;
 }
 
@@ -44,8 +44,10 @@ static bool line_flags_add(const void *object, void *arg)
         return true;
     if (state->expires_us && state->expires_us < flags->next_expiry_us)
         flags->next_expiry_us = state->expires_us;
-    uint32_t *value = arena_zeroed(&flags->arena, sizeof(*value));
+    uint64_t *value = arena_zeroed(&flags->arena, sizeof(*value));
     *value = state->flags | line_flags_get(flags, uuid);
+    if (state->calls.len)
+        *value += hashmap_hash(span_of(state->calls.data, state->calls.len)) << 32;
     (void)hashmap_set(&flags->by_uuid, uuid, value);
     return true;
 }
@@ -57,7 +59,7 @@ static void line_flags_done(struct line_flags *flags)
 }
 
 /* Reports the lines of `these` that are not in `others`; with is_changed_too, also those whose
- * flags differ. */
+ * flags or dialogs differ. */
 static void watch_report_lines(struct line_watch *watch, const struct line_flags *these,
                                const struct line_flags *others, bool is_changed_too)
 {
@@ -67,8 +69,8 @@ static void watch_report_lines(struct line_watch *watch, const struct line_flags
     void *value = NULL;
 
     for (size_t at = 0; hashmap_next(&these->by_uuid, &at, &uuid, &value);) {
-        const uint32_t other = line_flags_get(others, uuid);
-        if (other == *(uint32_t *)value || (other && !is_changed_too))
+        const uint64_t other = line_flags_get(others, uuid);
+        if (other == *(uint64_t *)value || (other && !is_changed_too))
             continue;
         arena_reset(&arena);
         if (object_store_find(replica_view(watch->context->replica), &kinds_phone_line, "uuid",
@@ -170,5 +172,5 @@ void line_watch_free(struct line_watch *watch)
 uint32_t line_watch_flags(const struct line_watch *watch,
                           const Presenced__Admin__V1__Line *line)
 {
-    return line_flags_get(&watch->flags, span_text(line->uuid));
+    return (uint32_t)line_flags_get(&watch->flags, span_text(line->uuid));
 }

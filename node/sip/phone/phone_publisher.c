@@ -9,6 +9,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/telephony/phone/phone_state.h"
 #include "node/sip/core/sip_client.h"
 #include "node/sip/phone/phone_document.h"
 #include "proto/sip/body/pidf.h"
@@ -30,6 +31,8 @@ struct published_user {
     struct wheel_timer timer;    /* refresh or retry */
     struct sip_client_call *call;
     char *etag;
+    struct presence_state *calls; /* NULL: none */
+    uint32_t calls_version, sent_calls_version, accepted_calls_version;
     uint32_t flags, sent_flags, accepted_flags;
     uint32_t etag_epoch, sent_epoch, sent_attempt, sweep, retry_ms;
     bool is_queued, is_deferred, is_final, is_forgotten;
@@ -74,6 +77,7 @@ static void published_user_free(struct published_user *user)
 {
     wheel_cancel(loop_wheel(user->publisher->context->loop), &user->timer);
     sip_client_cancel(user->call);
+    presence_state_unref(user->calls);
     free(user->etag);
     free(user);
 }
@@ -208,8 +212,10 @@ static void publisher_accepted(struct published_user *user, const struct sipmsg 
         free(STEAL(user->etag));
     user->etag_epoch = user->sent_epoch;
     user->accepted_flags = user->sent_flags;
+    user->accepted_calls_version = user->sent_calls_version;
     user->retry_ms = 0;
-    if (user->flags != user->sent_flags || user->sent_epoch != user->publisher->epoch)
+    if (user->flags != user->sent_flags || user->calls_version != user->sent_calls_version ||
+        user->sent_epoch != user->publisher->epoch)
         published_user_queue(user);
     else if (user->is_final)
         published_user_remove(user);
@@ -297,11 +303,13 @@ static void publisher_send(struct phone_publisher *p, struct published_user *use
 
     phone_document_user_uri(&uri, user->id, destination->host);
     sip_text_add_header(&headers, "Event", SPAN("presence"));
+    sip_text_add_header(&headers, PHONE_STATE_SCOPE_HEADER, SPAN("user"));
     sip_text_add_number(&headers, "Expires", is_removal ? 0 : p->config.expires);
     if (has_etag)
         sip_text_add_header(&headers, "SIP-If-Match", span_text(user->etag));
-    if (!is_removal && (!has_etag || user->flags != user->accepted_flags))
-        phone_document_pidf(&body, strbuf_span(&uri), user->flags);
+    if (!is_removal && (!has_etag || user->flags != user->accepted_flags ||
+                        user->calls_version != user->accepted_calls_version))
+        phone_document_pidf(&body, strbuf_span(&uri), user->flags, user->calls);
     const struct sip_client_request request = {.method = SIPMSG_PUBLISH,
                                                .uri = strbuf_span(&uri),
                                                .from = strbuf_span(&uri),
@@ -312,6 +320,7 @@ static void publisher_send(struct phone_publisher *p, struct published_user *use
                                                .next_hop = span_text(destination->next_hop)};
     user->is_deferred = false;
     user->sent_flags = user->flags;
+    user->sent_calls_version = user->calls_version;
     user->sent_epoch = p->epoch;
     user->sent_attempt = p->attempt;
     if (p->in_flight_count == 0)
@@ -422,7 +431,7 @@ void phone_publisher_free(struct phone_publisher *p)
 }
 
 static void publisher_change(struct phone_publisher *p, const char *id, uint32_t flags,
-                             bool is_final)
+                             struct presence_state *calls, bool is_final)
 {
     struct published_user *user = hashmap_find(&p->users, span_text(id));
     const bool is_new = !user;
@@ -434,7 +443,14 @@ static void publisher_change(struct phone_publisher *p, const char *id, uint32_t
         memcpy(user->id, id, strlen(id));
         (void)hashmap_set(&p->users, span_text(id), user);
     }
-    if (is_new || flags != user->flags || is_final != user->is_final)
+    const bool has_other_calls =
+        calls && user->calls ? !presence_state_equal(calls, user->calls) : calls != user->calls;
+    if (has_other_calls) {
+        presence_state_unref(user->calls);
+        user->calls = calls ? presence_state_ref(calls) : NULL;
+        user->calls_version++;
+    }
+    if (is_new || has_other_calls || flags != user->flags || is_final != user->is_final)
         published_user_queue(user);
     user->flags = flags;
     user->is_final = is_final;
@@ -442,15 +458,16 @@ static void publisher_change(struct phone_publisher *p, const char *id, uint32_t
     user->sweep = p->sweep;
 }
 
-void phone_publisher_set(struct phone_publisher *p, const char *user_id, uint32_t flags)
+void phone_publisher_set(struct phone_publisher *p, const char *user_id, uint32_t flags,
+                         struct presence_state *calls)
 {
-    publisher_change(p, user_id, flags, false);
+    publisher_change(p, user_id, flags, calls, false);
     publisher_pump(p);
 }
 
 void phone_publisher_finish(struct phone_publisher *p, const char *user_id, uint32_t flags)
 {
-    publisher_change(p, user_id, flags, true);
+    publisher_change(p, user_id, flags, NULL, true);
     publisher_pump(p);
 }
 
@@ -481,7 +498,7 @@ void phone_publisher_sweep(struct phone_publisher *p, uint32_t flags)
     for (size_t at = 0; hashmap_next(&p->users, &at, NULL, &value);) {
         const struct published_user *user = value;
         if (user->sweep != p->sweep)
-            publisher_change(p, user->id, flags, true);
+            publisher_change(p, user->id, flags, NULL, true);
     }
     publisher_pump(p);
 }

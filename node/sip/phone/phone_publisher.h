@@ -10,6 +10,7 @@
 #include "node/sip/core/sip_context.h"
 
 struct phone_publisher;
+struct presence_state;
 
 /* In place of flags: removes the publication. */
 #define PHONE_PUBLISHER_REMOVE UINT32_MAX
@@ -37,8 +38,9 @@ void phone_publisher_configure(struct phone_publisher *p,
                                const struct phone_publisher_config *config);
 
 /* Keeps the user published with these flags (phone_state.h). user_id: as
- * directory_user_fold_id() gives it. */
-void phone_publisher_set(struct phone_publisher *p, const char *user_id, uint32_t flags);
+ * directory_user_fold_id() gives it. calls: the dialogs, borrowed; NULL if there are none. */
+void phone_publisher_set(struct phone_publisher *p, const char *user_id, uint32_t flags,
+                         struct presence_state *calls);
 
 /* Publishes the flags and then forgets the user. Unlike a removal, this also overrides what
  * another node published earlier. */

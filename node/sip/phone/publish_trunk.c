@@ -37,8 +37,15 @@ static void trunk_publish_user(struct publish_trunk *trunk, struct span address,
         !user->publish_phone_presence || user->disabled)
         return;
     const char *id = directory_user_fold_id(span_text(user->name), &arena);
-    if (id)
-        phone_publisher_set(trunk->publisher, id, flags & ~(uint32_t)PHONE_STATE_CLIENT_DND);
+    if (!id)
+        return;
+    struct presence_state *calls =
+        flags & (PHONE_STATE_BUSY | PHONE_STATE_RINGING)
+            ? phone_document_calls(trunk_view(trunk),
+                                   phone_line_by_user(trunk_view(trunk), address, &arena))
+            : NULL;
+    phone_publisher_set(trunk->publisher, id, flags & ~(uint32_t)PHONE_STATE_CLIENT_DND, calls);
+    presence_state_unref(calls);
 }
 
 static void trunk_line_changed(void *arg, const Presenced__Admin__V1__Line *line)

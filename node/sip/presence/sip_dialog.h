@@ -19,8 +19,10 @@ enum sip_dialog_package {
     SIP_DIALOG_PRESENCE,
     SIP_DIALOG_LINE, /* the dialog event package */
     SIP_DIALOG_WINFO,
-    SIP_DIALOG_ROSTER, /* presence of the subscriber's contacts */
-    SIP_DIALOG_LIST,   /* presence of the members */
+    SIP_DIALOG_ROSTER,      /* presence of the subscriber's contacts */
+    SIP_DIALOG_LIST,        /* presence of the members */
+    SIP_DIALOG_LAMP_ROSTER, /* the same two with the dialog event package */
+    SIP_DIALOG_LAMP_LIST,
     SIP_DIALOG_PACKAGES,
 };
 
@@ -29,6 +31,11 @@ enum sip_dialog_flag {
     SIP_DIALOG_CISCO = 1 << 1,    /* the dialect of PIDF */
     SIP_DIALOG_CPIM = 1 << 2,     /* its media type */
     SIP_DIALOG_QUENCHED = 1 << 3, /* Suppress-If-Match: * */
+    /* linphone reads a list only with "Event: Presence" and "Content-Id" without brackets. */
+    SIP_DIALOG_LINPHONE = 1 << 4,
+    /* These two are for sip_follow.h. */
+    SIP_DIALOG_ON_TRIAL = 1 << 5, /* the flow may be that of another device of the subscriber */
+    SIP_DIALOG_HANDOVER = 1 << 6, /* the node that has the flow is to become the owner */
 };
 
 struct sip_dialog {
@@ -41,8 +48,10 @@ struct sip_dialog {
     struct span event_id, session_id;
     struct span
         subscriber; /* bare address; empty for a gateway that watches on its own behalf */
-    struct span presentity;   /* of a list: the subscriber */
-    struct span members;      /* "URI address\n" for each */
+    struct span presentity; /* of a list: the subscriber */
+    /* Of a list: "URI address\n" for each, or "URI address number\n" for the lamp of a number.
+     * Of a single lamp: its number, if any. */
+    struct span members;
     struct grant_stamp stamp; /* of the subscriber */
 };
 

@@ -5,6 +5,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/sip/core/sip_target.h"
+#include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_notify.h"
 #include "proto/sip/body/resource_lists.h"
 #include "proto/sip/body/rlmi.h"
@@ -20,6 +21,7 @@ struct list_member {
     uint64_t tag;      /* of its current state; 0: to be computed */
     uint64_t sent_tag; /* of the state that the subscriber has */
     struct span uri, name;
+    uint32_t line_size; /* of a lamp's number, which follows them in text */
     char text[];
 };
 
@@ -38,11 +40,18 @@ static void list_member_changed(struct watcher *watcher, unsigned changes)
     sip_notify_changed(member->subscription);
 }
 
-static void list_add_member(struct sip_subscription *s, struct span uri, struct span address,
+/* target: the address, and for the lamp of a number a space and that number. */
+static void list_add_member(struct sip_subscription *s, struct span uri, struct span target,
                             struct span name, bool is_resumed)
 {
     struct member_list *list = s->detail;
-    struct list_member *member = mem_zeroed(1, sizeof(*member) + uri.size + name.size);
+    const struct span address = span_first(target, span_index(target, ' '));
+    const struct span line = span_from(target, address.size + 1);
+    struct list_member *member =
+        mem_zeroed(1, sizeof(*member) + uri.size + name.size + line.size);
+    if (line.size > 0)
+        memcpy(member->text + uri.size + name.size, line.ptr, line.size);
+    member->line_size = (uint32_t)line.size;
     member->subscription = s;
     member->uri = span_of(memcpy(member->text, uri.ptr, uri.size), uri.size);
     member->name = span_of(memcpy(member->text + uri.size, name.ptr, name.size), name.size);
@@ -50,6 +59,9 @@ static void list_add_member(struct sip_subscription *s, struct span uri, struct 
                                        .changed = list_member_changed,
                                        .is_resumed = is_resumed,
                                        .permission = WATCHER_NO_USER};
+    member->watcher.is_approved =
+        s->package->is_lamp &&
+        sip_lamp_is_approved(s->notifier->context, s->watcher.subscriber, address);
     if (address.size > 0)
         watcher_start(s->notifier->context->hub, &member->watcher, address);
     hashmap_set(&list->members, uri, member);
@@ -124,10 +136,22 @@ static void list_start_roster(struct sip_subscription *s, const struct sip_dialo
 
 /* ---- Members from the request ----------------------------------------------------------- */
 
+/* An entry that is not a URI may contain the separators of sip_dialog.members. */
+static void list_add_uri(struct strbuf *out, struct span uri)
+{
+    for (size_t i = 0; i < uri.size; i++) {
+        if ((uint8_t)uri.ptr[i] <= ' ')
+            strbuf_printf(out, "%%%02X", (unsigned)uri.ptr[i]);
+        else
+            strbuf_add_byte(out, uri.ptr[i]);
+    }
+}
+
 int sip_list_read(struct sip_incoming *request, struct span *ret_members)
 {
     CLEANUP(strbuf_done) struct strbuf members = {0};
     struct resource_lists lists;
+    const bool is_lamp = span_is(request->message->event, "dialog");
     const int rc = resource_lists_parse(request->context->xml, request->message->body,
                                         &request->arena, &lists);
     if (rc < 0) {
@@ -136,15 +160,15 @@ int sip_list_read(struct sip_incoming *request, struct span *ret_members)
     }
     for (size_t i = 0; i < lists.count; i++) {
         struct sipmsg_uri uri;
-        struct span address;
-        if (sipmsg_uri_parse(lists.entries[i].uri, &request->arena, &uri) < 0) {
-            sip_incoming_reply_status(request, 400, "An entry of the list is not a URI");
-            return -1;
-        }
-        if (sip_target_find(request, &uri, &address) != SIP_TARGET_USER)
+        struct span address, line = SPAN("");
+        if (sipmsg_uri_parse(lists.entries[i].uri, &request->arena, &uri) < 0 ||
+            (is_lamp ? sip_lamp_find(request, &uri, &address, &line) != SIP_TARGET_USER
+                     : sip_target_find(request, &uri, &address) != SIP_TARGET_USER &&
+                           !watcher_is_remote(request->context->hub, address)))
             address = SPAN("");
-        strbuf_printf(&members, "%.*s %.*s\n", SPAN_ARG(lists.entries[i].uri),
-                      SPAN_ARG(address));
+        list_add_uri(&members, lists.entries[i].uri);
+        strbuf_printf(&members, " %.*s%s%.*s\n", SPAN_ARG(address), line.size ? " " : "",
+                      SPAN_ARG(line));
     }
     if (members.size > LIST_MEMBERS_SIZE_MAX) {
         sip_incoming_reply_status(request, 413, "The list is too large");
@@ -170,6 +194,19 @@ static void list_start_members(struct sip_subscription *s, const struct sip_dial
 
 /* ---- Bodies ----------------------------------------------------------------------------- */
 
+static struct span list_render_lamp(const struct list_member *member, uint32_t version,
+                                    uint64_t *ret_tag)
+{
+    struct sip_notifier *notifier = member->subscription->notifier;
+    const struct dialog_info_view view =
+        sip_lamp_view(notifier->context, &member->watcher,
+                      span_of(member->name.ptr + member->name.size, member->line_size));
+    *ret_tag = dialog_info_tag(&view);
+    strbuf_clear(&notifier->body);
+    dialog_info_render(&notifier->body, member->uri, version, &view);
+    return strbuf_span(&notifier->body);
+}
+
 /* The body is valid until the next call. */
 static struct rlmi_resource list_describe(struct list_member *member, uint32_t flags)
 {
@@ -178,8 +215,10 @@ static struct rlmi_resource list_describe(struct list_member *member, uint32_t f
     const enum watcher_permission permission = member->watcher.permission;
     uint64_t tag = permission;
     if (permission == WATCHER_ACTIVE || permission == WATCHER_BLOCKED) {
-        resource.body =
-            sip_package_pidf(member->subscription->notifier, &member->watcher, flags, &tag);
+        resource.body = member->subscription->package->is_lamp
+                            ? list_render_lamp(member, member->subscription->cseq, &tag)
+                            : sip_package_pidf(member->subscription->notifier, &member->watcher,
+                                               flags, &tag);
     } else if (permission == WATCHER_PENDING) {
         resource.state = "pending";
     } else {
@@ -199,6 +238,10 @@ static uint64_t list_tag(struct sip_subscription *s, const struct sip_dialog *di
         list_read_roster(s);
     for (size_t at = 0; hashmap_next(&list->members, &at, NULL, &each);) {
         struct list_member *member = each;
+        if (s->package->is_lamp && (s->is_due || !member->tag)) {
+            sip_lamp_authorize(s->notifier->context, &member->watcher);
+            member->tag = 0;
+        }
         if (member->watcher.group && !watcher_state(&member->watcher))
             return 0;
         if (!member->tag)
@@ -219,13 +262,15 @@ static void list_render(struct sip_subscription *s, const struct sip_dialog *dia
     char token[SIP_RANDOM_TAG_SIZE + 1] = "";
     void *each = NULL;
     sip_random_tag(notifier->context->random, token);
-    struct rlmi_list document = {.uri = dialog->local_uri,
-                                 .version = body->version,
-                                 .is_full = body->is_full || list->needs_full ||
-                                            body->version != list->next_version,
-                                 .part_type = sip_package_pidf_type(dialog->flags),
-                                 .token = token,
-                                 .resources = resources};
+    struct rlmi_list document = {
+        .uri = dialog->local_uri,
+        .version = body->version,
+        .is_full = body->is_full || list->needs_full || body->version != list->next_version,
+        .part_type =
+            s->package->is_lamp ? DIALOG_INFO_TYPE : sip_package_pidf_type(dialog->flags),
+        .token = token,
+        .has_bare_ids = dialog->flags & SIP_DIALOG_LINPHONE,
+        .resources = resources};
     for (size_t at = 0; hashmap_next(&list->members, &at, NULL, &each);) {
         struct list_member *member = each;
         if (!document.is_full && member->tag == member->sent_tag)
@@ -261,3 +306,23 @@ const struct sip_package sip_list_of_members = {.event = "presence",
                                                 .render = list_render,
                                                 .start = list_start_members,
                                                 .stop = list_stop};
+
+const struct sip_package sip_list_of_roster_lamps = {.event = "dialog",
+                                                     .name = "dialog-roster",
+                                                     .wants_roster = true,
+                                                     .is_list = true,
+                                                     .is_lamp = true,
+                                                     .tag = list_tag,
+                                                     .render = list_render,
+                                                     .start = list_start_roster,
+                                                     .roster_changed = list_roster_changed,
+                                                     .stop = list_stop};
+
+const struct sip_package sip_list_of_member_lamps = {.event = "dialog",
+                                                     .name = "dialog-list",
+                                                     .is_list = true,
+                                                     .is_lamp = true,
+                                                     .tag = list_tag,
+                                                     .render = list_render,
+                                                     .start = list_start_members,
+                                                     .stop = list_stop};

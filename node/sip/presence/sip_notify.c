@@ -8,6 +8,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "node/sip/core/sip_client.h"
+#include "node/sip/presence/sip_follow.h"
 #include "node/sip/presence/sip_package.h"
 #include "proto/sip/sip_render.h"
 #include "proto/sip/sip_text.h"
@@ -27,27 +28,21 @@ static uint64_t notify_now(const struct sip_subscription *s)
 
 /* ---- Responses -------------------------------------------------------------------------- */
 
-/* The statuses that end a subscription (RFC 6665, 4.2.2), except 482, which our own retry can
- * cause. */
-static bool notify_is_refusal(unsigned status)
-{
-    return status == 404 || status == 405 || status == 410 || status == 416 ||
-           (status >= 480 && status <= 485 && status != 482) || status == 489 ||
-           status == 501 || status == 604;
-}
-
-/* A closed connection does not end a subscription, and neither does a timeout after a failover:
- * the watcher's next refresh brings a new flow. */
-static bool notify_is_fatal(const struct sip_subscription *s,
+/* A closed connection does not end a subscription. Neither does a timeout after a failover, or
+ * while the device is registered: its next REGISTER or refresh brings a new flow. */
+static bool notify_is_fatal(const struct sip_subscription *s, const struct sip_dialog *dialog,
                             const struct sip_client_result *result)
 {
     if (result->response)
-        return notify_is_refusal(result->status) || s->failure_count >= NOTIFY_TRIES_MAX;
-    return !s->is_adopted && (result->status == 408 || result->hop.transport == SIP_HOP_UDP);
+        return sip_client_ends_subscription(result->status) ||
+               s->failure_count >= NOTIFY_TRIES_MAX;
+    return !s->is_adopted && (result->status == 408 || result->hop.transport == SIP_HOP_UDP) &&
+           !sip_follow_is_registered(s->notifier->context, dialog, false);
 }
 
 static void notify_failed(struct sip_subscription *s, const struct sip_client_result *result)
 {
+    struct sip_dialog dialog;
     s->failure_count++;
     s->known_tag = 0;
     s->is_due = true;
@@ -57,7 +52,16 @@ static void notify_failed(struct sip_subscription *s, const struct sip_client_re
         sip_subscription_end(s, NULL, "probation");
         return;
     }
-    if (notify_is_fatal(s, result)) {
+    if (!result->response && sip_follow_search(s))
+        return;
+    sip_subscription_read(s, &dialog);
+    if (result->status == 481 && (dialog.flags & SIP_DIALOG_ON_TRIAL) &&
+        dialog.flow.connection && s->record) {
+        dialog.flow.connection = 0; /* it belongs to another device */
+        sip_subscription_reserve(s, &dialog);
+        return;
+    }
+    if (notify_is_fatal(s, &dialog, result)) {
         metric_add(s->notifier->dropped, 1);
         sip_subscription_remove(s);
         return;
@@ -118,7 +122,7 @@ static void notify_add_state(const struct sip_subscription *s, const struct sip_
                              struct strbuf *out)
 {
     strbuf_add(out, SPAN("Event: "));
-    strbuf_add_text(out, s->package->event);
+    strbuf_add_text(out, dialog->flags & SIP_DIALOG_LINPHONE ? "Presence" : s->package->event);
     strbuf_add_text(out, dialog->event_id.size ? ";id=" : "");
     strbuf_add(out, dialog->event_id);
     strbuf_add(out, SPAN("\r\nSubscription-State: "));

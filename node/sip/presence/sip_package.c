@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/mem.h"
+#include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_list.h"
 #include "proto/sip/body/dialog_info.h"
 #include "proto/sip/body/pidf_render.h"
@@ -84,20 +85,22 @@ static void package_presence_render(struct sip_subscription *s, const struct sip
 
 static uint64_t package_line_tag(struct sip_subscription *s, const struct sip_dialog *dialog)
 {
-    const struct presence_state *state = watcher_state(&s->watcher);
-    (void)dialog;
-    if (!state)
+    sip_lamp_authorize(s->notifier->context, &s->watcher);
+    if (!watcher_state(&s->watcher))
         return 0;
-    return 1 + (state->activities & (PRESENCE_STATE_ON_THE_PHONE | PRESENCE_STATE_ALERTING));
+    const struct dialog_info_view view =
+        sip_lamp_view(s->notifier->context, &s->watcher, dialog->members);
+    return dialog_info_tag(&view);
 }
 
 static void package_line_render(struct sip_subscription *s, const struct sip_dialog *dialog,
                                 struct sip_package_body *body)
 {
     struct strbuf *out = &s->notifier->body;
+    const struct dialog_info_view view =
+        sip_lamp_view(s->notifier->context, &s->watcher, dialog->members);
     strbuf_clear(out);
-    dialog_info_render(out, dialog->local_uri, body->version,
-                       watcher_state(&s->watcher)->activities);
+    dialog_info_render(out, dialog->local_uri, body->version, &view);
     body->type = SPAN(DIALOG_INFO_TYPE);
     body->bytes = strbuf_span(out);
 }
@@ -169,6 +172,7 @@ const struct sip_package *sip_package_of(uint32_t package)
                                                 .render = package_presence_render};
     static const struct sip_package line = {.event = "dialog",
                                             .name = "dialog",
+                                            .is_lamp = true,
                                             .tag = package_line_tag,
                                             .render = package_line_render};
     static const struct sip_package winfo = {.event = "presence.winfo",
@@ -181,7 +185,9 @@ const struct sip_package *sip_package_of(uint32_t package)
         [SIP_DIALOG_LINE] = &line,
         [SIP_DIALOG_WINFO] = &winfo,
         [SIP_DIALOG_ROSTER] = &sip_list_of_roster,
-        [SIP_DIALOG_LIST] = &sip_list_of_members};
+        [SIP_DIALOG_LIST] = &sip_list_of_members,
+        [SIP_DIALOG_LAMP_ROSTER] = &sip_list_of_roster_lamps,
+        [SIP_DIALOG_LAMP_LIST] = &sip_list_of_member_lamps};
     return package < SIP_DIALOG_PACKAGES ? packages[package] : NULL;
 }
 

@@ -17,7 +17,7 @@ struct sip_package_body {
 struct sip_package {
     const char *event;
     const char *name; /* in listings */
-    bool wants_roster, is_list;
+    bool wants_roster, is_list, is_lamp;
     /* The entity tag of the current state; 0 while that is not known. */
     uint64_t (*tag)(struct sip_subscription *s, const struct sip_dialog *dialog);
     /* Call only right after tag(). */

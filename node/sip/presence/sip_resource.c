@@ -3,10 +3,12 @@
 
 #include "cluster/services/config/cluster_settings.h"
 #include "node/sip/core/sip_target.h"
+#include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_list.h"
 #include "proto/sip/body/dialog_info.h"
 #include "proto/sip/body/pidf.h"
 #include "proto/sip/body/watcherinfo.h"
+#include "proto/sip/sip_text.h"
 
 #define RESOURCE_LIST_SUFFIX "-list"
 
@@ -35,27 +37,43 @@ static bool resource_find(struct sip_incoming *request, struct sip_dialog *dialo
     const struct sipmsg *m = request->message;
     const bool is_presence = span_is(m->event, "presence");
     const struct span own = request->is_sender_foreign ? SPAN_NONE : request->sender;
-    if (is_presence && m->body.size > 0) {
-        dialog->package = SIP_DIALOG_LIST;
+    const bool is_lamp = span_is(m->event, "dialog");
+    const struct sipmsg_uri *uri = m->uri.user.size ? &m->uri : &m->to.uri;
+    if (m->body.size > 0) {
+        dialog->package = is_lamp ? SIP_DIALOG_LAMP_LIST : SIP_DIALOG_LIST;
         dialog->presentity = own;
         return true;
     }
     const enum sip_target_kind kind =
-        sip_target_find(request, m->uri.user.size ? &m->uri : &m->to.uri, &dialog->presentity);
-    if (kind != SIP_TARGET_USER && is_presence && resource_is_own_roster(request)) {
-        dialog->package = SIP_DIALOG_ROSTER;
+        is_lamp ? sip_lamp_find(request, uri, &dialog->presentity, &dialog->members)
+                : sip_target_find(request, uri, &dialog->presentity);
+    if (kind != SIP_TARGET_USER && (is_presence || is_lamp) &&
+        resource_is_own_roster(request)) {
+        dialog->package = is_lamp ? SIP_DIALOG_LAMP_ROSTER : SIP_DIALOG_ROSTER;
         dialog->presentity = own;
         return true;
     }
-    if (kind != SIP_TARGET_USER)
-        return resource_refuse(request, 404, "No such user in this cluster");
-    if (is_presence || span_is(m->event, "dialog")) {
+    if (kind != SIP_TARGET_USER &&
+        !(is_presence && own.size &&
+          watcher_is_remote(request->context->hub, dialog->presentity)))
+        return resource_refuse(request, 404, "No such user");
+    if (is_presence || is_lamp) {
         dialog->package = is_presence ? SIP_DIALOG_PRESENCE : SIP_DIALOG_LINE;
         return true;
     }
     dialog->package = SIP_DIALOG_WINFO;
     return span_equal(dialog->presentity, own) ||
            resource_refuse(request, 403, "Only the user may see the user's watchers");
+}
+
+/* Applications that are built on its library name that in User-Agent. */
+static bool resource_is_linphone(const struct sipmsg *m)
+{
+    const struct span agent = sipmsg_header(m, "User-Agent");
+    for (size_t i = 0; i < agent.size; i++)
+        if (sip_text_is(span_first(span_from(agent, i), strlen("linphone")), "linphone"))
+            return true;
+    return false;
 }
 
 static bool resource_choose_format(struct sip_incoming *request, struct sip_dialog *dialog)
@@ -72,7 +90,7 @@ static bool resource_choose_format(struct sip_incoming *request, struct sip_dial
                                .status = 421, .headers = SPAN("Require: eventlist\r\n")});
         return false;
     }
-    if (dialog->package == SIP_DIALOG_LINE) {
+    if (sip_package_of(dialog->package)->is_lamp) {
         type = DIALOG_INFO_TYPE;
         refusal.headers = SPAN("Accept: " DIALOG_INFO_TYPE "\r\n");
     } else if (dialog->package == SIP_DIALOG_WINFO) {
@@ -82,6 +100,8 @@ static bool resource_choose_format(struct sip_incoming *request, struct sip_dial
         type = PIDF_CPIM_TYPE;
         dialog->flags |= SIP_DIALOG_CPIM | SIP_DIALOG_CISCO;
     }
+    if (is_list && span_is(m->event, "presence") && resource_is_linphone(m))
+        dialog->flags |= SIP_DIALOG_LINPHONE;
     if (request->is_gateway)
         dialog->flags |= SIP_DIALOG_CISCO;
     if (!sipmsg_header(m, "Accept").ptr || sipmsg_accepts(m, type) || is_list)
@@ -103,7 +123,7 @@ bool sip_resource_select(const struct sip_notifier *notifier, struct sip_incomin
     dialog->flags = request->admitted == SIP_ADMIT_TRUNK ? SIP_DIALOG_FROM_TRUNK : 0;
     if (!resource_find(request, dialog) || !resource_choose_format(request, dialog))
         return false;
-    if (dialog->package == SIP_DIALOG_LIST &&
+    if ((dialog->package == SIP_DIALOG_LIST || dialog->package == SIP_DIALOG_LAMP_LIST) &&
         (member_count = sip_list_read(request, &dialog->members)) < 0)
         return false;
     if (record_table_count(notifier->table) + hashmap_count(&notifier->ending) >=
@@ -112,7 +132,7 @@ bool sip_resource_select(const struct sip_notifier *notifier, struct sip_incomin
     if (!is_trusted &&
         sip_subscription_load_of(notifier, dialog->subscriber) + (uint32_t)member_count >=
             settings->sip_user_subscriptions_max)
-        return resource_refuse(request, 503, "sip.subscriptions_per_user_max is reached");
+        return resource_refuse(request, 403, "sip.subscriptions_per_user_max is reached");
     return !record_table_is_congested(notifier->table) ||
            resource_refuse(request, 503, "Replication is behind");
 }

@@ -4,10 +4,13 @@
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/sip/core/sip_grant.h"
+#include "node/sip/presence/sip_follow.h"
 #include "node/sip/presence/sip_notify.h"
 #include "node/sip/presence/sip_package.h"
 #include "node/sip/presence/sip_resource.h"
+#include "node/sip/registrar/sip_bindings.h"
 #include "proto/sip/body/resource_lists.h"
 #include "proto/sip/sip_render.h"
 #include "proto/sip/sip_text.h"
@@ -67,7 +70,8 @@ static bool subscribe_read(struct subscribe_job *job, struct sip_dialog *dialog)
         sip_incoming_reply_status(job->request, 400, "Bad max-rate or min-rate");
         return false;
     }
-    dialog->flags &= ~(uint32_t)SIP_DIALOG_QUENCHED;
+    dialog->flags &=
+        ~(uint32_t)(SIP_DIALOG_QUENCHED | SIP_DIALOG_ON_TRIAL | SIP_DIALOG_HANDOVER);
     if (span_is(sipmsg_header(m, "Suppress-If-Match"), "*"))
         dialog->flags |= SIP_DIALOG_QUENCHED;
     dialog->remote_cseq = m->cseq;
@@ -204,12 +208,32 @@ static void *subscribe_open(struct sip_context *context)
     sip_package_open(notifier);
     sip_notify_open(notifier);
     sip_subscription_open_table(notifier);
+    context->registrar->registered = sip_follow_registered;
     return notifier;
+}
+
+/* Notifies every busy lamp when the settings for lamps have changed. */
+static void subscribe_check_lamps(struct sip_notifier *notifier)
+{
+    const struct cluster_settings *settings = notifier->context->settings;
+    const uint32_t policy = 2 * settings->sip_blf_watchers + settings->sip_has_blf_pickup;
+    const struct record *record = NULL;
+    if (policy == notifier->lamp_policy)
+        return;
+    notifier->lamp_policy = policy;
+    for (size_t at = 0; (record = record_table_next(notifier->table, &at));) {
+        struct sip_subscription *s = record->data;
+        if (s && s->package->is_lamp) {
+            s->is_due = true;
+            sip_notify_schedule(s);
+        }
+    }
 }
 
 static void subscribe_tick(void *state)
 {
-    const struct sip_notifier *notifier = state;
+    struct sip_notifier *notifier = state;
+    subscribe_check_lamps(notifier);
     metric_set(notifier->gauge, (double)record_table_count(notifier->table));
 }
 
@@ -234,7 +258,7 @@ enum { SUBSCRIBE_ADMIT = SIP_ADMIT_USER | SIP_ADMIT_TRUNK };
 static const struct sip_context_route subscribe_routes[] = {
     {SIPMSG_SUBSCRIBE, "presence", RESOURCE_LISTS_TYPE, SUBSCRIBE_ADMIT, subscribe_handle},
     {SIPMSG_SUBSCRIBE, "presence.winfo", "", SUBSCRIBE_ADMIT, subscribe_handle},
-    {SIPMSG_SUBSCRIBE, "dialog", "", SUBSCRIBE_ADMIT, subscribe_handle},
+    {SIPMSG_SUBSCRIBE, "dialog", RESOURCE_LISTS_TYPE, SUBSCRIBE_ADMIT, subscribe_handle},
     {.handle = NULL},
 };
 

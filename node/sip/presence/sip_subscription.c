@@ -6,8 +6,15 @@
 #include "base/util/mem.h"
 #include "node/im/hub/im_hub.h"
 #include "node/sip/core/sip_grant.h"
+#include "node/sip/presence/sip_follow.h"
+#include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_notify.h"
 #include "node/sip/presence/sip_package.h"
+
+struct subscriber_load {
+    struct sip_subscription *first;
+    uint32_t total;
+};
 
 struct reservation {
     struct record_table_wait wait; /* must be first */
@@ -20,10 +27,17 @@ static struct span subscription_tag(const struct sip_subscription *s)
     return span_of(s->tag, sizeof(s->tag));
 }
 
+struct sip_subscription *sip_subscription_first_of(const struct sip_notifier *notifier,
+                                                   struct span subscriber)
+{
+    const struct subscriber_load *user = hashmap_find(&notifier->loads, subscriber);
+    return user ? user->first : NULL;
+}
+
 uint32_t sip_subscription_load_of(const struct sip_notifier *notifier, struct span subscriber)
 {
-    const uint32_t *total = hashmap_find(&notifier->loads, subscriber);
-    return total ? *total : 0;
+    const struct subscriber_load *user = hashmap_find(&notifier->loads, subscriber);
+    return user ? user->total : 0;
 }
 
 void sip_subscription_set_load(struct sip_subscription *s, uint32_t load)
@@ -31,12 +45,23 @@ void sip_subscription_set_load(struct sip_subscription *s, uint32_t load)
     struct hashmap *loads = &s->notifier->loads;
     if (s->watcher.subscriber.size == 0 || load == s->load)
         return;
-    uint32_t *total = hashmap_find(loads, s->watcher.subscriber);
-    if (!total)
-        hashmap_set(loads, s->watcher.subscriber, total = mem_zeroed(1, sizeof(*total)));
-    *total += load - s->load;
+    struct subscriber_load *user = hashmap_find(loads, s->watcher.subscriber);
+    if (!user)
+        hashmap_set(loads, s->watcher.subscriber, user = mem_zeroed(1, sizeof(*user)));
+    if (s->load == 0) {
+        s->next_of_user = user->first;
+        s->where_of_user = &user->first;
+        if (user->first)
+            user->first->where_of_user = &s->next_of_user;
+        user->first = s;
+    } else if (load == 0) {
+        *s->where_of_user = s->next_of_user;
+        if (s->next_of_user)
+            s->next_of_user->where_of_user = s->where_of_user;
+    }
+    user->total += load - s->load;
     s->load = load;
-    if (*total == 0)
+    if (user->total == 0)
         free(hashmap_remove(loads, s->watcher.subscriber));
 }
 
@@ -65,6 +90,9 @@ struct sip_subscription *sip_subscription_new(struct sip_notifier *notifier, str
                                   .changed = subscription_watched,
                                   .is_resumed = is_resumed,
                                   .wants_roster = s->package->wants_roster};
+    s->watcher.is_approved =
+        s->package->is_lamp && !s->package->is_list &&
+        sip_lamp_is_approved(notifier->context, dialog->subscriber, dialog->presentity);
     sip_subscription_set_load(s, 1);
     if (dialog->presentity.size > 0)
         watcher_start(notifier->context->hub, &s->watcher, dialog->presentity);
@@ -210,16 +238,12 @@ static void subscription_end_if_revoked(struct sip_subscription *s)
 
 void sip_subscription_check_users(struct sip_notifier *notifier, const struct hashmap *users)
 {
-    const struct record *record = NULL;
     struct span user;
-    bool has_any = false;
-    for (size_t at = 0; !has_any && hashmap_next(users, &at, &user, NULL);)
-        has_any = sip_subscription_load_of(notifier, user) > 0;
-    for (size_t at = 0; has_any && (record = record_table_next(notifier->table, &at));) {
-        struct sip_subscription *s = record->data;
-        if (s && s->watcher.subscriber.size && hashmap_find(users, s->watcher.subscriber))
-            subscription_end_if_revoked(s);
-    }
+    for (size_t at = 0; hashmap_next(users, &at, &user, NULL);)
+        for (struct sip_subscription *s = sip_subscription_first_of(notifier, user); s;
+             s = s->next_of_user)
+            if (s->record)
+                subscription_end_if_revoked(s);
 }
 
 /* ---- The table -------------------------------------------------------------------------- */
@@ -237,26 +261,50 @@ static void subscription_removed(void *arg, struct record *record, bool is_expir
     subscription_moved(arg, record);
 }
 
+/* Becomes the owner of a record. NULL if it is not one that this version can serve. */
+static struct sip_subscription *subscription_take(struct sip_notifier *notifier,
+                                                  struct record *record,
+                                                  struct sip_dialog *dialog)
+{
+    if (record->data || record->key.size != SIP_RANDOM_TAG_SIZE ||
+        !sip_package_of(dialog->package))
+        return NULL;
+    struct sip_subscription *s = sip_subscription_new(notifier, record->key, dialog, true);
+    s->record = record;
+    s->is_adopted = true;
+    dialog->flags &= ~(uint32_t)SIP_DIALOG_HANDOVER;
+    sip_subscription_reserve(s, dialog);
+    subscription_end_if_revoked(s); /* the former owner may have failed first */
+    return s;
+}
+
+static void subscription_changed(void *arg, struct record *record)
+{
+    struct sip_notifier *notifier = arg;
+    struct sip_dialog dialog;
+    subscription_moved(notifier, record);
+    sip_dialog_unpack(record->value, &dialog);
+    if ((dialog.flags & SIP_DIALOG_HANDOVER) && notifier->table &&
+        sip_follow_is_registered(notifier->context, &dialog, true))
+        (void)subscription_take(notifier, record, &dialog);
+}
+
 static void subscription_adopted(void *arg, struct record *record)
 {
     struct sip_notifier *notifier = arg;
     struct sip_dialog dialog;
     sip_dialog_unpack(record->value, &dialog);
-    if (record->data || record->key.size != SIP_RANDOM_TAG_SIZE ||
-        !sip_package_of(dialog.package))
+    struct sip_subscription *s = subscription_take(notifier, record, &dialog);
+    if (!s)
         return;
-    struct sip_subscription *s = sip_subscription_new(notifier, record->key, &dialog, true);
-    s->record = record;
-    s->is_adopted = true;
     metric_add(notifier->adopted, 1);
-    sip_subscription_reserve(s, &dialog);
-    subscription_end_if_revoked(s); /* the former owner may have failed first */
+    (void)sip_follow_search(s);
 }
 
 void sip_subscription_open_table(struct sip_notifier *notifier)
 {
     const struct record_table_config config = {.kind = RECORD_TABLE_SIP_SUBSCRIPTIONS,
-                                               .changed = subscription_moved,
+                                               .changed = subscription_changed,
                                                .removed = subscription_removed,
                                                .adopted = subscription_adopted,
                                                .arg = notifier};

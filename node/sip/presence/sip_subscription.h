@@ -18,10 +18,11 @@ struct sip_notifier {
     struct sip_context *context;
     struct record_table *table; /* NULL once closed */
     struct hashmap ending;      /* by tag: ending subscriptions, which have no record */
-    struct hashmap loads;       /* by subscriber: how many presentities that user watches */
+    struct hashmap loads;       /* by subscriber: that user's subscriptions and their load */
     struct sip_subscription *first_ready, *last_ready;
     uv_idle_t *idle; /* runs while any subscription is ready */
     struct sip_pidf_cache *cache;
+    uint32_t lamp_policy; /* the settings that the lamps were last notified under */
     struct strbuf headers, body, content_type; /* of the NOTIFY being built */
     struct metric *gauge, *owned_gauge, *adopted, *dropped;
 };
@@ -34,6 +35,7 @@ struct sip_subscription {
     struct record *record; /* NULL once it ends */
     struct strbuf *last;   /* the record's last value, once it ends */
     const char *end_reason;
+    struct sip_subscription *next_of_user, **where_of_user;
     uint32_t load;       /* its part of notifier->loads */
     uint16_t hold_count; /* it sends nothing and is not freed while it is held */
     bool is_dropped;
@@ -94,6 +96,10 @@ void sip_subscription_check_users(struct sip_notifier *notifier, const struct ha
 
 /* Ends one hold. It may free the subscription. */
 void sip_subscription_release(struct sip_subscription *s);
+
+/* The first of a user's subscriptions on this node, or NULL. */
+struct sip_subscription *sip_subscription_first_of(const struct sip_notifier *notifier,
+                                                   struct span subscriber);
 
 /* How many presentities a user watches through this node, and a subscription's part of that. */
 uint32_t sip_subscription_load_of(const struct sip_notifier *notifier, struct span subscriber);

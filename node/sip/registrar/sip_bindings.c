@@ -5,6 +5,7 @@
 #include "base/util/mem.h"
 #include "node/im/hub/im_hub.h"
 #include "node/sip/core/sip_record.h"
+#include "node/sip/registrar/sip_device.h"
 
 #define BINDING_FIELD(type, name)                                                              \
     {                                                                                          \
@@ -23,6 +24,11 @@ static const struct sip_record_field binding_fields[] = {
     BINDING_FIELD(HOP, flow),
     BINDING_FIELD(WIDE, stamp.credentials_index),
     BINDING_FIELD(WIDE, stamp.login_ms),
+    BINDING_FIELD(HOP, former_flow),
+    BINDING_FIELD(NUMBER, is_continued),
+    BINDING_FIELD(NUMBER, accepts_cpim),
+    BINDING_FIELD(NUMBER, is_direct),
+    BINDING_FIELD(WIDE, device),
     {SIP_RECORD_END, 0},
 };
 
@@ -45,6 +51,7 @@ static void bindings_index(struct sip_registrar *registrar, struct record *recor
         return;
     struct sip_bindings_entry *entry = mem_zeroed(1, sizeof(*entry));
     entry->record = record;
+    entry->registrar = registrar;
     entry->next = hashmap_set(&registrar->users, sip_bindings_read(record).user, entry);
     record->data = entry;
 }
@@ -58,7 +65,9 @@ static void bindings_withdraw(const struct sip_registrar *registrar,
     registrar->observer.removed(entry->observer_data, is_moved, registrar->observer.arg);
 }
 
-static void bindings_unindex(struct sip_registrar *registrar, struct record *record)
+/* is_own: this node reports the end of the binding. */
+static void bindings_unindex(struct sip_registrar *registrar, struct record *record,
+                             bool is_own)
 {
     const struct span user = sip_bindings_read(record).user;
     struct sip_bindings_entry *entry = STEAL(record->data);
@@ -69,6 +78,9 @@ static void bindings_unindex(struct sip_registrar *registrar, struct record *rec
     if (first)
         hashmap_set(&registrar->users, user, first);
     bindings_withdraw(registrar, entry, false);
+    sip_device_release(entry);
+    if (is_own)
+        sip_device_unbound(entry);
     free(entry);
 }
 
@@ -83,7 +95,7 @@ void sip_bindings_put(struct sip_registrar *registrar, struct span id,
 
 void sip_bindings_remove(struct sip_registrar *registrar, struct record *record)
 {
-    bindings_unindex(registrar, record);
+    bindings_unindex(registrar, record, true);
     record_table_remove(registrar->table, record);
 }
 
@@ -105,7 +117,8 @@ void sip_bindings_announce(struct sip_registrar *registrar, struct record *recor
                                                   .path = value.path,
                                                   .user_agent = value.user_agent,
                                                   .flow = value.flow,
-                                                  .is_from_trunk = value.is_from_trunk};
+                                                  .is_from_trunk = value.is_from_trunk,
+                                                  .accepts_cpim = value.accepts_cpim};
     entry->is_announced = true;
     entry->observer_data = observer->added(&binding, observer->arg);
 }
@@ -119,18 +132,25 @@ void sip_bindings_withdraw_all(struct sip_registrar *registrar)
 
 static void bindings_changed(void *arg, struct record *record)
 {
-    bindings_index(arg, record);
-    bindings_withdraw(arg, record->data, true);
+    struct sip_registrar *registrar = arg;
+    bindings_index(registrar, record);
+    bindings_withdraw(registrar, record->data, true);
+    sip_device_release(record->data);
+    if (registrar->registered)
+        registrar->registered(registrar->context, record);
 }
 
 static void bindings_removed(void *arg, struct record *record, bool is_expired)
 {
-    (void)is_expired;
-    bindings_unindex(arg, record);
+    struct sip_registrar *registrar = arg;
+    bindings_unindex(registrar, record,
+                     is_expired && registrar->table &&
+                         record_table_is_owner(registrar->table, record));
 }
 
 static void bindings_adopted(void *arg, struct record *record)
 {
+    sip_device_adopted(record->data);
     sip_bindings_announce(arg, record);
 }
 
@@ -148,8 +168,10 @@ void sip_bindings_close(struct sip_registrar *registrar)
 {
     struct record *record = NULL;
     sip_bindings_withdraw_all(registrar);
-    for (size_t at = 0; (record = record_table_next(registrar->table, &at));)
+    for (size_t at = 0; (record = record_table_next(registrar->table, &at));) {
+        sip_device_release(record->data);
         free(STEAL(record->data));
+    }
     hashmap_done(&registrar->users);
     registrar->table = NULL;
 }

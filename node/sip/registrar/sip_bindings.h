@@ -7,6 +7,7 @@
 #include "node/im/record/record_table.h"
 #include "node/sip/core/sip_grant.h"
 #include "node/sip/registrar/sip_registrar.h"
+#include "node/sip/transport/sip_flow.h"
 
 /* The value of a record, whose key is the binding's ID. */
 struct sip_bindings_value {
@@ -14,6 +15,11 @@ struct sip_bindings_value {
     uint32_t cseq, is_from_trunk;
     struct sip_hop flow;
     struct grant_stamp stamp;
+    struct sip_hop former_flow; /* of the same device; zero if there was none */
+    uint32_t is_continued;      /* the device has kept its Call-ID, so it has not restarted */
+    uint32_t accepts_cpim;
+    uint32_t is_direct; /* the flow is the device's own, not that of a proxy */
+    uint64_t device;    /* sip_device.h */
 };
 
 struct sip_bindings_entry {
@@ -21,6 +27,12 @@ struct sip_bindings_entry {
     struct sip_bindings_entry *next; /* of the same user */
     void *observer_data;
     bool is_announced;
+
+    /* For sip_device, on the owning node. */
+    bool is_down;
+    struct sip_registrar *registrar;
+    struct sip_flow_watch watch;
+    struct wheel_timer reconnect;
 };
 
 struct sip_registrar {
@@ -28,6 +40,8 @@ struct sip_registrar {
     struct record_table *table; /* NULL once closed */
     struct hashmap users;       /* to the user's first entry */
     struct sip_registrar_events observer;
+    /* A REGISTER was accepted, on any node. Set by the notifier; may be NULL. */
+    void (*registered)(struct sip_context *context, const struct record *binding);
     struct sip_hop flow; /* for sip_registrar_address() */
     struct metric *gauge;
 };

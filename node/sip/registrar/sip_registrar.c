@@ -8,10 +8,12 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "node/sip/core/sip_target.h"
 #include "node/sip/registrar/sip_bindings.h"
-#include "proto/auth/sip_digest.h"
+#include "node/sip/registrar/sip_contact.h"
+#include "node/sip/registrar/sip_device.h"
+#include "node/sip/transport/sip_flow.h"
 #include "proto/sip/sip_text.h"
 
-enum { REGISTRAR_ID_SIZE = 16, REGISTRAR_AGENT_MAX = 128 };
+enum { REGISTRAR_AGENT_MAX = 128 };
 
 /* A REGISTER in progress, in the request's arena. */
 struct registration {
@@ -19,24 +21,14 @@ struct registration {
     struct sip_registrar *registrar;
     struct sip_incoming *request;
     struct span user;
-    char ids[SIPMSG_CONTACTS_MAX][REGISTRAR_ID_SIZE];
+    char ids[SIPMSG_CONTACTS_MAX][SIP_CONTACT_ID_SIZE];
     uint32_t lifetimes_s[SIPMSG_CONTACTS_MAX];
 };
 
-/* A device keeps its binding when its address changes, if it has an instance ID (RFC 5626). */
-static void registrar_make_id(struct span user, const struct sipmsg_contact *contact,
-                              char ret_id[REGISTRAR_ID_SIZE])
-{
-    char hex[SIP_DIGEST_HEX_MAX];
-    const struct span instance = sip_text_param(contact->params, "+sip.instance");
-    sip_digest_ha1(SIP_DIGEST_SHA256, user, SPAN(""),
-                   instance.size ? instance : contact->uri.text, hex);
-    memcpy(ret_id, hex, REGISTRAR_ID_SIZE);
-}
-
 static struct record *registrar_record(const struct registration *r, size_t contact)
 {
-    return record_table_find(r->registrar->table, span_of(r->ids[contact], REGISTRAR_ID_SIZE));
+    return record_table_find(r->registrar->table,
+                             span_of(r->ids[contact], SIP_CONTACT_ID_SIZE));
 }
 
 static void registrar_stored(struct record_table_wait *wait)
@@ -61,11 +53,16 @@ static void registrar_stored(struct record_table_wait *wait)
     }
     if (m->path.size > 0 && sipmsg_has_item(m, "Supported", "path"))
         strbuf_printf(&headers, "Path: %.*s\r\n", SPAN_ARG(m->path));
+    sip_flow_add_outbound(r.request, &headers);
     sip_incoming_reply(r.request, &(struct sip_incoming_response){
                                       .status = 200, .headers = strbuf_span(&headers)});
-    for (size_t i = 0; i < contact_count; i++)
-        if (registrar_record(&r, i))
-            sip_bindings_announce(r.registrar, registrar_record(&r, i));
+    for (size_t i = 0; i < contact_count; i++) {
+        struct record *record = registrar_record(&r, i);
+        if (record)
+            sip_bindings_announce(r.registrar, record);
+        if (record && r.registrar->registered)
+            r.registrar->registered(r.registrar->context, record);
+    }
 }
 
 /* An equal CSeq is a retransmission that another node may have answered. */
@@ -100,11 +97,48 @@ static void registrar_trim(const struct registration *r, size_t max)
     }
 }
 
+/* The binding that the sender has from its last REGISTER: one that the request names, or else
+ * one with its Call-ID. Zero if there is none. */
+static struct sip_bindings_value registrar_find_former(const struct registration *r)
+{
+    const struct sipmsg *m = r->request->message;
+    struct sip_bindings_value former = {.cseq = 0};
+    for (size_t i = 0; i < m->contact_count; i++)
+        if (r->lifetimes_s[i] > 0 && registrar_record(r, i))
+            return sip_bindings_read(registrar_record(r, i));
+    for (const struct sip_bindings_entry *e = sip_bindings_of(r->registrar, r->user); e;
+         e = e->next) {
+        const struct sip_bindings_value value = sip_bindings_read(e->record);
+        if (span_equal(value.call_id, m->call_id) && value.cseq >= former.cseq)
+            former = value;
+    }
+    return former;
+}
+
+/* Whether another contact of the request keeps this one's binding. After a reconnect, PJSIP
+ * registers its new URI and removes the old one, both with its instance ID. */
+static bool registrar_is_kept(const struct registration *r, size_t contact)
+{
+    for (size_t i = 0; i < r->request->message->contact_count; i++)
+        if (r->lifetimes_s[i] > 0 && memcmp(r->ids[i], r->ids[contact], sizeof(r->ids[i])) == 0)
+            return true;
+    return false;
+}
+
 static void registrar_apply(const struct registration *r)
 {
     const struct sipmsg *m = r->request->message;
+    const struct sip_bindings_value former = registrar_find_former(r);
+    const bool is_moved = memcmp(&former.flow, &r->request->source, sizeof(former.flow)) != 0;
+    bool is_direct = false;
+    const uint64_t device = sip_device_of(r->request, &is_direct);
     struct sip_bindings_value value = {
         .user = r->user,
+        .device = device,
+        .is_direct = is_direct,
+        .former_flow = is_moved ? former.flow : former.former_flow,
+        .is_continued = span_equal(former.call_id, m->call_id),
+        .accepts_cpim = sipmsg_has_item(m, "Accept", "message/cpim"),
         .path = m->path,
         .user_agent = utf8_cut(sipmsg_header(m, "User-Agent"), REGISTRAR_AGENT_MAX),
         .call_id = m->call_id,
@@ -121,11 +155,14 @@ static void registrar_apply(const struct registration *r)
         if (r->lifetimes_s[i] > 0 && !record)
             registrar_trim(r, r->registrar->context->settings->sip_user_registrations_max - 1);
         if (r->lifetimes_s[i] > 0)
-            sip_bindings_put(r->registrar, span_of(r->ids[i], REGISTRAR_ID_SIZE), &value,
+            sip_bindings_put(r->registrar, span_of(r->ids[i], SIP_CONTACT_ID_SIZE), &value,
                              r->lifetimes_s[i]);
-        else if (record)
+        else if (record && !registrar_is_kept(r, i))
             sip_bindings_remove(r->registrar, record);
     }
+    for (size_t i = 0; i < m->contact_count; i++)
+        if (registrar_record(r, i))
+            sip_device_registered(registrar_record(r, i)->data, former.device);
 }
 
 /* Sets *ret_why and returns a status if the request is refused, else 0. */
@@ -146,7 +183,7 @@ static unsigned registrar_judge(struct registration *r, const char **ret_why)
     for (size_t i = 0; i < m->contact_count; i++) {
         if (m->contacts[i].uri.scheme != SIPMSG_SIP && m->contacts[i].uri.scheme != SIPMSG_SIPS)
             return 400;
-        registrar_make_id(r->user, &m->contacts[i], r->ids[i]);
+        sip_contact_id(r->request, r->user, &m->contacts[i], r->ids[i]);
     }
     *ret_why = "CSeq is lower than that of the binding";
     if (registrar_is_out_of_order(r))

@@ -13,6 +13,7 @@ struct sip_registrar_binding { /* borrowed for the callback */
     struct span contact, path, user_agent;
     struct sip_hop flow;
     bool is_from_trunk;
+    bool accepts_cpim; /* by Accept in its REGISTER */
 };
 
 /* Bindings that this node owns. */

@@ -3,15 +3,17 @@
 
 #include "base/util/cleanup.h"
 #include "node/im/hub/hub_publish.h"
+#include "node/sip/presence/sip_lamp.h"
 #include "node/sip/presence/sip_package.h"
 #include "node/sip/registrar/sip_bindings.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
 /* Fills in the fields that every record has. */
-static void listing_add_record(struct sip_admin_query *query, struct sip_admin_row *row,
-                               const struct record *record, const struct sip_hop *flow,
-                               uint64_t now_ms)
+static struct sip_admin_row *listing_add_record(struct sip_admin_query *query,
+                                                struct sip_admin_row *row,
+                                                const struct record *record,
+                                                const struct sip_hop *flow, uint64_t now_ms)
 {
     CLEANUP(strbuf_done) struct strbuf source = {0};
     sip_hop_format(&source, flow);
@@ -20,7 +22,8 @@ static void listing_add_record(struct sip_admin_query *query, struct sip_admin_r
     row->node_id = record->owner_node;
     row->expires_s =
         record->expires_ms > now_ms ? (uint32_t)((record->expires_ms - now_ms) / 1000) : 0;
-    sip_admin_add(query, row);
+    row->id = sip_package_hash(0, record->key);
+    return sip_admin_add(query, row);
 }
 
 static void listing_add_bindings(const struct sip_context *context,
@@ -38,11 +41,15 @@ static void listing_add_bindings(const struct sip_context *context,
 
 /* Whether the watcher sees the subscription as active. Read from the store, because only the
  * owning node has the subscription itself. */
-static bool listing_is_active(const struct statedb_view *view, const struct sip_dialog *dialog)
+static bool listing_is_active(const struct sip_context *context,
+                              const struct sip_dialog *dialog)
 {
+    const struct statedb_view *view = replica_view(context->replica);
     Store__RosterRow *row = NULL;
     if (dialog->subscriber.size == 0 || dialog->presentity.size == 0 ||
         span_equal(dialog->subscriber, dialog->presentity) ||
+        (dialog->package == SIP_DIALOG_LINE &&
+         sip_lamp_is_approved(context, dialog->subscriber, dialog->presentity)) ||
         read_is_blocked(view, dialog->presentity, dialog->subscriber) == 1)
         return true;
     if (read_roster_item(view, dialog->presentity, dialog->subscriber, &row) < 1)
@@ -68,19 +75,24 @@ static void listing_add_dialogs(const struct sip_context *context,
                                     .watcher = dialog.subscriber.size ? dialog.subscriber
                                                                       : dialog.remote_uri,
                                     .event = span_text(package ? package->name : "unknown")};
-        if (query->row_count == query->total) /* else it is only counted */
-            row.state = listing_is_active(replica_view(context->replica), &dialog)
-                            ? SPAN("active")
-                            : SPAN("pending");
-        listing_add_record(query, &row, record, &dialog.flow,
-                           loop_now_ms(context->loop) + SIP_DIALOG_GRACE_MS);
+        struct sip_admin_row *copy =
+            listing_add_record(query, &row, record, &dialog.flow,
+                               loop_now_ms(context->loop) + SIP_DIALOG_GRACE_MS);
+        if (copy)
+            copy->state =
+                listing_is_active(context, &dialog) ? SPAN("active") : SPAN("pending");
     }
 }
 
 static void listing_add_publication(void *arg, const struct publication_info *info)
 {
-    sip_admin_add(arg,
+    struct sip_admin_query *query = arg;
+    const uint64_t user = sip_package_hash(0, info->user);
+    query->ordinal = user == query->last_user ? query->ordinal + 1 : 0;
+    query->last_user = user;
+    sip_admin_add(query,
                   &(struct sip_admin_row){.user = info->user,
+                                          .id = query->ordinal,
                                           .source = info->source,
                                           .state = span_text(presence_state_name(info->state)),
                                           .node_id = info->owner_node,

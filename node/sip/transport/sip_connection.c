@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/transport/sip_connection.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <unistd.h>
 
 #include "base/net/bytestream.h"
@@ -14,10 +16,14 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/telephony/phone/phone_admission.h"
 #include "cluster/services/telephony/phone/phone_certificate.h"
+#include "node/sip/transport/sip_flow.h"
+#include "node/sip/transport/sip_websocket.h"
 #include "proto/sip/sip_framer.h"
 
 enum {
     CONNECTION_IDLE_MARGIN_MS = 60000,
+    CONNECTION_PROBE_S = 8,
+    CONNECTION_SILENCE_MS = 32000,
     CONNECTION_TRUNK_OUTPUT_MAX = 64 << 20, /* one trunk carries the dialogs of many phones */
 };
 
@@ -25,7 +31,9 @@ struct sip_connection {
     struct sip_transport *transport;
     struct sip_hop hop;
     struct bytestream *stream; /* NULL while connecting */
+    int fd;                    /* of the stream */
     struct sip_framer framer;
+    struct sip_websocket *websocket; /* replaces the framer; NULL on TCP and TLS */
     struct sip_connection_waiter *waiters;
     struct wheel_timer timer;
     uint64_t opened_ms, active_ms;
@@ -74,7 +82,9 @@ static void connection_end(struct sip_connection *c, const char *why)
         sip_connection_stop_waiting(waiter);
         waiter->lost(waiter, c->error ? c->error : why);
     }
+    sip_flow_report(t, &c->hop, false);
     sip_framer_done(&c->framer);
+    sip_websocket_free(c->websocket);
     strbuf_done(&c->key);
     strbuf_done(&c->held);
     free(c->tls_name);
@@ -103,12 +113,11 @@ static void connection_timer_expired(struct wheel_timer *timer, void *arg)
         bytestream_close(c->stream);
 }
 
-static void connection_received(struct span bytes, void *arg)
+/* These two return whether part of a message has arrived. */
+static bool connection_read_stream(struct sip_connection *c, struct span bytes)
 {
-    struct sip_connection *c = arg;
     const struct sip_transport *t = c->transport;
     struct span frame = SPAN_NONE;
-    c->active_ms = loop_now_ms(t->context->loop);
     while (!bytestream_is_closing(c->stream)) {
         const enum sip_framer_event event = sip_framer_feed(&c->framer, &bytes, &frame);
         if (event == SIP_FRAMER_MORE)
@@ -124,9 +133,40 @@ static void connection_received(struct span bytes, void *arg)
             bytestream_close(c->stream);
         }
     }
-    if (sip_framer_is_inside(&c->framer) && !c->message_ms) {
+    return sip_framer_is_inside(&c->framer);
+}
+
+static bool connection_read_websocket(struct sip_connection *c, struct span bytes)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    const struct sip_transport *t = c->transport;
+    struct span message = SPAN_NONE;
+    while (!bytestream_is_closing(c->stream)) {
+        strbuf_clear(&out);
+        const enum sip_websocket_event event =
+            sip_websocket_feed(c->websocket, &bytes, &out, &message);
+        bytestream_write(c->stream, strbuf_span(&out));
+        if (event == SIP_WEBSOCKET_MORE)
+            break;
+        c->message_ms = 0;
+        if (event == SIP_WEBSOCKET_MESSAGE)
+            t->events.received(message, 0, &c->hop, t->events.arg);
+        else
+            bytestream_close(c->stream);
+    }
+    return sip_websocket_is_inside(c->websocket);
+}
+
+static void connection_received(struct span bytes, void *arg)
+{
+    struct sip_connection *c = arg;
+    struct loop *loop = c->transport->context->loop;
+    c->active_ms = loop_now_ms(loop);
+    const bool is_inside =
+        c->websocket ? connection_read_websocket(c, bytes) : connection_read_stream(c, bytes);
+    if (is_inside && !c->message_ms) {
         c->message_ms = c->active_ms;
-        wheel_set(loop_wheel(t->context->loop), &c->timer, connection_deadline(c));
+        wheel_set(loop_wheel(loop), &c->timer, connection_deadline(c));
     }
 }
 
@@ -184,6 +224,7 @@ static void connection_start(struct sip_connection *c, int fd)
                                                     .closed = connection_closed};
     const struct sip_transport *t = c->transport;
     const int on = 1;
+    c->fd = fd;
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
     const int rc = bytestream_open(t->context->loop, fd, &events, c, &c->stream);
     if (rc < 0) {
@@ -200,6 +241,8 @@ static void connection_start(struct sip_connection *c, int fd)
     (void)bytestream_start_tls(c->stream, c->tls_name ? t->client_tls : t->server_tls);
     if (c->tls_name)
         (void)SSL_set_tlsext_host_name(bytestream_tls(c->stream), c->tls_name);
+    else if (c->hop.transport == SIP_HOP_WSS) /* a browser would prompt for a certificate */
+        SSL_set_verify(bytestream_tls(c->stream), SSL_VERIFY_NONE, NULL);
     else
         tlspem_ask_any_certificate(bytestream_tls(c->stream));
 }
@@ -233,6 +276,7 @@ void sip_connection_accept(struct sip_transport *transport, int fd,
         connection_count_address(transport, hop, 1) <= address_max || address_max == 0;
     struct sip_connection *c = is_allowed ? connection_new(transport, &hop) : NULL;
     if (c) {
+        c->websocket = over == SIP_HOP_WSS ? sip_websocket_new() : NULL;
         connection_start(c, fd);
         return;
     }
@@ -303,7 +347,12 @@ struct sip_connection *sip_connection_find(const struct sip_transport *transport
 void sip_connection_write(struct sip_connection *connection, struct span bytes,
                           struct sip_connection_waiter *waiter)
 {
+    CLEANUP(strbuf_done) struct strbuf frame = {0};
     connection->active_ms = loop_now_ms(connection->transport->context->loop);
+    if (connection->websocket) {
+        sip_websocket_frame(&frame, bytes);
+        bytes = strbuf_span(&frame);
+    }
     if (connection->is_ready)
         bytestream_write(connection->stream, bytes);
     else if (connection->held.size + bytes.size <= CONNECTION_TRUNK_OUTPUT_MAX)
@@ -337,6 +386,16 @@ void sip_connection_admit(struct sip_connection *connection, bool is_trunk)
     connection->is_admitted = true;
     if (is_trunk)
         bytestream_set_output_max(connection->stream, CONNECTION_TRUNK_OUTPUT_MAX);
+}
+
+void sip_connection_keep_alive(struct sip_connection *connection, uint64_t idle_ms)
+{
+    const int idle_s = (int)(idle_ms / 1000), probe_s = CONNECTION_PROBE_S;
+    const unsigned limit_ms = (unsigned)idle_ms + CONNECTION_SILENCE_MS;
+    (void)setsockopt(connection->fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_s, sizeof(idle_s));
+    (void)setsockopt(connection->fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_s, sizeof(probe_s));
+    (void)setsockopt(connection->fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms,
+                     sizeof(limit_ms));
 }
 
 void sip_connection_close_all(struct sip_transport *transport)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A SIP connection over TCP or TLS, accepted or opened by us.
+/* A SIP connection over TCP or TLS, accepted or opened by us, or an accepted WebSocket.
  *
  * An accepted connection carries our requests only for the dialogs and bindings that were made
  * over it. One that we opened is shared by all requests to that destination.
@@ -33,7 +33,8 @@ void sip_connection_accept(struct sip_transport *transport, int fd,
 struct sip_connection *sip_connection_find(const struct sip_transport *transport,
                                            const struct sip_hop *hop);
 
-/* An existing or new connection to the peer; NULL at the connection limit. */
+/* An existing or new connection to the peer; NULL at the connection limit. Not for
+ * WebSocket. */
 struct sip_connection *sip_connection_to(struct sip_transport *transport,
                                          const struct sip_connection_peer *peer);
 
@@ -49,5 +50,9 @@ SSL *sip_connection_tls(struct sip_connection *connection);
 
 /* A request on it was admitted, so it may stay open. */
 void sip_connection_admit(struct sip_connection *connection, bool is_trunk);
+
+/* Sends TCP keepalives after this idle time, and closes the connection if the client
+ * acknowledges nothing for 32 s more. */
+void sip_connection_keep_alive(struct sip_connection *connection, uint64_t idle_ms);
 
 void sip_connection_close_all(struct sip_transport *transport);

@@ -43,6 +43,13 @@ bool sip_hop_set_address(struct sip_hop *hop, struct span literal)
     return true;
 }
 
+bool sip_hop_is_other_address(const struct sip_hop *hop, struct span host)
+{
+    struct sip_hop named;
+    return sip_hop_set_address(&named, host) &&
+           memcmp(named.address, hop->address, sizeof(named.address)) != 0;
+}
+
 void sip_hop_add_address(struct strbuf *out, const struct sip_hop *hop)
 {
     char text[INET6_ADDRSTRLEN];
@@ -67,6 +74,6 @@ void sip_hop_format(struct strbuf *out, const struct sip_hop *hop)
 
 const char *sip_hop_transport_name(enum sip_hop_transport transport)
 {
-    static const char *const names[] = {"udp", "tcp", "tls"};
+    static const char *const names[] = {"udp", "tcp", "tls", "wss"};
     return names[transport];
 }

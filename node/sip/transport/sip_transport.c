@@ -6,12 +6,24 @@
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/telephony/phone/phone_admission.h"
 #include "node/sip/transport/sip_connection.h"
+#include "proto/sip/sip_stun.h"
+
+static void transport_answer_stun(const struct sip_transport *t, struct span bytes,
+                                  const struct sip_hop *source)
+{
+    CLEANUP(strbuf_done) struct strbuf response = {0};
+    struct sockaddr_storage peer;
+    sip_hop_to_socket(source, &peer);
+    if (sip_stun_answer(bytes, &peer, &response))
+        (void)datagram_send(t->udp, &peer, strbuf_span(&response));
+}
 
 static void transport_datagram(struct span bytes, const struct sockaddr_storage *peer,
                                void *arg)
@@ -19,7 +31,10 @@ static void transport_datagram(struct span bytes, const struct sockaddr_storage 
     const struct sip_transport *t = arg;
     struct sip_hop source = {.transport = SIP_HOP_UDP};
     sip_hop_from_socket(&source, peer);
-    t->events.received(bytes, 0, &source, t->events.arg);
+    if (bytes.size > 4 && bytes.ptr[0] == '\0') /* RFC 5626, 8 */
+        transport_answer_stun(t, bytes, &source);
+    else
+        t->events.received(bytes, 0, &source, t->events.arg);
 }
 
 static void transport_datagram_refused(struct span bytes, void *arg)
@@ -38,6 +53,22 @@ static void transport_accepted_tls(int fd, const struct sockaddr_storage *peer, 
     sip_connection_accept(arg, fd, peer, SIP_HOP_TLS);
 }
 
+static void transport_accepted_wss(int fd, const struct sockaddr_storage *peer, void *arg)
+{
+    sip_connection_accept(arg, fd, peer, SIP_HOP_WSS);
+}
+
+static const struct {
+    const char *key; /* in the node file */
+    size_t offset;
+    listener_accepted_fn accepted;
+} transport_listeners[SIP_HOP_TRANSPORTS] = {
+    {"sip", offsetof(struct node_config, listeners.sip), NULL},
+    {"sip", offsetof(struct node_config, listeners.sip), transport_accepted_tcp},
+    {"sips", offsetof(struct node_config, listeners.sips), transport_accepted_tls},
+    {"sip_wss", offsetof(struct node_config, listeners.sip_wss), transport_accepted_wss},
+};
+
 static bool transport_is_wildcard(const char *address)
 {
     return strcmp(address, "0.0.0.0") == 0 || strcmp(address, "::") == 0;
@@ -51,10 +82,8 @@ static int transport_bind(struct sip_transport *t, const struct node_config_list
     int rc = over == SIP_HOP_UDP ? datagram_open(loop, config->address, *port, &events, &t->udp)
                                  : listener_probe(config->address, *port);
     if (rc == 0 && over != SIP_HOP_UDP)
-        rc =
-            listener_open(loop, config->address, *port, NULL,
-                          over == SIP_HOP_TLS ? transport_accepted_tls : transport_accepted_tcp,
-                          t, &t->listeners[over]);
+        rc = listener_open(loop, config->address, *port, NULL,
+                           transport_listeners[over].accepted, t, &t->listeners[over]);
     if (rc == 0)
         *port = over == SIP_HOP_UDP ? datagram_port(t->udp) : listener_port(t->listeners[over]);
     return rc;
@@ -65,8 +94,8 @@ static int transport_listen(struct sip_transport *t, enum sip_hop_transport over
 {
     const struct node_config *node = t->context->node;
     const struct node_config_listener *config =
-        over == SIP_HOP_TLS ? &node->listeners.sips : &node->listeners.sip;
-    const char *key = over == SIP_HOP_TLS ? "sips" : "sip";
+        (const void *)((const char *)node + transport_listeners[over].offset);
+    const char *key = transport_listeners[over].key;
     struct sip_hop self = {.port = (uint16_t)config->port};
     const int rc = config->is_enabled ? transport_bind(t, config, over, &self.port) : 0;
     sip_hop_set_address(&self,
@@ -108,7 +137,8 @@ int sip_transport_open(struct sip_context *context, const struct sip_transport_e
     if (!transport_is_wildcard(node->listeners.sip.address))
         t->source_address = node->listeners.sip.address;
     entropy_fill(&t->last_number, sizeof(t->last_number));
-    t->connection_gauge = metric_gauge("sip_connections", "SIP connections over TCP and TLS.");
+    t->connection_gauge =
+        metric_gauge("sip_connections", "SIP connections over TCP, TLS and WebSocket.");
     t->refused_connections = metric_counter("sip_connections_refused_total",
                                             "SIP connections refused at a connection limit.");
     int rc = tlsctx_new(&server, &t->server_tls, why);
@@ -138,6 +168,7 @@ void sip_transport_free(struct sip_transport *transport)
     hashmap_done(&transport->connections);
     hashmap_done(&transport->outgoing);
     hashmap_done(&transport->addresses);
+    hashmap_done(&transport->flows);
     phone_admission_free(transport->admission);
     tlsctx_free(transport->server_tls);
     tlsctx_free(transport->client_tls);
@@ -162,7 +193,7 @@ void sip_transport_add_via(const struct sip_transport *transport, struct strbuf 
                            enum sip_hop_transport over)
 {
     static const char *const starts[] = {"Via: SIP/2.0/UDP ", "Via: SIP/2.0/TCP ",
-                                         "Via: SIP/2.0/TLS "};
+                                         "Via: SIP/2.0/TLS ", "Via: SIP/2.0/WSS "};
     strbuf_add_text(out, starts[over]);
     strbuf_add(out, strbuf_span(&transport->sent_by[over]));
 }
@@ -170,14 +201,16 @@ void sip_transport_add_via(const struct sip_transport *transport, struct strbuf 
 void sip_transport_add_contact(const struct sip_transport *transport, struct strbuf *out,
                                enum sip_hop_transport over, bool is_secure)
 {
-    static const char *const ends[] = {">\r\n", ";transport=tcp>\r\n", ";transport=tls>\r\n"};
+    static const char *const ends[] = {">\r\n", ";transport=tcp>\r\n", ";transport=tls>\r\n",
+                                       ";transport=ws>\r\n"};
     struct span host = span_text(transport->context->settings->sip_contact_host);
-    if (over == SIP_HOP_TLS && host.size > 0) /* a port in the setting does not apply to TLS */
+    const bool has_tls = over == SIP_HOP_TLS || over == SIP_HOP_WSS;
+    if (has_tls && host.size > 0) /* a port in the setting does not apply to TLS */
         host.size = host.ptr[0] == '['
                         ? strcspn(host.ptr, "]") + (strchr(host.ptr, ']') != NULL)
                         : strcspn(host.ptr, ":");
-    is_secure = is_secure && over == SIP_HOP_TLS;
+    is_secure = is_secure && has_tls;
     strbuf_add_text(out, is_secure ? "Contact: <sips:" : "Contact: <sip:");
     strbuf_add(out, host.size ? host : strbuf_span(&transport->sent_by[over]));
-    strbuf_add_text(out, ends[is_secure ? 0 : over]);
+    strbuf_add_text(out, ends[is_secure && over == SIP_HOP_TLS ? 0 : over]);
 }

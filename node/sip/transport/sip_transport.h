@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The SIP sockets of a node (RFC 3261, 18): UDP and TCP on one port, TLS on another. */
+/* The SIP sockets of a node (RFC 3261, 18): UDP and TCP on one port, TLS on a second, and
+ * WebSocket (RFC 7118) on a third, because browsers refuse the other two. */
 #pragma once
 
 #include "base/net/tlsctx.h"
@@ -29,6 +30,7 @@ struct sip_transport {
     struct hashmap connections; /* by number */
     struct hashmap outgoing;    /* by destination */
     struct hashmap addresses;   /* to the count of connections from an IP address */
+    struct hashmap flows;       /* that are watched, by hop */
     uint32_t last_number;
     struct metric *connection_gauge, *refused_connections;
     bool is_closing;

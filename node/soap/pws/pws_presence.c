@@ -55,7 +55,7 @@ static void pws_presence_withdrawn(void *arg, int rc, struct span etag)
 {
     struct pws_withdrawal *w = arg;
     (void)etag;
-    w->is_incomplete = w->is_incomplete || rc == ERR_FULL;
+    w->is_incomplete = w->is_incomplete || rc == ERR_FULL || rc == ERR_TOO_BIG;
     if (rc == ERR_CLOSED)
         w->round_count = PWS_WITHDRAWAL_ROUNDS;
     pws_presence_step_done(w);
@@ -142,8 +142,9 @@ static void pws_presence_published(void *arg, int rc, struct span etag)
     (void)etag;
     if (rc < 0)
         pws_call_fail(call, PWS_SET_ERROR,
-                      rc == ERR_FULL ? "The user has 16 publications, or the node is busy"
-                                     : NULL);
+                      rc == ERR_FULL || rc == ERR_TOO_BIG
+                          ? "The user has 16 publications, or the node is busy"
+                          : NULL);
     else if (call->request.presence.clears_override)
         pws_presence_search(call->service->hub, call->session.user, NULL, pws_presence_cleared,
                             call);

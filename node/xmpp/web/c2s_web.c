@@ -473,6 +473,7 @@ int c2s_web_next(struct c2s *c, struct xml_reader_event *ret_event)
             websocket_pong(&out, got.payload);
             bytestream_write(c->stream, strbuf_span(&out));
             break;
+        case WEBSOCKET_BINARY: /* not accepted */
         case WEBSOCKET_PONG:
             break;
         case WEBSOCKET_CLOSE: /* the stream can still be resumed (RFC 7395, 3.6) */

@@ -4,6 +4,8 @@
 #include <strings.h>
 #include <time.h>
 
+#include "proto/sip/body/pidf_rich.h"
+
 /* Namespaces as bits, so that a rule can accept several. */
 enum pidf_space {
     SPACE_PIDF = 1,
@@ -29,6 +31,7 @@ static const struct pidf_word pidf_spaces[] = {
     {"urn:cisco:params:xml:ns:pidf:ext", SPACE_RPID},
     {"urn:ietf:params:xml:ns:pidf:ext", SPACE_RPID},
     {"urn:ietf:params:xml:ns:pidf:rpid:status", SPACE_RPID},
+    {"urn:ietf:params:xml:ns:pidf:rpid:rpid-person", SPACE_RPID},
     {"urn:ietf:params:xml:ns:pidf:person", SPACE_MODEL},
     {PIDF_NS_CAPS, SPACE_CAPS},
     {PIDF_NS_OLD_CAPS, SPACE_CAPS},
@@ -289,6 +292,7 @@ void pidf_read_root(const struct xml_node *root, struct arena *arena,
         .lang = person.tuple.lang,
         .tuples = tuples,
         .tuple_count = count};
+    pidf_rich_read(root, person.tuple.activities, arena, &ret_document->fields, tuples);
 }
 
 int pidf_parse(struct xml_document_parser *parser, struct span body, struct arena *arena,

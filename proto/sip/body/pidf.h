@@ -4,7 +4,7 @@
  *
  * It also reads Cisco's dialects (the pre-RFC namespace of RPID, Cisco's own namespaces, a
  * status inside the person, activities inside a tuple's status) and XMPP's show element (RFC
- * 8048). Elements are matched by namespace, never by prefix, and unknown ones are ignored.
+ * 8048). Elements are matched by namespace, never by prefix, and pidf_rich.h keeps the others.
  * The state is as published: composition decides what "closed" with "busy" means. Pure. */
 #pragma once
 

@@ -6,7 +6,11 @@
 #include <time.h>
 
 #include "base/util/cleanup.h"
+#include "proto/sip/body/pidf_rich.h"
+#include "proto/sip/sip_text.h"
 #include "proto/xml/xml_builder.h"
+
+enum { RENDER_RICH_MAX = 2 * PRESENCE_STATE_RICH_MAX }; /* of a document's tuples */
 
 /* The elements for activities, in the order of RPID's schema. baresip matches these prefixes
  * literally. */
@@ -88,8 +92,15 @@ static void render_note(struct xml_builder *b, const char *name, struct span not
     xml_builder_close(b);
 }
 
+static void render_rich(struct xml_builder *b, struct span rich, enum pidf_rich_section section)
+{
+    const struct span xml = pidf_rich_section(rich, section);
+    if (xml.size > 0)
+        xml_builder_raw(b, xml);
+}
+
 static void render_tuple_status(struct xml_builder *b, const struct presence_state_tuple *tuple,
-                                enum pidf_render_dialect dialect)
+                                struct span rich, enum pidf_render_dialect dialect)
 {
     const uint32_t is = tuple->activities;
     const char *show = is & PRESENCE_STATE_DND             ? "dnd"
@@ -107,6 +118,7 @@ static void render_tuple_status(struct xml_builder *b, const struct presence_sta
         xml_builder_text(b, span_text(show));
         xml_builder_close(b);
     }
+    render_rich(b, rich, PIDF_RICH_STATUS);
     xml_builder_close(b);
 }
 
@@ -129,16 +141,19 @@ static void render_capabilities(struct xml_builder *b, uint32_t capabilities,
 }
 
 static void render_tuple(struct xml_builder *b, const struct presence_state_tuple *tuple,
-                         struct span entity, enum pidf_render_dialect dialect)
+                         struct span rich, struct span entity, enum pidf_render_dialect dialect)
 {
+    const struct span elements = pidf_rich_section(rich, PIDF_RICH_ELEMENTS);
     const time_t seconds = (time_t)(tuple->stamp_us / 1000000);
     struct tm time;
     char text[32];
 
     xml_builder_open(b, "tuple");
     render_tuple_id(b, tuple->id);
-    render_tuple_status(b, tuple, dialect);
-    render_capabilities(b, tuple->capabilities, dialect);
+    render_tuple_status(b, tuple, rich, dialect);
+    if (!memmem(elements.ptr, elements.size, "<servcaps ", strlen("<servcaps ")))
+        render_capabilities(b, tuple->capabilities, dialect);
+    render_rich(b, rich, PIDF_RICH_ELEMENTS);
     if (tuple->contact.size > 0 || tuple->has_priority) {
         xml_builder_open(b, "contact");
         if (tuple->has_priority) {
@@ -150,6 +165,7 @@ static void render_tuple(struct xml_builder *b, const struct presence_state_tupl
         xml_builder_close(b);
     }
     render_note(b, "note", tuple->note, tuple->lang);
+    render_rich(b, rich, PIDF_RICH_NOTES);
     if (seconds > 0 && gmtime_r(&seconds, &time) &&
         strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &time) > 0)
         xml_builder_leaf(b, "timestamp", text);
@@ -159,6 +175,14 @@ static void render_tuple(struct xml_builder *b, const struct presence_state_tupl
 static void render_person(struct xml_builder *b, const struct presence_state *state,
                           enum pidf_render_dialect dialect)
 {
+    const struct span rich = dialect == PIDF_RENDER_STANDARD ? state->rich : SPAN("");
+    const uint32_t published = sip_text_seconds(pidf_rich_section(rich, PIDF_RICH_BITS), 0);
+    /* Another source, such as a call, may have replaced the published activities. */
+    const bool agrees =
+        state->tuple_count == 0 ||
+        presence_state_summary(published) == presence_state_summary(state->activities);
+    const bool is_passed = agrees && pidf_rich_section(rich, PIDF_RICH_STATUS).size > 0;
+    const uint32_t others = state->activities & ~(is_passed ? published : 0);
     xml_builder_open(b, "dm:person");
     xml_builder_attr(b, "id", SPAN("p0"));
     if (dialect == PIDF_RENDER_CISCO) {
@@ -166,11 +190,16 @@ static void render_person(struct xml_builder *b, const struct presence_state *st
         xml_builder_leaf(b, "basic", presence_state_is_open(state) ? "open" : "closed");
         xml_builder_close(b);
     }
-    render_activity_list(b, state->activities, dialect);
-    if (state->activities & (PRESENCE_STATE_IDLE | PRESENCE_STATE_EXTENDED_AWAY))
+    render_activity_list(b, others, dialect);
+    if (is_passed)
+        render_rich(b, rich, PIDF_RICH_STATUS);
+    else if (state->activities & (PRESENCE_STATE_IDLE | PRESENCE_STATE_EXTENDED_AWAY))
         xml_builder_leaf(b, dialect == PIDF_RENDER_CISCO ? "e:user-input" : "rpid:user-input",
                          "idle");
+    render_rich(b, rich, PIDF_RICH_ELEMENTS);
     render_note(b, "dm:note", state->note, state->lang);
+    if (agrees)
+        render_rich(b, rich, PIDF_RICH_NOTES);
     xml_builder_close(b);
 }
 
@@ -178,7 +207,8 @@ void pidf_render_document(struct strbuf *out, struct span entity,
                           const struct presence_state *state, enum pidf_render_dialect dialect)
 {
     static const struct presence_state offline;
-    static const struct presence_state_tuple closed = {.id = {"offline", 7}};
+    struct span rich[PRESENCE_STATE_TUPLES_MAX];
+    size_t rich_size = 0, count = 0;
     struct xml_builder b = {.out = *out};
 
     state = state ? state : &offline;
@@ -194,11 +224,22 @@ void pidf_render_document(struct strbuf *out, struct span entity,
         (state->activities & (PRESENCE_STATE_ALERTING | PRESENCE_STATE_DND)))
         xml_builder_attr(&b, "xmlns:ce", SPAN(PIDF_NS_CISCO));
     xml_builder_attr(&b, "entity", entity);
-    for (size_t i = 0; i < state->tuple_count; i++)
-        render_tuple(&b, &state->tuples[i], entity, dialect);
-    if (state->tuple_count == 0)
-        render_tuple(&b, &closed, entity, dialect);
+    for (; count < state->tuple_count && count < PRESENCE_STATE_TUPLES_MAX; count++) {
+        const struct presence_state_tuple *tuple = &state->tuples[count];
+        rich_size += tuple->rich.size;
+        rich[count] = dialect == PIDF_RENDER_STANDARD && rich_size <= RENDER_RICH_MAX
+                          ? tuple->rich
+                          : SPAN("");
+        render_tuple(&b, tuple, rich[count], entity, dialect);
+    }
+    if (count == 0) {
+        const struct presence_state_tuple closed = {
+            .id = SPAN("offline"), .note = state->note, .lang = state->lang};
+        render_tuple(&b, &closed, SPAN(""), entity, dialect);
+    }
     render_person(&b, state, dialect);
+    for (size_t i = 0; i < count; i++)
+        render_rich(&b, rich[i], PIDF_RICH_ROOT);
     (void)xml_builder_finish(&b);
     *out = b.out;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writes presence state as PIDF (RFC 3863, 4479, 4480, 5196), with XMPP's show element in each
- * tuple (RFC 8048). Pure. */
+ * tuple (RFC 8048). The standard dialect also has the rich presence of pidf_rich.h. Pure. */
 #pragma once
 
 #include "proto/sip/body/pidf.h"

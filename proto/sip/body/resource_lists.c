@@ -7,10 +7,8 @@ static int resource_lists_add(struct resource_lists *lists, const struct xml_nod
 {
     const struct span uri = xml_node_attr(entry, "uri");
 
-    if (uri.size == 0) {
-        lists->error = "an entry has no uri";
-        return ERR_PROTOCOL;
-    }
+    if (uri.size == 0)
+        return 0;
     for (size_t i = 0; i < lists->count; i++)
         if (span_equal(lists->entries[i].uri, uri))
             return 0;
@@ -49,9 +47,6 @@ int resource_lists_parse(struct xml_document_parser *parser, struct span body,
             next[depth++] = xml_node_child(element, NULL, RESOURCE_LISTS_NS);
         } else if (span_is(element->name, "entry")) {
             rc = resource_lists_add(ret_lists, element);
-        } else if (span_is(element->name, "entry-ref") || span_is(element->name, "external")) {
-            ret_lists->error = "references to other lists are not supported";
-            rc = ERR_PROTOCOL;
         }
     }
     return rc;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parses the list of URIs that a SUBSCRIBE carries (RFC 5367, RFC 4826). Nested lists are
- * flattened, and a URI that is repeated counts once. Pure. */
+ * flattened, and a URI that is repeated counts once. Entries without a URI and references to
+ * other documents are skipped. Pure. */
 #pragma once
 
 #include "proto/sip/body/body_xml.h"
@@ -21,7 +22,7 @@ struct resource_lists {
     const char *error; /* after a failure: one sentence */
 };
 
-/* Returns 0, ERR_PROTOCOL (400; also for references to other documents) or ERR_TOO_BIG (413).
+/* Returns 0, ERR_PROTOCOL (400) or ERR_TOO_BIG (413).
  * parser may be NULL. */
 int resource_lists_parse(struct xml_document_parser *parser, struct span body,
                          struct arena *arena, struct resource_lists *ret_lists);

@@ -19,9 +19,11 @@ static void rlmi_begin_part(struct strbuf *out, const struct rlmi_list *list, si
 {
     char cid[RLMI_CID_SIZE];
     strbuf_printf(out,
-                  "%s--%s\r\nContent-Transfer-Encoding: binary\r\nContent-ID: <%s>\r\n"
+                  "%s--%s\r\nContent-Transfer-Encoding: binary\r\n%s%s%s\r\n"
                   "Content-Type: %s;charset=\"UTF-8\"\r\n\r\n",
-                  part > 0 ? "\r\n" : "", list->token, rlmi_cid(list, part, cid), type);
+                  part > 0 ? "\r\n" : "", list->token,
+                  list->has_bare_ids ? "Content-Id: " : "Content-ID: <",
+                  rlmi_cid(list, part, cid), list->has_bare_ids ? "" : ">", type);
 }
 
 static void rlmi_add_resource(struct xml_builder *b, const struct rlmi_list *list, size_t n)

@@ -29,6 +29,7 @@ struct rlmi_list {
     const char *token;
     const struct rlmi_resource *resources;
     size_t count;
+    bool has_bare_ids; /* "Content-Id", without the angle brackets of RFC 2392 */
 };
 
 /* Appends the body, and the value of its Content-Type header. */

@@ -12,6 +12,7 @@
 #include "cluster/services/telephony/phone/phone_line.h"
 #include "cluster/services/telephony/phone/phone_module.h"
 #include "cluster/services/telephony/phone/phone_resolver.h"
+#include "cluster/services/telephony/phone/phone_status.h"
 #include "cluster/services/telephony/telephony_check.h"
 #include "replication/replica.h"
 
@@ -99,6 +100,20 @@ static void phone_check_gateway(struct check_report *c, const struct statedb_vie
                          gateway->transport);
 }
 
+static void phone_check_status(struct check_report *c,
+                               Presenced__Admin__V1__PresenceGateway *gateway,
+                               struct arena *arena)
+{
+    phone_status_complete(c->services, gateway, arena);
+    if (gateway->last_error[0])
+        check_report_add(c, "phone.status", CHECK_REPORT_WARN,
+                         strcmp(gateway->status, "Down") == 0
+                             ? "check that it runs, and its address, port and transport"
+                             : "check its username, password and event",
+                         "presence gateway %s is %s: %s", gateway->name, gateway->status,
+                         gateway->last_error);
+}
+
 /* ---- The trunk -------------------------------------------------------------------------- */
 
 struct publishing_census {
@@ -163,8 +178,10 @@ void phone_check_run(struct check_report *c)
                              "add it to DNS, or use an IP address",
                              "%s has no address, so it matches no SIP peer", names.at[i]);
     (void)object_store_all(view, &kinds_phone_gateway, &arena, &gateways, &count);
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
         phone_check_gateway(c, view, gateways[i], &arena);
+        phone_check_status(c, gateways[i], &arena);
+    }
     if (services->node->kind == NODE_CONFIG_TELEPHONY)
         phone_check_trunk(c, view, &arena);
 }

@@ -12,6 +12,7 @@
 #include "cluster/services/telephony/phone/phone_rules.h"
 #include "cluster/services/telephony/phone/phone_setup.h"
 #include "cluster/services/telephony/phone/phone_state.h"
+#include "cluster/services/telephony/phone/phone_status.h"
 #include "replication/replica.h"
 
 void phone_module_complete_trunk(struct services_context *services, void *object,
@@ -122,7 +123,7 @@ static const struct rpc_method phone_methods[] = {
 
 static const struct object_hooks phone_hooks[] = {
     {&kinds_phone_gateway, .stage = phone_rules_stage_gateway,
-     .committed = phone_resolver_committed},
+     .complete = phone_status_complete, .committed = phone_resolver_committed},
     {&kinds_phone_acl, .stage = phone_rules_stage_acl, .committed = phone_resolver_committed},
     {&kinds_phone_subject, .stage = phone_rules_stage_subject},
     {&kinds_phone_context, .read = phone_rules_read_context, .list = phone_rules_list_contexts,

@@ -7,6 +7,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/telephony/phone/phone_certificate.h"
 #include "cluster/services/telephony/phone/phone_host.h"
+#include "cluster/services/telephony/phone/phone_status.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_rules.h"
 #include "replication/apply/apply_object.h"
@@ -59,8 +60,14 @@ bool phone_rules_stage_gateway(struct object_edit *edit)
     Presenced__Admin__V1__PresenceGateway *gateway = edit->object;
     const Presenced__Admin__V1__TelephonyCluster *cluster = NULL;
 
-    if (!gateway)
-        return object_edit_put(edit);
+    if (!gateway) {
+        const bool is_staged = object_edit_put(edit);
+        phone_status_delete(edit, edit->former);
+        return is_staged;
+    }
+    if (gateway->username[0] && !gateway->password[0])
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT,
+                                 "give --password-stdin", "a username needs a password");
     if (!phone_is_on_kind(edit, NODE_CONFIG_CENTRAL))
         return false;
     for (size_t i = 0; i < gateway->n_other_addresses; i++)

@@ -25,6 +25,9 @@ static bool source_walk_add(const void *object, void *arg)
     Presenced__Admin__V1__LineState *copy = object_value_clone(state, walk->arena);
     copy->name = arena_text(walk->arena, span_text(state->name));
     copy->target = arena_text(walk->arena, span_text(state->target));
+    copy->publisher = arena_text(walk->arena, span_text(state->publisher));
+    copy->calls.data =
+        (uint8_t *)arena_text(walk->arena, span_of(state->calls.data, state->calls.len));
     object_value_clear(copy, "uuid");
     walk->sources.at[walk->sources.count++] = copy;
     return true;

@@ -20,6 +20,10 @@ enum phone_state_flag {
 
 enum { PHONE_STATE_SOURCES_MAX = 24 }; /* of one line */
 
+/* The SIP header of a PUBLISH that has the state of all the user's lines, and so replaces the
+ * sender's earlier publications, also one whose entity tag it never learned. */
+#define PHONE_STATE_SCOPE_HEADER "Presenced-Scope"
+
 #define PHONE_STATE_SOURCE_API "api"
 #define PHONE_STATE_SOURCE_DND "dnd"
 
@@ -43,7 +47,7 @@ const char *phone_state_name(uint32_t flags);
 /* The part of a LineState's name after the line. */
 const char *phone_state_source(const Presenced__Admin__V1__LineState *state);
 
-/* Add operations to a batch. value gives flags, expires_us and target. */
+/* Add operations to a batch. value gives the fields from flags on. */
 void phone_state_put(struct object_batch *batch, const Presenced__Admin__V1__Line *line,
                      const char *source, const Presenced__Admin__V1__LineState *value);
 void phone_state_delete(struct object_batch *batch,

@@ -3,6 +3,7 @@
 
 #include <strings.h>
 
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
@@ -19,6 +20,7 @@ enum { USERS_CACHE_MAX = 200000, USERS_NAME_MAX = 1023 };
 struct cached_user {
     uint64_t checked_index; /* the account was active at this log index */
     struct phone_credential credential;
+    bool is_number;
     char address[];
 };
 
@@ -27,6 +29,10 @@ struct phone_users {
     uint64_t index, version; /* of the log and of the objects, when the cache was validated */
     struct hashmap cache;    /* struct cached_user; only users that were found */
     struct strbuf key;
+    /* Telephone numbers that the directory has with separators: digits to struct spelling. */
+    struct hashmap spellings;
+    struct arena spelling_arena;
+    uint64_t spelling_version, spelling_due_ms;
 };
 
 struct phone_users *phone_users_new(struct replica *replica)
@@ -51,6 +57,8 @@ void phone_users_free(struct phone_users *users)
         return;
     user_cache_clear(users);
     strbuf_done(&users->key);
+    hashmap_done(&users->spellings);
+    arena_done(&users->spelling_arena);
     free(users);
 }
 
@@ -164,25 +172,66 @@ static bool user_is_of_gateway(const char *assigned, const char *gateway)
     return !gateway || !assigned[0] || strcasecmp(assigned, gateway) == 0;
 }
 
-static Presenced__Admin__V1__EndUser *user_by_line(const struct statedb_view *view,
-                                                   const char *gateway, struct span name,
-                                                   struct arena *arena)
-{
-    const struct phone_line_list lines = phone_line_by_number_or_device(view, name, arena);
-    Presenced__Admin__V1__EndUser *user = NULL;
+/* ---- Numbers ---------------------------------------------------------------------------- */
 
-    for (size_t i = 0; !user && i < lines.count; i++)
-        if (lines.at[i]->n_users > 0 && user_is_of_gateway(lines.at[i]->gateway, gateway))
-            (void)directory_user_by_address(view, span_text(lines.at[i]->users[0]), arena,
-                                            &user);
-    return user;
+struct spelling {
+    struct spelling *next;
+    struct span text;
+};
+
+struct span phone_users_digits(struct span text, struct arena *arena)
+{
+    char *digits = arena_zeroed(arena, text.size + 1);
+    size_t size = 0;
+
+    for (size_t i = 0; i < text.size && text.ptr[i] != ';'; i++) {
+        if (!text.ptr[i] || !strchr("0123456789+*#-.()/ ", text.ptr[i]))
+            return SPAN("");
+        if (!strchr("-.()/ ", text.ptr[i]))
+            digits[size++] = text.ptr[i];
+    }
+    return span_of(digits, size);
+}
+
+static bool spelling_add(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct phone_users *users = arg;
+    const struct span text = span_text(user->telephone_number);
+    const struct span digits =
+        text.size ? phone_users_digits(text, &users->spelling_arena) : text;
+
+    if (digits.size == 0 || digits.size == text.size)
+        return true;
+    for (const struct spelling *s = hashmap_find(&users->spellings, digits); s; s = s->next)
+        if (span_equal(s->text, text))
+            return true;
+    struct spelling *s = arena_zeroed(&users->spelling_arena, sizeof(*s));
+    s->text = arena_copy(&users->spelling_arena, text);
+    s->next = hashmap_set(&users->spellings, digits, s);
+    return true;
+}
+
+/* Reads all users again after a change, but for at most a twentieth of the time. */
+static void spellings_refresh(struct phone_users *users, const struct statedb_view *view)
+{
+    const uint64_t version = object_store_version(view, &kinds_directory_user);
+    const uint64_t start_ms = monoclock_ms();
+
+    if (version == users->spelling_version || start_ms < users->spelling_due_ms)
+        return;
+    hashmap_done(&users->spellings);
+    users->spellings = (struct hashmap){0};
+    arena_reset(&users->spelling_arena);
+    (void)directory_user_list(view, SPAN(""), spelling_add, users);
+    users->spelling_version = version;
+    users->spelling_due_ms = start_ms + 20 * (monoclock_ms() - start_ms);
 }
 
 struct number_search {
     const char *gateway;
     struct arena *arena;
-    struct span address;
-    size_t count;
+    struct phone_users_number found;
 };
 
 static bool number_search_add(const void *object, void *arg)
@@ -190,51 +239,93 @@ static bool number_search_add(const void *object, void *arg)
     const Presenced__Admin__V1__EndUser *user = object;
     struct number_search *search = arg;
 
-    if (user_is_of_gateway(user->presence_gateway, search->gateway) && search->count++ == 0)
-        search->address = arena_copy(search->arena, span_text(user->address));
-    return search->count < 2;
+    if (user_is_of_gateway(user->presence_gateway, search->gateway) &&
+        directory_user_has_im(user) && search->found.count < OBJECT_LIST_MAX)
+        search->found.addresses[search->found.count++] =
+            arena_text(search->arena, span_text(user->address));
+    return search->found.count < OBJECT_LIST_MAX;
 }
 
-/* A number shared by several users of the gateway matches none of them. */
-static Presenced__Admin__V1__EndUser *user_by_telephone_number(const struct statedb_view *view,
-                                                               const char *gateway,
-                                                               struct span number,
-                                                               struct arena *arena)
+static void number_search_lines(struct number_search *search, const struct statedb_view *view,
+                                struct span name)
 {
-    struct number_search search = {.gateway = gateway, .arena = arena};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    const struct phone_line_list lines =
+        phone_line_by_number_or_device(view, name, search->arena);
 
-    if (object_store_list_by(view, &kinds_directory_user, "telephone_number", number,
-                             number_search_add, &search) == 0 &&
-        search.count == 1)
-        (void)directory_user_by_address(view, search.address, arena, &user);
-    return user;
+    for (size_t i = 0; search->found.count == 0 && i < lines.count; i++) {
+        const Presenced__Admin__V1__Line *line = lines.at[i];
+        if (!user_is_of_gateway(line->gateway, search->gateway))
+            continue;
+        search->found.number = line->number;
+        for (size_t k = 0; k < line->n_users; k++) {
+            Presenced__Admin__V1__EndUser *user = NULL;
+            if (directory_user_by_address(view, span_text(line->users[k]), search->arena,
+                                          &user) == 1)
+                (void)number_search_add(user, search);
+        }
+    }
 }
+
+struct phone_users_number phone_users_of_number(struct phone_users *users, const char *gateway,
+                                                struct span number, struct arena *arena)
+{
+    const struct statedb_view *view = replica_view(users->replica);
+    const struct span digits = phone_users_digits(number, arena);
+    struct number_search search = {
+        gateway, arena, {.addresses = arena_zeroed(arena, OBJECT_LIST_MAX * sizeof(char *))}};
+
+    if (!user_name_is_valid(number, SPAN("")))
+        return search.found;
+    number_search_lines(&search, view, number);
+    if (search.found.count == 0 && digits.size > 0 && digits.size != number.size)
+        number_search_lines(&search, view, digits);
+    if (search.found.count > 0 || digits.size == 0)
+        return search.found;
+    spellings_refresh(users, view);
+    const struct spelling plain = {hashmap_find(&users->spellings, digits), digits};
+    for (const struct spelling *s = &plain; s; s = s->next)
+        (void)object_store_list_by(view, &kinds_directory_user, "telephone_number", s->text,
+                                   number_search_add, &search);
+    search.found.number = digits.ptr;
+    search.found.count = search.found.count == 1;
+    return search.found;
+}
+
+/* ---- URIs ------------------------------------------------------------------------------- */
 
 const char *phone_users_of_uri(struct phone_users *users, const char *gateway, struct span user,
-                               struct span host)
+                               struct span host, bool is_own_host, bool *ret_is_number)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct statedb_view *view = replica_view(users->replica);
+    Presenced__Admin__V1__EndUser *found = NULL;
 
+    *ret_is_number = false;
     if (!user_name_is_valid(user, host))
         return NULL;
-    const struct cached_user *entry =
-        user_cache_find(users, gateway ? gateway : "", user, host);
-    if (entry)
+    struct cached_user *entry = user_cache_find(users, gateway ? gateway : "", user, host);
+    if (entry && is_own_host) {
+        *ret_is_number = entry->is_number;
         return entry->address;
-    const struct span uri = user_at_domain(user, host, &arena);
-    Presenced__Admin__V1__EndUser *found = NULL;
-    (void)directory_user_find(view, uri, &arena, &found);
-    if (!found && (gateway || !directory_domain_is_served(
-                                  view, span_text(object_rules_fold(host, &arena)))))
+    }
+    (void)directory_user_find(view, user_at_domain(user, host, &arena), &arena, &found);
+    if (!found && is_own_host &&
+        (gateway ||
+         !directory_domain_is_served(view, span_text(object_rules_fold(host, &arena)))))
         (void)directory_user_find(view, user, &arena, &found);
-    if (!found && gateway)
-        found = user_by_line(view, gateway, user, &arena);
-    if (!found && gateway)
-        found = user_by_telephone_number(view, gateway, user, &arena);
-    if (!found || !directory_user_has_im(found) ||
-        !user_is_of_gateway(found->presence_gateway, gateway))
+    const char *address = found && directory_user_has_im(found) &&
+                                  user_is_of_gateway(found->presence_gateway, gateway)
+                              ? found->address
+                              : NULL;
+    if (!found && is_own_host && gateway) {
+        const struct phone_users_number line =
+            phone_users_of_number(users, gateway, user, &arena);
+        address = line.count > 0 ? line.addresses[0] : NULL;
+        *ret_is_number = address != NULL;
+    }
+    if (!address)
         return NULL;
-    return user_cache_add(users, found->address)->address;
+    entry = entry ? entry : user_cache_add(users, address);
+    entry->is_number = *ret_is_number;
+    return entry->address;
 }

@@ -9,6 +9,7 @@
 
 #include "cluster/services/directory/phone_credential.h"
 
+struct arena;
 struct phone_users;
 struct replica;
 
@@ -20,12 +21,27 @@ const char *phone_users_credential(struct phone_users *users, struct span userna
                                    struct span realm, struct phone_credential *ret_credential);
 
 /* The user whom a trusted peer means by the unescaped user part and the host of a URI, or
- * NULL. It tries the IM address, the directory URI, the user ID, a line's directory number or
- * device (name or MAC address), and the user's telephone number. Of a shared line it gives the
- * first user.
+ * NULL. It tries the IM address and the directory URI. If the host is the cluster's or the
+ * gateway's own, it then tries the user ID, and for a gateway phone_users_of_number(); of a
+ * shared line it gives the first user.
  *
  * gateway: the name of the peer's presence gateway, or NULL. A user or a line that is assigned
- * to another gateway is not found. Without a gateway, only addresses and directory URIs match,
- * and user IDs when the host is not a domain of the cluster. */
+ * to another gateway is not found. Without a gateway, user IDs match only when the host is not
+ * a domain of the cluster. ret_is_number: whether the user part is a number or a device. */
 const char *phone_users_of_uri(struct phone_users *users, const char *gateway, struct span user,
-                               struct span host);
+                               struct span host, bool is_own_host, bool *ret_is_number);
+
+struct phone_users_number {
+    const char **addresses;
+    size_t count;
+    const char *number; /* the line's, or the telephone number without separators */
+};
+
+/* All users of the line with this directory number or device (name or MAC address), or else the
+ * only user with this telephone number. Visual separators are ignored (RFC 3966, 4). gateway
+ * may be NULL. The result lives in the arena. */
+struct phone_users_number phone_users_of_number(struct phone_users *users, const char *gateway,
+                                                struct span number, struct arena *arena);
+
+/* A telephone number without its separators and parameters; empty if the text is not one. */
+struct span phone_users_digits(struct span text, struct arena *arena);

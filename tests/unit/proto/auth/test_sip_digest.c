@@ -4,6 +4,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/strbuf.h"
 #include "proto/auth/sip_digest.h"
 
 /* The example of RFC 7616, 3.9.1. */
@@ -80,9 +81,32 @@ static void nonces(void **state)
     }
 }
 
+/* The example of RFC 2617, 3.5. */
+static void a_challenge_is_answered(void **state)
+{
+    const struct sip_digest_client client = {SPAN("Mufasa"), SPAN("Circle Of Life"),
+                                             SPAN("GET"), SPAN("/dir/index.html"),
+                                             SPAN("0a4f113b")};
+    struct strbuf out = {0};
+    (void)state;
+    assert_int_equal(
+        sip_digest_answer(SPAN("Digest realm=\"testrealm@host.com\", qop=\"auth,auth-int\", "
+                               "nonce=\"dcd98b7102dd2f0e8b11d0f600bfb0c093\", opaque=\"o\""),
+                          &client, &out),
+        0);
+    assert_non_null(
+        strstr(out.data, "response=\"6629fae49393a05397450978507c4ef1\", opaque=\"o\""));
+    assert_int_equal(
+        sip_digest_answer(SPAN("Digest realm=r, nonce=n, qop=auth-int"), &client, &out),
+        ERR_NOT_FOUND);
+    assert_int_equal(sip_digest_answer(SPAN("Digest realm=r"), &client, &out), ERR_PROTOCOL);
+    strbuf_done(&out);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_challenge_is_answered),
         cmocka_unit_test(responses),
         cmocka_unit_test(headers),
         cmocka_unit_test(nonces),

@@ -54,11 +54,38 @@ static void resource_is_gruu(void **state)
     assert_string_equal(uri.data, "sip:alice@example.com;gr=my%20phone%3B%3E%40");
 }
 
+static void equivalence(void **state)
+{
+    static const struct {
+        const char *a, *b;
+        bool is_equivalent;
+    } rows[] = {
+        {"sip:%61l@Host;transport=TCP", "sip:al@host;Transport=tcp", true},
+        {"sip:al@host;a=1;b=2", "sip:al@host;b=2;a=1", true},
+        {"sip:al@host;ob", "sip:al@host", true},
+        {"sip:al@host;line=1", "sip:al@host;line=2", false},
+        {"sip:al@host", "sip:al@host;transport=udp", false},
+        {"sip:al@host", "sip:al@host:5060", false},
+        {"sip:Al@host", "sip:al@host", false},
+        {"sips:al@host", "sip:al@host", false},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        struct sipmsg_uri a, b;
+        assert_int_equal(sipmsg_uri_parse(span_text(rows[i].a), &arena, &a), 0);
+        assert_int_equal(sipmsg_uri_parse(span_text(rows[i].b), &arena, &b), 0);
+        if (sip_address_is_equivalent(&a, &b) != rows[i].is_equivalent)
+            fail_msg("%s and %s", rows[i].a, rows[i].b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(both_ways),
         cmocka_unit_test(resource_is_gruu),
+        cmocka_unit_test(equivalence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -180,7 +180,7 @@ static void a_full_user_loses_only_the_same_source_s_oldest(void **state)
     assert_int_equal(publish_with(N1, first, -1, 60), ERR_EXISTS);
     assert_int_equal(
         publish(N1, (struct publication_request){.source = SPAN("other"), .lifetime_s = 60}, 0),
-        ERR_FULL);
+        ERR_TOO_BIG);
 }
 
 static void hub_test_user_changed(void *arg, struct span user, bool is_signed_in, bool is_dnd)

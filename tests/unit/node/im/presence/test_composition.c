@@ -10,6 +10,7 @@ enum {
     CALENDAR = COMPOSITION_CALENDAR,
     SESSION = COMPOSITION_SESSION,
     OVERRIDE = COMPOSITION_OVERRIDE,
+    REGISTRATION = COMPOSITION_REGISTRATION,
     AWAY = PRESENCE_STATE_AWAY,
     XA = PRESENCE_STATE_EXTENDED_AWAY,
     BUSY = PRESENCE_STATE_BUSY,
@@ -34,6 +35,14 @@ static const struct row {
     bool is_always_shown;
 } rows[] = {
     {"nothing", {{0}}, "offline '' 0 -", false},
+    {"registrations sign the user in, with one tuple",
+     {{REGISTRATION, "d", OPEN, 0, NULL}, {REGISTRATION, "d", OPEN, 0, NULL}},
+     "available '' 1 available in",
+     false},
+    {"a registration does not end away",
+     {{REGISTRATION, "d", OPEN, 0, NULL}, {SESSION, "r", OPEN, AWAY, NULL}},
+     "away '' 1 - in",
+     false},
     {"a session", {{SESSION, "r", OPEN, AWAY, "lunch"}}, "away 'lunch' 1 - in", false},
     {"the most reachable client counts",
      {{SESSION, "a", OPEN, 0, "here"}, {SESSION, "b", OPEN, XA, "gone"}},
@@ -57,9 +66,9 @@ static const struct row {
      {{OVERRIDE, "o", OPEN, DND, NULL}},
      "offline '' 0 -",
      true},
-    {"a closed client is offline",
+    {"a closed client is offline, with its note",
      {{CLIENT, "t", CLOSED, BUSY, "bye"}},
-     "offline '' 0 -",
+     "offline 'bye' 0 -",
      false},
     {"a phone's closed and busy is a call",
      {{PHONE, "p", CLOSED, BUSY, NULL}, {SESSION, "r", OPEN, 0, "here"}},
@@ -85,11 +94,11 @@ static const struct row {
      {{PHONE, "p", OPEN, CALL, NULL}},
      "on-the-phone '' 1 on-the-phone",
      true},
-    {"a later tuple with the same id wins",
+    {"tuples with the same id do not hide each other",
      {{PHONE, "p", OPEN, CALL, "old"},
       {PHONE, "p", OPEN, 0, NULL},
       {SESSION, "r", OPEN, 0, NULL}},
-     "available '' 2 - in",
+     "on-the-phone 'old' 3 on-the-phone in",
      false},
     {"a resource does not replace a published tuple",
      {{CLIENT, "x", OPEN, BUSY, NULL}, {SESSION, "x", OPEN, 0, NULL}},
@@ -127,7 +136,7 @@ static void composes_as_the_table_says(void **state)
                 .id = span_text(s->id), .is_open = s->is_open, .note = span_text(s->note)};
             states[n] = (struct presence_state){
                 .activities = s->activities, .tuples = &tuples[n], .tuple_count = 1};
-            inputs[n] = (struct composition_input){s->origin, &states[n]};
+            inputs[n] = (struct composition_input){.origin = s->origin, .state = &states[n]};
         }
         const struct composition c = composition_merge(inputs, n, row->is_always_shown);
         strbuf_printf(&seen, "%s '%s' %zu %s%s%s", presence_state_name(c.state),

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "proto/presence/call_state.h"
 #include "proto/sip/body/dialog_info.h"
 
 #define INFO(content) "<dialog-info xmlns='" DIALOG_INFO_NS "'>" content "</dialog-info>"
@@ -22,6 +23,7 @@ static void dialogs_become_activities(void **state)
         {"dialling", INFO(DIALOG("initiator", "trying")), 0, PRESENCE_STATE_ON_THE_PHONE},
         {"call waiting", INFO(DIALOG("recipient", "confirmed") DIALOG("recipient", "early")), 0,
          PRESENCE_STATE_ON_THE_PHONE | PRESENCE_STATE_ALERTING},
+        {"capitals", INFO(DIALOG("recipient", "Confirmed")), 0, PRESENCE_STATE_ON_THE_PHONE},
         {"no id", INFO("<dialog><state>early</state></dialog>"), ERR_PROTOCOL, 0},
         {"no state", INFO("<dialog id='d'/>"), ERR_PROTOCOL, 0},
     };
@@ -29,8 +31,9 @@ static void dialogs_become_activities(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         struct dialog_info info;
-        if (dialog_info_parse(NULL, span_text(rows[i].text), &arena, &info) != rows[i].rc ||
-            info.fields.activities != rows[i].activities)
+        if (dialog_info_parse(NULL, span_text(rows[i].text), SPAN_NONE, &arena, &info) !=
+                rows[i].rc ||
+            call_state_activities(info.dialogs, info.count) != rows[i].activities)
             fail_msg("%s", rows[i].name);
     }
 }
@@ -43,9 +46,13 @@ static void rendered_state_reads_back(void **state)
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(strbuf_done) struct strbuf text = {0};
         struct dialog_info info;
-        dialog_info_render(&text, SPAN("sip:a@b"), 7, rows[i] | PRESENCE_STATE_AWAY);
-        assert_int_equal(dialog_info_parse(NULL, strbuf_span(&text), &arena, &info), 0);
-        assert_int_equal(info.activities, rows[i]);
+        struct presence_dialog dialogs[2];
+        const struct dialog_info_view view = {
+            .dialogs = dialogs, .count = call_state_of_activities(rows[i], dialogs)};
+        dialog_info_render(&text, SPAN("sip:a@b"), 7, &view);
+        assert_int_equal(dialog_info_parse(NULL, strbuf_span(&text), SPAN_NONE, &arena, &info),
+                         0);
+        assert_int_equal(call_state_activities(info.dialogs, info.count), rows[i]);
         assert_non_null(strstr(text.data, "version=\"7\""));
     }
 }

@@ -17,7 +17,8 @@ static void lists_are_flattened(void **state)
     assert_int_equal(
         resource_lists_parse(NULL,
                              SPAN(BEGIN "<list><entry uri='sip:a@x'><display-name>A"
-                                        "</display-name></entry></list><entry "
+                                        "</display-name></entry></list><entry/>"
+                                        "<external anchor='x'/><entry "
                                         "uri='sip:b@x'/><entry uri='sip:a@x'/>" END),
                              &arena, &lists),
         0);
@@ -32,11 +33,8 @@ static void bad_lists_are_refused(void **state)
     CLEANUP(strbuf_done) struct strbuf text = {0};
     struct resource_lists lists;
     (void)state;
-    assert_int_equal(resource_lists_parse(NULL, SPAN(BEGIN "<entry/>" END), &arena, &lists),
+    assert_int_equal(resource_lists_parse(NULL, SPAN(BEGIN "<entry>" END), &arena, &lists),
                      ERR_PROTOCOL);
-    assert_int_equal(
-        resource_lists_parse(NULL, SPAN(BEGIN "<external anchor='x'/>" END), &arena, &lists),
-        ERR_PROTOCOL);
     strbuf_add_text(&text, BEGIN);
     for (int i = 0; i <= RESOURCE_LISTS_ENTRIES_MAX; i++)
         strbuf_printf(&text, "<entry uri='sip:%d@x'/>", i);

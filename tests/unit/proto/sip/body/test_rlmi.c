@@ -17,7 +17,7 @@ static void parts_match_their_resources(void **state)
         {.uri = SPAN("sip:c@x")}};
     (void)state;
     rlmi_render(&body, &type,
-                &(struct rlmi_list){SPAN("sip:l@x"), 3, true, "a/b", "T", resources, 3});
+                &(struct rlmi_list){SPAN("sip:l@x"), 3, true, "a/b", "T", resources, 3, false});
     assert_string_equal(type.data, "multipart/related;type=\"application/rlmi+xml\";"
                                    "start=\"<0.T@rls.invalid>\";boundary=T");
     assert_string_equal(

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/telephony/phone/phone_status.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/object/object_store.h"
+#include "replication/replica.h"
+
+static char *status_name(const Presenced__Admin__V1__PresenceGateway *gateway,
+                         enum phone_status_part part, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+
+    strbuf_printf(&name, "%s/%s", gateway->uuid,
+                  part == PHONE_STATUS_PROBE ? "probe" : "subscribe");
+    return arena_text(arena, strbuf_span(&name));
+}
+
+/* NULL if there is none for this version of the gateway. */
+static const Presenced__Admin__V1__TrunkStatus *
+status_read(struct replica *replica, const Presenced__Admin__V1__PresenceGateway *gateway,
+            enum phone_status_part part, struct arena *arena)
+{
+    const Presenced__Admin__V1__TrunkStatus *status = NULL;
+
+    return object_store_read(replica_view(replica), &kinds_phone_trunk_status,
+                             span_text(status_name(gateway, part, arena)), arena,
+                             &status) == 1 &&
+                   status->trunk_version == gateway->version
+               ? status
+               : NULL;
+}
+
+bool phone_status_store(struct replica *replica,
+                        const Presenced__Admin__V1__PresenceGateway *gateway,
+                        enum phone_status_part part, bool is_up, const char *error)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const Presenced__Admin__V1__TrunkStatus *stored =
+        status_read(replica, gateway, part, &arena);
+    Presenced__Admin__V1__TrunkStatus status = PRESENCED__ADMIN__V1__TRUNK_STATUS__INIT;
+
+    if (stored && stored->is_up == is_up && (is_up || strcmp(stored->text, error) == 0))
+        return true;
+    status.name = status_name(gateway, part, &arena);
+    status.trunk_version = gateway->version;
+    status.is_up = is_up;
+    status.text = arena_text(&arena, span_text(is_up ? "" : error));
+    (void)object_batch_put(&batch, &kinds_phone_trunk_status, &status, OBJECT_BATCH_PUT);
+    replica_append(replica, object_batch_command(&batch));
+    return false;
+}
+
+void phone_status_complete(struct services_context *services, void *object, struct arena *arena)
+{
+    Presenced__Admin__V1__PresenceGateway *gateway = object;
+    const Presenced__Admin__V1__TrunkStatus *probe =
+        status_read(services->replica, gateway, PHONE_STATUS_PROBE, arena);
+    const Presenced__Admin__V1__TrunkStatus *subscribe =
+        status_read(services->replica, gateway, PHONE_STATUS_SUBSCRIBE, arena);
+    const char *status = probe ? "Up" : "Unknown";
+
+    if (probe && !probe->is_up) {
+        status = "Down";
+        gateway->last_error = probe->text;
+    } else if (subscribe && !subscribe->is_up) {
+        status = "Failing";
+        gateway->last_error = subscribe->text;
+    }
+    gateway->status = arena_text(arena, span_text(status));
+}
+
+void phone_status_delete(struct object_edit *edit,
+                         const Presenced__Admin__V1__PresenceGateway *gateway)
+{
+    for (enum phone_status_part part = 0; part <= PHONE_STATUS_SUBSCRIBE; part++)
+        object_batch_delete(edit->batch, &kinds_phone_trunk_status,
+                            span_text(status_name(gateway, part, edit->arena)))
+            ->is_required = false;
+}

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/sip/presence/sip_lamp.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/telephony/phone/phone_users.h"
+#include "node/im/core/user.h"
+#include "proto/auth/address.h"
+#include "proto/sip/sip_address.h"
+#include "replication/read/read_team.h"
+#include "replication/replica.h"
+
+enum sip_target_kind sip_lamp_find(struct sip_incoming *request, const struct sipmsg_uri *uri,
+                                   struct span *ret_address, struct span *ret_line)
+{
+    struct span number = SPAN_NONE;
+    const enum sip_target_kind kind =
+        sip_target_find_line(request, uri, false, ret_address, &number);
+    *ret_line = SPAN("");
+    if (kind == SIP_TARGET_INVALID || (kind == SIP_TARGET_USER && number.size == 0) ||
+        !sip_target_is_own_host(request, address_domain_of(*ret_address)) ||
+        sip_address_unescape(uri->user, &request->arena, &number) < 0)
+        return kind;
+    const struct phone_users_number line = phone_users_of_number(
+        request->context->users, request->is_gateway ? request->trunk.ptr : NULL, number,
+        &request->arena);
+    if (line.count == 0)
+        return kind;
+    *ret_address = span_text(line.addresses[0]);
+    *ret_line = span_text(line.number);
+    return SIP_TARGET_USER;
+}
+
+struct lamp_teams {
+    struct hashmap names;
+    bool is_shared;
+};
+
+static bool lamp_add_team(struct span name, void *arg)
+{
+    struct lamp_teams *teams = arg;
+    teams->is_shared = hashmap_set(&teams->names, name, teams) != NULL;
+    return !teams->is_shared;
+}
+
+bool sip_lamp_is_approved(const struct sip_context *context, struct span subscriber,
+                          struct span presentity)
+{
+    const uint32_t policy = context->settings->sip_blf_watchers;
+    struct lamp_teams teams = {.is_shared = false};
+    if (policy == CLUSTER_SETTINGS_BLF_CONTACTS || subscriber.size == 0 ||
+        presentity.size == 0 || !user_is_enabled(context->im, subscriber) ||
+        !user_is_enabled(context->im, presentity))
+        return false;
+    if (policy == CLUSTER_SETTINGS_BLF_EVERYONE)
+        return true;
+    (void)read_team_of(replica_view(context->replica), subscriber, lamp_add_team, &teams);
+    (void)read_team_of(replica_view(context->replica), presentity, lamp_add_team, &teams);
+    hashmap_done(&teams.names);
+    return teams.is_shared;
+}
+
+void sip_lamp_authorize(const struct sip_context *context, struct watcher *watcher)
+{
+    CLEANUP(strbuf_done) struct strbuf presentity = {0};
+    if (!watcher->group ||
+        watcher->is_approved ==
+            sip_lamp_is_approved(context, watcher->subscriber, watcher_presentity(watcher)))
+        return;
+    strbuf_add(&presentity, watcher_presentity(watcher));
+    watcher_stop(watcher);
+    watcher->is_approved = !watcher->is_approved;
+    watcher->is_resumed = true;
+    watcher_start(context->hub, watcher, strbuf_span(&presentity));
+}
+
+struct dialog_info_view sip_lamp_view(const struct sip_context *context,
+                                      const struct watcher *watcher, struct span line)
+{
+    const struct presence_state *state = watcher_state(watcher);
+    return (struct dialog_info_view){.dialogs = state->dialogs,
+                                     .count = state->dialog_count,
+                                     .line = line,
+                                     .has_details = context->settings->sip_has_blf_pickup};
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Busy lamps (BLF): watchers of the dialog event package, alone or in a list.
+ *
+ * A lamp names a user, or a number and so only the calls of that line. sip.blf_watchers lets
+ * users watch each other without a roster entry; block lists still apply. sip.blf_pickup adds
+ * what a phone needs to pick up a call. */
+#pragma once
+
+#include "node/im/hub/watcher.h"
+#include "node/sip/core/sip_target.h"
+#include "proto/sip/body/dialog_info.h"
+
+/* Like sip_target_find(), but the URI may also be a number; of a shared line it gives the first
+ * user. ret_line: that number, else empty. */
+enum sip_target_kind sip_lamp_find(struct sip_incoming *request, const struct sipmsg_uri *uri,
+                                   struct span *ret_address, struct span *ret_line);
+
+/* Whether the policy admits the subscriber without a roster entry. */
+bool sip_lamp_is_approved(const struct sip_context *context, struct span subscriber,
+                          struct span presentity);
+
+/* Applies the current policy to a watcher. Its state may be unknown afterwards. */
+void sip_lamp_authorize(const struct sip_context *context, struct watcher *watcher);
+
+/* What the lamp shows of the watcher's state, which must be known. */
+struct dialog_info_view sip_lamp_view(const struct sip_context *context,
+                                      const struct watcher *watcher, struct span line);

@@ -1,0 +1,206 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Line state from gateways and PBXs: dialogs by ID, shared lines, foreign addresses, back-end
+subscriptions with digest, and sources that die."""
+
+import contextlib
+import functools
+import hashlib
+import pathlib
+import re
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import case, expect, wait_for
+from phone_peer import LIMIT_S, PhonePeer, pidf
+from provisioning import Telephony, ctl_json, findings
+from server import DOMAIN, Server
+from sip import Agent, param
+from sip_site import add_gateway, records, sip_users
+from wire import signed_in
+
+DIALOG = {"Event": "dialog", "Content-Type": "application/dialog-info+xml"}
+started = contextlib.ExitStack()
+
+
+def start(server):
+    started.enter_context(contextlib.closing(server)).start()
+    server.ctl("setting", "set", "sip.phone_source_timeout", "3s")
+    return server
+
+
+@functools.cache
+def node():
+    return start(Server())
+
+
+def gateway():
+    peer = started.enter_context(PhonePeer())
+    node().ctl("acl", "add", peer.address)
+    add_gateway(node(), peer.address)
+    return peer
+
+
+def document(kind="full", **states):
+    dialogs = "".join(
+        f'<dialog id="{name}" direction="recipient"><state>{state}</state></dialog>'
+        for name, state in states.items()
+    )
+    namespace = "urn:ietf:params:xml:ns:dialog-info"
+    return f'<dialog-info xmlns="{namespace}" version="1" state="{kind}">{dialogs}</dialog-info>'
+
+
+def publish(peer, target, body, etag="", expires=600, to=None):
+    headers = DIALOG | {"SIP-If-Match": etag, "Expires": expires}
+    answer = peer.ask(to or node(), "PUBLISH", target, body, headers)
+    expect(answer.status == 200, answer)
+    return answer["SIP-ETag"]
+
+
+def shows(user, *states):
+    """Waits until a busy lamp of the user would show dialogs in these states."""
+    with Agent(node(), user) as agent:
+        agent.subscribe(user, "dialog").until(
+            lambda notify: sorted(re.findall(r"<state>(?!terminated)(\w+)", notify.body))
+            == sorted(states)
+        )
+
+
+def wait_status(name, status, words=""):
+    def is_there():
+        found = ctl_json(node(), "gateway", "show", name)
+        return found.get("status") == status and words in found.get("lastError", "")
+
+    wait_for(f"gateway that is {status}", is_there, LIMIT_S)
+
+
+@case
+def dialogs_are_kept_by_id():
+    peer, (user,) = gateway(), sip_users(node(), "a")
+    etag = publish(peer, user, document(x="confirmed", y="early"))
+    shows(user, "confirmed", "early")
+    publish(peer, user, document("partial", y="terminated"), etag)
+    shows(user, "confirmed")
+    publish(peer, user, "", publish(peer, user, document(x="terminated"), expires=11), 0)
+    shows(user)
+    publish(peer, user, document(z="confirmed"))
+    shows(user, "confirmed")
+    publish(peer, user, document(z="terminated"), expires=0)
+    shows(user)
+
+
+@case
+def equal_tuple_ids_do_not_hide_each_other():
+    peer, (user,) = gateway(), sip_users(node(), "a")
+    for body in (pidf("open", "e:on-the-phone"), pidf()):
+        expect(peer.ask(node(), "PUBLISH", user, body).status == 200)
+    shows(user, "confirmed")
+
+
+@case
+def numbers_name_users():
+    peer, users = gateway(), sip_users(node(), "a", "b")
+    node().ctl("line", "add", 4711, "--user", users[0], "--user", users[1])
+    etag = publish(peer, "4711", document(x="confirmed"))
+    for user in users:
+        shows(user, "confirmed")
+    publish(peer, "4711", "", etag, 0)
+    for user in users:
+        shows(user)
+    node().ctl("enduser", "update", users[0], "--telephone-number", "+1 408 555 0142")
+    for number in ("+14085550142", "+1-408-555-0142"):
+        wait_for(number, lambda n=number: peer.ask(node(), "PUBLISH", n, pidf()).status == 200, 5)
+
+
+@case
+def foreign_addresses_stay_foreign():
+    (user,) = sip_users(node(), "a")
+    with Agent(node(), "pbx@pbx.example", password="") as agent:
+        node().ctl("acl", "add", agent.address)
+        add_gateway(node(), agent.address)
+        agent.publish(pidf(), user=f"{user}@partner.example", status=404)
+        expect(not records(node(), "publications", user))
+        node().ctl("gateway", "update", f"gw-{agent.address}", "--domain", "pbx.example")
+        agent.publish(pidf(), user=f"{user}@pbx.example")
+        name = ctl_json(node(), "node", "list")["nodes"][0]["name"]
+        agent.publish(pidf(), user=f"{user}@{name}.{DOMAIN}")
+
+
+def challenge(peer, request):
+    """Accepts the account "lamp" with the password "right"."""
+    if request.method != "SUBSCRIBE":
+        return peer.accept(request)
+
+    def md5(*parts):
+        return hashlib.md5(":".join(parts).encode()).hexdigest()
+
+    given = functools.partial(param, request["Authorization"])
+    if given("response") and given("response") == md5(
+        md5("lamp", "pbx", "right"),
+        *("n", given("nc"), given("cnonce"), "auth"),
+        md5("SUBSCRIBE", given("uri")),
+    ):
+        return peer.accept(request)
+    return 401, {"WWW-Authenticate": 'Digest realm="pbx", nonce="n", qop="auth,auth-int"'}
+
+
+@case
+def subscription_by_number_with_digest_and_an_outage():
+    peer, (user,) = started.enter_context(PhonePeer()), sip_users(node(), "a")
+    decide = peer.decide = functools.partial(challenge, peer)
+    node().ctl("line", "add", 4712, "--user", user)
+    node().ctl("acl", "add", peer.address)
+    options = ("--transport=udp", "--subscribe-by=number", "--event=dialog", "--username=lamp")
+    where = ("--address", peer.address, "--mirror-dnd=false")
+    node().ctl("gateway", "add", "pbx", *where, *options, "--password-stdin", stdin="wrong")
+    wire = signed_in(node(), user)
+    wait_status("pbx", "Failing", "401")
+    expect("phone.status" in findings(node(), "phone"))
+    node().ctl("gateway", "update", "pbx", "--password-stdin", stdin="right")
+    expect("right" not in node().ctl("gateway", "show", "pbx", "-o", "json").stdout)
+    accepted = peer.wait("SUBSCRIBE", "4712", lambda request: request.answer[0] == 200)
+    peer.notify(accepted, document(x="confirmed"), DIALOG)
+    shows(user, "confirmed")
+    peer.notify(accepted, document(x="terminated"), DIALOG)
+    shows(user)
+    wait_status("pbx", "Up")
+    peer.decide = lambda request: None
+    wait_status("pbx", "Down", "OPTIONS")
+    count, peer.decide = len(peer.requests), decide
+    peer.wait("SUBSCRIBE", None, start=count)
+    wire.leave()
+    node().ctl("gateway", "remove", "pbx", "--yes")
+
+
+@case
+def calls_cross_the_trunk_and_end_with_their_source():
+    remote, (user, other) = start(Telephony(pki=node().pki)), sip_users(node(), "a", "b")
+    remote.ctl("enduser", "add", user, "--publish-phone-presence")
+    remote.ctl("line", "add", 1001, "--user", user)
+    node().ctl("acl", "add", remote.address)
+    add_gateway(node(), remote.address)
+    remote.ctl("trunk", "add", "up", "--destination", node().address, "--publish")
+    with PhonePeer() as pbx:
+        remote.ctl("acl", "add", pbx.address)
+        node().ctl("acl", "add", pbx.address)
+        etag = publish(pbx, "1001", document(x="confirmed", y="early"), to=remote)
+        shows(user, "confirmed", "early")
+        publish(pbx, "1001", document("partial", y="confirmed"), etag, to=remote)
+        shows(user, "confirmed", "confirmed")
+        publish(pbx, "1001", document(y="terminated"), to=remote)
+        shows(user, "confirmed")
+        publish(pbx, other, document(x="confirmed"))
+        shows(other, "confirmed")
+        for prober in (remote, node()):
+            pbx.wait("OPTIONS", None, lambda request, p=prober: request.source[0] == p.address)
+    shows(user)
+    shows(other)
+    remote.ctl("line", "state", 1001, "busy")
+    shows(user, "confirmed")
+    remote.kill()
+    shows(user)
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(started.close))
