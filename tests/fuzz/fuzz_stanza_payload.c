@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as a stored payload, a replicated state and a composition indication; and as the
- * text of a message, whose payload must be well-formed. */
+ * text of a message, whose payload must be well-formed; and as a search that finds itself. */
 #include <stdint.h>
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "proto/archive/message_content.h"
 #include "proto/presence/presence_state.h"
 #include "proto/presence/stanza_payload.h"
 #include "proto/sip/body/iscomposing.h"
@@ -29,6 +30,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     stanza_payload_write_message(&(struct stanza_payload_message){.text = bytes}, &out);
     stanza_payload_read_message(strbuf_span(&out), &arena, &message);
     if (message.text.size < size)
+        abort();
+
+    struct word_match words;
+    struct message_content content;
+    message_content_read(bytes, &arena, &content);
+    if (word_match_parse(bytes, &arena, &words) < 0)
+        return 0;
+    (void)message_content_matches(bytes, &words);
+    if (!word_match_all(&words, bytes))
         abort();
     return 0;
 }

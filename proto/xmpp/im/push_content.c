@@ -3,20 +3,13 @@
 
 #include <strings.h>
 
+#include "proto/archive/message_content.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
 #define PUSH_CONTENT_NS_REFERENCE "urn:xmpp:reference:0"
 
 /* Bytes of a body that are searched for a nick. The search runs once for each device. */
 enum { PUSH_CONTENT_SEARCH_MAX = 8192 };
-
-static bool push_content_is_encrypted(const struct xml_node *message)
-{
-    return xml_node_child(message, "encrypted", NULL) ||               /* XEP-0384 */
-           xml_node_child(message, "openpgp", "urn:xmpp:openpgp:0") || /* XEP-0374 */
-           xml_node_child(message, "x", "jabber:x:encrypted") ||       /* XEP-0027 */
-           xml_node_child(message, "encryption", "urn:xmpp:eme:0");    /* XEP-0380 */
-}
 
 static bool push_content_is_call(const struct xml_node *message)
 {
@@ -35,7 +28,7 @@ static bool push_content_is_invitation(const struct xml_node *message)
 struct push_content push_content_of(const struct xml_node *message, struct arena *arena)
 {
     const struct xml_node *body = xml_node_child(message, "body", XMPP_NS_CLIENT);
-    struct push_content content = {.is_encrypted = push_content_is_encrypted(message)};
+    struct push_content content = {.is_encrypted = message_content_is_encrypted(message)};
 
     content.text = body && !content.is_encrypted ? xml_node_text(body, arena) : SPAN_NONE;
     if (push_content_is_call(message))

@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/archive/message_content.h"
+
+#include "base/util/cleanup.h"
+#include "proto/xml/xml_reader.h"
+#include "proto/xml/xml_writer.h"
+
+#define CONTENT_NS_CLIENT   "jabber:client"
+#define CONTENT_NS_XHTML_IM "http://jabber.org/protocol/xhtml-im"
+#define CONTENT_NS_OOB      "jabber:x:oob"
+#define CONTENT_NS_METADATA "urn:xmpp:file:metadata:0"
+#define CONTENT_NS_MUC_USER "http://jabber.org/protocol/muc#user"
+
+enum content_use { CONTENT_OTHER_TEXT, CONTENT_URL, CONTENT_CORRECTS, CONTENT_RETRACTS };
+
+/* Elements at any depth. The value is an attribute, or without one the element's text. */
+static const struct {
+    const char *name, *ns, *attribute;
+    enum content_use use;
+} content_elements[] = {
+    {"url", CONTENT_NS_OOB, NULL, CONTENT_URL},
+    {"url-data", "http://jabber.org/protocol/url-data", "target", CONTENT_URL},
+    {"desc", CONTENT_NS_OOB, NULL, CONTENT_OTHER_TEXT},
+    {"name", CONTENT_NS_METADATA, NULL, CONTENT_OTHER_TEXT},
+    {"desc", CONTENT_NS_METADATA, NULL, CONTENT_OTHER_TEXT},
+    {"reaction", "urn:xmpp:reactions:0", NULL, CONTENT_OTHER_TEXT},
+    {"reason", CONTENT_NS_MUC_USER, NULL, CONTENT_OTHER_TEXT},
+    {"x", "jabber:x:conference", "reason", CONTENT_OTHER_TEXT},
+    {"spoiler", "urn:xmpp:spoiler:0", NULL, CONTENT_OTHER_TEXT},
+    {"text", "urn:ietf:params:xml:ns:xmpp-stanzas", NULL, CONTENT_OTHER_TEXT},
+    {"replace", "urn:xmpp:message-correct:0", "id", CONTENT_CORRECTS},
+    {"retract", "urn:xmpp:message-retract:1", "id", CONTENT_RETRACTS},
+};
+
+struct content_reader {
+    struct arena *arena;
+    struct message_content *content;
+    struct strbuf other_text;
+};
+
+bool message_content_is_encrypted(const struct xml_node *message)
+{
+    return xml_node_child(message, "encrypted", NULL) ||               /* XEP-0384 */
+           xml_node_child(message, "openpgp", "urn:xmpp:openpgp:0") || /* XEP-0374 */
+           xml_node_child(message, "x", "jabber:x:encrypted") ||       /* XEP-0027 */
+           xml_node_child(message, "encryption", "urn:xmpp:eme:0");    /* XEP-0380 */
+}
+
+static void content_add_line(struct strbuf *out, struct span line)
+{
+    if (out->size > 0 && line.size > 0)
+        strbuf_add_byte(out, '\n');
+    if (line.size > 0)
+        strbuf_add(out, line);
+}
+
+/* The texts of all children of that name. */
+static struct span content_joined(const struct xml_node *parent, const char *name,
+                                  struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    const struct xml_node *n = xml_node_child(parent, name, CONTENT_NS_CLIENT);
+    for (; n; n = xml_node_next(n, name, CONTENT_NS_CLIENT))
+        content_add_line(&text, xml_node_text(n, arena));
+    return arena_copy(arena, strbuf_span(&text));
+}
+
+static void content_flatten(const struct xml_node *parent, struct strbuf *out)
+{
+    for (const struct xml_node *n = parent->first_child; n; n = n->next) {
+        if (n->kind == XML_NODE_TEXT)
+            strbuf_add(out, n->text);
+        else if (xml_node_is(n, "br", NULL))
+            strbuf_add_byte(out, '\n');
+        else
+            content_flatten(n, out);
+    }
+}
+
+static void content_add_url(struct message_content *content, struct span url)
+{
+    for (size_t i = 0; i < content->url_count; i++)
+        if (span_equal(content->urls[i], url))
+            return;
+    if (url.size > 0 && content->url_count < MESSAGE_CONTENT_URLS_MAX)
+        content->urls[content->url_count++] = url;
+}
+
+static void content_take(struct content_reader *r, enum content_use use, struct span value)
+{
+    if (value.size == 0)
+        return;
+    if (use == CONTENT_URL)
+        content_add_url(r->content, value);
+    else if (use == CONTENT_CORRECTS)
+        r->content->corrects = value;
+    else if (use == CONTENT_RETRACTS)
+        r->content->retracts = value;
+    else if (!span_equal(value, r->content->text))
+        content_add_line(&r->other_text, value);
+}
+
+static void content_element(struct content_reader *r, const struct xml_node *parent,
+                            const struct xml_node *n)
+{
+    for (size_t i = 0; i < sizeof(content_elements) / sizeof(content_elements[0]); i++) {
+        const char *attribute = content_elements[i].attribute;
+        if (xml_node_is(n, content_elements[i].name, content_elements[i].ns))
+            content_take(r, content_elements[i].use,
+                         attribute ? xml_node_attr(n, attribute) : xml_node_text(n, r->arena));
+    }
+    if (xml_node_is(n, "retract", "urn:xmpp:message-retract:0")) /* inside XEP-0422 */
+        content_take(r, CONTENT_RETRACTS, xml_node_attr(parent, "id"));
+    if (xml_node_is(parent, "sources", "urn:xmpp:sims:1"))
+        content_take(r, CONTENT_URL, xml_node_attr(n, "uri"));
+    if (xml_node_is(parent, "html", CONTENT_NS_XHTML_IM)) {
+        CLEANUP(strbuf_done) struct strbuf text = {0};
+        content_flatten(n, &text);
+        content_take(r, CONTENT_OTHER_TEXT, strbuf_span(&text));
+    }
+}
+
+static void content_walk(struct content_reader *r, const struct xml_node *parent)
+{
+    const struct xml_node *n = xml_node_child(parent, NULL, NULL);
+    for (; n; n = xml_node_next(n, NULL, NULL)) {
+        content_element(r, parent, n);
+        content_walk(r, n);
+    }
+}
+
+void message_content_read(struct span payload, struct arena *arena,
+                          struct message_content *ret_content)
+{
+    const struct span empty = SPAN("");
+    struct content_reader reader = {.arena = arena, .content = ret_content};
+    struct xml_reader_limits limits = xml_reader_limits_standard;
+    struct xml_node *parent = NULL;
+
+    *ret_content = (struct message_content){.text = empty,
+                                            .subject = empty,
+                                            .thread = empty,
+                                            .other_text = empty,
+                                            .corrects = empty,
+                                            .retracts = empty};
+    /* It was limited when it was received, and escaping may have made it longer. */
+    limits.element_size += payload.size;
+    limits.tag_size += payload.size;
+    if (payload.size == 0 ||
+        xml_reader_fragment(payload, SPAN(CONTENT_NS_CLIENT), &limits, arena, &parent) < 0)
+        return;
+    ret_content->text = content_joined(parent, "body", arena);
+    ret_content->subject = content_joined(parent, "subject", arena);
+    ret_content->thread = content_joined(parent, "thread", arena);
+    ret_content->is_encrypted = message_content_is_encrypted(parent);
+    content_walk(&reader, parent);
+    ret_content->other_text = arena_copy(arena, strbuf_span(&reader.other_text));
+    strbuf_done(&reader.other_text);
+}
+
+static bool content_has(struct span payload, struct span part)
+{
+    return payload.size > 0 && memmem(payload.ptr, payload.size, part.ptr, part.size);
+}
+
+/* Whether each word, if the content has it, stands in the XML unchanged and in one piece. */
+static bool content_is_verbatim(struct span payload, const struct word_match *words)
+{
+    for (size_t i = 0; i < words->count; i++)
+        if (strpbrk(words->words[i].ptr, "&<>'\" "))
+            return false;
+    return !content_has(payload, SPAN("&#")) && !content_has(payload, SPAN("xhtml"));
+}
+
+bool message_content_matches(struct span payload, const struct word_match *words)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    struct message_content content;
+
+    if (words->count == 0)
+        return true;
+    if (content_is_verbatim(payload, words) && !word_match_all(words, payload))
+        return false;
+    message_content_read(payload, &arena, &content);
+    content_add_line(&text, content.subject);
+    content_add_line(&text, content.text);
+    content_add_line(&text, content.other_text);
+    for (size_t i = 0; i < content.url_count; i++)
+        content_add_line(&text, content.urls[i]);
+    return word_match_all(words, strbuf_span(&text));
+}
+
+static void content_add_attribute(struct strbuf *out, const char *name, struct span value)
+{
+    xml_writer_attr(out, name, value.size ? value : SPAN_NONE);
+}
+
+void message_content_stanza(const struct message_content_envelope *envelope,
+                            struct span payload, struct strbuf *out)
+{
+    strbuf_add_text(out, "<message xmlns='" CONTENT_NS_CLIENT "'");
+    content_add_attribute(out, "from", envelope->from);
+    content_add_attribute(out, "to", envelope->to);
+    content_add_attribute(out, "type", span_text(envelope->type));
+    content_add_attribute(out, "id", envelope->id);
+    content_add_attribute(out, "xml:lang", envelope->lang);
+    strbuf_add_byte(out, '>');
+    if (payload.size > 0)
+        strbuf_add(out, payload);
+    strbuf_add_text(out, "</message>");
+}
+
+const char *message_content_type(uint32_t kind)
+{
+    static const char *const types[] = {"normal", "chat", "headline", "groupchat", "error"};
+    return types[kind < sizeof(types) / sizeof(types[0]) ? kind : 0];
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a person reads in a stored message, for searches, exports and the compliance feed. The
+ * payload is a stanza's children, as in stanza_payload.h.
+ *
+ * Pure; any thread. Results live in the arena, and an absent one is empty. */
+#pragma once
+
+#include "base/util/strbuf.h"
+#include "proto/archive/word_match.h"
+
+enum { MESSAGE_CONTENT_URLS_MAX = 16 };
+
+struct message_content {
+    struct span text; /* the bodies in all languages, separated by line feeds */
+    struct span subject, thread;
+    /* Other readable text: XHTML-IM that differs from the body, reactions, the reason of an
+     * invitation, the description of a file. */
+    struct span other_text;
+    struct span urls[MESSAGE_CONTENT_URLS_MAX]; /* of files: XEP-0066, XEP-0385, XEP-0447 */
+    size_t url_count;
+    struct span corrects, retracts; /* the ID of that message: XEP-0308, XEP-0424 */
+    bool is_encrypted;              /* end to end; the text is then the sender's fallback */
+};
+
+/* A malformed payload reads as an empty one. */
+void message_content_read(struct span payload, struct arena *arena,
+                          struct message_content *ret_content);
+
+/* Whether the text, subject, other text and URLs together have all the words. Most payloads
+ * that lack one are rejected without being parsed. */
+bool message_content_matches(struct span payload, const struct word_match *words);
+
+struct message_content_envelope {
+    struct span from, to, id, lang; /* empty: left out */
+    const char *type;               /* NULL: left out */
+};
+
+/* Appends the whole <message/>, with its namespace. */
+void message_content_stanza(const struct message_content_envelope *envelope,
+                            struct span payload, struct strbuf *out);
+
+/* The type attribute for the `kind` of a stored message; "normal" for an unknown one. */
+const char *message_content_type(uint32_t kind);
+
+struct xml_node;
+/* Whether the children of this element are encrypted end to end. */
+bool message_content_is_encrypted(const struct xml_node *message);
