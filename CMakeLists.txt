@@ -42,7 +42,7 @@ add_layer(proto base protos llhttp PkgConfig::EXPAT PkgConfig::NGHTTP2 PkgConfig
           PkgConfig::ICU PkgConfig::ZLIB)
 add_layer(replication proto PkgConfig::RAFT PkgConfig::ROCKSDB PkgConfig::ZSTD)
 add_layer(cluster replication)
-add_layer(cluster/services cluster PkgConfig::CURL PkgConfig::LDAP)
+add_layer(cluster/services cluster PkgConfig::CURL PkgConfig::LDAP PkgConfig::PQ)
 add_layer(admin services web_files)
 add_layer(node admin PkgConfig::SYSTEMD PkgConfig::SQLITE)
 target_compile_definitions(node PRIVATE PRESENCED_RELEASE="${PROJECT_VERSION}")
