@@ -21,6 +21,7 @@ struct origin_builder {
     Store__RestoreRecord record;
     Store__RestoreNode *nodes[BACKUP_ORIGIN_MAX];
     Store__RestoreGroup *groups[BACKUP_ORIGIN_MAX];
+    Store__RestoreAncestor original;
     uint64_t peers[READ_PEER_COUNT_MAX];
 };
 
@@ -85,6 +86,7 @@ static int origin_add_cluster(struct origin_builder *b, struct strbuf *authoriti
     b->record.deployment_id.len = cluster->cluster_id.len;
     b->record.deployment_id.data = (uint8_t *)arena_text(
         b->arena, span_of(cluster->cluster_id.data, cluster->cluster_id.len));
+    b->original.cluster_id = b->record.deployment_id;
     store__cluster_row__free_unpacked(cluster, NULL);
     rc = read_node_authority(b->view, &authority);
     if (rc == 1)
@@ -110,6 +112,8 @@ static int origin_inherit(struct origin_builder *b, struct strbuf *authorities)
         return ERR_CORRUPT;
     const Store__RestoreRecord *former = (const Store__RestoreRecord *)message;
     record->deployment_id = former->deployment_id;
+    record->ancestors = former->ancestors;
+    record->n_ancestors = former->n_ancestors;
     for (size_t i = 0; i < former->n_groups && record->n_groups < BACKUP_ORIGIN_MAX; i++)
         b->groups[record->n_groups++] = former->groups[i];
     if (former->state == STORE__RESTORE_RECORD__STATE__FINAL)
@@ -118,6 +122,19 @@ static int origin_inherit(struct origin_builder *b, struct strbuf *authorities)
         b->nodes[record->n_nodes++] = former->nodes[i];
     strbuf_add_text(authorities, former->authorities);
     return 0;
+}
+
+static void origin_add_ancestor(struct origin_builder *b, uint64_t end_index)
+{
+    Store__RestoreRecord *record = &b->record;
+    Store__RestoreAncestor **all =
+        arena_zeroed(b->arena, (record->n_ancestors + 1) * sizeof(void *));
+
+    for (size_t i = 0; i < record->n_ancestors; i++)
+        all[i] = record->ancestors[i];
+    b->original.end_index = end_index;
+    all[record->n_ancestors++] = &b->original;
+    record->ancestors = all;
 }
 
 static void origin_reset_peers(struct origin_builder *b, uint64_t now_us)
@@ -164,13 +181,15 @@ int backup_origin_keep(struct statedb_batch *batch, const struct backup_origin *
     struct origin_builder b = {.batch = batch,
                                .view = statedb_batch_view(batch),
                                .arena = &arena,
-                               .record = STORE__RESTORE_RECORD__INIT};
+                               .record = STORE__RESTORE_RECORD__INIT,
+                               .original = STORE__RESTORE_ANCESTOR__INIT};
     int rc = origin_add_cluster(&b, &authorities);
 
     if (rc >= 0)
         rc = origin_inherit(&b, &authorities);
     if (rc < 0)
         return rc;
+    origin_add_ancestor(&b, origin->index);
     origin_reset_peers(&b, origin->restored_us);
     b.record.state = origin->is_isolated ? STORE__RESTORE_RECORD__STATE__ISOLATED
                                          : STORE__RESTORE_RECORD__STATE__CHECKING;

@@ -3,8 +3,8 @@
  * nodes, CA certificates and groups. It is in the state before the new cluster starts, so no
  * node of that cluster ever runs without it.
  *
- * The backup may be of a restored cluster. Its deployment ID and its missing groups are passed
- * on. So are its original's nodes, unless it had replaced them permanently. */
+ * The backup may be of a restored cluster. Its deployment ID, ancestors and missing groups are
+ * passed on. So are its original's nodes, unless it had replaced them permanently. */
 #pragma once
 
 #include <stdbool.h>

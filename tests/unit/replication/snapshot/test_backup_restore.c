@@ -214,6 +214,7 @@ static void the_original_is_recorded(void **state)
         (void)store_peer_apply(s, STORE_PEER_STEP(LINK, 7));
         assert_int_equal(read_cluster(statedb_view(s->db), &cluster), 1);
         assert_true(read_peer(statedb_view(s->db), 7, &arena)->is_up);
+        const uint64_t last_index = statedb_index(s->db);
 
         assert_int_equal(refound(&w, "demo.example", s->stamp_us + 5), 0);
         const struct statedb_view *view = statedb_view(w.db);
@@ -221,6 +222,11 @@ static void the_original_is_recorded(void **state)
         assert_int_equal(record->deployment_id.len, cluster->cluster_id.len);
         assert_memory_equal(record->deployment_id.data, cluster->cluster_id.data,
                             cluster->cluster_id.len);
+        assert_int_equal(record->n_ancestors, 1);
+        assert_memory_equal(record->ancestors[0]->cluster_id.data, cluster->cluster_id.data,
+                            cluster->cluster_id.len);
+        assert_true(record->ancestors[0]->end_index > last_index &&
+                    record->ancestors[0]->end_index <= statedb_index(w.db));
         assert_string_equal(record->nodes[record->n_nodes - 1]->name, "n2");
         assert_int_equal(record->n_groups, 1);
         assert_string_equal(record->groups[0]->nodes[0], "n2");
