@@ -10,6 +10,8 @@
 #include "replication/raft/proposal.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_compliance.h"
+#include "replication/read/read_room.h"
 #include "replication/replica.h"
 
 enum {
@@ -20,8 +22,8 @@ enum {
 };
 #define RETENTION_DAY_US (UINT64_C(86400) * 1000000)
 
-/* A round trims the archives under the default policy first, then those of users with their own
- * policy. */
+/* A round trims the archives under the default policy first, then those of users and rooms with
+ * their own policy, and then the compliance record. */
 struct retention {
     struct proposal proposal; /* must be first */
     struct retention_config config;
@@ -32,6 +34,10 @@ struct retention {
     uint64_t began_us; /* of the round; messages that expire later wait for the next one */
     bool has_more;     /* the current archive needs another step */
     bool is_under_way; /* a round is in progress */
+    bool is_in_record; /* it has reached the compliance record */
+    /* The record's rows up to here are on hold. Holds end, so each day starts over. */
+    uint64_t record_after, record_began_us;
+    uint64_t record_last; /* the last expired position */
     bool is_proposed;
     bool is_closing;
     void (*closed)(void *arg);
@@ -62,6 +68,8 @@ static void retention_answered(struct proposal *proposal, void *owner)
         return;
     }
     r->has_more = proposal->rc == 0 && proposal->result->has_more;
+    if (r->is_in_record && proposal->rc == 0)
+        r->record_after = proposal->result->number;
     /* A slow disk or a busy cluster lengthens the step, and so the pause. */
     retention_set_timer(r, 1 + loop_now_ms(r->config.loop) - r->proposed_ms);
 }
@@ -94,7 +102,15 @@ static uint64_t retention_days(const struct retention *r,
     Store__ArchivePolicy policy;
     if (r->user.size == 0)
         return settings->archive_days;
-    (void)read_account_policy(replica_view(r->config.replica), strbuf_span(&r->user), &policy);
+    const struct statedb_view *view = replica_view(r->config.replica);
+    Store__RoomRow *room = NULL;
+    if (read_account_policy(view, strbuf_span(&r->user), &policy) < 0 ||
+        read_room(view, strbuf_span(&r->user), &room) < 0)
+        return 0;
+    if (room && room->archive)
+        policy =
+            (Store__ArchivePolicy){.kind = room->archive->kind, .days = room->archive->days};
+    store__room_row__free_unpacked(room, NULL);
     switch (policy.kind) {
     case STORE__ARCHIVE_POLICY__KIND__DAYS:
         return policy.days;
@@ -120,6 +136,15 @@ static bool retention_has_work(const struct retention *r, uint64_t days, uint64_
            count > 0;
 }
 
+static void retention_propose(struct retention *r, const Store__Command *command)
+{
+    proposal_fill(&r->proposal, command);
+    r->proposed_ms = loop_now_ms(r->config.loop);
+    r->is_proposed = replica_propose(r->config.replica, &r->proposal) == 0;
+    if (!r->is_proposed)
+        retention_set_timer(r, RETENTION_ROUND_MS);
+}
+
 static void retention_trim(struct retention *r, uint64_t before_us)
 {
     Store__ArchiveTrim trim = STORE__ARCHIVE_TRIM__INIT;
@@ -129,10 +154,41 @@ static void retention_trim(struct retention *r, uint64_t before_us)
     trim.rows_max = RETENTION_STEP_ROWS;
     command.body_case = STORE__COMMAND__BODY_ARCHIVE_TRIM;
     command.archive_trim = &trim;
-    proposal_fill(&r->proposal, &command);
-    r->proposed_ms = loop_now_ms(r->config.loop);
-    r->is_proposed = replica_propose(r->config.replica, &r->proposal) == 0;
-    if (!r->is_proposed)
+    retention_propose(r, &command);
+}
+
+/* Proposes a step for the compliance record. Returns false if nothing has expired. */
+static bool retention_trim_record(struct retention *r, uint64_t days)
+{
+    const struct statedb_view *view = replica_view(r->config.replica);
+    Store__ComplianceTrim trim = STORE__COMPLIANCE_TRIM__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    if (days == 0 || r->began_us <= days * RETENTION_DAY_US)
+        return false;
+    if (!r->is_in_record && r->began_us - r->record_began_us >= RETENTION_DAY_US) {
+        r->record_began_us = r->began_us;
+        r->record_after = 0;
+    }
+    trim.before_us = r->began_us - days * RETENTION_DAY_US;
+    trim.after = r->record_after;
+    if (!r->is_in_record && read_compliance_find(view, trim.before_us, &r->record_last) < 0)
+        return false;
+    trim.last = r->record_last;
+    if (trim.after >= trim.last)
+        return false;
+    command.body_case = STORE__COMMAND__BODY_COMPLIANCE_TRIM;
+    command.compliance_trim = &trim;
+    retention_propose(r, &command);
+    return true;
+}
+
+/* Continues with the record, or waits for the next round. */
+static void retention_after_archives(struct retention *r, uint64_t record_days)
+{
+    strbuf_clear(&r->user);
+    r->is_in_record = retention_trim_record(r, record_days);
+    metric_set(r->running, r->is_in_record);
+    if (!r->is_in_record)
         retention_set_timer(r, RETENTION_ROUND_MS);
 }
 
@@ -146,6 +202,11 @@ static void retention_due(struct wheel_timer *timer, void *arg)
     replica_status(r->config.replica, &status);
     const int rc = cluster_settings_load(&settings, replica_view(r->config.replica));
     bool is_there = rc == 0 && status.is_leader;
+    const uint64_t record_days = is_there ? settings.compliance_days : 0;
+    if (r->is_in_record) {
+        retention_after_archives(r, r->has_more ? record_days : 0);
+        return;
+    }
     if (is_there && r->is_under_way && !r->has_more)
         is_there = retention_next(r);
     const uint64_t clock_us = r->config.now_us();
@@ -170,8 +231,7 @@ static void retention_due(struct wheel_timer *timer, void *arg)
         retention_trim(r, now_us - days * RETENTION_DAY_US);
         return;
     }
-    strbuf_clear(&r->user);
-    retention_set_timer(r, RETENTION_ROUND_MS);
+    retention_after_archives(r, record_days);
 }
 
 struct retention *retention_open(const struct retention_config *config)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Archive retention job: deletes messages older than archive.days from all archives, then
- * handles users with a different policy. It works in bounded steps so that chat continues.
+ * handles users and rooms with a different policy, and then the compliance record. It works in
+ * bounded steps so that chat continues.
  *
  * Only the leader proposes. A refused step is retried in the next run.
  *

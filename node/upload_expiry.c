@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/transfer/filestore.h"
+#include "replication/read/read_compliance.h"
 #include "replication/replica.h"
 
 enum { UPLOAD_EXPIRY_ROUND_MS = 3600000 };
@@ -35,10 +36,20 @@ static void upload_expiry_set_timer(struct upload_expiry *f, uint64_t in_ms)
     wheel_set(loop_wheel(f->config.loop), &f->timer, loop_now_ms(f->config.loop) + in_ms);
 }
 
+static bool upload_expiry_is_kept(struct span id, void *arg)
+{
+    const struct upload_expiry *f = arg;
+    return read_compliance_file(replica_view(f->config.replica), id, NULL) != 0;
+}
+
 static void upload_expiry_work(uv_work_t *work)
 {
     struct upload_expiry *f = (struct upload_expiry *)work;
-    f->count = filestore_sweep(f->config.data_dir, f->before_us, f->drafts_before_us);
+    const struct filestore_expiry expiry = {.before_us = f->before_us,
+                                            .drafts_before_us = f->drafts_before_us,
+                                            .is_kept = upload_expiry_is_kept,
+                                            .arg = f};
+    f->count = filestore_sweep(f->config.data_dir, &expiry);
 }
 
 static void upload_expiry_worked(uv_work_t *work, int status)

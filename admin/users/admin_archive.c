@@ -70,11 +70,10 @@ static bool archive_keep_resolve(struct rpc_call *call, struct archive_keep *kee
         else if (!(keep->rooms[keep->room_count++] = admin_room_existing(call, ask->users[i])))
             return false;
     }
-    if (keep->room_count > 0 && keep->policy.kind != STORE__ARCHIVE_POLICY__KIND__HOLD &&
-        keep->policy.kind != STORE__ARCHIVE_POLICY__KIND__STANDARD) {
+    if (keep->room_count > 0 && keep->policy.kind == STORE__ARCHIVE_POLICY__KIND__OFF) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "presencectl room update ROOM --archived false turns its archive off",
-                      "the policy of a room is standard or hold");
+                      "the policy of a room is standard, forever, hold or a number of days");
         return false;
     }
     body->users = directory_account_jids(call, users, body->n_users);

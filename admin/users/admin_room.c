@@ -11,6 +11,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.pb-c.h"
@@ -113,7 +114,8 @@ static Presenced__Admin__V1__Room *room_describe(struct rpc_call *call, struct s
     room->is_members_only = row->config->is_members_only;
     room->is_moderated = row->config->is_moderated;
     room->has_password = row->config->password[0] != '\0';
-    room->archive = room_text(call, read_room_is_held(row) ? "hold" : "standard");
+    room->archive = row->archive ? archive_policy_format(&call->arena, row->archive)
+                                 : room_text(call, "standard");
     room->teams = arena_zeroed(&call->arena, (row->n_teams + 1) * sizeof(char *));
     for (; room->n_teams < row->n_teams; room->n_teams++)
         room->teams[room->n_teams] = room_text(call, row->teams[room->n_teams]);

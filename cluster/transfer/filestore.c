@@ -270,16 +270,17 @@ void filestore_remove_all(const char *data_dir, struct span id)
 }
 
 /* Whether a file or draft has expired. */
-static bool filestore_is_expired(int folder, const char *name, uint64_t before_us,
-                                 uint64_t drafts_before_us)
+static bool filestore_is_expired(int folder, const char *name,
+                                 const struct filestore_expiry *expiry)
 {
     struct stat stat;
     char head[FILESTORE_LABEL_SIZE];
     struct filestore_label label;
     if (strlen(name) != FILESTORE_ID_SIZE) /* a draft */
         return fstatat(folder, name, &stat, AT_SYMLINK_NOFOLLOW) == 0 &&
-               (uint64_t)stat.st_mtim.tv_sec * 1000000 < drafts_before_us;
-    if (before_us == 0)
+               (uint64_t)stat.st_mtim.tv_sec * 1000000 < expiry->drafts_before_us;
+    if (expiry->before_us == 0 ||
+        (expiry->is_kept && expiry->is_kept(span_text(name), expiry->arg)))
         return false;
     const int fd = openat(folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
@@ -287,11 +288,10 @@ static bool filestore_is_expired(int folder, const char *name, uint64_t before_u
     const bool is_read = filestore_read_at(fd, 0, head, sizeof(head)) == sizeof(head) &&
                          filestore_label_read(span_of(head, sizeof(head)), &label) == 0;
     (void)close(fd);
-    return !is_read || label.created_us < before_us;
+    return !is_read || label.created_us < expiry->before_us;
 }
 
-static uint64_t filestore_sweep_folder(const char *path, uint64_t before_us,
-                                       uint64_t drafts_before_us)
+static uint64_t filestore_sweep_folder(const char *path, const struct filestore_expiry *expiry)
 {
     uint64_t count = 0;
     DIR *folder = opendir(path);
@@ -299,20 +299,20 @@ static uint64_t filestore_sweep_folder(const char *path, uint64_t before_us,
         return 0;
     for (const struct dirent *entry = readdir(folder); entry; entry = readdir(folder))
         if (entry->d_name[0] != '.' &&
-            filestore_is_expired(dirfd(folder), entry->d_name, before_us, drafts_before_us) &&
+            filestore_is_expired(dirfd(folder), entry->d_name, expiry) &&
             unlinkat(dirfd(folder), entry->d_name, 0) == 0)
             count += strlen(entry->d_name) == FILESTORE_ID_SIZE;
     (void)closedir(folder);
     return count;
 }
 
-uint64_t filestore_sweep(const char *data_dir, uint64_t before_us, uint64_t drafts_before_us)
+uint64_t filestore_sweep(const char *data_dir, const struct filestore_expiry *expiry)
 {
     uint64_t count = 0;
     for (unsigned i = 0; i < FILESTORE_FOLDERS; i++) {
         char path[FILESTORE_PATH_SIZE];
         if (snprintf(path, sizeof(path), "%s/uploads/%02x", data_dir, i) < (int)sizeof(path))
-            count += filestore_sweep_folder(path, before_us, drafts_before_us);
+            count += filestore_sweep_folder(path, expiry);
     }
     return count;
 }

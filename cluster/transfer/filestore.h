@@ -77,9 +77,14 @@ void filestore_remove(const char *data_dir, struct span id);
 /* The same, and also removes a draft, which nobody may be writing. */
 void filestore_remove_all(const char *data_dir, struct span id);
 
-/* Removes files uploaded before before_us (0: none), and drafts not written to since
- * drafts_before_us. Returns the number of files. */
-uint64_t filestore_sweep(const char *data_dir, uint64_t before_us, uint64_t drafts_before_us);
+struct filestore_expiry {
+    uint64_t before_us;                         /* files uploaded before it; 0: none */
+    uint64_t drafts_before_us;                  /* drafts not written to since */
+    bool (*is_kept)(struct span id, void *arg); /* spares a file; may be NULL */
+    void *arg;
+};
+/* Removes what has expired. Returns the number of files. */
+uint64_t filestore_sweep(const char *data_dir, const struct filestore_expiry *expiry);
 
 /* Whether the disk has room for size bytes. Uploads must leave twice the store's default
  * free-space threshold. */

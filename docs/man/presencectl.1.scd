@@ -205,10 +205,10 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 *archive keep* _standard_|_off_|_DAYS_|_forever_|_hold_ _USER_|@_TEAM_...
 	Set the archive policy of users and teams, overriding the settings *archive.enabled* and
 	*archive.days*. _hold_ is a legal hold: neither the messages nor the user can be removed,
-	and the messages stay when the other party is removed. A hold overrides other policies.
+	and the compliance record gets every message and file. A hold overrides other policies.
 	Otherwise the user's own policy applies, or else the longest of the user's teams.
-	In the *archive* commands, a room's whole address may stand for a user; its policy is
-	_standard_ or _hold_.
+	In the *archive* commands, a room's whole address may stand for a user; its policy cannot
+	be _off_.
 
 *archive export* _FILE_ _USER_..., *archive purge* _USER_ [--before _DAYS_] [--yes]
 	Export archives (XEP-0227), or delete all or old messages from a user's archive. The other

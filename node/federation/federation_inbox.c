@@ -33,6 +33,7 @@ struct federation_op {
     uint64_t received_ms;
     enum receipt_state state;
     bool is_durable, is_addressed;
+    bool needs_record; /* transient, but proposed first for the compliance record */
 };
 
 static void receipt_advance(struct federation_inbox *inbox);
@@ -71,6 +72,7 @@ static void receipt_settle(struct federation_op *op)
 {
     op->state = RECEIPT_DONE;
     op->inbox->busy[op->slot]--;
+    op->inbox->deferred[op->slot] -= op->needs_record;
 }
 
 static void receipt_refused(struct im_worker *w, const Peering__Item *item,
@@ -110,6 +112,10 @@ static void receipt_answered(int rc, const Store__Result *result, void *arg)
         log_warn("federation: dropped a stanza that could not be committed", LOG_RC(rc));
     if (rc == 0 && result->index > inbox->last_index)
         inbox->last_index = result->index;
+    if (rc == 0 && op->needs_record && peering_stanza_is_recorded(c->worker, item, result)) {
+        op->state = RECEIPT_DEFERRED;
+        inbox->deferred[op->slot]++;
+    }
     if (rc == 0 && result->outcome == STORE__RESULT__OUTCOME__REFUSED)
         receipt_refused(c->worker, item, result);
     receipt_advance(inbox);
@@ -127,6 +133,7 @@ static void receipt_propose(struct federation_op *op)
     peering_context_limits(c->worker, op->item, secret, &limits);
     limits.is_approved = limits.may_create = false; /* only for local users */
     limits.is_addressed = op->is_addressed;
+    limits.is_transient = op->needs_record;
     change.step = STORE__PEER_CHANGE__STEP__FEDERATION_RECEIVE;
     change.item = op->item;
     change.limits = &limits;
@@ -157,6 +164,7 @@ static bool receipt_start(struct federation_inbox *inbox, struct federation_op *
     if (op->is_durable) {
         federation_inbox_flush(inbox);
         inbox->busy[op->slot]++;
+        inbox->deferred[op->slot] += op->needs_record; /* later ones wait for its delivery */
         receipt_propose(op);
     } else if (inbox->busy[op->slot] || inbox->deferred[op->slot]) {
         op->state = RECEIPT_DEFERRED;
@@ -204,7 +212,9 @@ void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
                           struct span sender, enum federation_inbox_class class)
 {
     CLEANUP(strbuf_done) struct strbuf packed = {0};
-    const bool is_durable = class != FEDERATION_INBOX_TRANSIENT;
+    const bool needs_record = class == FEDERATION_INBOX_TRANSIENT &&
+                              peering_stanza_needs_record(inbox->context->worker, item);
+    const bool is_durable = class != FEDERATION_INBOX_TRANSIENT || needs_record;
 
     if (!is_durable && !inbox->first) {
         receipt_dispatch(inbox, item);
@@ -219,6 +229,7 @@ void federation_inbox_add(struct federation_inbox *inbox, Peering__Item *item,
         .size = packed.size,
         .received_ms = loop_now_ms(inbox->context->loop),
         .is_durable = is_durable,
+        .needs_record = needs_record,
         .is_addressed = class == FEDERATION_INBOX_ADDRESSED};
     if (!op->item)
         abort(); /* out of memory */

@@ -160,10 +160,13 @@ static void foreign_stanza(const struct federation_input *in)
     }
     class.kind =
         message_class_stored(&class, im_worker_settings(in->context->worker)->keeps_receipts);
+    /* Like that of a local account, a PEP notification is not a message for the record. */
+    const bool is_pep = class.is_event && address_is_bare(&in->from) && in->from.local.size > 0;
     Peering__Stanza stanza = federation_input_stanza(
         in,
         (struct packet){.class = class.kind == MESSAGE_CLASS_KEEP ? PACKET_KEEP : PACKET_QUEUE,
                         .is_private = class.is_private,
+                        .has_no_content = class.has_no_content || is_pep,
                         .is_carbon_received = class.is_carbon_received});
     item.body_case = PEERING__ITEM__BODY_STANZA;
     item.stanza = &stanza;

@@ -140,7 +140,9 @@ static void remote_occupant_post(const struct federation_input *in, bool is_subj
     (void)muc_presence_strip(in->stanza.node);
     const bool is_kept = is_subject || class.kind == MESSAGE_CLASS_KEEP;
     Peering__Stanza stanza = federation_input_stanza(
-        in, (struct packet){.class = is_kept ? PACKET_KEEP : PACKET_QUEUE, .is_private = true});
+        in, (struct packet){.class = is_kept ? PACKET_KEEP : PACKET_QUEUE,
+                            .is_private = true,
+                            .has_no_content = class.has_no_content});
     about.is_subject = is_subject;
     remote_occupant_send(in, &stanza, about);
 }

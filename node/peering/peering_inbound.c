@@ -15,6 +15,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/apply/peer/apply_inbound.h"
+#include "replication/read/read_compliance.h"
 #include "replication/read/read_peer.h"
 
 #define INBOUND_NOT_HOME "the peer is not home to the sender"
@@ -35,6 +36,7 @@ struct inbound_op {
     Peering__Item *item;         /* NULL: the end of a frame */
     struct inbound_frame *frame; /* set for the end of a frame */
     bool is_valid;
+    bool needs_record; /* transient, but proposed first for the compliance record */
     size_t slot;
     enum inbound_state state;
 };
@@ -59,6 +61,7 @@ struct peering_inbound {
     struct strbuf spread; /* concatenated packed frames of presence and events */
     Peering__Ack ack;
     bool has_version, is_input_over;
+    bool is_recording; /* anybody was in the compliance record at the last frame */
 };
 
 static void inbound_advance(struct peering_inbound *s);
@@ -141,6 +144,11 @@ static void inbound_answered(int rc, const Store__Result *result, void *arg)
              item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST &&
              item->room_request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
         peering_stanza_refuse_entry(s->context->worker, item->room_request, result);
+    if (op->needs_record && s->call &&
+        peering_stanza_is_recorded(s->context->worker, item, result))
+        op->state = INBOUND_DEFERRED;
+    else if (op->needs_record)
+        s->deferred[op->slot]--;
     if (rc == 0 && result->index > s->last_index)
         s->last_index = result->index;
     inbound_advance(s);
@@ -155,8 +163,13 @@ static void inbound_propose(struct peering_inbound *s, struct inbound_op *op)
     peering_context_limits(s->context->worker, op->item, secret, &limits);
     change.step = STORE__PEER_CHANGE__STEP__RECEIVE;
     change.peer_id = s->peer;
-    change.previous = s->proposed;
-    change.position = s->proposed = op->item->position;
+    if (op->needs_record) {
+        limits.is_transient = true;
+        s->deferred[op->slot]++; /* the sender's later items wait for its delivery */
+    } else {
+        change.previous = s->proposed;
+        change.position = s->proposed = op->item->position;
+    }
     change.item = op->is_valid ? op->item : NULL;
     change.limits = &limits;
     s->proposals++;
@@ -170,7 +183,9 @@ static void inbound_propose(struct peering_inbound *s, struct inbound_op *op)
 /* Returns false if the item has to wait. */
 static bool inbound_start(struct peering_inbound *s, struct inbound_op *op)
 {
-    if (op->item && op->item->position) {
+    op->needs_record = op->item && op->is_valid && !op->item->position &&
+                       peering_stanza_needs_record(s->context->worker, op->item);
+    if (op->item && (op->item->position || op->needs_record)) {
         if (s->deferred[op->slot] || s->proposals == INBOUND_PROPOSALS_MAX)
             return false;
         inbound_spread(s, NULL);
@@ -263,6 +278,8 @@ static void inbound_append(struct peering_inbound *s, struct inbound_frame *fram
         inbound_refuse(s, fault);
     else if (item)
         op->slot = hashmap_hash(im_bare(span_text(peering_item_sender(item)))) % INBOUND_SLOTS;
+    if (item && !fault && s->is_recording)
+        peering_item_classify(item);
     if (s->first)
         s->last->next = op;
     else
@@ -338,6 +355,7 @@ static void inbound_take_frame(struct peering_inbound *s, struct span packed)
         return;
     }
     s->has_version = true;
+    s->is_recording = read_compliance_is_on(s->context->view);
     s->size += frame->size = packed.size;
     s->snapshot = frame->frame->snapshot;
     if (frame->frame->cluster)

@@ -7,6 +7,8 @@
 #include "proto/auth/address.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/im/message_class.h"
+#include "replication/read/read_compliance.h"
 
 enum item_content { ITEM_PLAIN, ITEM_ADDRESS, ITEM_XML };
 
@@ -190,4 +192,22 @@ const char *peering_item_sender(const Peering__Item *item)
     default:
         return "";
     }
+}
+
+void peering_item_classify(Peering__Item *item)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    Peering__Stanza *stanza = NULL;
+
+    if (item->body_case == PEERING__ITEM__BODY_STANZA)
+        stanza = item->stanza;
+    else if (item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST)
+        stanza = item->room_request->stanza;
+    else if (item->body_case == PEERING__ITEM__BODY_ROOM_UPDATE)
+        stanza = item->room_update->stanza;
+    if (!stanza || !read_compliance_is_content(stanza->kind))
+        return;
+    const struct xml_node *content = peering_item_parse(stanza->body, &arena);
+    if (content && !message_class_has_content(content))
+        stanza->kind |= READ_COMPLIANCE_NO_CONTENT;
 }

@@ -21,5 +21,9 @@ const char *peering_item_fault(Peering__Item *item);
 /* The address in whose name a stanza, subscription, presence or event is sent; otherwise "". */
 const char *peering_item_sender(const Peering__Item *item);
 
+/* Sets READ_COMPLIANCE_NO_CONTENT in the kind of a valid item's message where it applies,
+ * because a peer of an earlier release does not. */
+void peering_item_classify(Peering__Item *item);
+
 /* A nameless element with the payload as its content; NULL if it is malformed. */
 struct xml_node *peering_item_parse(ProtobufCBinaryData payload, struct arena *arena);

@@ -17,6 +17,7 @@
 #include "node/xmpp/muc/muc_vcard.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
+#include "replication/read/read_compliance.h"
 #include "replication/read/read_room.h"
 
 /* An IQ between occupants is shown as from room/nick, so the sender must hold that nick. */
@@ -107,9 +108,7 @@ static void remote_take_stanza(struct im_worker *w, const Peering__Stanza *stanz
     if (packet_is_request(p) && is_to_bare && (is_for_user || is_for_room)) {
         remote_answer_request(w, stanza, p, is_for_room);
     } else if (is_for_user) {
-        struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);
-        actor_msg_add_user(n, im_bare(p->to));
-        n->packet = packet_ref(p);
+        struct actor_msg *n = actor_msg_of_packet(p);
         n->after_index = after_index;
         actor_msg_send(w, n);
     } else if (packet_is_request(p)) {
@@ -152,4 +151,22 @@ void peering_stanza_refuse_entry(struct im_worker *w, const Peering__RoomRequest
                                                   .body = strbuf_span(&body)});
     actor_msg_add_user(n, im_bare(n->presence->to));
     actor_msg_send(w, n);
+}
+
+bool peering_stanza_needs_record(const struct im_worker *w, const Peering__Item *item)
+{
+    return item->body_case == PEERING__ITEM__BODY_STANZA &&
+           read_compliance_covers(im_view(w->im), item->stanza->kind,
+                                  span_text(item->stanza->from), span_text(item->stanza->to));
+}
+
+bool peering_stanza_is_recorded(struct im_worker *w, const Peering__Item *item,
+                                const Store__Result *result)
+{
+    if (strcmp(result->reason, "blocked") == 0) {
+        struct packet *p = remote_peer_packet_of(item->stanza, 0);
+        delivery_bounce(w, p, "service-unavailable");
+        packet_unref(p);
+    }
+    return result->outcome == STORE__RESULT__OUTCOME__DONE;
 }

@@ -5,6 +5,8 @@
  * Threads: the given worker. */
 #pragma once
 
+#include <stdbool.h>
+
 #include "presenced/store/v1/store.pb-c.h"
 
 struct im_worker;
@@ -16,3 +18,9 @@ void peering_stanza_take(struct im_worker *w, const Peering__Item *item, uint64_
 /* Sends a remote user the error for a refused room join. */
 void peering_stanza_refuse_entry(struct im_worker *w, const Peering__RoomRequest *request,
                                  const Store__Result *result);
+
+/* Whether a transient item must be in the compliance record before it is delivered. */
+bool peering_stanza_needs_record(const struct im_worker *w, const Peering__Item *item);
+/* Whether it may be delivered after this result of its proposal. If not, it may bounce. */
+bool peering_stanza_is_recorded(struct im_worker *w, const Peering__Item *item,
+                                const Store__Result *result);

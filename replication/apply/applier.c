@@ -20,6 +20,10 @@
 #include "replication/apply/chat/apply_servermessage.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/chat/apply_spool.h"
+#include "replication/apply/compliance/apply_compliance.h"
+#include "replication/apply/compliance/apply_expiry.h"
+#include "replication/apply/compliance/apply_holds.h"
+#include "replication/apply/compliance/apply_transient.h"
 #include "replication/apply/peer/apply_peer.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_block.h"
@@ -30,6 +34,7 @@
 #include "replication/apply/user/apply_upload.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/raft/command_level.h"
+#include "replication/read/read_compliance.h"
 #include "replication/read/read_node.h"
 #include "replication/state/statedb.h"
 
@@ -232,6 +237,8 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_PROBE_CHANGE:
     case STORE__COMMAND__BODY_OBJECT_CHANGE:
     case STORE__COMMAND__BODY_PEER_CHANGE:
+    case STORE__COMMAND__BODY_COMPLIANCE_TRIM:
+    case STORE__COMMAND__BODY_COMPLIANCE_DOWNLOAD:
     case _STORE__COMMAND__BODY__CASE_IS_INT_SIZE:
         break;
     }
@@ -278,7 +285,9 @@ static void applier_dispatch_session(struct apply *a, const Store__Command *c)
 
 static void applier_dispatch_message(struct apply *a, const Store__MessagePut *c)
 {
-    if (c->is_from_server)
+    if (c->is_transient)
+        apply_transient_put(a, c);
+    else if (c->is_from_server)
         apply_servermessage_put(a, c);
     else if (c->spooled)
         apply_spool_put(a, c);
@@ -302,10 +311,25 @@ static void applier_dispatch_archive(struct apply *a, const Store__Command *c)
 {
     if (c->body_case == STORE__COMMAND__BODY_ARCHIVE_TRIM)
         apply_archive_trim(a, c->archive_trim);
+    else if (c->body_case == STORE__COMMAND__BODY_COMPLIANCE_TRIM)
+        apply_expiry_trim(a, c->compliance_trim);
+    else if (c->body_case == STORE__COMMAND__BODY_COMPLIANCE_DOWNLOAD)
+        apply_compliance_download(a, c->compliance_download);
     else if (c->body_case == STORE__COMMAND__BODY_ARCHIVE_POLICY_SET)
         apply_policy_set(a, c->archive_policy_set);
     else
         apply_archive_prefs(a, c->archive_prefs_set);
+}
+
+static void applier_dispatch_node(struct apply *a, const Store__Command *c)
+{
+    const bool had_level = apply_has_level(a, READ_COMPLIANCE_LEVEL);
+
+    apply_node_command(a, c);
+    if (c->body_case == STORE__COMMAND__BODY_NODE_UP)
+        applier_begin_incarnation(a, c->node_up);
+    if (!had_level && apply_has_level(a, READ_COMPLIANCE_LEVEL))
+        apply_holds_count(a);
 }
 
 /* Also handles unknown commands. The exhaustive switch in applier_origin() makes the compiler
@@ -322,9 +346,7 @@ static void applier_dispatch_cluster(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_NODE_PUT:
     case STORE__COMMAND__BODY_NODE_REMOVE:
     case STORE__COMMAND__BODY_CLUSTER_RECOVER:
-        apply_node_command(a, c);
-        if (c->body_case == STORE__COMMAND__BODY_NODE_UP)
-            applier_begin_incarnation(a, c->node_up);
+        applier_dispatch_node(a, c);
         return;
     case STORE__COMMAND__BODY_GROUP_PUT:
     case STORE__COMMAND__BODY_GROUP_REMOVE:
@@ -393,6 +415,8 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_ARCHIVE_TRIM:
     case STORE__COMMAND__BODY_ARCHIVE_POLICY_SET:
     case STORE__COMMAND__BODY_ARCHIVE_PREFS_SET:
+    case STORE__COMMAND__BODY_COMPLIANCE_TRIM:
+    case STORE__COMMAND__BODY_COMPLIANCE_DOWNLOAD:
         applier_dispatch_archive(a, c);
         return;
     case STORE__COMMAND__BODY_ITEMS_CHANGE:

@@ -3,6 +3,8 @@
 
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/compliance/apply_holds.h"
+#include "replication/read/read_compliance.h"
 
 enum { SETTING_NAME_MAX = 128, SETTING_VALUE_MAX = 64 * 1024 }; /* bytes */
 
@@ -25,6 +27,8 @@ void apply_setting_set(struct apply *a, const Store__SettingSet *c)
     if (!c->value[0] && span_has_prefix(span_text(c->name), SPAN(ROUTING_SETTING)))
         apply_message_taken(a, span_from(span_text(c->name), sizeof(ROUTING_SETTING) - 1),
                             UINT64_MAX - 1); /* drop the removed component's queue */
+    if (strcmp(c->name, READ_COMPLIANCE_SETTING) == 0)
+        apply_holds_setting_changed(a);
 
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     feed.kind = STORE__FEED_ROW__KIND__SETTING;

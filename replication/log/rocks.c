@@ -196,10 +196,12 @@ static void rocks_drop_retired(const struct rocks_config *config, const struct r
     free(options);
 }
 
-/* An unknown family was created by a newer version of the program. */
+/* Sets the number of families to open. An unknown family was created by a newer version of the
+ * program. */
 static int rocks_check_families(const struct rocks_config *config, const struct rocks *r,
-                                struct strbuf *why)
+                                size_t *ret_count, struct strbuf *why)
 {
+    *ret_count = config->family_count - config->is_last_optional;
     bool has_retired = false;
     size_t count = 0;
     char *error = NULL;
@@ -216,6 +218,8 @@ static int rocks_check_families(const struct rocks_config *config, const struct 
         has_retired |= is_known;
         for (size_t k = 0; k < config->family_count; k++)
             is_known |= strcmp(names[i], config->families[k]) == 0;
+        if (strcmp(names[i], config->families[config->family_count - 1]) == 0)
+            *ret_count = config->family_count;
         if (!is_known) {
             strbuf_printf(why, "%s: column family %s is from a newer version of presenced",
                           config->path, names[i]);
@@ -249,37 +253,49 @@ static int rocks_explain(const struct rocks_config *config, char *error, struct 
 int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struct strbuf *why)
 {
     CLEANUP(rocks_close) struct rocks r = {.layouts = config->layouts};
+    size_t count = 0;
     int rc = rocks_make_options(config, &r, why);
     if (rc == 0)
-        rc = rocks_check_families(config, &r, why);
+        rc = rocks_check_families(config, &r, &count, why);
     if (rc < 0)
         return rc;
 
-    r.family_count = config->family_count;
-    r.families = mem_zeroed(r.family_count, sizeof(rocksdb_column_family_handle_t *));
+    r.families = mem_zeroed(config->family_count, sizeof(rocksdb_column_family_handle_t *));
     const rocksdb_options_t **options =
-        mem_zeroed(r.family_count, sizeof(const rocksdb_options_t *));
-    for (size_t i = 0; i < r.family_count; i++)
+        mem_zeroed(config->family_count, sizeof(const rocksdb_options_t *));
+    for (size_t i = 0; i < count; i++)
         options[i] = r.options[rocks_layout_of(&r, i)];
     char *error = NULL;
-    r.db =
-        rocksdb_open_column_families(r.options[ROCKS_PLAIN], config->path, (int)r.family_count,
-                                     config->families, options, r.families, &error);
+    r.db = rocksdb_open_column_families(r.options[ROCKS_PLAIN], config->path, (int)count,
+                                        config->families, options, r.families, &error);
     free(options);
     if (error) {
-        r.family_count = 0; /* no handles were created */
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): rocks_close() frees the array */
         return rocks_explain(config, error, why);
     }
+    atomic_cell_set(&r.family_count, count);
     rocks_fit_cache(&r);
     *ret_rocks = r;
     r = (struct rocks){0};
     return 0;
 }
 
+int rocks_add_family(struct rocks *r, const char *name)
+{
+    const size_t count = rocks_family_count(r);
+    char *error = NULL;
+    rocksdb_column_family_handle_t *family = rocksdb_create_column_family(
+        r->db, r->options[rocks_layout_of(r, count)], name, &error);
+    if (error)
+        return rocks_error(error, NULL);
+    r->families[count] = family;
+    atomic_cell_set(&r->family_count, count + 1);
+    return 0;
+}
+
 void rocks_close(struct rocks *r)
 {
-    for (size_t i = 0; i < r->family_count; i++)
+    for (size_t i = 0; i < rocks_family_count(r); i++)
         rocksdb_column_family_handle_destroy(r->families[i]);
     free(r->families);
     if (r->db)
@@ -302,7 +318,7 @@ static uint64_t rocks_property(const struct rocks *r, size_t family, const char 
 static uint64_t rocks_total(const struct rocks *r, const char *property)
 {
     uint64_t all = 0;
-    for (size_t i = 0; i < r->family_count; i++)
+    for (size_t i = 0; i < rocks_family_count(r); i++)
         all += rocks_property(r, i, property);
     return all;
 }
@@ -326,7 +342,7 @@ void rocks_fit_cache(const struct rocks *r)
     uint64_t plain_size = 0, other_size = 0;
     if (!r->cache)
         return;
-    for (size_t i = 0; i < r->family_count; i++) {
+    for (size_t i = 0; i < rocks_family_count(r); i++) {
         const bool is_plain = !is_converted || rocks_layout_of(r, i) == ROCKS_PLAIN;
         *(is_plain ? &plain_size : &other_size) += rocks_property(r, i, SIZE_PROPERTY);
     }
@@ -343,7 +359,7 @@ void rocks_cool(const struct rocks *r)
         return;
     rocksdb_flushoptions_t *options = rocksdb_flushoptions_create();
     rocksdb_flushoptions_set_wait(options, 1);
-    for (size_t i = 0; i < r->family_count; i++) {
+    for (size_t i = 0; i < rocks_family_count(r); i++) {
         char *error = NULL;
         rocksdb_flush_cf(r->db, options, r->families[i], &error);
         (void)rocks_error(error, NULL);

@@ -27,7 +27,7 @@ struct rocks {
     rocksdb_cache_t *cache;
     rocksdb_column_family_handle_t **families; /* in the order of rocks_config.families */
     const enum rocks_layout *layouts;          /* as in the config */
-    size_t family_count;
+    struct atomic_cell family_count;           /* of those that are open */
     struct atomic_cell is_converted; /* no file of an earlier release has another layout */
 };
 
@@ -37,6 +37,9 @@ struct rocks_config {
     const enum rocks_layout *layouts; /* of each family, static; NULL: all are plain */
     size_t family_count;
     const char *const *retired; /* obsolete families to drop; NULL-terminated, or NULL */
+    /* The last family is not created until rocks_add_family(). Until then, a release that does
+     * not know it can open the database and its checkpoints. */
+    bool is_last_optional;
     bool may_create;
     bool has_read_cache; /* for lookups by key: adds a block cache and filters */
     size_t write_buffer_size, db_write_buffer_size; /* bytes */
@@ -45,6 +48,14 @@ struct rocks_config {
 /* Returns 0 and an open database; or ERR_NOT_FOUND, ERR_STORAGE, ERR_CORRUPT with a
  * sentence added to why. */
 int rocks_open(const struct rocks_config *config, struct rocks *ret_rocks, struct strbuf *why);
+
+static inline size_t rocks_family_count(const struct rocks *r)
+{
+    return (size_t)atomic_cell_get(&r->family_count);
+}
+
+/* Creates the optional family. Only one thread may call it; others may read meanwhile. */
+int rocks_add_family(struct rocks *r, const char *name);
 
 /* Accepts a zeroed struct. */
 void rocks_close(struct rocks *r);

@@ -27,6 +27,13 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "subject", 2},
     {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "archive", 2},
     {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "config_index", 2},
+    {STORE__COMMAND__BODY_COMPLIANCE_TRIM, &store__command__descriptor, "compliance_trim", 2},
+    {STORE__COMMAND__BODY_COMPLIANCE_DOWNLOAD, &store__command__descriptor,
+     "compliance_download", 2},
+    {STORE__COMMAND__BODY_UPLOAD_GRANT, &store__upload_grant__descriptor, "file", 2},
+    {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "is_transient", 2},
+    {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "retracts", 2},
+    {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_limits__descriptor, "is_transient", 2},
 };
 
 const struct command_level_table command_level_rules = {

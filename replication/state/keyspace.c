@@ -30,6 +30,7 @@ static const char *const keyspace_names[KEYSPACE_CF_COUNT] = {
     [KEYSPACE_ITEMS] = "items",
     [KEYSPACE_ROOMS] = "rooms",
     [KEYSPACE_PROBES] = "probes",
+    [KEYSPACE_COMPLIANCE] = "compliance",
 };
 
 enum { KEYSPACE_GROUP_SIZE = 4, KEYSPACE_NUMBER_SIZE = 8 };

@@ -25,6 +25,7 @@
  *                 'd' room\0                             u64: index of the entry that deleted
  *                                                        the room, while its messages remain
  *                 'h', 'w'                               see read_address.h
+ *                 'C'                                    ComplianceState
  *                 'x'                                    u64: time of the last scan for expired
  *                                                        tokens, and the key where it ended
  *   settings      name\0                                 SettingRow
@@ -71,6 +72,7 @@
  *                 'l' name\0                            u64: a list's length
  *                 'v' name\0 number:u64                 a list value, numbered from 1
  *                 'n' \0                                u64: total number of probe rows
+ *   compliance    index:u64                              ComplianceRow
  *
  * The hash of an origin id's key is FNV-1a (128 bits) of recipient \0 origin id. Its
  * bucket is the timestamp in units of KEYSPACE_BUCKET_US.
@@ -109,6 +111,7 @@ enum keyspace_cf {
     KEYSPACE_ITEMS,
     KEYSPACE_ROOMS,
     KEYSPACE_PROBES,
+    KEYSPACE_COMPLIANCE, /* must be last: it is created with its first row (rocks.h) */
     KEYSPACE_CF_COUNT,
 };
 
@@ -130,14 +133,15 @@ const char *const *keyspace_retired(void);
 
 /* The type of a mention row, whose key has a `named` text and a `user`. */
 enum keyspace_mention {
-    KEYSPACE_MENTION_ARCHIVE = 'a',   /* user has archived messages with named */
-    KEYSPACE_MENTION_BLOCK = 'b',     /* user blocks named */
-    KEYSPACE_MENTION_ROSTER = 'r',    /* user has a roster row for named */
-    KEYSPACE_MENTION_ROOM = 'm',      /* user is a room; named is a member or outcast */
-    KEYSPACE_MENTION_PUBSUB = 'n',    /* user is a pubsub node that lists named */
-    KEYSPACE_MENTION_WORD = 'w',      /* named is KEYSPACE_WORD (never in a JID) and a word */
-    KEYSPACE_MENTION_POLICY = 'p',    /* named is empty; user has had a policy or team */
-    KEYSPACE_MENTION_TEAM = 't',      /* named is a team; user is a member */
+    KEYSPACE_MENTION_ARCHIVE = 'a', /* user has archived messages with named */
+    KEYSPACE_MENTION_BLOCK = 'b',   /* user blocks named */
+    KEYSPACE_MENTION_ROSTER = 'r',  /* user has a roster row for named */
+    KEYSPACE_MENTION_ROOM = 'm',    /* user is a room; named is a member or outcast */
+    KEYSPACE_MENTION_PUBSUB = 'n',  /* user is a pubsub node that lists named */
+    KEYSPACE_MENTION_WORD = 'w',    /* named is KEYSPACE_WORD (never in a JID) and a word */
+    KEYSPACE_MENTION_POLICY = 'p',  /* named is empty; user has had a policy or team */
+    KEYSPACE_MENTION_FILE = 'f',    /* named is empty; user is a file ID (ComplianceFileRow) */
+    KEYSPACE_MENTION_TEAM = 't',    /* named is a team; user is a member */
     KEYSPACE_MENTION_TEAM_ROOM = 'g', /* named is a team; user is a room that has it */
 };
 

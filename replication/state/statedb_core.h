@@ -62,7 +62,8 @@ struct statedb {
 static inline bool statedb_core_is_beyond(const struct statedb *db, enum keyspace_cf cf,
                                           struct span key)
 {
-    return span_compare(key, strbuf_span(&db->base->last_keys[cf])) > 0;
+    const struct span last = strbuf_span(&db->base->last_keys[cf]);
+    return last.size == 0 || span_compare(key, last) > 0;
 }
 
 /* Converts a read error to a code, also stored in the view's batch. Frees the text. */

@@ -13,6 +13,7 @@ enum { WRITE_BUFFER_SIZE = 4 << 20, WRITE_BUFFERS_SIZE = 32 << 20 };
 
 static const enum rocks_layout layouts[FAMILY_COUNT] = {
     [KEYSPACE_MESSAGES + 1] = ROCKS_ASCENDING,
+    [KEYSPACE_COMPLIANCE + 1] = ROCKS_ASCENDING,
     [KEYSPACE_ARCHIVE + 1] = ROCKS_SCATTERED,
     [KEYSPACE_ARCHIVE_BOTH + 1] = ROCKS_SCATTERED,
     [KEYSPACE_ARCHIVE_WITH + 1] = ROCKS_SCATTERED,
@@ -61,7 +62,7 @@ static int load_applied(struct statedb_disk *base, struct strbuf *why)
 /* Loads each family's highest key. Lookups of higher keys can then skip RocksDB. */
 static int load_last_keys(struct statedb_disk *base, struct strbuf *why)
 {
-    for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++) {
+    for (int cf = 0; statedb_disk_has_family(base, (enum keyspace_cf)cf); cf++) {
         rocksdb_iterator_t *it = rocksdb_create_iterator_cf(
             base->rocks.db, base->reading, statedb_disk_family(base, (enum keyspace_cf)cf));
         rocksdb_iter_seek_to_last(it);
@@ -95,6 +96,7 @@ int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **r
                                         .layouts = layouts,
                                         .family_count = FAMILY_COUNT,
                                         .retired = keyspace_retired(),
+                                        .is_last_optional = true,
                                         .may_create = may_create,
                                         .has_read_cache = true,
                                         .write_buffer_size = WRITE_BUFFER_SIZE,
@@ -123,7 +125,7 @@ int statedb_disk_reduce(struct statedb_disk *base)
     static const char behind_all[] = "\xff\xff\xff\xff\xff";
     char *error = NULL;
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
-    for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++) {
+    for (int cf = 0; statedb_disk_has_family(base, (enum keyspace_cf)cf); cf++) {
         if (is_kept_by_witness[cf])
             continue;
         rocksdb_writebatch_delete_range_cf(batch,

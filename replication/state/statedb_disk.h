@@ -44,6 +44,12 @@ enum rocks_layout statedb_disk_layout(enum keyspace_cf cf);
 /* Call after the last reader has left. NULL is fine. */
 void statedb_disk_close(struct statedb_disk *base);
 
+/* KEYSPACE_COMPLIANCE does not exist until a flush has rows for it. */
+static inline bool statedb_disk_has_family(const struct statedb_disk *base, enum keyspace_cf cf)
+{
+    return (size_t)cf + 1 < rocks_family_count(&base->rocks);
+}
+
 static inline rocksdb_column_family_handle_t *
 statedb_disk_family(const struct statedb_disk *base, enum keyspace_cf cf)
 {

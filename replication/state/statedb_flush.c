@@ -138,6 +138,15 @@ static void add_applied(rocksdb_writebatch_t *batch, const struct statedb_flush 
                               strlen(STATEDB_DISK_APPLIED_KEY), row.data, row.size);
 }
 
+/* The rows are grouped by family, so those of the optional one come last. */
+static int add_family(const struct statedb_flush *f)
+{
+    if (f->count == 0 || f->rows[f->count - 1].row->family != KEYSPACE_COMPLIANCE ||
+        statedb_disk_has_family(f->db->base, KEYSPACE_COMPLIANCE))
+        return 0;
+    return rocks_add_family(&f->db->base->rocks, keyspace_name(KEYSPACE_COMPLIANCE));
+}
+
 void statedb_flush_write(struct statedb_flush *f)
 {
     if (FAULT("statedb.write")) {
@@ -146,6 +155,9 @@ void statedb_flush_write(struct statedb_flush *f)
     }
     take_rows(f);
     sort_rows(f);
+    f->rc = add_family(f);
+    if (f->rc < 0)
+        return;
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     for (size_t i = 0; i < f->count; i++) {
         const struct rowtable_row *row = f->rows[i].row;

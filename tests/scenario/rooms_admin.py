@@ -237,7 +237,7 @@ def a_held_room_keeps_its_archive():
         ("room", "update", room, "--persistent=false"),
     ):
         refused("on hold", *arguments)
-    refused("standard or hold", "archive", "keep", "30", room)
+    refused("or a number of days", "archive", "keep", "off", room)
     for request in (
         f"<query xmlns='{MUC}#owner'><destroy/></query>",
         f"<moderate xmlns='urn:xmpp:message-moderate:1' id='{number}'>"

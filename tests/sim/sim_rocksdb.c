@@ -293,6 +293,22 @@ void rocksdb_list_column_families_destroy(char **list, size_t len)
     free(list);
 }
 
+rocksdb_column_family_handle_t *
+rocksdb_create_column_family(rocksdb_t *db, const rocksdb_options_t *column_family_options,
+                             const char *column_family_name, char **errptr)
+{
+    (void)column_family_options;
+    SIM_ROCKSDB_LOCKED;
+    if (!db->database) {
+        sim_rocksdb_core_error(errptr, SIM_ROCKSDB_CRASHED);
+        return NULL;
+    }
+    rocksdb_column_family_handle_t *handle = mem_zeroed(1, sizeof(*handle));
+    handle->family = db->database->store.family_count;
+    sim_store_add_family(&db->database->store, column_family_name);
+    return handle;
+}
+
 void rocksdb_drop_column_family(rocksdb_t *db, rocksdb_column_family_handle_t *handle,
                                 char **errptr)
 {

@@ -174,6 +174,11 @@ static const struct settings_key keys[] = {
     SETTINGS_BOOL(struct cluster_settings, keeps_receipts, "archive.receipts", "false",
                   "Whether delivery receipts and chat markers are archived. If not, they are "
                   "kept until one of the recipient's devices has them."),
+    SETTINGS_BOOL(struct cluster_settings, records_all, "compliance.record_all", "false",
+                  "Whether the compliance record has everybody's messages and files, and not "
+                  "only those of users and rooms on hold."),
+    SETTINGS_U32(struct cluster_settings, compliance_days, "compliance.days", "0", "0", "36500",
+                 "Days the compliance record keeps what no hold covers; 0 keeps it forever."),
     SETTINGS_BOOL(struct cluster_settings, has_messages, "messages.enabled", "true",
                   "Whether users may send messages; if not, only presence is available."),
     SETTINGS_BOOL(struct cluster_settings, has_offline, "messages.offline", "true",

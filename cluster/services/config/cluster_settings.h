@@ -140,6 +140,8 @@ struct cluster_settings {
     uint32_t archive_days;                      /* 0: forever */
     bool keeps_receipts;                        /* archive.receipts */
     bool has_archive;                           /* archive.enabled */
+    bool records_all;                           /* compliance.record_all */
+    uint32_t compliance_days;                   /* 0: forever */
     bool has_messages;                          /* messages.enabled */
     bool has_offline;                           /* messages.offline */
     uint32_t visibility;                        /* enum cluster_settings_visibility */

@@ -88,6 +88,14 @@ struct actor_msg *actor_msg_new(enum actor_msg_kind kind)
     return n;
 }
 
+struct actor_msg *actor_msg_of_packet(struct packet *p)
+{
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);
+    actor_msg_add_user(n, im_bare(p->to));
+    n->packet = packet_ref(p);
+    return n;
+}
+
 void actor_msg_add_user(struct actor_msg *n, struct span user)
 {
     strbuf_add(&n->users, user);

@@ -58,6 +58,8 @@ struct actor_msg_outbox {
 enum { ACTOR_MSG_OUTBOX_MAX = 100000 }; /* beyond it presence is dropped and this is logged */
 
 struct actor_msg *actor_msg_new(enum actor_msg_kind kind);
+/* An ACTOR_MSG_PACKET for the packet's recipient, with a new reference. */
+struct actor_msg *actor_msg_of_packet(struct packet *p);
 void actor_msg_add_user(struct actor_msg *n, struct span user);
 void actor_msg_free(struct actor_msg *n); /* accepts NULL */
 /* The first recipient, which selects the worker. Points into n. */

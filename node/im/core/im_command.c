@@ -29,6 +29,7 @@ void im_command_borrow_put(const struct im_worker *w, const struct packet *p,
     ret_put->body = (ProtobufCBinaryData){p->body.size, (uint8_t *)packet_borrowed(p->body)};
     ret_put->origin_id = packet_borrowed(p->origin_id);
     ret_put->id = packet_borrowed(p->id);
+    ret_put->is_transient = p->class == PACKET_PASS;
     ret_put->is_private = p->is_private;
     ret_put->lang = packet_borrowed(p->lang);
     ret_put->inbox_max = w->settings.inbox_max;

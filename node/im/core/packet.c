@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
+#include "replication/read/read_compliance.h"
 
 enum { SPANS = 9 }; /* span fields in a packet */
 
@@ -83,6 +84,7 @@ struct packet *packet_of_row(const Store__MessageRow *row, uint64_t index)
         .is_carbon_sent = row->kind & KIND_CARBON_SENT,
         .is_carbon_received = row->kind & KIND_CARBON_RECEIVED,
         .is_important = row->kind & KIND_IMPORTANT,
+        .has_no_content = row->kind & READ_COMPLIANCE_NO_CONTENT,
         .from = span_text(row->from),
         .to = span_text(row->to),
         .id = packet_optional(row->id),
@@ -129,7 +131,14 @@ uint32_t packet_stored_kind(const struct packet *p)
 {
     return (uint32_t)p->kind | (p->is_carbon_sent ? KIND_CARBON_SENT : 0U) |
            (p->is_carbon_received ? KIND_CARBON_RECEIVED : 0U) |
-           (p->is_important ? KIND_IMPORTANT : 0U);
+           (p->is_important ? KIND_IMPORTANT : 0U) |
+           (p->has_no_content ? READ_COMPLIANCE_NO_CONTENT : 0U);
+}
+
+bool packet_needs_record(const struct packet *p, const struct statedb_view *view)
+{
+    return p->class == PACKET_PASS &&
+           read_compliance_covers(view, packet_stored_kind(p), p->from, p->to);
 }
 
 enum packet_kind packet_kind_of(uint32_t stored)

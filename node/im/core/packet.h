@@ -44,7 +44,7 @@ enum { PACKET_KINDS = 16 };
 
 /* Storage class, which decides what happens if the recipient is offline (rules.md: M1). */
 enum packet_class {
-    PACKET_PASS,  /* transient, never in the log */
+    PACKET_PASS,  /* transient: in the log only for the compliance record */
     PACKET_KEEP,  /* archive and inbox */
     PACKET_QUEUE, /* inbox only, erased when acknowledged */
 };
@@ -62,6 +62,7 @@ struct packet {
     bool is_carbon_sent;     /* eligible as a `sent` carbon */
     bool is_carbon_received; /* eligible as a `received` carbon */
     bool is_important;       /* wakes an inactive client (XEP-0352) */
+    bool has_no_content;     /* only a chat state, a receipt or the like: never recorded */
     struct span from;        /* normalized full JID */
     struct span to;          /* normalized bare or full JID */
     struct span id, lang, origin_id;
@@ -111,6 +112,9 @@ void packet_unref(struct packet *p); /* accepts NULL */
 
 /* The value of MessagePut.kind: the kind and the eligibility flags. */
 uint32_t packet_stored_kind(const struct packet *p);
+/* Whether a transient packet must be in the compliance record before it is delivered. */
+struct statedb_view;
+bool packet_needs_record(const struct packet *p, const struct statedb_view *view);
 /* Extracts the kind from a stored value; PACKET_NORMAL if it is unknown. */
 enum packet_kind packet_kind_of(uint32_t stored);
 

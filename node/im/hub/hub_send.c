@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/hub/hub_send.h"
 
+#include <assert.h>
+
 #include "base/sys/entropy.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -122,6 +124,7 @@ static void hub_send_spool(struct hub_send_call *c, struct im_worker *w)
 static void hub_send_transient(struct hub_send_call *c, struct im_worker *w)
 {
     const struct packet *p = c->packet;
+    assert(p->has_no_content); /* this path passes the compliance record by */
     if (read_is_blocked(im_view(w->im), im_bare(p->from), p->to) == 1) {
         hub_send_finish(c, ERR_DENIED, "blocked");
         return;

@@ -22,7 +22,7 @@ enum { HUB_SEND_DELIVERED = 0, HUB_SEND_STORED = 1 };
 typedef void (*hub_send_done_fn)(void *arg, int rc, const char *reason);
 
 /* Each function copies its stanza. done() is called once, asynchronously, and for a stored
- * stanza after the commit. It may be NULL. */
+ * stanza after the commit. It may be NULL. A transient packet must be without content. */
 void hub_send_message(struct im_hub *hub, const struct packet *fields, hub_send_done_fn done,
                       void *arg);
 void hub_send_subscription(struct im_hub *hub, const struct presence *fields,

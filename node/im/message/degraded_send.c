@@ -20,7 +20,7 @@ static bool degraded_send_may_send(const struct pending_op *op)
 {
     const struct session *s = op->session;
     return im_is_local(s->worker->im, op->target) && span_is_none(op->packet->room) &&
-           !user_blocks(s->user, op->packet->to) &&
+           !pending_op_is_transient(op) && !user_blocks(s->user, op->packet->to) &&
            !span_equal(op->target, s->live.bare); /* messages to oneself can wait */
 }
 
@@ -56,7 +56,7 @@ static void degraded_send_early_copies(struct session *s)
 
 static bool degraded_send_is_spoolable(const struct pending_op *op)
 {
-    return op->packet && span_is_none(op->packet->room);
+    return op->packet && span_is_none(op->packet->room) && !pending_op_is_transient(op);
 }
 
 bool degraded_send_is_acknowledged(const struct session *s)

@@ -268,10 +268,7 @@ void remote_domain_take(struct im_worker *w, struct span to, const struct actor_
 
 void remote_domain_answer(struct im_worker *w, struct packet *p)
 {
-    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);
-    actor_msg_add_user(n, im_bare(p->to));
-    n->packet = packet_ref(p);
-    actor_msg_send(w, n);
+    actor_msg_send(w, actor_msg_of_packet(p));
 }
 
 static void remote_domain_hand(void *arg, const struct packet *p)
@@ -394,14 +391,11 @@ void remote_domain_send(struct gate *g, struct packet *p)
     struct im_worker *w = g->worker;
     if (!w->is_open || w->is_closing)
         return;
-    if (p->class != PACKET_PASS && im_is_local(w->im, p->to)) {
+    if ((p->class != PACKET_PASS || packet_needs_record(p, im_view(w->im))) &&
+        im_is_local(w->im, p->to))
         remote_input_message(&g->place->ops, p);
-        return;
-    }
-    struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PACKET);
-    actor_msg_add_user(msg, im_bare(p->to));
-    msg->packet = packet_ref(p);
-    remote_input_live(&g->place->ops, msg);
+    else
+        remote_input_live(&g->place->ops, actor_msg_of_packet(p));
 }
 
 void remote_domain_send_presence(struct gate *g, struct presence *p)

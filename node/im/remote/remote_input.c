@@ -20,7 +20,7 @@ struct remote_input {
     struct remote_input *next;
     struct remote_input_queue *queue;
     struct span target;        /* bare recipient JID; points into the stanza */
-    struct packet *packet;     /* a persistent message, or NULL */
+    struct packet *packet;     /* a message for the log, or NULL */
     struct presence *presence; /* a subscription stanza, or NULL */
     struct actor_msg *msg;     /* a transient stanza, or NULL */
     struct order_barrier_wait barrier;
@@ -90,6 +90,11 @@ static void remote_input_refuse(struct im_worker *w, const struct remote_input *
     actor_msg_send(w, n);
 }
 
+static bool remote_input_is_transient(const struct remote_input *op)
+{
+    return op->packet && op->packet->class == PACKET_PASS;
+}
+
 /* Finishes a durable stanza that was applied or has failed. */
 static void remote_input_finish(struct remote_input *op)
 {
@@ -136,13 +141,15 @@ static void remote_input_advance(struct remote_input_queue *q, struct span addre
     /* Copy the JID: it points into an entry that the loop may free. */
     CLEANUP(mem_release) char *text = mem_text(address.ptr, address.size);
     const struct span target = span_text(text);
-    bool is_behind = false;
+    bool is_behind = false, is_behind_transient = false;
     struct remote_input *next = NULL;
     for (struct remote_input *op = q->first; op; op = next) {
         next = op->next;
         if (!span_equal(op->target, target))
             continue;
         if (op->msg ? is_behind : !is_behind && remote_input_is_held(op))
+            break;
+        if (is_behind_transient && !remote_input_is_transient(op))
             break;
         if (op->msg) {
             op->msg->after_index = q->last_index;
@@ -151,6 +158,7 @@ static void remote_input_advance(struct remote_input_queue *q, struct span addre
             remote_input_free(op);
         } else if (!op->is_done && (op->is_flying || remote_input_propose(op))) {
             is_behind = true;
+            is_behind_transient = remote_input_is_transient(op);
         } else {
             remote_input_finish(op);
         }
@@ -172,6 +180,9 @@ static void remote_input_answered(struct proposal *proposal, void *owner)
     struct im_worker *w = q->worker;
     (void)owner;
     op->is_done = true;
+    if (remote_input_is_transient(op) && proposal->rc == 0 &&
+        proposal->result->outcome == STORE__RESULT__OUTCOME__DONE)
+        op->msg = actor_msg_of_packet(op->packet);
     remote_input_advance(q, op->target);
     w->pending--;
     im_worker_settled(w);

@@ -33,7 +33,8 @@ struct remote_input_queue {
     void *arg;
 };
 
-/* Queues a persistent message for a local user. It bounces if it is refused. */
+/* Queues a message for a local user that goes through the log: a persistent one, or a transient
+ * one for the compliance record. It bounces if it is refused. */
 void remote_input_message(struct remote_input_queue *q, struct packet *p);
 /* Queues a subscription stanza for a local user. */
 void remote_input_subscription(struct remote_input_queue *q, const struct presence *p);

@@ -18,6 +18,8 @@
 #include "node/im/stream/session_input.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
+#include "replication/read/read_compliance.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 /* ---- Lifecycle -------------------------------------------------------------------------- */
@@ -194,14 +196,21 @@ void session_archive_prefs(struct session *s, uint64_t n, const Store__ArchivePr
     session_input_command(s, n, command, ticket, done);
 }
 
-void session_grant_upload(struct session *s, uint64_t n, uint64_t size, uint64_t day_max,
+void session_grant_upload(struct session *s, uint64_t n, const struct session_upload *upload,
                           struct span ticket, session_done_fn done)
 {
     Store__UploadGrant *grant = mem_zeroed(1, sizeof(*grant));
     store__upload_grant__init(grant);
     grant->user = im_command_text(s->live.bare);
-    grant->size = size;
-    grant->day_max = day_max;
+    grant->size = upload->size;
+    grant->day_max = upload->day_max;
+    if (read_node_has_level(im_view(s->worker->im), READ_COMPLIANCE_LEVEL)) {
+        grant->file = mem_zeroed(1, sizeof(*grant->file));
+        store__compliance_file__init(grant->file);
+        grant->file->id = im_command_text(upload->id);
+        grant->file->name = im_command_text(upload->name);
+        grant->file->type = im_command_text(upload->type);
+    }
     Store__Command *command = session_command(STORE__COMMAND__BODY_UPLOAD_GRANT);
     command->upload_grant = grant;
     session_input_command(s, n, command, ticket, done);

@@ -144,8 +144,13 @@ void session_change_items(struct session *s, uint64_t n, const Store__ItemsChang
 void session_subscribe_items(struct session *s, uint64_t n, struct span owner, struct span node,
                              bool is_cancelled, struct span ticket, session_done_fn done);
 
-/* Charges a file to the user's daily upload quota; "over-quota" if it does not fit. */
-void session_grant_upload(struct session *s, uint64_t n, uint64_t size, uint64_t day_max,
+/* Charges a file to the user's daily upload quota; "over-quota" if it does not fit. The
+ * compliance record gets the upload if it covers the user. */
+struct session_upload {
+    struct span id, name, type;
+    uint64_t size, day_max; /* bytes */
+};
+void session_grant_upload(struct session *s, uint64_t n, const struct session_upload *upload,
                           struct span ticket, session_done_fn done);
 
 /* Declares a durable request that takes time to prepare, such as hashing a password. Later

@@ -127,7 +127,8 @@ bool hold_queue_holds(struct pending_op *op)
         return false;
     for (const struct pending_op *at = s->ops; at != op; at = at->next) {
         const bool is_to_same = span_equal(at->target, op->target);
-        if (is_to_same && at->msg)
+        if (is_to_same &&
+            (at->msg || (pending_op_is_transient(at) && !pending_op_is_transient(op))))
             return true;
         is_behind_one = is_behind_one || (is_to_same && at->packet);
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Pending operation for a client's stanza. There are three kinds:
- * - a persistent message or durable change that awaits its result from the log;
+ * - a persistent message or durable change that awaits its result from the log; also a
+ *   transient message that is delivered once the compliance record has it;
  * - a transient stanza held behind an uncommitted message to the same JID;
  * - an in-memory change that is being sent to another node.
  * A stanza takes effect when it has no operations left.
@@ -32,7 +33,7 @@ struct pending_op {
     struct session *session;            /* NULL: the operation was freed while in flight */
     struct im_worker *worker;
     uint64_t n;
-    struct packet *packet;     /* a persistent message */
+    struct packet *packet;     /* a message for the log */
     Store__Command *command;   /* any other durable stanza */
     uint64_t epoch, safe;      /* as carried by the last proposal */
     struct presence *presence; /* for a Subscribe */
@@ -47,6 +48,7 @@ struct pending_op {
     bool is_spooling;  /* the spool is writing it */
     bool is_telling;   /* being sent to another node */
     bool is_early_taken;
+    bool is_recorded;  /* a transient message that may be delivered now */
     uint64_t early_ms; /* when the next early copy is due */
     struct sendmarks_mark
         takers[PENDING_OP_TAKERS_MAX]; /* sessions that were sent the early copy */
@@ -58,6 +60,11 @@ struct pending_op *pending_op_new(struct session *s, uint64_t n);
 /* For an operation in flight, the proposal stays until pending_op_free_answered(). */
 void pending_op_free(struct session *s, struct pending_op *op);
 void pending_op_free_answered(struct pending_op *op);
+
+static inline bool pending_op_is_transient(const struct pending_op *op)
+{
+    return op->packet && op->packet->class == PACKET_PASS;
+}
 
 bool pending_op_is_there(const struct session *s, uint64_t n);
 /* Whether it waits for a leader, like a message, instead of being refused. Leaving a room, for

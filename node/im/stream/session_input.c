@@ -78,17 +78,16 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
         session_input_moved(s);
         return;
     }
-    if (p->class == PACKET_PASS) {
-        struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PACKET);
-        actor_msg_add_user(msg, im_bare(p->to));
-        msg->packet = packet_ref(p);
-        hold_queue_put(s, n, msg);
+    if (p->class == PACKET_PASS && !packet_needs_record(p, im_view(s->worker->im))) {
+        hold_queue_put(s, n, actor_msg_of_packet(p));
         pending_op_finish(s, n);
         session_input_moved(s);
         return;
     }
-    memcpy(p->sender_id, s->live.id, PACKET_SENDER_SIZE);
-    p->n = n;
+    if (p->class != PACKET_PASS) { /* with an identity it would be an early copy */
+        memcpy(p->sender_id, s->live.id, PACKET_SENDER_SIZE);
+        p->n = n;
+    }
     struct pending_op *op = pending_op_new(s, n);
     op->packet = packet_ref(p);
     op->target = im_bare(p->to);
@@ -134,11 +133,17 @@ static Store__Origin **session_input_origin(Store__Command *c)
 
 static void session_input_answered(struct proposal *p, void *owner);
 
+static void session_input_bounce(struct session *s, struct packet *p, const char *reason)
+{
+    if (p->kind != PACKET_FAULT) /* never reply to an error */
+        session_output_bounce(s, p, reason, 0);
+}
+
 void session_input_refuse(struct pending_op *op, int rc)
 {
     struct session *s = op->session;
     if (op->packet) {
-        session_output_bounce(s, op->packet, "resource-constraint", 0);
+        session_input_bounce(s, op->packet, "resource-constraint");
     } else if (op->presence) {
         const struct presence fault = {.kind = PRESENCE_FAULT,
                                        .from = op->presence->to,
@@ -158,7 +163,10 @@ void session_input_settle(struct pending_op *op)
     struct session *s = op->session;
     const uint64_t n = op->n;
     const bool is_message = op->packet != NULL;
+    struct actor_msg *recorded = op->is_recorded ? actor_msg_of_packet(op->packet) : NULL;
     pending_op_free(s, op);
+    if (recorded)
+        hold_queue_post(s, recorded);
     if (is_message)
         hold_queue_release(s, n);
 }
@@ -204,7 +212,12 @@ static void session_input_applied(struct pending_op *op, const Store__Result *re
         result->outcome == STORE__RESULT__OUTCOME__DONE)
         session_input_copy_private(s, op->packet);
     if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED && op->packet) {
-        session_output_bounce(s, op->packet, "internal-server-error", 0);
+        session_input_bounce(s, op->packet, "internal-server-error");
+    } else if (pending_op_is_transient(op)) {
+        /* A duplicate is dropped, because it need not be the text that was recorded. */
+        op->is_recorded = result->outcome == STORE__RESULT__OUTCOME__DONE;
+        if (result->outcome == STORE__RESULT__OUTCOME__REFUSED)
+            session_input_bounce(s, op->packet, packet_refusal(result->reason));
     } else if (op->presence && result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
         const bool is_blocked = span_is(span_text(result->reason), "blocked-by-sender");
         const struct presence fault = {.kind = PRESENCE_FAULT,

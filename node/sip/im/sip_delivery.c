@@ -105,6 +105,7 @@ static void sip_delivery_bounce(struct sip_delivery *d, unsigned status)
                            .id = d->packet->id};
     if (im_resource(error.to).size > 0) {
         stanza_payload_write_error(condition, &payload);
+        error.has_no_content = true;
     } else {
         strbuf_printf(&text, "Your message was not delivered: %s (SIP %u).", condition, status);
         strbuf_add(&id, SPAN(MESSAGE_BODY_NOTICE));
@@ -136,6 +137,7 @@ static void sip_delivery_send_receipt(const struct sip_delivery *d)
                                    .class = d->context->settings->keeps_receipts ? PACKET_KEEP
                                                                                  : PACKET_QUEUE,
                                    .is_carbon_received = true,
+                                   .has_no_content = true,
                                    .from = span_text(d->user),
                                    .to = d->packet->from,
                                    .body = strbuf_span(&payload)};

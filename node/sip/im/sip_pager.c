@@ -94,6 +94,7 @@ static void sip_pager_send(struct sip_pager *pager, struct sip_incoming *request
                                   .is_carbon_sent = true,
                                   .is_carbon_received = true,
                                   .is_important = content.text.size > 0,
+                                  .has_no_content = content.text.size == 0,
                                   .from = request->sender,
                                   .to = to,
                                   .id = body->id.size ? body->id : strbuf_span(&id),

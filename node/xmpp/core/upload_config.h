@@ -27,3 +27,6 @@ struct upload_config {
 
 /* Prefixed to the domain, this gives the service's JID and its HTTPS host. */
 #define UPLOAD_CONFIG_HOST "upload."
+
+/* The digits of a file's ID that the log shows. The whole ID would let its readers download. */
+enum { UPLOAD_CONFIG_LOGGED_ID = 12 };

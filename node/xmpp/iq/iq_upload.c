@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/sys/entropy.h"
+#include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
@@ -132,8 +133,16 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
     strbuf_add_u32be(&ticket, (uint32_t)put.size);
     strbuf_add(&ticket, strbuf_span(&put));
     xmpp_iq_ticket(iq, &ticket);
-    session_grant_upload(iq->xmpp->session, iq->n, request->size, settings->upload_day_max,
-                         strbuf_span(&ticket), upload_granted);
+    const struct session_upload upload = {.id = slot.id,
+                                          .name = request->name,
+                                          .type = request->type,
+                                          .size = request->size,
+                                          .day_max = settings->upload_day_max};
+    log_info("upload: slot requested", LOG_STR("user", iq->xmpp->user),
+             LOG_SPAN("file", span_first(slot.id, UPLOAD_CONFIG_LOGGED_ID)),
+             LOG_U64("size", request->size));
+    session_grant_upload(iq->xmpp->session, iq->n, &upload, strbuf_span(&ticket),
+                         upload_granted);
 }
 
 static void upload_ask(const struct xmpp_iq *iq, const struct xml_node *payload)

@@ -153,6 +153,7 @@ static void muc_post(struct xmpp_iq *in, enum packet_kind kind, bool is_subject)
     muc_body(in, &body);
     muc_send(in, (struct packet){.kind = kind,
                                  .is_carbon_sent = is_copied,
+                                 .has_no_content = class.has_no_content,
                                  .class = is_subject ? PACKET_KEEP : muc_class(in),
                                  .is_subject = is_subject,
                                  .to = address_full(&in->to),

@@ -137,6 +137,7 @@ static void component_send(const struct component_stanza *in)
         .kind = xmpp_render_kind_of(&in->stanza),
         .class = classes[class.kind],
         .is_private = class.is_private,
+        .has_no_content = class.has_no_content,
         .is_carbon_received = class.is_carbon_received,
         .is_important = true,
         .from = address_full(&in->from),

@@ -10,8 +10,11 @@
 #include "base/event/loop.h"
 #include "base/net/bytestream.h"
 #include "base/sys/log.h"
+#include "base/sys/monoclock.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/login/login_event.h"
 #include "cluster/transfer/fileservice.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/upload_config.h"
@@ -20,10 +23,16 @@
 #include "node/xmpp/web/upload_reply.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http_range.h"
+#include "replication/raft/proposal.h"
+#include "replication/read/read_compliance.h"
+#include "replication/replica.h"
+
+#define GET_DAY_US (UINT64_C(86400) * 1000000)
 
 /* A download in progress:
  *
- *     begin -> open -> opened -> head -> read -> sent -> drained -> read -> ... -> end
+ *     begin -> open -> opened -> record -> head -> read -> sent -> drained -> read -> ... ->
+ * end
  *
  * A file that is missing on this node is fetched from another, or else from a peer cluster, and
  * then opened again. */
@@ -37,6 +46,8 @@ struct upload_get {
     const struct upload_config *place;
     struct http_exchange *x;
     char id[FILESTORE_ID_SIZE];
+    char client[LOGIN_EVENT_ADDRESS_SIZE];
+    struct proposal record; /* of the download, for the compliance record */
     struct filestore_label label;
     int fd;
     uint64_t from, left; /* offset and size of the bytes still to send */
@@ -54,6 +65,7 @@ static void get_free(struct upload_get *g)
     if (g->fd >= 0)
         (void)close(g->fd);
     strbuf_done(&g->piece);
+    proposal_release(&g->record);
     free(g);
     c2s_web_file_count(service, -1);
 }
@@ -163,6 +175,80 @@ static void get_head(struct upload_get *g)
                  fields, count);
 }
 
+/* ---- The compliance record --------------------------------------------------------------- */
+
+static void get_respond(struct upload_get *g)
+{
+    g->is_working = false;
+    get_head(g);
+    if (g->left == 0 || span_is(g->x->request.method, "HEAD")) {
+        httpmsg_end(get_end(g), NULL, 0);
+        return;
+    }
+    log_info("upload: file downloaded",
+             LOG_SPAN("file", span_of(g->id, UPLOAD_CONFIG_LOGGED_ID)),
+             LOG_U64("size", g->left), LOG_STR("client", g->client));
+    g->is_read = true;
+    upload_get_drained(g);
+}
+
+static void get_recorded(struct proposal *p, void *owner)
+{
+    struct upload_get *g =
+        (struct upload_get *)((char *)p - offsetof(struct upload_get, record));
+    (void)owner;
+    if (!g->c)
+        get_free(g);
+    else if (p->rc < 0 || p->result->outcome != STORE__RESULT__OUTCOME__DONE)
+        upload_reply(get_end(g), 503, SPAN("The download cannot be recorded now.\n"));
+    else
+        get_respond(g);
+}
+
+/* Responds once the compliance record has the download, if it covers the file. */
+static void get_record(struct upload_get *g)
+{
+    Store__ComplianceFile file = STORE__COMPLIANCE_FILE__INIT;
+    Store__ComplianceDownload download = STORE__COMPLIANCE_DOWNLOAD__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    char id[FILESTORE_ID_SIZE + 1] = "";
+
+    memcpy(id, g->id, sizeof(g->id));
+    if (span_is(g->x->request.method, "HEAD") ||
+        !read_compliance_covers_download(replica_view(g->place->replica), span_text(id),
+                                         g->client, monoclock_wall_us())) {
+        get_respond(g);
+        return;
+    }
+    file.id = id;
+    file.type = g->label.type;
+    file.size = g->label.size;
+    download.file = &file;
+    download.client_address = g->client;
+    download.node_id = g->place->node_id;
+    command.body_case = STORE__COMMAND__BODY_COMPLIANCE_DOWNLOAD;
+    command.compliance_download = &download;
+    proposal_fill(&g->record, &command);
+    g->record.home = g->loop;
+    g->record.answered = get_recorded;
+    const int rc = replica_propose(g->place->replica, &g->record);
+    if (rc < 0) {
+        g->record.rc = rc;
+        get_recorded(&g->record, NULL);
+    }
+}
+
+/* Whether the file is past upload.keep_days, and still here only for the record. */
+static bool get_is_expired(const struct upload_get *g)
+{
+    const struct statedb_view *view = replica_view(g->place->replica);
+    struct cluster_settings settings;
+
+    return read_compliance_file(view, span_of(g->id, sizeof(g->id)), NULL) == 1 &&
+           cluster_settings_load(&settings, view) == 0 && settings.upload_keep_days > 0 &&
+           g->label.created_us + settings.upload_keep_days * GET_DAY_US < monoclock_wall_us();
+}
+
 /* ---- Opening the file -------------------------------------------------------------------- */
 
 static void get_open(uv_work_t *work)
@@ -222,7 +308,8 @@ static void get_opened(uv_work_t *work, int status)
     }
     if (g->rc == ERR_NOT_FOUND && get_fetch(g))
         return;
-    g->is_working = false;
+    if (g->rc == 0 && get_is_expired(g))
+        g->rc = ERR_NOT_FOUND;
     if (g->rc < 0) {
         const int http = g->is_unsure ? 503 : g->rc == ERR_NOT_FOUND ? 404 : 500;
         upload_reply(get_end(g), http,
@@ -230,13 +317,7 @@ static void get_opened(uv_work_t *work, int status)
                                  : SPAN("The file does not exist or has expired.\n"));
         return;
     }
-    get_head(g);
-    if (g->left == 0 || span_is(g->x->request.method, "HEAD")) {
-        httpmsg_end(get_end(g), NULL, 0);
-        return;
-    }
-    g->is_read = true;
-    upload_get_drained(g);
+    get_record(g);
 }
 
 struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
@@ -254,6 +335,9 @@ struct upload_get *upload_get_begin(struct c2s *c, struct http_exchange *x)
     g->c = c;
     g->service = c->service;
     g->x = x;
+    uint8_t address[CIDR_ADDRESS_SIZE];
+    cidr_address(&c->peer, address);
+    (void)login_event_address_text(address, g->client);
     g->loop = c->service->config.loop;
     g->place = c->service->config.uploads;
     g->fd = -1;

@@ -14,6 +14,7 @@
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/services/login/login_event.h"
 #include "cluster/transfer/fileservice.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/upload_config.h"
@@ -45,6 +46,7 @@ struct upload_put {
     const struct upload_config *place;
     struct http_exchange *x;
     char id[FILESTORE_ID_SIZE];
+    char client[LOGIN_EVENT_ADDRESS_SIZE];
     struct filestore_label label;
     struct filestore_draft draft;
     struct strbuf waiting, writing;
@@ -84,6 +86,10 @@ static void put_answer(struct upload_put *p)
         i++;
     if (i == last)
         log_error("upload: a file could not be stored", LOG_RC(p->rc));
+    if (p->rc == 0)
+        log_info("upload: file stored",
+                 LOG_SPAN("file", span_of(p->id, UPLOAD_CONFIG_LOGGED_ID)),
+                 LOG_U64("size", p->label.size), LOG_STR("client", p->client));
     struct c2s *c = p->c;
     struct http_exchange *x = p->x;
     struct c2s_service *service = p->service;
@@ -299,6 +305,9 @@ static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
     p->c = c;
     p->service = c->service;
     p->x = x;
+    uint8_t address[CIDR_ADDRESS_SIZE];
+    cidr_address(&c->peer, address);
+    (void)login_event_address_text(address, p->client);
     p->loop = c->service->config.loop;
     p->place = c->service->config.uploads;
     memcpy(p->id, slot->id.ptr, sizeof(p->id));

@@ -20,6 +20,8 @@ enum content {
     CONTENT_INVITE = 2048,
     CONTENT_OTHER = 4096,   /* not in the table */
     CONTENT_RECEIPT = 8192, /* or a chat marker */
+    CONTENT_TEXT = 16384,   /* text in an element that is otherwise without content */
+    CONTENT_ANY = CONTENT_KEEP | CONTENT_EVENT | CONTENT_CARBON | CONTENT_OTHER | CONTENT_TEXT,
 };
 
 /* A NULL name matches any element of the namespace. The first matching row applies. */
@@ -65,6 +67,7 @@ static const struct {
     {NULL, XMPP_NS_SID, CONTENT_BYSTANDER},
     {NULL, XMPP_NS_DELAY, CONTENT_BYSTANDER},
     {NULL, XMPP_NS_NICK, CONTENT_BYSTANDER},
+    {NULL, "urn:xmpp:occupant-id:0", CONTENT_BYSTANDER}, /* XEP-0421 */
 };
 
 static unsigned content_of(const struct xml_node *n)
@@ -80,6 +83,34 @@ static unsigned content_of(const struct xml_node *n)
         return contents[i].content;
     }
     return CONTENT_OTHER;
+}
+
+/* A thread and a nickname are text by definition, and come with chat states. */
+static bool has_text(const struct xml_node *n)
+{
+    if (xml_node_is(n, "thread", XMPP_NS_CLIENT) || xml_node_is(n, NULL, XMPP_NS_NICK))
+        return false;
+    for (const struct xml_node *child = n->first_child; child; child = child->next)
+        if (child->first_child || child->kind != XML_NODE_ELEMENT)
+            return true;
+    return false;
+}
+
+static unsigned contents_of(const struct xml_node *message)
+{
+    unsigned all = 0;
+    const struct xml_node *n = xml_node_child(message, NULL, NULL);
+    for (; n; n = xml_node_next(n, NULL, NULL)) {
+        all |= content_of(n);
+        if (!(all & CONTENT_ANY) && has_text(n))
+            all |= CONTENT_TEXT;
+    }
+    return all;
+}
+
+bool message_class_has_content(const struct xml_node *message)
+{
+    return (contents_of(message) & CONTENT_ANY) != 0;
 }
 
 static enum message_class_kind kind_of(enum stanza_type type, unsigned all)
@@ -109,11 +140,7 @@ static bool is_eligible(enum stanza_type type, unsigned all)
 void message_class_of(const struct stanza *message, struct message_class *ret_class)
 {
     assert(message->kind == STANZA_MESSAGE);
-    unsigned all = 0;
-    const struct xml_node *n = xml_node_child(message->node, NULL, NULL);
-    for (; n; n = xml_node_next(n, NULL, NULL))
-        all |= content_of(n);
-
+    const unsigned all = contents_of(message->node);
     const unsigned meaning = all & (CONTENT_KEEP | CONTENT_RECEIPT | CONTENT_OTHER |
                                     CONTENT_CARBON | CONTENT_EVENT | CONTENT_STORE);
     struct message_class c = {
@@ -123,6 +150,7 @@ void message_class_of(const struct stanza *message, struct message_class *ret_cl
         .is_lone_state = (all & CONTENT_STATE) && !meaning,
         .is_event = (all & CONTENT_EVENT) && !(all & (CONTENT_KEEP | CONTENT_RECEIPT)),
         .is_receipt = (all & CONTENT_RECEIPT) && !(all & (CONTENT_KEEP | CONTENT_OTHER)),
+        .has_no_content = !(all & CONTENT_ANY),
     };
     /* Private messages through a room get no received carbons: the room makes the copies. */
     c.is_carbon_received = c.is_carbon_sent && (!(all & CONTENT_MUC) || (all & CONTENT_INVITE));

@@ -23,9 +23,14 @@ struct message_class {
     bool is_lone_state;      /* a chat state and nothing else that matters (XEP-0085) */
     bool is_event;           /* a PubSub or PEP notification without a body */
     bool is_receipt;         /* only a receipt (XEP-0184) or a chat marker (XEP-0333) */
+    bool has_no_content;     /* see message_class_has_content() */
 };
 
 void message_class_of(const struct stanza *message, struct message_class *ret_class);
+
+/* Whether a message has anything besides chat states, receipts, markers, hints, IDs and an
+ * error condition. Unknown elements count as content. */
+bool message_class_has_content(const struct xml_node *message);
 
 /* The kind under the setting archive.receipts. Clients put a store hint into every receipt, so
  * the setting overrides the hint. */

@@ -6,7 +6,6 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
-#include "replication/read/read_room.h"
 
 enum {
     ARCHIVE_NAMES_MAX = 1000, /* addresses per preference list */
@@ -287,18 +286,19 @@ static void archive_left(struct apply *a, struct span user, uint64_t index, bool
         apply_feed_of(a, user, index, is_sent);
 }
 
-static bool archive_is_held_room(struct apply *a, struct span name)
+static Store__ArchivePolicy__Kind archive_room_policy(struct apply *a, struct span name)
 {
     keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
     const Store__RoomRow *row = apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
-    return row && read_room_is_held(row);
+    return row && row->archive ? row->archive->kind : STORE__ARCHIVE_POLICY__KIND__STANDARD;
 }
 
 static void archive_trim_user(struct apply *a, const Store__ArchiveTrim *c, size_t max)
 {
     const struct span user = span_text(c->user);
 
-    if (apply_policy_holds(a, user) || archive_is_held_room(a, user)) {
+    if (apply_policy_holds(a, user) ||
+        archive_room_policy(a, user) == STORE__ARCHIVE_POLICY__KIND__HOLD) {
         apply_refuse(a, "held");
         return;
     }
@@ -322,7 +322,7 @@ static void archive_trim_message(struct apply *a, const Store__MessageRow *m, ui
     const struct span sides[2] = {apply_bare(span_text(m->from)), apply_bare(span_text(m->to))};
 
     if (m->room) {
-        if (!archive_is_held_room(a, sides[1]))
+        if (archive_room_policy(a, sides[1]) == STORE__ARCHIVE_POLICY__KIND__STANDARD)
             apply_message_erase(a, index);
         return;
     }

@@ -7,6 +7,7 @@
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_dedupe.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_roomhost.h"
@@ -344,6 +345,7 @@ static void message_store(struct apply *a, const Store__MessagePut *c, bool is_f
         apply_feed_of(a, sender, a->index, true);
     if (!has_sender)
         apply_dedupe_remember(a, c);
+    apply_compliance_message(a, c);
 }
 
 void apply_message_store(struct apply *a, const Store__MessagePut *c)
@@ -403,6 +405,7 @@ void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, stru
                                Store__RoomMessage *said, bool is_archived)
 {
     message_row_put(a, c, false, &(struct message_early){.count = 0}, said);
+    apply_compliance_room_message(a, c, room, said);
     apply_roomhost_message(a, room, c, said);
     apply_dedupe_remember(a, c);
     if (is_archived) {
@@ -475,6 +478,7 @@ void apply_message_put_addressed(struct apply *a, const Store__MessagePut *c)
     message_row_put(a, c, false, &(struct message_early){.count = 0}, NULL);
     message_inbox_put(a, user, &row);
     apply_feed_of(a, user, a->index, false);
+    apply_compliance_message(a, c);
     if (session->bounce_count > 0)
         return;
     session->bounce_count = 1;

@@ -5,6 +5,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_roomhost.h"
 #include "replication/read/read_room.h"
@@ -283,6 +284,7 @@ void apply_roomrow_set_team(struct apply *a, const struct apply_roomrow *room, c
 void apply_roomrow_set_archive(struct apply *a, const struct apply_roomrow *room,
                                Store__ArchivePolicy *policy)
 {
+    apply_holds_changed(a, room->row->archive, policy, true);
     room->row->archive = policy;
     keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, room->name);
     apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));

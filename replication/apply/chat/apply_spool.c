@@ -6,6 +6,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read_spool.h"
 
@@ -106,6 +107,7 @@ void apply_spool_put(struct apply *a, const Store__MessagePut *c)
     }
     const char *refusal = spooled_refusal(a, &c);
     if (refusal) {
+        apply_compliance_message(a, c); /* an early copy may have been delivered */
         apply_refuse(a, refusal);
         apply_message_return(a, c, refusal);
         return;

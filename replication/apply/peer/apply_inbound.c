@@ -2,6 +2,7 @@
 #include "replication/apply/peer/apply_inbound.h"
 
 #include "replication/apply/chat/apply_message.h"
+#include "replication/apply/compliance/apply_transient.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_peer_users.h"
@@ -27,6 +28,8 @@ static void inbound_stanza(struct apply *a, const Peering__Stanza *stanza,
     put.is_unarchived = limits->is_unarchived;
     if (!inbound_is_home_to(a, stanza->from))
         apply_outbox_bounce(a, a->peer, &put, "forbidden");
+    else if (limits->is_transient)
+        apply_transient_put(a, &put);
     else if (limits->is_addressed)
         apply_message_put_addressed(a, &put);
     else if (limits->is_messages_off)
@@ -103,6 +106,12 @@ void apply_inbound_receive(struct apply *a, const Store__PeerChange *c)
 
     if (!queue || queue->max == 0) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
+        return;
+    }
+    if (c->item && c->limits && c->limits->is_transient &&
+        c->item->body_case == PEERING__ITEM__BODY_STANZA) {
+        a->peer = c->peer_id;
+        inbound_stanza(a, c->item->stanza, c->limits);
         return;
     }
     if (c->position <= queue->received || c->previous > queue->received) {

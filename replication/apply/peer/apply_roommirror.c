@@ -6,6 +6,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_session.h"
+#include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_outbox.h"
@@ -84,10 +85,12 @@ bool apply_roommirror_send(struct apply *a, const Store__MessagePut *c)
     about.only_role = c->only_role;
     stanza.occupant = &about;
     request.stanza = &stanza;
-    if (apply_outbox_add(a, host, &request))
-        apply_dedupe_remember(a, c);
-    else
+    if (!apply_outbox_add(a, host, &request)) {
         apply_message_bounce(a, c, "queue-full");
+        return true;
+    }
+    apply_dedupe_remember(a, c);
+    apply_compliance_room_request(a, c);
     return true;
 }
 

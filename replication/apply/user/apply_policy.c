@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_policy.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/user/apply_team.h"
 #include "replication/read/archivepolicy.h"
 
@@ -40,6 +41,7 @@ static void policy_key(struct apply *a, struct span user)
 static void policy_store(struct apply *a, struct span user, Store__ArchivePolicy *policy)
 {
     Store__CountersRow *counters = apply_counters(a, user);
+    apply_holds_changed(a, counters->policy, policy, false);
     counters->policy = policy;
     apply_counters_put(a, user, counters);
     policy_key(a, user);
@@ -66,6 +68,7 @@ void apply_policy_set(struct apply *a, const Store__ArchivePolicySet *c)
         Store__TeamRow *row = apply_team(a, c->teams[i]);
         if (!row)
             return; /* read error: the batch is abandoned */
+        apply_holds_changed(a, row->archive, c->policy, false);
         row->archive = c->policy;
         apply_team_put(a, c->teams[i], row);
     }

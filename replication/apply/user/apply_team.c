@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_team.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/user/apply_policy.h"
 
 enum { TEAM_USERS_MAX = 1000 }; /* users per change, which takes a few milliseconds */
@@ -129,6 +130,7 @@ static void team_remove(struct apply *a, const char *team)
         apply_team_put(a, team, row);
         return;
     }
+    apply_holds_changed(a, row->archive, NULL, false);
     keyspace_team(&a->key, a->group, span_text(team));
     apply_delete(a, KEYSPACE_CLUSTER);
 }

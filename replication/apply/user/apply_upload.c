@@ -2,6 +2,7 @@
 #include "replication/apply/user/apply_upload.h"
 
 #include "replication/apply/apply.h"
+#include "replication/apply/compliance/apply_compliance.h"
 
 #define UPLOAD_DAY_US (UINT64_C(86400) * 1000000)
 
@@ -26,4 +27,5 @@ void apply_upload_grant(struct apply *a, const Store__UploadGrant *c)
     counters->upload_day = day;
     counters->upload_size = former + size;
     apply_counters_put(a, user, counters);
+    apply_compliance_upload(a, c);
 }

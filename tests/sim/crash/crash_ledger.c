@@ -41,7 +41,7 @@ static uint64_t ledger_digest(const struct rocks *r)
 {
     uint64_t digest = 0;
     rocksdb_readoptions_t *reading = rocksdb_readoptions_create();
-    for (size_t i = 0; i < r->family_count; i++) {
+    for (size_t i = 0; i < rocks_family_count(r); i++) {
         rocksdb_iterator_t *it = rocksdb_create_iterator_cf(r->db, reading, r->families[i]);
         for (rocksdb_iter_seek_to_first(it); rocksdb_iter_valid(it); rocksdb_iter_next(it)) {
             struct span key, value;

@@ -11,7 +11,7 @@ export function policyText(policy: string): string {
 
 /** values: the users or teams of ArchiveService.Keep. */
 export function ArchivePolicy({ subject, values, isRoom }: { subject: string; values: Values; isRoom?: boolean }) {
-  const policies = isRoom ? ["standard", "hold"] : ["standard", "off", "days", "forever", "hold"];
+  const policies = isRoom ? ["standard", "days", "forever", "hold"] : ["standard", "off", "days", "forever", "hold"];
   const choices = { "x-choices": policies, "x-labels": policies.map((p) => (p === "days" ? t("Kept for a number of days") : policyText(p))) };
   const submit = ({ policy, days }: Values) => {
     if (policy === "days" && !days) throw new Problem(400, t("Enter the number of days."));

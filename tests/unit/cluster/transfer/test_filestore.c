@@ -102,13 +102,25 @@ static void old_files_go(void **state)
     tempdir_make(&dir);
     assert_int_equal(put(&dir, SPAN(ID), &label), 0);
     assert_int_equal(put(&dir, SPAN(OTHER), &young), 0);
-    assert_int_equal(filestore_sweep(dir.path, 0, 0), 0);
-    assert_int_equal(filestore_sweep(dir.path, 1000, 0), 0);
-    assert_int_equal(filestore_sweep(dir.path, 1001, 0), 1);
+    assert_int_equal(
+        filestore_sweep(dir.path,
+                        &(struct filestore_expiry){.before_us = 0, .drafts_before_us = 0}),
+        0);
+    assert_int_equal(
+        filestore_sweep(dir.path,
+                        &(struct filestore_expiry){.before_us = 1000, .drafts_before_us = 0}),
+        0);
+    assert_int_equal(
+        filestore_sweep(dir.path,
+                        &(struct filestore_expiry){.before_us = 1001, .drafts_before_us = 0}),
+        1);
     assert_int_equal(put(&dir, SPAN(OTHER), &label), ERR_EXISTS);
     assert_int_equal(filestore_create(dir.path, SPAN(ID), &label, &draft), 0);
     (void)close(draft.fd); /* as after a crash */
-    assert_int_equal(filestore_sweep(dir.path, 0, UINT64_MAX), 0);
+    assert_int_equal(
+        filestore_sweep(dir.path, &(struct filestore_expiry){.before_us = 0,
+                                                             .drafts_before_us = UINT64_MAX}),
+        0);
     assert_int_equal(put(&dir, SPAN(ID), &label), 0);
     tempdir_remove(&dir);
 }

@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/compliance/apply_compliance.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/util/cleanup.h"
+#include "replication/apply/applier.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/compliance/apply_holds.h"
+#include "replication/apply/compliance/apply_keptfile.h"
+#include "replication/apply/user/apply_policy.h"
+#include "replication/read/read_compliance.h"
+#include "replication/read/read_room.h"
+
+enum { RECORD_ADDRESS_MAX = 64 }; /* bytes of an IP address as text */
+
+/* A row that is being made. */
+struct record {
+    struct apply *apply;
+    Store__ComplianceState state;
+    Store__ComplianceRow row;
+    size_t user_capacity;
+    bool is_wanted; /* the record covers a party */
+};
+
+/* Returns false if nobody is recorded. */
+static bool record_begin(struct apply *a, struct record *r)
+{
+    if (!apply_holds_state(a, &r->state))
+        return false;
+    r->apply = a;
+    r->user_capacity = 0;
+    r->is_wanted = r->state.records_all;
+    store__compliance_row__init(&r->row);
+    r->row.stamp_us = a->result->stamp_us; /* a->stamp_us may be a message's original time */
+    return true;
+}
+
+/* Adds a party if it is a local user. */
+static void record_add_user(struct record *r, const char *address)
+{
+    struct apply *a = r->apply;
+    const struct span user = apply_bare(span_text(address));
+
+    if (span_index(user, '@') == user.size || !apply_is_local(a, user))
+        return;
+    if (r->row.n_users == r->user_capacity) {
+        r->user_capacity = r->user_capacity ? 2 * r->user_capacity : 2;
+        char **users = arena_zeroed(a->arena, r->user_capacity * sizeof(char *));
+        for (size_t i = 0; i < r->row.n_users; i++)
+            users[i] = r->row.users[i];
+        r->row.users = users;
+    }
+    r->row.users[r->row.n_users++] = apply_text(a, user);
+    r->is_wanted = r->is_wanted || (r->state.hold_count > 0 && apply_policy_holds(a, user));
+}
+
+static int record_compare(const void *left, const void *right)
+{
+    return strcmp(*(char *const *)left, *(char *const *)right);
+}
+
+static void record_put(struct record *r)
+{
+    struct apply *a = r->apply;
+    char **users = r->row.users;
+    size_t count = 0;
+
+    if (r->row.n_users > 1)
+        qsort((void *)users, r->row.n_users, sizeof(char *), record_compare);
+    for (size_t i = 0; i < r->row.n_users; i++)
+        if (count == 0 || strcmp(users[count - 1], users[i]) != 0)
+            users[count++] = users[i];
+    r->row.n_users = count;
+    keyspace_number(&a->key, a->group, a->index);
+    apply_put_new(a, KEYSPACE_COMPLIANCE, &r->row.base);
+    if (r->state.first_index)
+        return;
+    r->state.first_index = a->index;
+    apply_holds_put(a, &r->state);
+}
+
+/* ---- Messages --------------------------------------------------------------------------- */
+
+static bool record_begin_message(struct apply *a, const Store__MessagePut *c, struct record *r)
+{
+    if (!read_compliance_is_content(c->kind) || c->past_of[0] || !record_begin(a, r))
+        return false;
+    r->row.from = c->from;
+    r->row.to = c->to;
+    r->row.type = (Store__ComplianceRow__Type)(c->kind & READ_COMPLIANCE_TYPE_MASK);
+    r->row.id = c->id;
+    r->row.lang = c->lang;
+    r->row.body = c->body;
+    const uint64_t sent_us = c->spooled ? c->spooled->accepted_us : a->stamp_us;
+    r->row.sent_us = sent_us < r->row.stamp_us ? sent_us : 0;
+    return true;
+}
+
+static void record_put_message(struct record *r)
+{
+    if (!r->is_wanted)
+        return;
+    apply_keptfile_keep_named(r->apply, &r->row);
+    record_put(r);
+}
+
+static char *record_resource(struct apply *a, const char *address)
+{
+    const char *slash = strchr(address, '/');
+    return apply_text(a, span_text(slash ? slash + 1 : ""));
+}
+
+static void record_set_room(struct record *r, struct span name)
+{
+    struct apply *a = r->apply;
+
+    r->row.room = apply_text(a, name);
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
+    const Store__RoomRow *room = apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+    r->row.is_room_persistent = room && room->config && room->config->is_persistent;
+    r->is_wanted = r->is_wanted || (room && read_room_is_held(room));
+    /* The room sends invitations and a moderator's notices on behalf of a session. */
+    if (a->session && span_is(name, r->row.from)) {
+        CLEANUP(strbuf_done) struct strbuf from = {0};
+        strbuf_printf(&from, "%s/%s", a->session->user, a->session->resource);
+        r->row.from = apply_text(a, strbuf_span(&from));
+    }
+}
+
+/* ---- Rooms of peer clusters ------------------------------------------------------------- */
+
+/* A recorded request is counted among the origin IDs until it comes back or they expire. This
+ * sets a->key to its key in the current bucket. */
+static void record_request_key(struct apply *a, const Store__MessagePut *c, struct span room)
+{
+    CLEANUP(strbuf_done) struct strbuf content = {0};
+
+    strbuf_add_text(&content, c->id);
+    strbuf_add(&content, span_of(c->body.data, c->body.len));
+    keyspace_origin_id(&a->key, a->group, a->stamp_us / KEYSPACE_BUCKET_US, room,
+                       span_text(c->to), strbuf_span(&content));
+}
+
+/* Whether the message was recorded on its way to the room's host. */
+static bool record_take_request(struct apply *a, const Store__MessagePut *c, struct span room)
+{
+    const uint64_t newest = a->stamp_us / KEYSPACE_BUCKET_US;
+    const uint64_t count = APPLIER_DEDUPE_KEPT_S * UINT64_C(1000000) / KEYSPACE_BUCKET_US;
+
+    if (!a->peer || a->peer == ROUTING_FEDERATION)
+        return false;
+    record_request_key(a, c, room);
+    for (uint64_t age = 0; age <= count && age <= newest; age++) {
+        keyspace_set_bucket(&a->key, newest - age);
+        const uint64_t waiting = apply_get_number(a, KEYSPACE_ORIGIN_IDS);
+        if (waiting > 0) {
+            apply_put_number(a, KEYSPACE_ORIGIN_IDS, waiting - 1);
+            return true;
+        }
+    }
+    return false;
+}
+
+void apply_compliance_message(struct apply *a, const Store__MessagePut *c)
+{
+    const struct span from = span_text(c->from);
+    struct record r;
+
+    if (!record_begin_message(a, c, &r))
+        return;
+    if (c->room[0]) {
+        record_set_room(&r, span_text(c->room));
+    } else if (r.row.type == STORE__COMPLIANCE_ROW__TYPE__GROUPCHAT) {
+        const bool is_sent = apply_is_local(a, from);
+        if (!is_sent || !apply_is_local(a, span_text(c->to)))
+            r.row.room = apply_text(a, apply_bare(is_sent ? span_text(c->to) : from));
+        r.row.nick = record_resource(a, is_sent ? "" : c->from);
+    }
+    record_add_user(&r, r.row.from);
+    record_add_user(&r, c->to);
+    if (!apply_is_bare(from) || !record_take_request(a, c, from))
+        record_put_message(&r);
+}
+
+/* ---- Rooms ------------------------------------------------------------------------------ */
+
+struct record_occupants {
+    struct record *record;
+    Store__RoomRole only_role;
+    char **addresses; /* of the recipients */
+    size_t count, capacity;
+};
+
+/* Only collects, because the batch may not be written while a scan is open. */
+static bool record_found_occupant(const Store__RoomOccupantRow *occupant, void *arg)
+{
+    struct record_occupants *o = arg;
+    struct apply *a = o->record->apply;
+    Store__ComplianceRow *row = &o->record->row;
+
+    if (!row->nick[0] && strcmp(occupant->address, row->from) == 0)
+        row->nick = apply_text(a, span_text(occupant->nick));
+    if ((o->only_role && occupant->role != o->only_role) ||
+        (row->to_nick[0] && strcmp(occupant->nick, row->to_nick) != 0))
+        return true;
+    if (o->count == o->capacity) {
+        o->capacity = o->capacity ? 2 * o->capacity : 16;
+        char **addresses = arena_zeroed(a->arena, o->capacity * sizeof(char *));
+        for (size_t i = 0; i < o->count; i++)
+            addresses[i] = o->addresses[i];
+        o->addresses = addresses;
+    }
+    o->addresses[o->count++] = apply_text(a, apply_bare(span_text(occupant->address)));
+    return true;
+}
+
+/* Adds the sender, and the occupants for whom the message is meant. */
+static void record_add_occupants(struct record *r, Store__RoomRole only_role)
+{
+    struct apply *a = r->apply;
+    struct record_occupants found = {.record = r, .only_role = only_role};
+
+    if (!r->is_wanted && r->state.hold_count == 0)
+        return;
+    r->row.to_nick = record_resource(a, r->row.to);
+    const int rc =
+        read_room_occupants(a->view, span_text(r->row.room), record_found_occupant, &found);
+    if (rc < 0 && a->rc == 0)
+        a->rc = rc;
+    record_add_user(r, r->row.from);
+    for (size_t i = 0; i < found.count; i++)
+        record_add_user(r, found.addresses[i]);
+    if (r->row.to_nick[0] && found.count > 0)
+        r->row.to = found.addresses[0];
+}
+
+void apply_compliance_room_message(struct apply *a, const Store__MessagePut *c,
+                                   struct span room, const Store__RoomMessage *about)
+{
+    struct record r;
+
+    if (!record_begin_message(a, c, &r) ||
+        (a->peer && apply_is_local(a, span_text(c->from)) && record_take_request(a, c, room)))
+        return;
+    record_set_room(&r, room);
+    r.row.nick = about->nick;
+    record_add_occupants(&r, about->only_role);
+    if (about->only_user[0]) { /* in a mirror, the nickname may have changed since */
+        r.row.to = about->only_user;
+        record_add_user(&r, about->only_user);
+    }
+    record_put_message(&r);
+}
+
+void apply_compliance_room_request(struct apply *a, const Store__MessagePut *c)
+{
+    const struct span room = span_text(c->room);
+    struct record r;
+
+    if (!record_begin_message(a, c, &r))
+        return;
+    record_set_room(&r, room);
+    if (span_equal(apply_bare(span_text(c->to)), room)) {
+        record_add_occupants(&r, c->only_role);
+    } else {
+        record_add_user(&r, c->from);
+        record_add_user(&r, c->to);
+    }
+    if (!r.is_wanted)
+        return;
+    record_put_message(&r);
+    record_request_key(a, c, room);
+    apply_put_number(a, KEYSPACE_ORIGIN_IDS, apply_get_number(a, KEYSPACE_ORIGIN_IDS) + 1);
+}
+
+/* ---- Files ------------------------------------------------------------------------------ */
+
+void apply_compliance_upload(struct apply *a, const Store__UploadGrant *c)
+{
+    struct record r;
+
+    if (!c->file || !apply_keptfile_is_id(span_text(c->file->id)) || !record_begin(a, &r))
+        return;
+    record_add_user(&r, c->user);
+    if (!r.is_wanted)
+        return;
+    Store__ComplianceFile file = *c->file, *files = &file;
+    file.size = c->size;
+    file.uploader = c->user;
+    apply_keptfile_keep(a, &file);
+    r.row.kind = STORE__COMPLIANCE_ROW__KIND__UPLOAD;
+    r.row.from = c->user;
+    r.row.files = &files;
+    r.row.n_files = 1;
+    r.row.node_id = a->session ? a->session->node_id : 0;
+    record_put(&r);
+}
+
+void apply_compliance_download(struct apply *a, const Store__ComplianceDownload *c)
+{
+    struct record r;
+
+    if (!c->file || !apply_keptfile_is_id(span_text(c->file->id)) ||
+        strlen(c->client_address) > RECORD_ADDRESS_MAX) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (!record_begin(a, &r) ||
+        !read_compliance_covers_download(a->view, span_text(c->file->id), c->client_address,
+                                         a->stamp_us))
+        return;
+    Store__ComplianceFile file = *c->file, *files = &file;
+    apply_keptfile_downloaded(a, &file, c->client_address);
+    r.row.kind = STORE__COMPLIANCE_ROW__KIND__DOWNLOAD;
+    r.row.files = &files;
+    r.row.n_files = 1;
+    r.row.client_address = c->client_address;
+    r.row.node_id = c->node_id;
+    record_put(&r);
+}

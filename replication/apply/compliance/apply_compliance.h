@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the rows of the compliance record (read_compliance.h). Each function does nothing
+ * unless the record covers a party. An entry has at most one row. */
+#pragma once
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+/* A message that no room here distributes: also an invitation, and the traffic of rooms on
+ * other servers. */
+void apply_compliance_message(struct apply *a, const Store__MessagePut *c);
+
+/* A message to the occupants of a room or of its mirror, or to one of them. */
+void apply_compliance_room_message(struct apply *a, const Store__MessagePut *c,
+                                   struct span room, const Store__RoomMessage *about);
+
+/* A local occupant's message to the peer cluster that hosts its room. It is recorded now,
+ * because it may never come back, and not again if it does. */
+void apply_compliance_room_request(struct apply *a, const Store__MessagePut *c);
+
+void apply_compliance_upload(struct apply *a, const Store__UploadGrant *c);
+void apply_compliance_download(struct apply *a, const Store__ComplianceDownload *c);

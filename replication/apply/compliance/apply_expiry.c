@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/compliance/apply_expiry.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/compliance/apply_holds.h"
+#include "replication/apply/compliance/apply_keptfile.h"
+#include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/apply_policy.h"
+#include "replication/read/read_compliance.h"
+#include "replication/read/read_room.h"
+
+/* The limits of one step, which delays all later entries. */
+enum { EXPIRY_ROWS_MAX = 64, EXPIRY_LOOKUPS_MAX = 256 };
+
+static bool expiry_is_kept(struct apply *a, const Store__ComplianceState *state,
+                           const Store__ComplianceRow *row, uint64_t position)
+{
+    if (row->kind == STORE__COMPLIANCE_ROW__KIND__DOWNLOAD && row->n_files > 0) {
+        read_compliance_file_key(&a->key, a->group, span_text(row->files[0]->id));
+        return apply_has(a, KEYSPACE_MENTIONS);
+    }
+    for (size_t i = 0; state->hold_count > 0 && i < row->n_users; i++)
+        if (apply_policy_holds(a, apply_address_now(a, span_text(row->users[i]), position)))
+            return true;
+    if (!row->room[0] || state->room_hold_count == 0)
+        return false;
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, span_text(row->room));
+    const Store__RoomRow *room = apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+    return room && read_room_is_held(room);
+}
+
+void apply_expiry_trim(struct apply *a, const Store__ComplianceTrim *c)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    const uint64_t last = c->last < a->index ? c->last : a->index;
+    Store__ComplianceState state;
+    size_t lookups = 0;
+
+    a->result->number = c->after;
+    if (c->after >= last)
+        return;
+    (void)apply_holds_state(a, &state);
+    keyspace_number(&upper, a->group, last + 1);
+    keyspace_number(&a->key, a->group, c->after + 1);
+    const struct apply_list rows =
+        apply_list_range(a, KEYSPACE_COMPLIANCE, strbuf_span(&upper), EXPIRY_ROWS_MAX);
+    for (size_t i = 0; i < rows.count && lookups < EXPIRY_LOOKUPS_MAX; i++) {
+        const uint64_t position = keyspace_head_u64(rows.rows[i].key);
+        const Store__ComplianceRow *row =
+            apply_unpack(a, &store__compliance_row__descriptor, rows.rows[i].value);
+        if (!row || row->stamp_us >= c->before_us)
+            return;
+        a->result->number = position;
+        lookups += row->n_files + (state.hold_count > 0 ? row->n_users : 0);
+        if (expiry_is_kept(a, &state, row, position))
+            continue;
+        apply_delete_key(a, KEYSPACE_COMPLIANCE, rows.rows[i].key);
+        for (size_t k = 0;
+             row->kind != STORE__COMPLIANCE_ROW__KIND__DOWNLOAD && k < row->n_files; k++)
+            apply_keptfile_release(a, row->files[k]->id);
+    }
+    a->result->has_more = rows.count == EXPIRY_ROWS_MAX || lookups >= EXPIRY_LOOKUPS_MAX;
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Maintains the ComplianceState row, from which one lookup tells a message whether anybody is
+ * recorded. Nothing is written below READ_COMPLIANCE_LEVEL; when the cluster reaches it, the
+ * existing holds are counted. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+/* Returns whether anybody is recorded. */
+bool apply_holds_state(struct apply *a, Store__ComplianceState *ret_state);
+void apply_holds_put(struct apply *a, const Store__ComplianceState *state);
+
+/* Call when the policy of a user, a team or a room is replaced. Either may be NULL. */
+void apply_holds_changed(struct apply *a, const Store__ArchivePolicy *former,
+                         const Store__ArchivePolicy *policy, bool is_room);
+/* Call after READ_COMPLIANCE_SETTING has changed. */
+void apply_holds_setting_changed(struct apply *a);
+/* Call when the last node has reached READ_COMPLIANCE_LEVEL. */
+void apply_holds_count(struct apply *a);

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/compliance/apply_transient.h"
+
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_dedupe.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/compliance/apply_compliance.h"
+
+void apply_transient_put(struct apply *a, const Store__MessagePut *c)
+{
+    const struct span from = span_text(c->from), recipient = apply_bare(span_text(c->to));
+
+    if (!apply_message_is_new(a, c))
+        return;
+    if (!span_equal(apply_bare(from), recipient) && apply_is_blocked(a, recipient, from)) {
+        apply_refuse(a, "blocked");
+        return;
+    }
+    apply_compliance_message(a, c);
+    apply_dedupe_remember(a, c);
+}

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/read/read_compliance.h"
+
+#include <string.h>
+
+#include "base/util/cleanup.h"
+#include "replication/read/read_account.h"
+#include "replication/read/read_core.h"
+#include "replication/read/read_node.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb_scan.h"
+
+void read_compliance_state_key(struct strbuf *key, uint32_t group)
+{
+    keyspace_cluster(key, group, 'C');
+}
+
+void read_compliance_file_key(struct strbuf *key, uint32_t group, struct span id)
+{
+    keyspace_mention(key, group, SPAN(""), KEYSPACE_MENTION_FILE, id);
+}
+
+/* ---- Who is recorded -------------------------------------------------------------------- */
+
+int read_compliance_state(const struct statedb_view *view, Store__ComplianceState *ret_state)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    Store__ComplianceState *row = NULL;
+    uint32_t level = 0;
+
+    store__compliance_state__init(ret_state);
+    read_compliance_state_key(&key, KEYSPACE_GROUP);
+    int rc = read_row(view, KEYSPACE_CLUSTER, &key, &store__compliance_state__descriptor, &row);
+    if (rc != 1)
+        return rc;
+    ret_state->records_all = row->records_all;
+    ret_state->hold_count = row->hold_count;
+    ret_state->room_hold_count = row->room_hold_count;
+    ret_state->first_index = row->first_index;
+    store__compliance_state__free_unpacked(row, NULL);
+    if (!ret_state->records_all && !ret_state->hold_count && !ret_state->room_hold_count)
+        return 0;
+    /* Until the first row, a node may still return to an earlier release. */
+    if (ret_state->first_index)
+        return 1;
+    rc = read_node_level(view, &level);
+    return rc < 0 ? rc : level >= READ_COMPLIANCE_LEVEL;
+}
+
+bool read_compliance_is_on(const struct statedb_view *view)
+{
+    Store__ComplianceState state;
+    return read_compliance_state(view, &state) != 0;
+}
+
+static bool compliance_is_held(const struct statedb_view *view, struct span address)
+{
+    Store__ArchivePolicy policy;
+    const struct span user = span_first(address, span_index(address, '/'));
+
+    return read_account_policy(view, user, &policy) < 0 ||
+           policy.kind == STORE__ARCHIVE_POLICY__KIND__HOLD;
+}
+
+bool read_compliance_covers(const struct statedb_view *view, uint32_t kind, struct span from,
+                            struct span to)
+{
+    Store__ComplianceState state;
+
+    if (!read_compliance_is_content(kind))
+        return false;
+    const int rc = read_compliance_state(view, &state);
+    if (rc != 1)
+        return rc < 0;
+    return state.records_all || compliance_is_held(view, from) || compliance_is_held(view, to);
+}
+
+bool read_compliance_covers_download(const struct statedb_view *view, struct span id,
+                                     const char *client_address, uint64_t now_us)
+{
+    Store__ComplianceState state;
+    Store__ComplianceFileRow *row = NULL;
+    int rc = read_compliance_state(view, &state);
+
+    if (rc == 1)
+        rc = read_compliance_file(view, id, &row);
+    else if (rc == 0)
+        return false;
+    if (!row)
+        return rc < 0 || state.records_all;
+    const bool is_repeated = strcmp(row->download_address, client_address) == 0 &&
+                             now_us < row->download_us + READ_COMPLIANCE_DOWNLOAD_US;
+    store__compliance_file_row__free_unpacked(row, NULL);
+    return !is_repeated;
+}
+
+/* ---- Rows ------------------------------------------------------------------------------- */
+
+struct compliance_caller {
+    read_compliance_fn each;
+    void *arg;
+    size_t left;
+};
+
+static int compliance_found(struct span key, ProtobufCMessage *row, void *arg)
+{
+    struct compliance_caller *c = arg;
+    return c->each(keyspace_head_u64(key), (const Store__ComplianceRow *)row, c->arg) &&
+           --c->left > 0;
+}
+
+static int compliance_walk(const struct statedb_view *view, struct read_compliance_range range,
+                           bool is_backwards, struct compliance_caller caller)
+{
+    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
+    struct statedb_scan *scan = NULL;
+
+    if (range.after >= range.last || range.max == 0)
+        return 0;
+    keyspace_number(&lower, KEYSPACE_GROUP, range.after + 1);
+    keyspace_number(&upper, KEYSPACE_GROUP, range.last);
+    strbuf_add_byte(&upper, '\0');
+    caller.left = range.max;
+    const int rc = statedb_scan_open(view, KEYSPACE_COMPLIANCE, strbuf_span(&lower),
+                                     strbuf_span(&upper), is_backwards, &scan);
+    return rc < 0
+               ? rc
+               : read_rows(scan, &store__compliance_row__descriptor, compliance_found, &caller);
+}
+
+int read_compliance_rows(const struct statedb_view *view, struct read_compliance_range range,
+                         read_compliance_fn each, void *arg)
+{
+    return compliance_walk(view, range, false,
+                           (struct compliance_caller){.each = each, .arg = arg});
+}
+
+int read_compliance_row(const struct statedb_view *view, uint64_t position,
+                        Store__ComplianceRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+
+    keyspace_number(&key, KEYSPACE_GROUP, position);
+    return read_row(view, KEYSPACE_COMPLIANCE, &key, &store__compliance_row__descriptor,
+                    ret_row);
+}
+
+struct compliance_probe {
+    uint64_t position, stamp_us; /* 0: no row */
+};
+
+static bool compliance_probed(uint64_t position, const Store__ComplianceRow *row, void *arg)
+{
+    *(struct compliance_probe *)arg = (struct compliance_probe){position, row->stamp_us};
+    return false;
+}
+
+int read_compliance_last(const struct statedb_view *view, uint64_t *ret_position)
+{
+    struct compliance_probe probe = {0};
+    const int rc =
+        compliance_walk(view, (struct read_compliance_range){0, UINT64_MAX, 1}, true,
+                        (struct compliance_caller){.each = compliance_probed, .arg = &probe});
+
+    *ret_position = probe.position;
+    return rc;
+}
+
+/* A binary search. The rows up to `after` are older, and those above `last` are not. */
+int read_compliance_find(const struct statedb_view *view, uint64_t since_us,
+                         uint64_t *ret_after)
+{
+    uint64_t after = 0, last = 0;
+    int rc = read_compliance_last(view, &last);
+
+    while (rc == 0 && after < last) {
+        const uint64_t middle = after + (last - after) / 2;
+        struct compliance_probe probe = {0};
+        rc = read_compliance_rows(view, (struct read_compliance_range){middle, last, 1},
+                                  compliance_probed, &probe);
+        if (probe.position && probe.stamp_us < since_us)
+            after = probe.position;
+        else
+            last = middle;
+    }
+    *ret_after = after;
+    return rc;
+}
+
+int read_compliance_file(const struct statedb_view *view, struct span id,
+                         Store__ComplianceFileRow **ret_row)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+
+    read_compliance_file_key(&key, KEYSPACE_GROUP, id);
+    if (!ret_row)
+        return statedb_get(view, KEYSPACE_MENTIONS, strbuf_span(&key), &value);
+    return read_row(view, KEYSPACE_MENTIONS, &key, &store__compliance_file_row__descriptor,
+                    ret_row);
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the compliance record (docs/adr/0022-the-compliance-record.md).
+ *
+ * A row's position is the log index of its entry, so a message that is also in an archive has
+ * the same number there. Rows appear in the order of their positions and of their stamp_us.
+ *
+ *   compliance   index:u64    ComplianceRow
+ *   cluster      'C'          ComplianceState
+ *   mentions     \0 'f' id\0  ComplianceFileRow
+ *
+ * Ownership, threads and errors as in read.h. */
+#pragma once
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "base/util/strbuf.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+#define READ_COMPLIANCE_SETTING "compliance.record_all"
+
+enum {
+    READ_COMPLIANCE_LEVEL = 2,
+    /* In MessagePut.kind, whose lowest byte is the type. The front end sets it for a chat state
+     * or a receipt, so a message that nobody has examined is recorded. */
+    READ_COMPLIANCE_NO_CONTENT = 0x800,
+    READ_COMPLIANCE_TYPE_MASK = 0xff,
+    /* Further downloads of a file by the same client within this time are not recorded. */
+    READ_COMPLIANCE_DOWNLOAD_US = 60 * 1000 * 1000,
+};
+
+/* Whether a MessagePut.kind is that of a message with content. */
+static inline bool read_compliance_is_content(uint32_t kind)
+{
+    return (kind & READ_COMPLIANCE_TYPE_MASK) <= STORE__COMPLIANCE_ROW__TYPE__ERROR &&
+           !(kind & READ_COMPLIANCE_NO_CONTENT);
+}
+
+void read_compliance_state_key(struct strbuf *key, uint32_t group);
+void read_compliance_file_key(struct strbuf *key, uint32_t group, struct span id);
+
+/* The stored state, or an empty one. Returns 1 if anybody is recorded now, or 0. */
+int read_compliance_state(const struct statedb_view *view, Store__ComplianceState *ret_state);
+/* The same as a flag; true after an error. */
+bool read_compliance_is_on(const struct statedb_view *view);
+
+/* Whether a message of this MessagePut.kind between two JIDs is recorded; true after an
+ * error. */
+bool read_compliance_covers(const struct statedb_view *view, uint32_t kind, struct span from,
+                            struct span to);
+/* Whether a download by this client would be recorded; true after an error. */
+bool read_compliance_covers_download(const struct statedb_view *view, struct span id,
+                                     const char *client_address, uint64_t now_us);
+
+/* The rows with after < position <= last, in order, at most max. */
+typedef bool (*read_compliance_fn)(uint64_t position, const Store__ComplianceRow *row,
+                                   void *arg);
+struct read_compliance_range {
+    uint64_t after, last;
+    size_t max;
+};
+int read_compliance_rows(const struct statedb_view *view, struct read_compliance_range range,
+                         read_compliance_fn each, void *arg);
+int read_compliance_row(const struct statedb_view *view, uint64_t position,
+                        Store__ComplianceRow **ret_row);
+
+/* The position of the newest row; 0: there is none. Returns 0 or an error. */
+int read_compliance_last(const struct statedb_view *view, uint64_t *ret_position);
+/* The position after which the rows with stamp_us >= since_us begin. Returns 0 or an error. */
+int read_compliance_find(const struct statedb_view *view, uint64_t since_us,
+                         uint64_t *ret_after);
+
+/* Finds an uploaded file that the record keeps. ret_row may be NULL. */
+int read_compliance_file(const struct statedb_view *view, struct span id,
+                         Store__ComplianceFileRow **ret_row);
