@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/transfer/filestore.h"
+#include "node/held_uploads.h"
 #include "replication/read/read_compliance.h"
 #include "replication/replica.h"
 
@@ -19,6 +20,7 @@ struct upload_expiry {
     uv_work_t work; /* must be first */
     struct upload_expiry_config config;
     struct wheel_timer timer;
+    struct held_uploads held;
     uint64_t before_us, drafts_before_us, count;
     bool is_working;
     void (*closed)(void *arg); /* set while closing */
@@ -27,6 +29,7 @@ struct upload_expiry {
 
 static void upload_expiry_finish(struct upload_expiry *f)
 {
+    held_uploads_done(&f->held);
     f->closed(f->arg);
     free(f);
 }
@@ -39,12 +42,15 @@ static void upload_expiry_set_timer(struct upload_expiry *f, uint64_t in_ms)
 static bool upload_expiry_is_kept(struct span id, void *arg)
 {
     const struct upload_expiry *f = arg;
-    return read_compliance_file(replica_view(f->config.replica), id, NULL) != 0;
+    return held_uploads_has(&f->held, id) ||
+           read_compliance_file(replica_view(f->config.replica), id, NULL) != 0;
 }
 
 static void upload_expiry_work(uv_work_t *work)
 {
     struct upload_expiry *f = (struct upload_expiry *)work;
+    if (f->before_us && held_uploads_update(&f->held, replica_view(f->config.replica)) < 0)
+        f->before_us = 0;
     const struct filestore_expiry expiry = {.before_us = f->before_us,
                                             .drafts_before_us = f->drafts_before_us,
                                             .is_kept = upload_expiry_is_kept,
@@ -99,6 +105,7 @@ void upload_expiry_close(struct upload_expiry *f, void (*closed)(void *arg), voi
         return;
     }
     wheel_cancel(loop_wheel(f->config.loop), &f->timer);
+    atomic_cell_set(&f->held.is_cancelled, true);
     f->closed = closed;
     f->arg = arg;
     if (!f->is_working)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/util/cleanup.h"
+#include "proto/auth/upload_slot.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_node.h"
@@ -185,6 +186,32 @@ int read_compliance_find(const struct statedb_view *view, uint64_t since_us,
     }
     *ret_after = after;
     return rc;
+}
+
+/* ---- Files ------------------------------------------------------------------------------ */
+
+bool read_compliance_is_file_id(struct span id)
+{
+    for (size_t i = 0; i < id.size; i++)
+        if ((id.ptr[i] < '0' || id.ptr[i] > '9') && (id.ptr[i] < 'a' || id.ptr[i] > 'f'))
+            return false;
+    return id.size == UPLOAD_SLOT_ID_SIZE;
+}
+
+struct span read_compliance_next_file(struct span *text)
+{
+    const struct span path = SPAN(UPLOAD_SLOT_PATH);
+
+    while (text->size > path.size) {
+        const char *at = memmem(text->ptr, text->size, path.ptr, path.size);
+        if (!at)
+            break;
+        *text = span_from(*text, (size_t)(at - text->ptr) + path.size - 1);
+        const struct span id = span_first(span_from(*text, 1), UPLOAD_SLOT_ID_SIZE);
+        if (read_compliance_is_file_id(id))
+            return id;
+    }
+    return SPAN_NONE;
 }
 
 int read_compliance_file(const struct statedb_view *view, struct span id,

@@ -74,6 +74,11 @@ int read_compliance_last(const struct statedb_view *view, uint64_t *ret_position
 int read_compliance_find(const struct statedb_view *view, uint64_t since_us,
                          uint64_t *ret_after);
 
+bool read_compliance_is_file_id(struct span id);
+/* Returns the ID of the next upload whose URL is in the text, and advances the text; SPAN_NONE
+ * at its end. The scheme and the host are ignored, because a cluster has many names. */
+struct span read_compliance_next_file(struct span *text);
+
 /* Finds an uploaded file that the record keeps. ret_row may be NULL. */
 int read_compliance_file(const struct statedb_view *view, struct span id,
                          Store__ComplianceFileRow **ret_row);

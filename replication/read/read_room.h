@@ -31,7 +31,9 @@ static inline bool read_room_is_held(const Store__RoomRow *row)
 /* Whether the room archives messages. is_off: the cluster's archive is turned off. */
 static inline bool read_room_archives(const Store__RoomRow *row, bool is_off)
 {
-    return read_room_is_held(row) || (!row->config->is_passing && !is_off);
+    const bool has_policy =
+        row->archive && row->archive->kind != STORE__ARCHIVE_POLICY__KIND__STANDARD;
+    return read_room_is_held(row) || (!row->config->is_passing && (!is_off || has_policy));
 }
 
 /* The configuration of a new room, from the settings rooms.default_*. Texts are in the arena.

@@ -238,14 +238,13 @@ static void get_record(struct upload_get *g)
     }
 }
 
-/* Whether the file is past upload.keep_days, and still here only for the record. */
+/* Whether the file is past upload.keep_days, although a hold may keep its bytes. */
 static bool get_is_expired(const struct upload_get *g)
 {
     const struct statedb_view *view = replica_view(g->place->replica);
     struct cluster_settings settings;
 
-    return read_compliance_file(view, span_of(g->id, sizeof(g->id)), NULL) == 1 &&
-           cluster_settings_load(&settings, view) == 0 && settings.upload_keep_days > 0 &&
+    return cluster_settings_load(&settings, view) == 0 && settings.upload_keep_days > 0 &&
            g->label.created_us + settings.upload_keep_days * GET_DAY_US < monoclock_wall_us();
 }
 

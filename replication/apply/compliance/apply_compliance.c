@@ -281,7 +281,7 @@ void apply_compliance_upload(struct apply *a, const Store__UploadGrant *c)
 {
     struct record r;
 
-    if (!c->file || !apply_keptfile_is_id(span_text(c->file->id)) || !record_begin(a, &r))
+    if (!c->file || !read_compliance_is_file_id(span_text(c->file->id)) || !record_begin(a, &r))
         return;
     record_add_user(&r, c->user);
     if (!r.is_wanted)
@@ -302,7 +302,7 @@ void apply_compliance_download(struct apply *a, const Store__ComplianceDownload 
 {
     struct record r;
 
-    if (!c->file || !apply_keptfile_is_id(span_text(c->file->id)) ||
+    if (!c->file || !read_compliance_is_file_id(span_text(c->file->id)) ||
         strlen(c->client_address) > RECORD_ADDRESS_MAX) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;

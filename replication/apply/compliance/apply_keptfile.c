@@ -1,21 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/compliance/apply_keptfile.h"
 
-#include <string.h>
-
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "proto/auth/upload_slot.h"
 #include "replication/apply/apply.h"
 #include "replication/read/read_compliance.h"
-
-bool apply_keptfile_is_id(struct span id)
-{
-    for (size_t i = 0; i < id.size; i++)
-        if ((id.ptr[i] < '0' || id.ptr[i] > '9') && (id.ptr[i] < 'a' || id.ptr[i] > 'f'))
-            return false;
-    return id.size == UPLOAD_SLOT_ID_SIZE;
-}
 
 /* Also sets a->key to the row's key. */
 static Store__ComplianceFileRow *keptfile_find(struct apply *a, const char *id)
@@ -37,30 +27,13 @@ void apply_keptfile_keep(struct apply *a, Store__ComplianceFile *file)
     apply_put(a, KEYSPACE_MENTIONS, &row->base);
 }
 
-/* Returns the next file ID in the text and advances the text; SPAN_NONE at its end. The host is
- * ignored, because a cluster has many names, and so is the scheme (aesgcm). */
-static struct span keptfile_next(struct span *text)
-{
-    const struct span path = SPAN(UPLOAD_SLOT_PATH);
-
-    while (text->size > path.size) {
-        const char *at = memmem(text->ptr, text->size, path.ptr, path.size);
-        if (!at)
-            break;
-        *text = span_from(*text, (size_t)(at - text->ptr) + path.size - 1);
-        const struct span id = span_first(span_from(*text, 1), UPLOAD_SLOT_ID_SIZE);
-        if (apply_keptfile_is_id(id))
-            return id;
-    }
-    return SPAN_NONE;
-}
-
 void apply_keptfile_keep_named(struct apply *a, Store__ComplianceRow *row)
 {
     CLEANUP(hashmap_done) struct hashmap seen = {0};
     struct span text = span_of(row->body.data, row->body.len);
 
-    for (struct span id = keptfile_next(&text); !span_is_none(id); id = keptfile_next(&text)) {
+    for (struct span id = read_compliance_next_file(&text); !span_is_none(id);
+         id = read_compliance_next_file(&text)) {
         if (hashmap_find(&seen, id))
             continue;
         if (!row->files)

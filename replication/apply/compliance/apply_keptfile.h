@@ -3,14 +3,9 @@
  * expire. Its bytes are not in the store (cluster/transfer/filestore.h). */
 #pragma once
 
-#include <stdbool.h>
-
-#include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 
 struct apply;
-
-bool apply_keptfile_is_id(struct span id);
 
 /* Adds a reference. If the file's upload was recorded, fills in *file from that. */
 void apply_keptfile_keep(struct apply *a, Store__ComplianceFile *file);

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* retention over a real store: what is older than archive.days leaves, and only that. */
 #include "base/sys/monoclock.h"
+#include "cluster/transfer/filestore.h"
 #include "node/retention.h"
+#include "node/upload_expiry.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_compliance.h"
 #include "tests/support/imworld.h"
 
 #define DAY_US (UINT64_C(86400) * 1000000)
@@ -163,9 +166,132 @@ static void many_with_a_policy_take_several_turns(void **state)
     imworld_remove(&world);
 }
 
+static bool count_row(uint64_t position, const Store__ComplianceRow *row, void *arg)
+{
+    (void)position, (void)row;
+    ++*(uint64_t *)arg;
+    return true;
+}
+
+static uint64_t recorded_count(void)
+{
+    uint64_t count = 0;
+    const struct read_compliance_range all = {0, UINT64_MAX, SIZE_MAX};
+    assert_int_equal(read_compliance_rows(replica_view(world.replica), all, count_row, &count),
+                     0);
+    return count;
+}
+
+static void commit_message(const char *to, const char *body, bool is_to_room)
+{
+    Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    put.to = (char *)to;
+    put.room = is_to_room ? put.to : put.room;
+    put.class_ = STORE__MESSAGE_CLASS__KEEP;
+    put.body = (ProtobufCBinaryData){strlen(body), (uint8_t *)body};
+    put.is_from_server = true;
+    command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
+    command.message_put = &put;
+    imworld_commit(&world, &command);
+    assert_int_equal(world.outcome, STORE__RESULT__OUTCOME__DONE);
+}
+
+static void make_room(const char *room, int kind, uint32_t days)
+{
+    Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
+    Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
+    Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    policy.kind = (Store__ArchivePolicy__Kind)kind;
+    policy.days = days;
+    config.is_persistent = change.is_created = true;
+    change.room = (char *)room;
+    change.config = &config;
+    change.archive = &policy;
+    command.body_case = STORE__COMMAND__BODY_ROOM_CHANGE;
+    command.room_change = &change;
+    imworld_commit(&world, &command);
+    commit_message(room, "old news", true);
+}
+
+#define ROOM(name) name "@conference." IMWORLD_DOMAIN
+
+static void rooms_and_the_record_have_their_own_days(void **state)
+{
+    (void)state;
+    imworld_make(&world);
+    make_room(ROOM("standard"), STANDARD, 0);
+    make_room(ROOM("short"), STORE__ARCHIVE_POLICY__KIND__DAYS, 30);
+    make_room(ROOM("long"), STORE__ARCHIVE_POLICY__KIND__DAYS, 101);
+    make_room(ROOM("forever"), STORE__ARCHIVE_POLICY__KIND__FOREVER, 0);
+    imworld_set(&world, READ_COMPLIANCE_SETTING, "true");
+    for (int i = 0; i < MANY; i++)
+        commit_message(i % 2 ? "alice@" IMWORLD_DOMAIN : "bob@" IMWORLD_DOMAIN, "old", false);
+    set_policy(STORE__ARCHIVE_POLICY__KIND__HOLD, 0);
+    set_days("60");
+    imworld_set(&world, "compliance.days", "99");
+    const struct retention_config config = {
+        .loop = world.loops[0], .replica = world.replica, .now_us = in_a_hundred_days};
+    struct retention *retention = retention_open(&config);
+    IMWORLD_UNTIL(&world, recorded_count() == MANY / 2);
+    is_closed = false;
+    retention_close(retention, note_closed, NULL);
+    IMWORLD_UNTIL(&world, is_closed);
+    assert_int_equal(recorded_count(), MANY / 2);
+    assert_int_equal(archived_count(ROOM("standard")) + archived_count(ROOM("short")), 0);
+    assert_int_equal(archived_count(ROOM("long")) + archived_count(ROOM("forever")), 2);
+    imworld_remove(&world);
+}
+
+/* Stores a file whose ID repeats a digit, and sends its URL to a user. */
+static void share_file(char digit, const char *to)
+{
+    const struct filestore_label label = {.size = 1, .created_us = monoclock_wall_us()};
+    struct filestore_draft draft;
+    char url[64] = "/upload/", *id = url + strlen(url);
+    memset(id, digit, FILESTORE_ID_SIZE);
+    assert_int_equal(filestore_create(world.dir.path, span_text(id), &label, &draft), 0);
+    assert_int_equal(filestore_write(&draft, 0, SPAN("x")), 0);
+    assert_int_equal(filestore_finish(&draft), 0);
+    commit_message(to, url, false);
+}
+
+static bool has_file(unsigned digit)
+{
+    struct strbuf entries = {0};
+    assert_int_equal(filestore_list(world.dir.path, digit * 0x11, &entries), 0);
+    const bool has = entries.size > 0;
+    strbuf_done(&entries);
+    return has;
+}
+
+static void a_hold_and_the_record_keep_files(void **state)
+{
+    (void)state;
+    imworld_make(&world);
+    share_file('1', "bob@" IMWORLD_DOMAIN); /* before the hold */
+    imworld_set(&world, READ_COMPLIANCE_SETTING, "true");
+    share_file('2', "alice@" IMWORLD_DOMAIN);
+    imworld_set(&world, READ_COMPLIANCE_SETTING, "");
+    share_file('3', "alice@" IMWORLD_DOMAIN);
+    set_policy(STORE__ARCHIVE_POLICY__KIND__HOLD, 0);
+    const struct upload_expiry_config config = {.loop = world.loops[0],
+                                                .replica = world.replica,
+                                                .data_dir = world.dir.path,
+                                                .now_us = in_a_hundred_days};
+    struct upload_expiry *expiry = upload_expiry_open(&config);
+    IMWORLD_UNTIL(&world, !has_file(3));
+    is_closed = false;
+    upload_expiry_close(expiry, note_closed, NULL);
+    IMWORLD_UNTIL(&world, is_closed);
+    assert_true(has_file(1) && has_file(2));
+    imworld_remove(&world);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(retention_cases) + 1];
+    struct CMUnitTest tests[COUNT_OF(retention_cases) + 3];
 
     for (size_t i = 0; i < COUNT_OF(retention_cases); i++)
         tests[i] = (struct CMUnitTest){.name = retention_cases[i].name,
@@ -173,5 +299,9 @@ int main(void)
                                        .initial_state = (void *)&retention_cases[i]};
     tests[COUNT_OF(retention_cases)] =
         (struct CMUnitTest)cmocka_unit_test(many_with_a_policy_take_several_turns);
+    tests[COUNT_OF(retention_cases) + 1] =
+        (struct CMUnitTest)cmocka_unit_test(rooms_and_the_record_have_their_own_days);
+    tests[COUNT_OF(retention_cases) + 2] =
+        (struct CMUnitTest)cmocka_unit_test(a_hold_and_the_record_keep_files);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

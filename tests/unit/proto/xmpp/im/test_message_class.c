@@ -113,10 +113,45 @@ static void class_case_holds(void **state)
     arena_done(&arena);
 }
 
+struct content_case {
+    const char *name, *content;
+    bool has_content;
+};
+
+#define CONDITION "<gone xmlns='urn:ietf:params:xml:ns:xmpp-stanzas'/>"
+static const struct content_case content_cases[] = {
+    {"no content: empty", "", false},
+    {"no content: state", STATE("composing") "<thread>t</thread>" HINT("no-store"), false},
+    {"no content: receipt", RECEIPT HINT("store") MUC(""), false},
+    {"no content: condition", "<error>" CONDITION "</error>", false},
+    {"content: body beside a state", STATE("active") BODY HINT("no-store"), true},
+    {"content: unknown element", RECEIPT "<x xmlns='what'/>", true},
+    {"content: event", EVENT, true},
+    {"content: text in a receipt", "<received xmlns='urn:xmpp:receipts'>hi</received>", true},
+    {"content: text of an error", "<error>" CONDITION "<text>hi</text></error>", true},
+};
+
+static void content_case_holds(void **state)
+{
+    const struct content_case *t = *state;
+    struct arena arena = {0};
+    struct strbuf text = {0};
+    strbuf_printf(&text, "<message>%s</message>", t->content);
+    const struct stanza s = xml_text_stanza(&arena, text.data);
+
+    struct message_class c;
+    message_class_of(&s, &c);
+    assert_int_equal(c.has_no_content, !t->has_content);
+    assert_int_equal(message_class_has_content(s.node), t->has_content);
+    strbuf_done(&text);
+    arena_done(&arena);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(cases)];
+    struct CMUnitTest tests[COUNT_OF(cases) + COUNT_OF(content_cases)];
     size_t n = 0;
     XML_TEXT_ROWS(tests, n, cases, class_case_holds);
+    XML_TEXT_ROWS(tests, n, content_cases, content_case_holds);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
