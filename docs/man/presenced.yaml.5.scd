@@ -191,7 +191,7 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 	Enable the listener for SIP over secure WebSocket. Default: true.
 
 *listeners.sip\_wss.address* (text)
-	Listen address for SIP over secure WebSocket; default the first of the xmpp listener.
+	Listen address for SIP over secure WebSocket; default that of the sips listener.
 
 *listeners.sip\_wss.port* (0 to 65535)
 	Listen port for SIP over secure WebSocket; 0 lets the kernel choose. Default: 5063.

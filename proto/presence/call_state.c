@@ -105,9 +105,13 @@ struct presence_state *call_state_without(const struct presence_state *state,
     struct presence_dialog dialogs[PRESENCE_DIALOG_MAX];
     size_t count = 0;
 
-    for (size_t i = 0; i < state->dialog_count; i++)
-        if (!call_state_find(update, &state->dialogs[i]))
-            dialogs[count++] = state->dialogs[i];
+    for (size_t i = 0; i < state->dialog_count; i++) {
+        const struct presence_dialog *d = &state->dialogs[i];
+        const struct presence_dialog *named = call_state_find(update, d);
+        if (!named ||
+            (named->call_id.size && d->call_id.size && !span_equal(named->call_id, d->call_id)))
+            dialogs[count++] = *d;
+    }
     return count == state->dialog_count ? NULL : call_state_new(dialogs, count);
 }
 

@@ -25,7 +25,8 @@ struct presence_state *call_state_new(const struct presence_dialog *dialogs, siz
 struct presence_state *call_state_apply(const struct presence_state *former,
                                         const struct presence_state *update, bool is_partial);
 
-/* The state without the dialogs that `update` names; NULL if it has none of them. */
+/* The state without the dialogs that `update` names; NULL if it has none of them. The two
+ * may be from different phones, so a dialog with another Call-ID stays. */
 struct presence_state *call_state_without(const struct presence_state *state,
                                           const struct presence_state *update);
 

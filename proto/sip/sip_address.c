@@ -147,9 +147,19 @@ static bool uri_params_agree(struct span params, struct span others)
     return true;
 }
 
+/* Comparing is quadratic, so more parameters than any client has must be equal as text. */
+static bool uri_params_equal(struct span a, struct span b)
+{
+    enum { PARAMS_MAX = 16 };
+    size_t count = 0;
+    for (struct span rest = a; count <= PARAMS_MAX && sip_text_next(&rest, ';').ptr;)
+        count++;
+    return count > PARAMS_MAX ? span_equal(a, b) : uri_params_agree(a, b);
+}
+
 bool sip_address_is_equivalent(const struct sipmsg_uri *a, const struct sipmsg_uri *b)
 {
     return a->scheme == b->scheme && a->port == b->port &&
            uri_part_equal(a->user, b->user, false) && uri_part_equal(a->host, b->host, true) &&
-           uri_params_agree(a->params, b->params) && uri_params_agree(b->params, a->params);
+           uri_params_equal(a->params, b->params) && uri_params_equal(b->params, a->params);
 }

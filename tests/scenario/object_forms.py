@@ -343,6 +343,7 @@ def both_states(s):
             {
                 "url": f"https://{b}",
                 "token_url": f"https://{b}/t",
+                "use_upn": True,
                 "domains": "a.test",
                 "enabled": False,
                 "ca_certificate": ca,

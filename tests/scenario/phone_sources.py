@@ -15,7 +15,7 @@ import cases
 from cases import case, expect, wait_for
 from phone_peer import LIMIT_S, PhonePeer, pidf
 from provisioning import Telephony, ctl_json, findings
-from server import DOMAIN, Server
+from server import DOMAIN, Cluster, Server
 from sip import Agent, param
 from sip_site import add_gateway, records, sip_users
 from wire import signed_in
@@ -67,9 +67,9 @@ def shows(user, *states):
         )
 
 
-def wait_status(name, status, words=""):
+def wait_status(name, status, words="", asked=None):
     def is_there():
-        found = ctl_json(node(), "gateway", "show", name)
+        found = ctl_json(asked or node(), "gateway", "show", name)
         return found.get("status") == status and words in found.get("lastError", "")
 
     wait_for(f"gateway that is {status}", is_there, LIMIT_S)
@@ -120,7 +120,12 @@ def foreign_addresses_stay_foreign():
         node().ctl("acl", "add", agent.address)
         add_gateway(node(), agent.address)
         agent.publish(pidf(), user=f"{user}@partner.example", status=404)
+        agent.publish(pidf(), user=f"{user}@198.51.100.7", status=404)
         expect(not records(node(), "publications", user))
+        for address in (agent.address, node().address):
+            agent.publish(pidf(), user=f"{user}@{address}")
+        node().ctl("gateway", "update", f"gw-{agent.address}", "--other-address", "198.51.100.7")
+        agent.publish(pidf(), user=f"{user}@198.51.100.7")
         node().ctl("gateway", "update", f"gw-{agent.address}", "--domain", "pbx.example")
         agent.publish(pidf(), user=f"{user}@pbx.example")
         name = ctl_json(node(), "node", "list")["nodes"][0]["name"]
@@ -174,6 +179,18 @@ def subscription_by_number_with_digest_and_an_outage():
 
 
 @case
+def a_refreshed_call_ends_with_its_source():
+    (user,) = sip_users(node(), "a")
+    with PhonePeer() as pbx:
+        node().ctl("acl", "add", pbx.address)
+        publish(pbx, user, "", publish(pbx, user, document(x="confirmed"), expires=2))
+        for _ in range(7):  # two probes a second, so beyond the first lifetime
+            pbx.wait("OPTIONS", None, start=len(pbx.requests))
+        shows(user, "confirmed")
+    shows(user)
+
+
+@case
 def calls_cross_the_trunk_and_end_with_their_source():
     remote, (user, other) = start(Telephony(pki=node().pki)), sip_users(node(), "a", "b")
     remote.ctl("enduser", "add", user, "--publish-phone-presence")
@@ -186,6 +203,12 @@ def calls_cross_the_trunk_and_end_with_their_source():
         node().ctl("acl", "add", pbx.address)
         etag = publish(pbx, "1001", document(x="confirmed", y="early"), to=remote)
         shows(user, "confirmed", "early")
+        with Agent(remote, "phone@pbx.example", password="") as phone:
+            remote.ctl("acl", "add", phone.address)
+            body = phone.subscribe(user).next().body
+            expect("on-the-phone" in body and "dialog-info" not in body, body)
+            asked = phone.subscribe(user, headers={"Presenced-Scope": "user"}).next().body
+            expect("dialog-info" in asked, asked)
         publish(pbx, "1001", document("partial", y="confirmed"), etag, to=remote)
         shows(user, "confirmed", "confirmed")
         publish(pbx, "1001", document(y="terminated"), to=remote)
@@ -200,6 +223,24 @@ def calls_cross_the_trunk_and_end_with_their_source():
     shows(user, "confirmed")
     remote.kill()
     shows(user)
+
+
+@case
+def a_follower_reports_its_failing_subscription():
+    with contextlib.closing(Cluster(2)) as central, PhonePeer() as pbx:
+        leader, wires = central.leader(), []
+        pbx.decide = lambda request: (404 if request.source[0] == leader.address else 500, {})
+        options = ("--address", pbx.address, "--transport=udp", "--mirror-dnd=false")
+        leader.ctl("acl", "add", pbx.address)
+        leader.ctl("gateway", "add", "pbx", *options)
+
+        def follower_subscribes():
+            (user,) = sip_users(leader, "a")
+            wires.append(signed_in(leader, user))
+            return pbx.wait("SUBSCRIBE", user).source[0] != leader.address
+
+        wait_for("a user for whom the follower subscribes", follower_subscribes, LIMIT_S)
+        wait_status("pbx", "Failing", "500", leader)
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ import zlib
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
-from cases import case, expect
+from cases import case, expect, wait_for
 from people import bare, befriend, close, online, server
 from sip import Agent, pidf, uri
 from sip_site import records, setting, sip_users, trunk
@@ -86,6 +86,10 @@ def another_device_does_not_end_a_subscription():
     bob.move(server())
     bob.register(headers=PRIVATE)
     expect(watch.next().state == "active", watch.last)
+    bob.status_for = lambda _request: 481  # from the right device it is final
+    alice.publish(pidf(alice.user, note="forgotten"))
+    watch.next()
+    wait_for("its end", lambda: not records(server(), "subscriptions", bob.user))
 
 
 @case
@@ -179,6 +183,20 @@ def lamps_by_number_and_policy():
         expect(outsider.until(lambda n: "confirmed" not in n.body).state == "active")
         lamps.until(has(">confirmed<"))
     lamps.until(has('state="pending"'))
+
+
+@case
+def any_user_of_a_shared_line_may_block_its_lamp():
+    first, second, watcher = sip_users(server(), "a", "b", "c")
+    server().ctl("line", "add", "4720", "--user", first, "--user", second)
+    trunk(server(), first).publish(call(first, "confirmed"), headers=DIALOG)
+    with setting(server(), "sip.blf_watchers", "everyone"):
+        lamp = Agent(server(), watcher).subscribe("4720", "dialog")
+        lamp.until(has(">confirmed<"))
+        item = f"<item jid='{bare(watcher)}'/>"
+        online(second).ask(f"<block xmlns='urn:xmpp:blocking'>{item}</block>", "set")
+        lamp.refresh()
+        expect(lamp.until(lambda n: "confirmed" not in n.body).state == "active")
 
 
 @case

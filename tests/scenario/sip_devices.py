@@ -93,6 +93,31 @@ def an_ignored_message_returns():
 
 
 @case
+def a_client_that_refuses_everything_keeps_its_inbox():
+    agent, wire, other = pair()
+    agent.status_for = lambda request: 415
+    for text in ("first", "second", "third"):
+        chat(wire, agent, text, f"<body>{text}</body>")
+    for _ in range(2):
+        agent.receive("MESSAGE", lambda request: request.body == "second")
+    expect(wire.until(lambda e: e.get("type") == "error").get("id") == "first")
+    agent.status_for = lambda request: 200
+    agent.register()
+    agent.receive("MESSAGE", lambda request: request.body == "third")
+
+    agent.status_for = lambda request: 486
+    chat(wire, agent, "late", "<body>late</body>")
+    agent.receive("MESSAGE", lambda request: request.body == "late")
+    wire.leave()
+    agent.status_for = lambda request: 603
+    agent.receive("MESSAGE", lambda request: request.body == "late")
+    notice = "Your message was not delivered: recipient-unavailable (SIP 603)."
+    wire = signed_in(node(), other, has_presence=False)
+    wire.send("<presence/>")
+    wire.wait_message(notice)
+
+
+@case
 def a_sip_sender_learns_of_a_refusal():
     agent, _, other = pair()
     sender = Agent(node(), other)

@@ -79,7 +79,8 @@ static const struct settings_key node_keys[] = {
                   LISTENER_FIRST),
     LISTENER_KEYS(sip, "true", "5060", "SIP over UDP and TCP", LISTENER_XMPP),
     LISTENER_KEYS(sips, "true", "5061", "SIP over TLS", LISTENER_XMPP),
-    LISTENER_KEYS(sip_wss, "true", "5063", "SIP over secure WebSocket", LISTENER_XMPP),
+    LISTENER_KEYS(sip_wss, "true", "5063", "SIP over secure WebSocket",
+                  "that of the sips listener"),
     LISTENER_KEYS(peering, "true", "7400", "peer clusters or ILS, once set up", LISTENER_FIRST),
     LISTENER_KEYS(federation, "true", "5269", "XMPP servers, while federation is enabled",
                   LISTENER_FIRST),
@@ -309,9 +310,10 @@ static void config_complete(struct node_config *config, const char *wildcard)
     config_default_listener(&config->listeners.link, first, NULL);
     config_default_listener(&config->listeners.sip, config->listeners.xmpp.address, NULL);
     config_default_listener(&config->listeners.sips, config->listeners.xmpp.address, NULL);
-    config_default_listener(&config->listeners.sip_wss, config->listeners.xmpp.address, NULL);
-    /* A node file that turns SIP off need not name this listener too. */
-    if (!config->listeners.sip.is_enabled && !config->listeners.sips.is_enabled &&
+    config_default_listener(&config->listeners.sip_wss, config->listeners.sips.address, NULL);
+    /* A node file that turns sips off or moves it need not name this listener too. With another
+     * port, several nodes may share the address. */
+    if ((!config->listeners.sips.is_enabled || config->listeners.sips.port != 5061) &&
         config->listeners.sip_wss.is_optional)
         config->listeners.sip_wss.is_enabled = false;
     /* By default the admin listener binds to loopback. So does the component listener, which

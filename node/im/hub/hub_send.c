@@ -119,11 +119,24 @@ static void hub_send_spool(struct hub_send_call *c, struct im_worker *w)
     spool_send_message(w, &identified, (struct spool_send_options){0}, hub_send_spooled, c);
 }
 
+/* Whether it is an error for a resource of a local user that has no session. */
+static bool hub_send_has_no_addressee(struct im_worker *w, const struct packet *p)
+{
+    if (p->kind != PACKET_FAULT || !user_is_enabled(w->im, im_bare(p->to)))
+        return false;
+    const struct user *u = user_find(w, im_bare(p->to));
+    return !u || !user_live(u, im_resource(p->to));
+}
+
 static void hub_send_transient(struct hub_send_call *c, struct im_worker *w)
 {
     const struct packet *p = c->packet;
     if (read_is_blocked(im_view(w->im), im_bare(p->from), p->to) == 1) {
         hub_send_finish(c, ERR_DENIED, "blocked");
+        return;
+    }
+    if (hub_send_has_no_addressee(w, p)) {
+        hub_send_finish(c, ERR_NOT_FOUND, NULL);
         return;
     }
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PACKET);

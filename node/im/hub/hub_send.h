@@ -15,10 +15,11 @@ struct im_hub;
 enum { HUB_SEND_DELIVERED = 0, HUB_SEND_STORED = 1 };
 
 /* rc is one of the above, or:
- *   ERR_DENIED   refused; `reason` is one of frontend.h
- *   ERR_FULL     no space, overload, or a subscription without a quorum; nothing was changed
- *   ERR_UNKNOWN  it may or may not take effect
- *   ERR_CLOSED   the same, because the hub closes */
+ *   ERR_DENIED     refused; `reason` is one of frontend.h
+ *   ERR_NOT_FOUND  a stanza error is addressed to a local resource that has no session
+ *   ERR_FULL       no space, overload, or a subscription without a quorum; nothing was changed
+ *   ERR_UNKNOWN    it may or may not take effect
+ *   ERR_CLOSED     the same, because the hub closes */
 typedef void (*hub_send_done_fn)(void *arg, int rc, const char *reason);
 
 /* Each function copies its stanza. done() is called once, asynchronously, and for a stored

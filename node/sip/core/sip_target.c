@@ -40,6 +40,7 @@ static bool target_is_gateway_host(struct sip_incoming *request, struct span hos
 
 struct node_search {
     struct span name;
+    struct sip_hop hop;
     bool is_found;
 };
 
@@ -60,12 +61,47 @@ static bool target_is_node_name(const struct sip_context *context, struct span h
     return search.is_found || sip_text_is(host, context->node->host);
 }
 
+static bool target_is_address(const struct sip_hop *hop, const char *literal)
+{
+    struct sip_hop other;
+    return sip_hop_set_address(&other, span_text(literal)) &&
+           memcmp(other.address, hop->address, sizeof(other.address)) == 0;
+}
+
+static bool target_compare_addresses(const Store__NodeRow *row, void *arg)
+{
+    struct node_search *search = arg;
+    if (row->is_removed)
+        return true;
+    search->is_found = target_is_address(&search->hop, row->client_address);
+    for (size_t i = 0; i < row->n_addresses && !search->is_found; i++)
+        search->is_found = target_is_address(&search->hop, row->addresses[i]);
+    return !search->is_found;
+}
+
+/* A trusted peer may name users at its own address. A client may know the cluster by the
+ * address of a NAT, and then has that in From too, where the digest verifies the user. */
+static bool target_is_own_address(const struct sip_incoming *request, struct span host)
+{
+    const struct sip_context *context = request->context;
+    struct node_search search = {.is_found = false};
+    if (!sip_hop_set_address(&search.hop, host))
+        return false;
+    if (request->trunk.size ? !sip_hop_is_other_address(&request->source, host)
+                            : span_equal(host, request->message->from.uri.host))
+        return true;
+    if (target_is_address(&search.hop, context->node->listeners.sip.address) ||
+        target_is_address(&search.hop, context->node->listeners.sips.address))
+        return true;
+    (void)read_node_table(replica_view(context->replica), target_compare_addresses, &search);
+    return search.is_found;
+}
+
 bool sip_target_is_own_host(struct sip_incoming *request, struct span host)
 {
-    struct sip_hop hop;
     const struct sip_context *context = request->context;
     const struct span contact = span_text(context->settings->sip_contact_host);
-    return target_is_served(context, host) || sip_hop_set_address(&hop, host) ||
+    return target_is_served(context, host) || target_is_own_address(request, host) ||
            span_equal(host, span_first(contact, span_index(contact, ':'))) ||
            target_is_node_name(context, host) || target_is_gateway_host(request, host);
 }

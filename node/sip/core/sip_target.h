@@ -27,6 +27,6 @@ enum sip_target_kind sip_target_find_line(struct sip_incoming *request,
                                           const struct sipmsg_uri *uri, bool is_any_host,
                                           struct span *ret_address, struct span *ret_number);
 
-/* Whether a host in lower case is a domain of the cluster, an IP address, sip.contact_host, the
- * name of a node, or a host or domain of the gateway that sent the request. */
+/* Whether a host in lower case is a domain of the cluster, sip.contact_host, the name or
+ * address of a node, or an address or domain of the trusted peer that sent the request. */
 bool sip_target_is_own_host(struct sip_incoming *request, struct span host);

@@ -15,11 +15,11 @@
 #include "node/im/hub/hub_receiver.h"
 #include "node/im/hub/hub_send.h"
 #include "node/sip/im/sip_approval.h"
+#include "node/sip/im/sip_bounce.h"
 #include "node/sip/registrar/sip_bindings.h"
 #include "node/sip/transport/sip_connection.h"
 #include "proto/sip/body/message_body.h"
 #include "proto/sip/sip_address.h"
-#include "proto/sip/sip_error_map.h"
 #include "proto/sip/sip_text.h"
 #include "replication/read/read.h"
 
@@ -39,11 +39,13 @@ struct sip_delivery {
     struct hub_receiver *receiver;
     struct sip_client_call *call, *probe;
     struct sip_approval *approvals;
+    struct sip_bounce *bounce;
     struct wheel_timer retry;
     struct wheel_timer step; /* during a call, for the probe; else for the next attempt */
     uint64_t retry_ms;
     uint32_t cseq;
     bool is_proxied, refuses_typing, accepts_cpim, needs_cpim;
+    bool has_refused; /* the last text was bounced */
 
     /* The current message. */
     const struct packet *packet;
@@ -65,6 +67,7 @@ static void sip_delivery_stop(struct sip_delivery *d)
 {
     wheel_cancel(loop_wheel(d->context->loop), &d->retry);
     sip_delivery_end_attempt(d);
+    sip_bounce_cancel(STEAL(d->bounce));
     hub_receiver_stop(STEAL(d->receiver));
 }
 
@@ -93,32 +96,24 @@ static void sip_delivery_step_in(struct sip_delivery *d, uint64_t delay_ms)
     wheel_set(loop_wheel(d->context->loop), &d->step, loop_now_ms(d->context->loop) + delay_ms);
 }
 
+static void sip_delivery_bounced(void *arg, bool is_returned)
+{
+    struct sip_delivery *d = arg;
+    d->bounce = NULL;
+    if (is_returned)
+        sip_delivery_next(d);
+    else
+        sip_delivery_pause(d);
+}
+
 /* Returns the message to its sender, and goes on with the next. */
 static void sip_delivery_bounce(struct sip_delivery *d, unsigned status)
 {
-    CLEANUP(strbuf_done) struct strbuf payload = {0}, text = {0}, id = {0};
-    const char *condition = sip_error_map_condition(status);
-    struct packet error = {.kind = PACKET_FAULT,
-                           .class = PACKET_PASS,
-                           .from = span_text(d->user),
-                           .to = d->packet->from,
-                           .id = d->packet->id};
-    if (im_resource(error.to).size > 0) {
-        stanza_payload_write_error(condition, &payload);
-    } else {
-        strbuf_printf(&text, "Your message was not delivered: %s (SIP %u).", condition, status);
-        strbuf_add(&id, SPAN(MESSAGE_BODY_NOTICE));
-        strbuf_add(&id, error.id);
-        stanza_payload_write_message(
-            &(struct stanza_payload_message){.text = strbuf_span(&text)}, &payload);
-        error.kind = PACKET_CHAT;
-        error.class = PACKET_QUEUE;
-        error.id = strbuf_span(&id);
-    }
-    error.body = strbuf_span(&payload);
-    if (!span_has_prefix(d->packet->id, SPAN(MESSAGE_BODY_NOTICE)))
-        hub_send_message(d->context->hub, &error, NULL, NULL);
-    sip_delivery_next(d);
+    d->has_refused = true;
+    d->bounce = sip_bounce_send(d->context->hub, d->packet, span_text(d->user), status,
+                                sip_delivery_bounced, d);
+    if (!d->bounce)
+        sip_delivery_next(d);
 }
 
 /* For a client without IMDN, its 200 is the receipt. Only a sender who may see the user's
@@ -145,10 +140,10 @@ static void sip_delivery_send_receipt(const struct sip_delivery *d)
 }
 
 /* Whether another attempt would get the same status. */
-static bool sip_delivery_is_final(unsigned status)
+static bool sip_delivery_is_final(const struct sip_delivery *d, unsigned status)
 {
-    return status == 400 || status == 403 || status == 413 || status == 415 || status == 488 ||
-           status == 513 || status == 603 || status == 606;
+    return status == 400 || status == 403 || status == 413 || status == 488 || status == 513 ||
+           status == 603 || status == 606 || (status == 415 && !d->has_refused);
 }
 
 /* Whether the client itself answered, and not a proxy that cannot reach it. */
@@ -157,9 +152,9 @@ static bool sip_delivery_has_reached(const struct sip_delivery *d,
 {
     const unsigned status = result->status;
     return result->response &&
-           !(d->is_proxied &&
-             (status == 408 || status == 430 || status == 477 || status == 480 ||
-              status == 500 || status == 503 || status == 504));
+           !(d->is_proxied && (status == 404 || status == 407 || status == 408 ||
+                               status == 430 || status == 477 || status == 480 ||
+                               status == 500 || status == 503 || status == 504));
 }
 
 /* After a 415: switches between plain text and CPIM, if that may help. */
@@ -182,11 +177,16 @@ static bool sip_delivery_takes_no_text(const struct sip_client_result *result)
             !sipmsg_accepts(result->response, CPIM_TYPE));
 }
 
-/* After a failure of a client that is alive. */
+/* After a failure of a client that is alive. One that has refused the previous message too
+ * probably refuses all, as on Do Not Disturb, so its inbox is not returned at once. */
 static void sip_delivery_count(struct sip_delivery *d, unsigned status)
 {
-    if (++d->failures >= SIP_DELIVERY_ATTEMPTS)
+    d->used_connection = false;
+    if (d->has_refused ? d->retry_ms == SIP_DELIVERY_RETRY_MAX_MS
+                       : ++d->failures >= SIP_DELIVERY_ATTEMPTS)
         sip_delivery_bounce(d, status);
+    else if (d->has_refused)
+        sip_delivery_pause(d);
     else
         sip_delivery_step_in(d, (uint64_t)SIP_DELIVERY_RETRY_MIN_MS * d->failures);
 }
@@ -224,6 +224,7 @@ static void sip_delivery_answered(const struct sip_client_result *result, void *
     d->call = NULL;
     sip_delivery_end_attempt(d);
     if (status < 300) {
+        d->has_refused = d->has_refused && !d->is_text;
         if (status == 200 && d->wants_receipt && !d->is_cpim)
             sip_delivery_send_receipt(d);
         sip_delivery_next(d);
@@ -235,7 +236,7 @@ static void sip_delivery_answered(const struct sip_client_result *result, void *
     } else if (sip_delivery_takes_no_text(result)) {
         d->used_connection = false;
         sip_delivery_stop(d);
-    } else if (sip_delivery_is_final(status) || (status == 408 && d->is_alive)) {
+    } else if (sip_delivery_is_final(d, status) || (status == 408 && d->is_alive)) {
         sip_delivery_bounce(d, status); /* 408: it ignores this message, as PJSIP a long one */
     } else if (!result->response || !d->is_text) {
         sip_delivery_pause(d);

@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/telephony/phone/phone_state.h"
 #include "node/im/hub/hub_publish.h"
 #include "node/sip/core/sip_sources.h"
 #include "node/sip/core/sip_subscriber.h"
@@ -197,6 +198,7 @@ static void subscription_open(struct subscription *s)
     const struct sip_subscriber_config config = {
         .request = {.uri = strbuf_span(&uri),
                     .from = strbuf_span(&from),
+                    .headers = SPAN(PHONE_STATE_SCOPE_HEADER ": user\r\n"),
                     .next_hop = shared->next_hop},
         .event = is_dialog ? "dialog" : "presence",
         .accept = is_dialog ? DIALOG_INFO_TYPE : PIDF_TYPE ", " PIDF_CPIM_TYPE,

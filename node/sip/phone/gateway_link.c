@@ -11,6 +11,7 @@
 #include "cluster/services/telephony/phone/phone_status.h"
 #include "cluster/services/telephony/phone/phone_users.h"
 #include "node/sip/core/sip_sources.h"
+#include "node/sip/core/sip_store.h"
 #include "node/sip/phone/gateway_backend.h"
 #include "node/sip/phone/phone_document.h"
 #include "node/sip/phone/phone_publisher.h"
@@ -78,6 +79,18 @@ void gateway_link_update(struct gateway_link *link, const struct gateway_link_us
         phone_publisher_finish(link->mirror, user->id, 0);
 }
 
+/* Returns true if the store has this status; otherwise proposes it. */
+static bool link_store_status(const struct gateway_backend_shared *shared,
+                              enum phone_status_part part, bool is_up, const char *error)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    if (phone_status_stage(shared->context->replica, &batch, shared->gateway, part, is_up,
+                           error))
+        return true;
+    sip_store_propose(shared->context, object_batch_command(&batch));
+    return false;
+}
+
 bool gateway_link_tick(struct gateway_link *link)
 {
     struct gateway_backend_shared *shared = &link->shared;
@@ -90,11 +103,10 @@ bool gateway_link_tick(struct gateway_link *link)
     link->is_down = probe.is_known && !probe.is_up;
     replica_status(replica, &status);
     if (status.is_leader && probe.is_known)
-        (void)phone_status_store(replica, shared->gateway, PHONE_STATUS_PROBE, probe.is_up,
-                                 probe.error);
+        (void)link_store_status(shared, PHONE_STATUS_PROBE, probe.is_up, probe.error);
     if (shared->has_news)
-        shared->has_news = !phone_status_store(replica, shared->gateway, PHONE_STATUS_SUBSCRIBE,
-                                               !shared->error[0], shared->error);
+        shared->has_news = !link_store_status(shared, PHONE_STATUS_SUBSCRIBE, !shared->error[0],
+                                              shared->error);
     return has_returned;
 }
 

@@ -38,7 +38,7 @@ struct line_dialog {
     uint64_t expires_ms;
     uint32_t flags, cseq, remote_cseq;
     uint8_t failure_count;
-    bool is_dirty, is_ended;
+    bool is_dirty, is_ended, is_central;
 };
 
 struct line_notifier {
@@ -173,16 +173,14 @@ static uint32_t line_notifier_flags(const struct statedb_view *view,
     return target->is_user ? flags & ~(uint32_t)PHONE_STATE_CLIENT_DND : flags;
 }
 
-/* Lamps get the dialogs, and so does a central cluster, which subscribes to a user's presence.
- * Returns whether they changed. */
-static bool line_dialog_set_calls(struct line_dialog *d,
-                                  const struct phone_state_target *target,
-                                  struct presence_state *calls)
+/* Lamps get the states of the dialogs, and a central cluster their details too. Returns whether
+ * they changed. */
+static bool line_dialog_set_calls(struct line_dialog *d, struct presence_state *calls)
 {
     const bool is_lamp = strcmp(d->type, DIALOG_INFO_TYPE) == 0;
     struct presence_state *former = d->calls;
 
-    if (!is_lamp && !target->is_user)
+    if (!is_lamp && !d->is_central)
         return false;
     d->calls = call_state_with_ended(is_lamp ? former : NULL, calls);
     const bool is_changed = !former || !presence_state_equal(former, d->calls);
@@ -211,7 +209,7 @@ static void line_notifier_update(struct line_notifier *n, struct line_dialog *fi
     struct presence_state *calls = line_notifier_calls(view, &target);
     for (struct line_dialog *d = first; d; d = d->next) {
         if (d->end_reason ||
-            (!line_dialog_set_calls(d, &target, calls) && flags == d->flags && !is_gone))
+            (!line_dialog_set_calls(d, calls) && flags == d->flags && !is_gone))
             continue;
         d->flags = flags;
         d->end_reason = is_gone ? "noresource" : NULL;
@@ -284,10 +282,11 @@ static struct line_dialog *line_dialog_new(struct line_notifier *n,
         .route = line_dialog_text(message->record_route),
         .event = strbuf_steal(&event),
         .type = line_notifier_type(message),
+        .is_central = sipmsg_header(message, PHONE_STATE_SCOPE_HEADER).size > 0,
         .flags = line_notifier_flags(replica_view(n->context->replica), target)};
     struct presence_state *calls =
         line_notifier_calls(replica_view(n->context->replica), target);
-    (void)line_dialog_set_calls(d, target, calls);
+    (void)line_dialog_set_calls(d, calls);
     presence_state_unref(calls);
     entropy_fill(random, sizeof(random));
     (void)hex_write(span_of(random, sizeof(random)), d->tag);

@@ -9,6 +9,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/telephony/phone/phone_state.h"
 #include "node/sip/core/sip_sources.h"
+#include "node/sip/core/sip_store.h"
 #include "proto/presence/call_state.h"
 #include "proto/sip/body/dialog_info.h"
 #include "proto/sip/body/pidf_calls.h"
@@ -306,7 +307,7 @@ static void line_publish_source_died(void *arg, struct span name)
     (void)object_store_list(replica_view(replica), &kinds_phone_line_state, SPAN(""), SPAN(""),
                             line_publish_end_call, &dead);
     if (dead.count > 0)
-        replica_append(replica, object_batch_command(&dead.batch));
+        sip_store_propose(publisher->context, object_batch_command(&dead.batch));
     object_batch_done(&dead.batch);
 }
 

@@ -7,6 +7,7 @@
 #include "node/im/core/user.h"
 #include "proto/auth/address.h"
 #include "proto/sip/sip_address.h"
+#include "replication/read/read.h"
 #include "replication/read/read_team.h"
 #include "replication/replica.h"
 
@@ -74,12 +75,28 @@ void sip_lamp_authorize(const struct sip_context *context, struct watcher *watch
     watcher_start(context->hub, watcher, strbuf_span(&presentity));
 }
 
+static bool lamp_is_blocked(const struct sip_context *context, struct span subscriber,
+                            struct span number)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct phone_users_number line =
+        phone_users_of_number(context->users, NULL, number, &arena);
+    for (size_t i = 0; i < line.count; i++)
+        if (read_is_blocked(replica_view(context->replica), span_text(line.addresses[i]),
+                            subscriber) == 1)
+            return true;
+    return false;
+}
+
 struct dialog_info_view sip_lamp_view(const struct sip_context *context,
                                       const struct watcher *watcher, struct span line)
 {
     const struct presence_state *state = watcher_state(watcher);
+    const bool is_blocked = state->dialog_count > 0 && line.size > 0 &&
+                            watcher->subscriber.size > 0 &&
+                            lamp_is_blocked(context, watcher->subscriber, line);
     return (struct dialog_info_view){.dialogs = state->dialogs,
-                                     .count = state->dialog_count,
+                                     .count = is_blocked ? 0 : state->dialog_count,
                                      .line = line,
                                      .has_details = context->settings->sip_has_blf_pickup};
 }

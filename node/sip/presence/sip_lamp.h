@@ -22,6 +22,7 @@ bool sip_lamp_is_approved(const struct sip_context *context, struct span subscri
 /* Applies the current policy to a watcher. Its state may be unknown afterwards. */
 void sip_lamp_authorize(const struct sip_context *context, struct watcher *watcher);
 
-/* What the lamp shows of the watcher's state, which must be known. */
+/* What the lamp shows of the watcher's state, which must be known. A shared line is idle for a
+ * subscriber whom any of its users blocks. */
 struct dialog_info_view sip_lamp_view(const struct sip_context *context,
                                       const struct watcher *watcher, struct span line);

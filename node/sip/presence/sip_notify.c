@@ -55,9 +55,10 @@ static void notify_failed(struct sip_subscription *s, const struct sip_client_re
     if (!result->response && sip_follow_search(s))
         return;
     sip_subscription_read(s, &dialog);
-    if (result->status == 481 && (dialog.flags & SIP_DIALOG_ON_TRIAL) &&
-        dialog.flow.connection && s->record) {
-        dialog.flow.connection = 0; /* it belongs to another device */
+    if (result->status == 481 && (dialog.flags & SIP_DIALOG_ON_TRIAL) && s->record) {
+        /* The flow is that of another device. Wait for a REGISTER or a refresh. */
+        dialog.flow.connection = dialog.flow.port = 0;
+        s->retry_ms = UINT64_MAX;
         sip_subscription_reserve(s, &dialog);
         return;
     }
@@ -94,6 +95,15 @@ static void notify_read_rates(struct sip_subscription *s, const struct sipmsg *r
         sip_subscription_reserve(s, &after);
 }
 
+/* The device knows the dialog, so the flow is its own. */
+static void notify_end_trial(struct sip_subscription *s)
+{
+    struct sip_dialog dialog;
+    sip_subscription_read(s, &dialog);
+    dialog.flags &= ~(uint32_t)SIP_DIALOG_ON_TRIAL;
+    sip_subscription_reserve(s, &dialog);
+}
+
 static void notify_answered(const struct sip_client_result *result, void *arg)
 {
     struct sip_subscription *s = arg;
@@ -103,6 +113,8 @@ static void notify_answered(const struct sip_client_result *result, void *arg)
         return;
     }
     s->failure_count = 0;
+    if (s->is_on_trial && s->record)
+        notify_end_trial(s);
     if (result->response->event.ptr && s->record)
         notify_read_rates(s, result->response);
     sip_notify_schedule(s);
@@ -150,6 +162,7 @@ static void notify_send(struct sip_subscription *s, const struct sip_dialog *dia
     struct sip_package_body body = {.version = s->cseq, .is_full = s->is_due};
     const bool is_suppressed =
         (dialog->flags & SIP_DIALOG_QUENCHED) || (s->is_conditional && tag == s->known_tag);
+    s->is_on_trial = dialog->flags & SIP_DIALOG_ON_TRIAL;
     strbuf_clear(headers);
     notify_add_state(s, dialog, headers);
     if (tag)

@@ -205,8 +205,8 @@ static void sip_publish_handle(struct sip_incoming *request, void *state)
     }
     if (m->body.size > 0 && !sip_publish_read(wait, is_dialog))
         return;
-    if (is_trunk && !is_client)
-        sip_sources_heard(request, change->state && sip_publish_has_call(change->state)
+    if (is_trunk && !is_client) /* a refresh has no state, and may be that of a call */
+        sip_sources_heard(request, !change->state || sip_publish_has_call(change->state)
                                        ? change->lifetime_s
                                        : 0);
     strbuf_add(&source, request->trunk.size ? request->trunk : SPAN("sip"));

@@ -54,6 +54,7 @@ struct sip_subscription {
     bool is_changed;     /* the state may differ from known_tag */
     bool is_due;         /* send a full-state NOTIFY even if the state is unchanged */
     bool is_conditional; /* but omit the body if it is unchanged (RFC 5839) */
+    bool is_on_trial;    /* SIP_DIALOG_ON_TRIAL at the last NOTIFY */
     bool is_ready;
 
     char subscriber[];

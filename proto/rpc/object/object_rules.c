@@ -91,10 +91,21 @@ static bool rules_has_value(const void *object, const char *field, const char *v
     return false;
 }
 
+/* An object whose optional host is empty connects to nothing, whatever its port. */
+static bool rules_is_unused(const struct object_kind *kind, const void *object)
+{
+    for (size_t i = 0; i < kind->field_count; i++)
+        if (strcmp(kind->fields[i].name, "host") == 0)
+            return object_value_is_empty(object, "host");
+    return false;
+}
+
 const struct object_field *object_rules_new_destination(const struct object_kind *kind,
                                                         const void *former, const void *object,
                                                         struct arena *arena)
 {
+    if (rules_is_unused(kind, object))
+        return NULL;
     for (size_t i = 0; i < kind->field_count; i++) {
         const char *name = kind->fields[i].name;
         if (!(kind->fields[i].flags & OBJECT_DESTINATION) ||

@@ -31,16 +31,26 @@ static bool rich_is_translated(struct span ns)
            span_has_prefix(ns, SPAN("urn:cisco:params:xml:ns:pidf:"));
 }
 
-/* Clients match the usual prefixes literally, so those are written. The parser limits the
- * depth. */
+/* The bytes of the namespaces that writing it declares. A document names one once and can then
+ * use its prefix on any number of elements and attributes. The parser limits the depth. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static void rich_write(struct strbuf *out, const struct xml_node *n)
+static size_t rich_declared_size(const struct xml_node *n)
+{
+    size_t size = 0;
+    for (const struct xml_attr *a = n->attrs; a; a = a->next)
+        size += span_is(a->ns, XML_NODE_NS_XML) ? 0 : a->ns.size;
+    for (const struct xml_node *child = rich_first(n); child; child = rich_next(child))
+        size += (span_equal(child->ns, n->ns) ? 0 : child->ns.size) + rich_declared_size(child);
+    return size;
+}
+
+/* Clients match the usual prefixes literally, so those are written. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static void rich_write_node(struct strbuf *out, const struct xml_node *n)
 {
     const char *prefix = span_is(n->ns, PIDF_NS_RPID)         ? "rpid:"
                          : span_is(n->ns, PIDF_NS_DATA_MODEL) ? "dm:"
                                                               : NULL;
-    if (out->size > PRESENCE_STATE_RICH_MAX)
-        return;
     if (n->kind != XML_NODE_ELEMENT) {
         xml_writer_text(out, n->text);
         return;
@@ -61,8 +71,19 @@ static void rich_write(struct strbuf *out, const struct xml_node *n)
     }
     for (const struct xml_node *child = n->first_child; child; child = child->next)
         if (child->kind == XML_NODE_ELEMENT || !rich_first(n)) /* not the indentation */
-            rich_write(out, child);
+            rich_write_node(out, child);
     xml_writer_close(out, &tag);
+}
+
+/* If it is certain to exceed the limit, only makes `out` do so. */
+static void rich_write(struct strbuf *out, const struct xml_node *n)
+{
+    if (out->size > PRESENCE_STATE_RICH_MAX)
+        return;
+    if (rich_declared_size(n) > PRESENCE_STATE_RICH_MAX)
+        strbuf_printf(out, "%*s", PRESENCE_STATE_RICH_MAX + 1, "");
+    else
+        rich_write_node(out, n);
 }
 
 /* Whether it is an extension, and not of a dialect that pidf.c translates. */

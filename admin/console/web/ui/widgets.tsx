@@ -14,7 +14,7 @@ const TYPING_PAUSE_MS = 200;
 const TONES: [RegExp, Tone][] = [
   [/^(OK|ok|PASS|VALID|Healthy|Done|Normal|Synchronized|Up to Date|succeeded|passed|free|up|Up)$/, "good"],
   [/^(DEGRADED|EXPIRING)$/, "warn"],
-  [/^(DOWN|FAIL|Unreachable|Refused|failed|failing|down|Down|error|.*Failed Mode|[A-Z_]{7,})$/, "bad"],
+  [/^(DOWN|FAIL|Unreachable|Refused|failed|failing|Failing|down|Down|error|.*Failed Mode|[A-Z_]{7,})$/, "bad"],
   [/^(Optional|To do|Local|never|cancelled|queued|running|uploading|waiting|meeting|create|update|info|debug|idle)$/, "plain"],
 ];
 

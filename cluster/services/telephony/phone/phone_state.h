@@ -21,7 +21,8 @@ enum phone_state_flag {
 enum { PHONE_STATE_SOURCES_MAX = 24 }; /* of one line */
 
 /* The SIP header of a PUBLISH that has the state of all the user's lines, and so replaces the
- * sender's earlier publications, also one whose entity tag it never learned. */
+ * sender's earlier publications, also one whose entity tag it never learned. In a SUBSCRIBE
+ * it asks for the dialogs inside the PIDF. */
 #define PHONE_STATE_SCOPE_HEADER "Presenced-Scope"
 
 #define PHONE_STATE_SOURCE_API "api"

@@ -31,12 +31,11 @@ status_read(struct replica *replica, const Presenced__Admin__V1__PresenceGateway
                : NULL;
 }
 
-bool phone_status_store(struct replica *replica,
+bool phone_status_stage(struct replica *replica, struct object_batch *batch,
                         const Presenced__Admin__V1__PresenceGateway *gateway,
                         enum phone_status_part part, bool is_up, const char *error)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    CLEANUP(object_batch_done) struct object_batch batch = {0};
     const Presenced__Admin__V1__TrunkStatus *stored =
         status_read(replica, gateway, part, &arena);
     Presenced__Admin__V1__TrunkStatus status = PRESENCED__ADMIN__V1__TRUNK_STATUS__INIT;
@@ -47,8 +46,7 @@ bool phone_status_store(struct replica *replica,
     status.trunk_version = gateway->version;
     status.is_up = is_up;
     status.text = arena_text(&arena, span_text(is_up ? "" : error));
-    (void)object_batch_put(&batch, &kinds_phone_trunk_status, &status, OBJECT_BATCH_PUT);
-    replica_append(replica, object_batch_command(&batch));
+    (void)object_batch_put(batch, &kinds_phone_trunk_status, &status, OBJECT_BATCH_PUT);
     return false;
 }
 

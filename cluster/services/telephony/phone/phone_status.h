@@ -12,8 +12,8 @@ struct services_context;
 
 enum phone_status_part { PHONE_STATUS_PROBE, PHONE_STATUS_SUBSCRIBE };
 
-/* Returns true if the store has this status; otherwise proposes it. */
-bool phone_status_store(struct replica *replica,
+/* Returns true if the store has this status; otherwise adds it to the batch. */
+bool phone_status_stage(struct replica *replica, struct object_batch *batch,
                         const Presenced__Admin__V1__PresenceGateway *gateway,
                         enum phone_status_part part, bool is_up, const char *error);
 

@@ -58,11 +58,24 @@ static void an_ended_dialog_is_shown_until_the_next_begins(void **state)
         presence_state_unref(all[i]);
 }
 
+static void another_phone_may_use_the_same_id(void **state)
+{
+    const struct presence_dialog x = {
+        .id = SPAN("1"), .call_id = SPAN("a"), .state = PRESENCE_DIALOG_CONFIRMED};
+    const struct presence_dialog other_end = {.id = SPAN("1"), .call_id = SPAN("b")};
+    struct presence_state *call = call_state_new(&x, 1), *end = call_state_new(&other_end, 1);
+    (void)state;
+    assert_null(call_state_without(call, end));
+    presence_state_unref(call);
+    presence_state_unref(end);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(documents_change_dialogs_by_id),
         cmocka_unit_test(an_ended_dialog_is_shown_until_the_next_begins),
+        cmocka_unit_test(another_phone_may_use_the_same_id),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -66,6 +66,8 @@ static void equivalence(void **state)
         {"sip:al@host;line=1", "sip:al@host;line=2", false},
         {"sip:al@host", "sip:al@host;transport=udp", false},
         {"sip:al@host", "sip:al@host:5060", false},
+        {"sip:al@host;a;b;c;d;e;f;g;h;i;j;k;l;m;n;o;p", "sip:al@host;p", true},
+        {"sip:al@host;a;b;c;d;e;f;g;h;i;j;k;l;m;n;o;p;q", "sip:al@host;p", false},
         {"sip:Al@host", "sip:al@host", false},
         {"sips:al@host", "sip:al@host", false},
     };

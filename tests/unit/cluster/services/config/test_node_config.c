@@ -129,6 +129,30 @@ static void administration_stays_on_this_machine(void **state)
     }
 }
 
+static void sip_over_websocket_follows_sips(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *in, *want; /* NULL: off */
+    } rows[] = {
+        {BASE, "127.0.0.1"},
+        {BASE "listeners: {sips: {address: 192.0.2.1}}\n", "192.0.2.1"},
+        {BASE "listeners: {sips: {enabled: false}}\n", NULL},
+        {BASE "listeners: {sips: {port: 5063}}\n", NULL},
+        {BASE "listeners: {sips: {port: 5071}, sip_wss: {port: 5073}}\n", "127.0.0.1"},
+    };
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct node_config *c = NULL;
+        struct strbuf faults = {0};
+        assert_int_equal(node_config_parse("f", span_text(rows[i].in), &c, &faults), 0);
+        assert_int_equal(c->listeners.sip_wss.is_enabled, rows[i].want != NULL);
+        if (rows[i].want)
+            assert_string_equal(c->listeners.sip_wss.address, rows[i].want);
+        node_config_free(c);
+        strbuf_done(&faults);
+    }
+}
+
 static void other_nodes_are_told_an_address_that_they_can_reach(void **state)
 {
     (void)state;
@@ -205,7 +229,7 @@ static void the_manual_names_every_key(void **state)
 
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(cases) + 6];
+    struct CMUnitTest tests[COUNT_OF(cases) + 7];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = config_case_holds,
@@ -213,6 +237,7 @@ int main(void)
     const struct CMUnitTest more[] = {
         cmocka_unit_test(defaults_hang_on_the_name),
         cmocka_unit_test(administration_stays_on_this_machine),
+        cmocka_unit_test(sip_over_websocket_follows_sips),
         cmocka_unit_test(other_nodes_are_told_an_address_that_they_can_reach),
         cmocka_unit_test(what_is_printed_reads_back),
         cmocka_unit_test(a_file_that_is_not_there),

@@ -124,6 +124,8 @@ static void a_new_destination_needs_the_secret_again(void **state)
         {"calendar", "client_secret", "token_url", {NULL}, {"https://b"}, true},
         {"telephony", "axl_password", "address", {"a"}, {"b"}, true},
         {"telephony", "axl_password", "port", {"8443"}, {"443"}, true},
+        {"proxy", "password", "host", {NULL}, {"a"}, true},
+        {"proxy", "password", "port", {"1"}, {"2"}, false},
         {"idp", "client_secret", "issuer", {"https://a"}, {"https://b"}, true},
         {"push-app", "key", "url", {NULL}, {"https://b"}, true},
     };
