@@ -186,6 +186,9 @@ class Balancer(threading.Thread):
 
     def from_node(self, message, source):
         data = message.data
+        if message.method == "OPTIONS":  # a node probes its gateway
+            self.socket.sendto(b"SIP/2.0 200 OK\r\n" + data.partition(b"\r\n")[2], source)
+            return
         if message.method:
             self.check_notify(message)
         elif message.status != 200:

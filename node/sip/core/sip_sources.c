@@ -74,7 +74,7 @@ static void probe_finish(struct probe *probe, const char *error)
     source_heard(source);
 }
 
-static void probe_answered(const struct sip_client_result *result, void *arg)
+static void probe_responded(const struct sip_client_result *result, void *arg)
 {
     struct probe *probe = arg;
 
@@ -111,7 +111,7 @@ static void probe_send(struct wheel_timer *timer, void *arg)
                                                .uri = strbuf_span(&probe->next_hop),
                                                .from = strbuf_span(&from),
                                                .flow = is_publisher ? &source->flow : NULL};
-    probe->call = sip_client_send(context, &request, probe_answered, probe);
+    probe->call = sip_client_send(context, &request, probe_responded, probe);
     wheel_set(loop_wheel(context->loop), timer,
               loop_now_ms(context->loop) + sip_sources_interval_ms(context));
 }

@@ -167,7 +167,7 @@ static bool subscription_is_error(const struct sip_subscriber_news *news)
     return news->state == SIP_SUBSCRIBER_RETRYING && !news->notify && status != 481;
 }
 
-static void subscription_changed(const struct sip_subscriber_news *news, void *arg)
+static void subscription_updated(const struct sip_subscriber_news *news, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct subscription *s = arg;
@@ -205,7 +205,7 @@ static void subscription_open(struct subscription *s)
         .expires = BACKEND_EXPIRES,
         .username = span_text(gateway->username),
         .password = span_text(gateway->password),
-        .changed = subscription_changed,
+        .changed = subscription_updated,
         .arg = s};
     s->subscriber = sip_subscriber_open(shared->context, &config);
 }
