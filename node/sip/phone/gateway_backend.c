@@ -8,6 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
+#include "cluster/services/telephony/phone/phone_state.h"
 #include "node/im/hub/hub_publish.h"
 #include "node/sip/core/sip_sources.h"
 #include "node/sip/core/sip_subscriber.h"
@@ -166,7 +167,7 @@ static bool subscription_is_error(const struct sip_subscriber_news *news)
     return news->state == SIP_SUBSCRIBER_RETRYING && !news->notify && status != 481;
 }
 
-static void subscription_changed(const struct sip_subscriber_news *news, void *arg)
+static void subscription_updated(const struct sip_subscriber_news *news, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct subscription *s = arg;
@@ -197,13 +198,14 @@ static void subscription_open(struct subscription *s)
     const struct sip_subscriber_config config = {
         .request = {.uri = strbuf_span(&uri),
                     .from = strbuf_span(&from),
+                    .headers = SPAN(PHONE_STATE_SCOPE_HEADER ": user\r\n"),
                     .next_hop = shared->next_hop},
         .event = is_dialog ? "dialog" : "presence",
         .accept = is_dialog ? DIALOG_INFO_TYPE : PIDF_TYPE ", " PIDF_CPIM_TYPE,
         .expires = BACKEND_EXPIRES,
         .username = span_text(gateway->username),
         .password = span_text(gateway->password),
-        .changed = subscription_changed,
+        .changed = subscription_updated,
         .arg = s};
     s->subscriber = sip_subscriber_open(shared->context, &config);
 }
