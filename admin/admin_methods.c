@@ -57,6 +57,7 @@
 #include "cluster/services/oauth/oauth_module.h"
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/peering/peer_module.h"
+#include "cluster/services/pgfeed/pgfeed_module.h"
 #include "cluster/services/push/push_module.h"
 #include "cluster/services/search/search_module.h"
 #include "cluster/services/sso/sso_module.h"
@@ -226,7 +227,7 @@ static const struct services_module *const modules[] = {
     &upload_repair_module, &audit_syslog_module,
     &admin_logins_module,  &admin_person_module,
     &admin_message_module, &diag_module,
-    &check_monitor_module,
+    &pgfeed_module,        &check_monitor_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

@@ -7,6 +7,7 @@
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/pgfeed/pgfeed_state.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
@@ -173,7 +174,8 @@ static bool retention_trim_record(struct retention *r, uint64_t days)
     trim.after = r->record_after;
     if (!r->is_in_record && read_compliance_find(view, trim.before_us, &r->record_last) < 0)
         return false;
-    trim.last = r->record_last;
+    const uint64_t sent = pgfeed_state_floor(view);
+    trim.last = r->record_last < sent ? r->record_last : sent;
     if (trim.after >= trim.last)
         return false;
     command.body_case = STORE__COMMAND__BODY_COMPLIANCE_TRIM;

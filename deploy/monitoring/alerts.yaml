@@ -108,6 +108,16 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations: {summary: "A backup or its verification failed in {{ $labels.job }}."}
+      - alert: PresencedFeedBehind
+        expr: max by (job) (presenced_feed_lag_seconds) > 600
+        for: 5m
+        labels: {severity: critical}
+        annotations: {summary: "The feed of {{ $labels.job }} to PostgreSQL is far behind."}
+      - alert: PresencedFeedStopped
+        expr: max by (job) (presenced_feed_stopped_feeds) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The feed of {{ $labels.job }} to PostgreSQL has stopped."}
       - alert: PresencedSipOverloaded
         expr: rate(presenced_sip_overloads_total[5m]) > 0
         for: 10m

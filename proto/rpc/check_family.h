@@ -37,6 +37,7 @@ static inline const struct check_family *check_family_at(size_t n)
         {"restore", "The state of a restored cluster", true, CHECK_FAMILY_LOCAL_S},
         {"jobs", "Jobs that failed in the last day", true, CHECK_FAMILY_REMOTE_S},
         {"audit", "Sending the audit trail to syslog", false, CHECK_FAMILY_LOCAL_S},
+        {"feed", "Feeds of the compliance record to PostgreSQL", true, CHECK_FAMILY_LOCAL_S},
         {"users", "Names that two users share", true, CHECK_FAMILY_SCAN_S},
         {"passwords", "The password policy", true, CHECK_FAMILY_REMOTE_S},
         {"auth", "SASL mechanisms that lock users out; OAuth", true, CHECK_FAMILY_SCAN_S},

@@ -413,3 +413,25 @@ tests:
         exp_alerts:
           - exp_labels: {job: presenced, severity: warning}
             exp_annotations: {summary: "More than 20% of the calendar polls of presenced fail."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_feed_lag_seconds{job="presenced",instance="a"}', values: 900x90}
+      - {series: 'presenced_feed_lag_seconds{job="presenced-other",instance="b"}', values: 2x90}
+    alert_rule_test:
+      - {alertname: PresencedFeedBehind, eval_time: 0m}
+      - alertname: PresencedFeedBehind
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: critical}
+            exp_annotations: {summary: "The feed of presenced to PostgreSQL is far behind."}
+  - interval: 1m
+    input_series:
+      - {series: 'presenced_feed_stopped_feeds{job="presenced",instance="a"}', values: 1x90}
+      - {series: 'presenced_feed_stopped_feeds{job="presenced-other",instance="b"}', values: 0x90}
+    alert_rule_test:
+      - {alertname: PresencedFeedStopped, eval_time: 0m}
+      - alertname: PresencedFeedStopped
+        eval_time: 80m
+        exp_alerts:
+          - exp_labels: {job: presenced, severity: warning}
+            exp_annotations: {summary: "The feed of presenced to PostgreSQL has stopped."}

@@ -93,6 +93,7 @@ def samples(node):
     with its label and new value."""
     described = ("description", "Description", "edited")
     target = {"Target": str(node.folder), "Passphrase": "a horse", "Enabled": False}
+    feed = {"Host": free_address(), "Database": "im", "User": "im", "Enabled": False}
     return {
         "acl": ({"Address": free_address()}, *described),
         "appuser": ({"Password": "an application's"}, *described),
@@ -101,6 +102,7 @@ def samples(node):
         "centralprofile": ({"Servers": "a.test"}, "servers", "Servers", "b.test"),
         "domain": ({}, *described),
         "edge": (None, "host", "Host", "edge.test"),
+        "feed": (feed, "database", "Database", "other"),
         "gateway": ({"Address": free_address()}, *described),
         "idp": ({"Metadata": SamlProvider().metadata()}, "userAttribute", "User attribute", "cn"),
         "ils": (None, "syncMinutes", "Sync minutes", "17"),

@@ -430,6 +430,22 @@ def both_states(s):
                 "client_key": {"file": "pki/admin.key"},
             },
         ),
+        (
+            "feed",
+            {"name": "a", "host": a, "database": "a", "user": "a", "enabled": False},
+            {
+                "host": b,
+                "port": 1,
+                "database": "b",
+                "user": "b",
+                "plaintext": True,
+                "ca_certificate": ca,
+                "client_certificate": {"file": "pki/admin.pem"},
+                "client_key": {"file": "pki/admin.key"},
+                "enabled": True,
+                "recipient_rows": True,
+            },
+        ),
         ("proxy", {}, {"host": a, "port": 1, "user": "a", "password": secret, "exceptions": b}),
     ]
     telephony = [

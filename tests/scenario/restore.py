@@ -349,7 +349,7 @@ class Tripwire:
 def add_outside_systems(site, n1):
     """Returns the tripwires by name."""
     ports = {"ldap": 1636, "idp": 8443, "push": 8443, "calendar": 8443, "dns": 5353}
-    ports.update({"udp": 5060, "tcp": 5060, "sftp": 2222})
+    ports.update({"udp": 5060, "tcp": 5060, "sftp": 2222, "feed": 5432})
     wires = {name: Tripwire(site, port) for name, port in ports.items()}
     n1.add_users("pia")
     n1.ctl("ldap", "add", "corp", "--server", f"ldaps://{wires['ldap'].address}",
@@ -360,6 +360,8 @@ def add_outside_systems(site, n1):
     n1.ctl("backupschedule", "add", "remote", "--target", f"sftp://x@{wires['sftp'].address}/x",
            "--passphrase-file", n1.folder / "secret", "--sftp-password-file", n1.folder / "secret",
            "--interval-seconds", 1)  # fmt: skip
+    n1.ctl("feed", "add", "archiver", "--host", wires["feed"].host, "--database", "im",
+           "--user", "im")  # fmt: skip
     n1.ctl("setting", "set", "dns.servers", wires["dns"].address)
     n1.ctl("setting", "set", "federation.enabled", "true")
     for transport in ("udp", "tcp"):

@@ -295,6 +295,7 @@ def from_the_previous_release():
             site.check_telephony()
             site.add_backup_schedule()
             site.add_syslog_server()
+            site.add_feed()
             site.add_outbound_proxy()
             site.check_every_kind_has_a_sample()
             ended(document(n1, "ldap", "sync", "corp"), unchanged=1)

@@ -311,6 +311,11 @@ class UpgradeSite(contextlib.ExitStack):
         """Release 0.2.0 has none. Without a host, nothing is sent."""
         self.n1.ctl("syslog", "update", "--facility", "16")
 
+    def add_feed(self):
+        """Release 0.2.0 has none."""
+        self.n1.ctl("feed", "add", "archiver", "--host", free_address(), "--database", "im",
+                    "--user", "im", "--enabled", "false")
+
     def add_outbound_proxy(self):
         """Release 0.2.0 has none. Without a host, it is not used."""
         self.n1.ctl("proxy", "update", "--port", "8080")

@@ -5,6 +5,7 @@
 #include "proto/rpc/object/kinds_backup.h"
 #include "proto/rpc/object/kinds_calendar.h"
 #include "proto/rpc/object/kinds_directory.h"
+#include "proto/rpc/object/kinds_feed.h"
 #include "proto/rpc/object/kinds_ils.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_oauth.h"
@@ -27,6 +28,7 @@ static const struct object_kind_table *const kind_tables[] = {
     &kinds_push_table,      /* 200 to 209 */
     &kinds_backup_table,    /* 210 to 219 */
     &kinds_proxy_table,     /* 230 to 239 */
+    &kinds_feed_table,      /* 240 to 249 */
 };
 
 const struct object_kind *object_kind_at(size_t n)

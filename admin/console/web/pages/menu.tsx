@@ -89,7 +89,7 @@ function fullMenu(cluster: string): Group[] {
     ]],
     [t("Administration"), [
       entry(t("Access"), page("access", t("Tokens and certificates"), Access, "ApiTokenService_List"), page("sso", t("Single sign-on"), SingleSignOn), objects("edge")),
-      entry(t("Audit"), page("audit", t("Audit trail"), Audit, "AuditRecordService_List"), objects("syslog").filter(() => may("AuditRecordService_List"))),
+      entry(t("Audit"), page("audit", t("Audit trail"), Audit, "AuditRecordService_List"), objects("syslog", "feed").filter(() => may("AuditRecordService_List"))),
       entry(t("Settings"), page("settings", t("Settings"), Settings), objects("proxy"), [...unplaced.values()]),
     ]],
   ];

@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/pgfeed/pgfeed_runner.h"
+
+#include "base/event/loop.h"
+#include "base/event/pool.h"
+#include "base/net/egress.h"
+#include "base/sys/log.h"
+#include "base/sys/metric.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/object/object_batch.h"
+#include "cluster/services/pgfeed/pgfeed_send.h"
+#include "cluster/services/pgfeed/pgfeed_state.h"
+#include "replication/replica.h"
+
+enum { RUNNER_PAUSE_MS = 500, RUNNER_PAUSE_MAX_MS = 15000 };
+
+/* One version of a feed. While a round runs, the pool's thread has `send`. */
+struct runner_slot {
+    struct pool_job job; /* must be first */
+    struct runner_slot *next;
+    struct pgfeed_runner *runner;
+    struct pool *pool;
+    struct arena arena; /* holds send.feed */
+    struct pgfeed_send send;
+    struct atomic_cell cancel;
+    uint64_t due_ms, pause_ms;
+    bool is_busy; /* with a round, or with storing its outcome */
+};
+
+struct pgfeed_runner {
+    struct services_context *services;
+    struct runner_slot *slots;
+    struct metric *sent;
+};
+
+struct pgfeed_runner *pgfeed_runner_new(struct services_context *services)
+{
+    struct pgfeed_runner *runner = mem_zeroed(1, sizeof(*runner));
+    runner->services = services;
+    runner->sent = metric_counter("feed_sent_total",
+                                  "Recorded messages and file transfers sent to PostgreSQL.");
+    return runner;
+}
+
+static bool runner_is_current(const struct runner_slot *slot)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    const Presenced__Admin__V1__Feed *feed = NULL;
+
+    return !atomic_cell_get(&slot->cancel) &&
+           object_store_read(slot->send.view, &kinds_feed, span_text(slot->send.feed->name),
+                             &arena, &feed) == 1 &&
+           feed->version == slot->send.feed->version;
+}
+
+/* ---- A round ---------------------------------------------------------------------------- */
+
+static void runner_work(struct pool_job *job)
+{
+    pgfeed_send_round(&((struct runner_slot *)job)->send);
+}
+
+/* If the state was not stored, the next round finds that it differs. */
+static void runner_stored(int rc, const Store__Result *result, void *arg)
+{
+    (void)rc;
+    (void)result;
+    ((struct runner_slot *)arg)->is_busy = false;
+}
+
+/* Returns whether the state has changed. */
+static bool runner_update(const struct pgfeed_send *send,
+                          Presenced__Admin__V1__FeedState *state, struct arena *arena)
+{
+    const char *error = send->is_failed ? strbuf_span(&send->conn.error).ptr : "";
+    const bool is_new_error = strcmp(error, state->error) != 0;
+    const bool is_moved =
+        send->has_position && (send->position != state->position || !state->is_started);
+
+    if (is_new_error && error[0])
+        log_warn("feed: stopped", LOG_STR("feed", state->name), LOG_STR("why", error));
+    else if (is_new_error)
+        log_info("feed: running again", LOG_STR("feed", state->name));
+    if (send->is_rewound) {
+        log_warn("feed: the database has lost rows; sending those that the record still has",
+                 LOG_STR("feed", state->name));
+        state->rewound_us = wallclock_us();
+    }
+    state->error = arena_text(arena, span_text(error));
+    if (is_moved) {
+        state->position = send->position;
+        state->is_started = true;
+    }
+    return is_new_error || is_moved || send->is_rewound;
+}
+
+/* The state is read before the feed, so its version fences a change of the feed. */
+static void runner_worked(struct message *message, void *owner)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    struct runner_slot *slot = (struct runner_slot *)message;
+    struct services_context *services = slot->runner->services;
+    const struct pgfeed_send *send = &slot->send;
+    Presenced__Admin__V1__FeedState *state = pgfeed_state_read(send->view, send->feed, &arena);
+
+    (void)owner;
+    metric_add(slot->runner->sent, (int64_t)send->sent_count);
+    slot->pause_ms = !send->is_failed || !slot->pause_ms ? RUNNER_PAUSE_MS : 2 * slot->pause_ms;
+    if (slot->pause_ms > RUNNER_PAUSE_MAX_MS)
+        slot->pause_ms = RUNNER_PAUSE_MAX_MS;
+    slot->due_ms = send->has_more ? 0 : loop_now_ms(services->loop) + slot->pause_ms;
+    if (state && runner_is_current(slot) && runner_update(send, state, &arena)) {
+        (void)object_batch_put(&batch, &kinds_feed_state, state, OBJECT_BATCH_REPLACE);
+        services_propose_for(services, object_batch_command(&batch), runner_stored, slot);
+    } else {
+        slot->is_busy = false;
+    }
+    services_context_release(services);
+}
+
+/* A job holds the loop open. */
+static void runner_discarded(struct message *message)
+{
+    (void)message;
+    abort();
+}
+
+static void runner_start(struct runner_slot *slot)
+{
+    struct services_context *services = slot->runner->services;
+
+    slot->job =
+        (struct pool_job){.done = {.deliver = runner_worked, .discard = runner_discarded},
+                          .work = runner_work,
+                          .home = services->loop};
+    if ((!slot->pool && pool_new(1, 1, &slot->pool) < 0) ||
+        pool_submit(slot->pool, &slot->job) < 0) {
+        log_warn("feed: no thread is available", LOG_STR("feed", slot->send.feed->name));
+        slot->due_ms = loop_now_ms(services->loop) + RUNNER_PAUSE_MAX_MS;
+        return;
+    }
+    slot->is_busy = true;
+    services_context_hold(services);
+}
+
+/* ---- The slots -------------------------------------------------------------------------- */
+
+static void runner_slot_free(struct runner_slot *slot)
+{
+    pool_free(slot->pool);
+    pgfeed_conn_done(&slot->send.conn);
+    arena_wipe(&slot->arena);
+    free(slot);
+}
+
+static bool runner_add(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__Feed *feed = object;
+    struct pgfeed_runner *runner = arg;
+    struct runner_slot *slot = runner->slots;
+
+    while (slot && strcmp(slot->send.feed->name, feed->name) != 0)
+        slot = slot->next;
+    if (slot || !feed->enabled)
+        return true;
+    slot = mem_zeroed(1, sizeof(*slot));
+    slot->runner = runner;
+    slot->send.replica = runner->services->replica;
+    slot->send.view = replica_view(runner->services->replica);
+    slot->send.conn.cancel = &slot->cancel;
+    if (object_store_read(slot->send.view, &kinds_feed, span_text(feed->name), &slot->arena,
+                          &slot->send.feed) != 1 ||
+        !slot->send.feed->enabled) {
+        runner_slot_free(slot); /* it has just changed */
+        return true;
+    }
+    slot->next = runner->slots;
+    runner->slots = slot;
+    return true;
+}
+
+void pgfeed_runner_poll(struct pgfeed_runner *runner)
+{
+    const struct services_context *services = runner->services;
+    const struct statedb_view *view = replica_view(services->replica);
+    struct replica_status status;
+
+    replica_status(services->replica, &status);
+    const bool may_run = status.is_leader && !egress_refusal(EGRESS_ACT);
+    for (struct runner_slot **link = &runner->slots, *slot = NULL; (slot = *link) != NULL;) {
+        if (!may_run || !runner_is_current(slot))
+            atomic_cell_set(&slot->cancel, 1);
+        if (slot->is_busy || !atomic_cell_get(&slot->cancel)) {
+            link = &slot->next;
+            continue;
+        }
+        *link = slot->next;
+        runner_slot_free(slot);
+    }
+    if (may_run)
+        (void)object_store_list(view, &kinds_feed, SPAN(""), SPAN(""), runner_add, runner);
+    for (struct runner_slot *slot = runner->slots; slot; slot = slot->next)
+        if (!slot->is_busy && slot->due_ms <= loop_now_ms(services->loop))
+            runner_start(slot);
+}
+
+void pgfeed_runner_close(struct pgfeed_runner *runner)
+{
+    for (struct runner_slot *slot = runner->slots; slot; slot = slot->next)
+        atomic_cell_set(&slot->cancel, 1);
+}
+
+void pgfeed_runner_free(struct pgfeed_runner *runner)
+{
+    while (runner->slots) {
+        struct runner_slot *slot = runner->slots;
+        runner->slots = slot->next;
+        runner_slot_free(slot);
+    }
+    free(runner);
+}

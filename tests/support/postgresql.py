@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Debian's PostgreSQL for a test: a temporary folder, a loopback address, TLS and passwords."""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import tempfile
+from pathlib import Path
+
+from cases import Skip, expect, wait_for
+from server import free_address, make_certificate
+
+PORT, ROLE, PASSWORD = 5432, "archiver", "it's a \\ secret"
+SYSTEM_USER = "postgres"  # the server refuses to run as root
+ACCESS = """local all all trust
+hostssl all certified all cert
+host all all all scram-sha-256
+"""
+
+
+def program(name):
+    found = sorted(Path("/usr/lib/postgresql").glob(f"*/bin/{name}"))
+    if not found:
+        raise Skip("./deploy/packages test")
+    return found[-1]
+
+
+def identity():
+    is_root = os.geteuid() == 0
+    return {"user": SYSTEM_USER, "group": SYSTEM_USER, "extra_groups": []} if is_root else {}
+
+
+def give_away(path):
+    if os.geteuid() == 0:
+        shutil.chown(path, SYSTEM_USER, SYSTEM_USER)
+
+
+class PostgreSQL:
+    """Its certificate is from the authority in pki. settings: more of postgresql.conf."""
+
+    def __init__(self, pki, **settings):
+        self.pki, self.address = pki, free_address()
+        self.folder = Path(tempfile.mkdtemp(prefix="presenced-postgresql-"))
+        self.data, self.process = self.folder / "data", None
+        give_away(self.folder)
+        initdb = [program("initdb"), "-D", self.data, "-Upostgres", "-EUTF8", "--locale=C", "-N"]
+        subprocess.run(initdb, check=True, capture_output=True, cwd="/", **identity())
+        make_certificate(pki, "postgresql", "/CN=database", f"subjectAltName=IP:{self.address}")
+        for name in ("postgresql.pem", "postgresql.key", "ca.pem"):
+            give_away(shutil.copy(pki / name, self.folder))
+        (self.data / "pg_hba.conf").write_text(ACCESS)
+        self.settings = {
+            "listen_addresses": self.address,
+            "unix_socket_directories": self.folder,
+            "ssl": "on",
+            "ssl_cert_file": self.folder / "postgresql.pem",
+            "ssl_key_file": self.folder / "postgresql.key",
+            "ssl_ca_file": self.folder / "ca.pem",
+            "timezone": "Asia/Seoul",  # rows must be in UTC all the same
+            "fsync": "off",
+            **settings,
+        }
+        self.start()
+        self.sql(f"CREATE ROLE {ROLE} LOGIN PASSWORD $${PASSWORD}$$")
+
+    def start(self):
+        options = [f"--{name}={value}" for name, value in self.settings.items()]
+        with open(self.folder / "log", "ab") as log:
+            self.process = subprocess.Popen(
+                [program("postgres"), "-D", self.data, *options],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd="/", **identity(),
+            )  # fmt: skip
+
+        def is_ready():
+            expect(self.process.poll() is None, (self.folder / "log").read_text()[-600:])
+            return self.psql("SELECT 1").returncode == 0
+
+        wait_for("PostgreSQL", is_ready, 60)
+
+    def stop(self, is_crash=False):
+        if self.process and self.process.poll() is None:
+            self.process.send_signal(signal.SIGQUIT if is_crash else signal.SIGINT)
+            self.process.wait(60)
+
+    def close(self):
+        self.stop(is_crash=True)
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+    def command(self, database="postgres", role="postgres"):
+        options = ["-XqAt", "-v", "ON_ERROR_STOP=1", "-h", self.folder, "-U", role]
+        return [program("psql"), *options, "-d", database]
+
+    def psql(self, text, database="postgres", role="postgres"):
+        return subprocess.run(
+            self.command(database, role), input=text, capture_output=True, encoding="utf-8",
+            timeout=120, check=False, env={**os.environ, "PGCLIENTENCODING": "UTF8"},
+        )  # fmt: skip
+
+    def sql(self, text, database="postgres", role="postgres"):
+        done = self.psql(text, database, role)
+        expect(done.returncode == 0, text[:200], done.stderr)
+        return done.stdout.strip()
+
+    def create(self, name, options=""):
+        self.sql(f"CREATE DATABASE {name} OWNER {ROLE} {options}")
+        return Database(self, name)
+
+
+class Database:
+    def __init__(self, server, name):
+        self.server, self.name = server, name
+
+    def sql(self, text, role=ROLE):
+        return self.server.sql(text, self.name, role)
+
+    def rows(self, query):
+        """As dictionaries; none while the table is missing."""
+        done = self.server.psql(f"SELECT json_agg(q) FROM ({query}) q", self.name)
+        expect(done.returncode == 0 or "does not exist" in done.stderr, query, done.stderr)
+        return json.loads(done.stdout.strip() or "[]")
+
+    def feed(self, node, verb="add", *options, name=None, password=PASSWORD, may_fail=False):
+        """`presencectl feed VERB` for this database. Later options replace the defaults."""
+        defaults = {
+            "--host": self.server.address,
+            "--database": self.name,
+            "--user": ROLE,
+            "--ca-certificate": self.server.pki / "ca.pem",
+        }
+        words = [word for pair in defaults.items() if pair[0] not in options for word in pair]
+        return node.ctl(
+            "feed", verb, name or self.name, *words, "--password-stdin", *options,
+            stdin=password, may_fail=may_fail,
+        )  # fmt: skip
