@@ -8,6 +8,9 @@
 #include "admin/access/audit_syslog.h"
 #include "admin/access/audit_trail.h"
 #include "admin/bulk/bulk_module.h"
+#include "admin/compliance/compliance_search.h"
+#include "admin/compliance/compliance_work.h"
+#include "admin/compliance/export_api.h"
 #include "admin/console/event_stream.h"
 #include "admin/features/calendar_admin.h"
 #include "admin/features/federation_module.h"
@@ -210,24 +213,45 @@ enum { METHOD_COUNT = sizeof(methods) / sizeof(methods[0]) };
 
 /* The order decides that of methods and checks, and of starting and stopping. */
 static const struct services_module *const modules[] = {
-    &audit_trail_module,   &access_credential_module,
-    &access_login_module,  &directory_module,
-    &search_module,        &job_module,
-    &bulk_module,          &ldapsync_module,
-    &oauth_module,         &telephony_module,
-    &peer_module,          &sip_admin_module,
-    &phone_module,         &grpc_reflection_module,
-    &event_stream_module,  &sso_module,
-    &federation_module,    &push_module,
-    &ils_module,           &pws_admin_module,
-    &edge_module,          &calendar_admin_module,
-    &user_purge_module,    &capacity_alarm_module,
-    &restore_module,       &disk_monitor_module,
-    &backup_module,        &upload_restore_module,
-    &upload_repair_module, &audit_syslog_module,
-    &admin_logins_module,  &admin_person_module,
-    &admin_message_module, &diag_module,
-    &pgfeed_module,        &check_monitor_module,
+    &audit_trail_module,
+    &access_credential_module,
+    &access_login_module,
+    &directory_module,
+    &search_module,
+    &job_module,
+    &bulk_module,
+    &ldapsync_module,
+    &oauth_module,
+    &telephony_module,
+    &peer_module,
+    &sip_admin_module,
+    &phone_module,
+    &grpc_reflection_module,
+    &event_stream_module,
+    &sso_module,
+    &federation_module,
+    &push_module,
+    &ils_module,
+    &pws_admin_module,
+    &edge_module,
+    &calendar_admin_module,
+    &user_purge_module,
+    &capacity_alarm_module,
+    &restore_module,
+    &disk_monitor_module,
+    &backup_module,
+    &upload_restore_module,
+    &upload_repair_module,
+    &audit_syslog_module,
+    &admin_logins_module,
+    &admin_person_module,
+    &admin_message_module,
+    &diag_module,
+    &pgfeed_module,
+    &check_monitor_module,
+    &compliance_work_module,
+    &compliance_search_module,
+    &export_api_module,
 };
 enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
 

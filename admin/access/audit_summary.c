@@ -17,6 +17,8 @@ struct summary_row {
     const char *infinitive, *past, *rest;
 };
 
+#define SUMMARY_MESSAGES " messages[ of {users}][ with {with}][ in {rooms}][ for {words}]"
+
 static const struct summary_row summary_rows[] = {
     {"AdminCertificateService/Create", NULL, "issue", "issued",
      " an administrator certificate[ to {holder}][ with the role {role}]"},
@@ -67,6 +69,13 @@ static const struct summary_row summary_rows[] = {
     {"CalendarService/GetUser", NULL, "read", "read", " the calendar state[ of {@user}]"},
     {"CalendarService/Refresh", NULL, "poll", "polled", " the calendar[ of {@user}]"},
     {"ClusterService/Initialize", NULL, "create", "created", " the cluster[ for {domain}]"},
+    {"ComplianceService/CancelSearch", NULL, "cancel", "cancelled", " the search[ {name}]"},
+    {"ComplianceService/OpenExport", NULL, "export", "exported", SUMMARY_MESSAGES},
+    {"ComplianceService/ReadExport", NULL, "download", "downloaded",
+     " an export[ whose manifest has the SHA-256 {manifestSha256}]"},
+    {"ComplianceService/Search", NULL, "search", "searched", SUMMARY_MESSAGES},
+    {"ComplianceService/StartSearch", NULL, "start", "started",
+     " a search of" SUMMARY_MESSAGES},
     {"DiagService/ListLogs", NULL, "read", "read", " the log[ of {node}]"},
     {"DiagService/ListNodes", NULL, "collect", "collected", " the node files and metrics"},
     {"GroupDescriptionService/Set", NULL, "describe", "described",
@@ -179,12 +188,14 @@ struct summary {
     const struct object_kind *kind; /* of an object's method */
 };
 
-/* An object's name may be in the object alone. */
+/* An object's name may be in the object alone, and a search's fields are in its criteria. */
 static const json_t *summary_field(const struct summary *s, struct span name)
 {
     const json_t *value = json_object_getn(s->request, name.ptr, name.size);
-    return value ? value
-                 : json_object_getn(json_object_get(s->request, "object"), name.ptr, name.size);
+    const json_t *inner = json_object_get(s->request, "object");
+    if (!inner)
+        inner = json_object_get(s->request, "criteria");
+    return value ? value : json_object_getn(inner, name.ptr, name.size);
 }
 
 static bool summary_applies(const struct summary *s, const struct summary_row *row)

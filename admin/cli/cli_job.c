@@ -20,7 +20,8 @@ void cli_job_counts(const Presenced__Admin__V1__Job *job, struct strbuf *out)
         const char *word;
     } counts[] = {{job->created, "created"},     {job->updated, "updated"},
                   {job->enabled, "enabled"},     {job->disabled, "disabled"},
-                  {job->unchanged, "unchanged"}, {job->warnings, "warnings"}};
+                  {job->unchanged, "unchanged"}, {job->warnings, "warnings"},
+                  {job->found, "found"}};
     for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
         if (counts[i].count > 0)
             strbuf_printf(out, "%u %s, ", counts[i].count, counts[i].word);
@@ -41,9 +42,8 @@ static Presenced__Admin__V1__Job *jobcli_call(struct cli_command *command, const
                             &presenced__admin__v1__job__descriptor, ret_exit);
 }
 
-/* Returns the job once it has ended, or NULL. */
-static Presenced__Admin__V1__Job *jobcli_await(struct cli_command *command, const char *id,
-                                               int *ret_exit)
+Presenced__Admin__V1__Job *cli_job_await(struct cli_command *command, const char *id,
+                                         int *ret_exit)
 {
     const bool shows_progress = isatty(STDERR_FILENO);
     for (;;) {
@@ -131,7 +131,7 @@ static int jobcli_wait_and_print(struct cli_command *command, const char *id)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Job *job = jobcli_await(command, id, &exit_code);
+    Presenced__Admin__V1__Job *job = cli_job_await(command, id, &exit_code);
     if (job)
         exit_code = jobcli_print(command, job);
     if (job && exit_code == CLI_EXIT_OK &&
@@ -171,7 +171,7 @@ int cli_job_cancel_by(struct cli_command *command, const char *path)
     Presenced__Admin__V1__Job *asked = jobcli_call(command, path, command->args[0], &exit_code);
     CLEANUP(cli_command_release)
     Presenced__Admin__V1__Job *job =
-        asked ? jobcli_await(command, asked->name, &exit_code) : NULL;
+        asked ? cli_job_await(command, asked->name, &exit_code) : NULL;
     return job ? jobcli_print(command, job) : exit_code;
 }
 

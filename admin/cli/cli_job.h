@@ -16,6 +16,11 @@ int cli_job_show(struct cli_command *command);
 int cli_job_wait(struct cli_command *command);
 int cli_job_cancel(struct cli_command *command);
 
+/* Returns the job once it has ended; or NULL, and sets *ret_exit. A terminal shows its
+ * progress. */
+Presenced__Admin__V1__Job *cli_job_await(struct cli_command *command, const char *id,
+                                         int *ret_exit);
+
 /* Waits for a job unless --no-wait was given, and prints its result and report. The exit code
  * is 0 if it succeeded and no line failed. */
 int cli_job_follow(struct cli_command *command, const Presenced__Admin__V1__Job *job);

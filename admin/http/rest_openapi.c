@@ -27,6 +27,8 @@ static void rest_openapi_add_roles(json_t *paths, const struct rpc_table *table)
             if (method)
                 rest_openapi_set(operation, "x-role",
                                  json_string(rpc_table_role_name(method->role)));
+            if (method && method->reads_messages)
+                rest_openapi_set(operation, "x-reads-messages", json_true());
             if (method && method->role == RPC_ROLE_ANYONE)
                 rest_openapi_set(operation, "security", json_array());
         }

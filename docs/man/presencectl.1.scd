@@ -214,6 +214,16 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	Export archives (XEP-0227), or delete all or old messages from a user's archive. The other
 	parties keep their copies.
 
+*compliance search* [_WORD_...] [_CRITERION_...] [--limit _NUMBER_] [--no-wait] [--job _JOB_]
+	Search the compliance record and all archives. The criteria are *--user*, *--with* and *--room*,
+	which may be repeated, *--since*, *--until* and *--only* _messages_|_transfers_. A long search
+	continues as a job, which *compliance cancel* _JOB_ stops. This needs the role auditor, operator
+	or admin, and is audited.
+
+*compliance export* _FILE_ [_WORD_...] [_CRITERION_...] [--format _jsonl_|_mail_]
+	Write such messages into a new ZIP file, as JSON Lines and as one mail for each conversation and
+	day, with their uploaded files and the manifest _SHA256SUMS_.
+
 *room add* _ROOM_ _OWNER_ [_OPTION_...], *room update* _ROOM_ _OPTION_...
 	Create a persistent room, or change a room's options. _ROOM_ is _NAME_ or
 	_NAME_@conference._DOMAIN_. *--team* makes a team's present and future users members.
@@ -438,7 +448,8 @@ PRESENCECTL_TOKEN
 
 # EXIT STATUS
 
-0 success, 1 refused, 2 usage error, 3 unreachable, 4 degraded (*cluster status*, *check*).
+0 success, 1 refused, 2 usage error, 3 unreachable, 4 degraded (*cluster status*, *check*; files are
+missing from a *compliance export*).
 
 # SEE ALSO
 

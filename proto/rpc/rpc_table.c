@@ -22,7 +22,13 @@ bool rpc_table_allows(const struct rpc_method *method, enum rpc_role role)
 {
     if (method->role == RPC_ROLE_SENDER)
         return role == RPC_ROLE_SENDER || role >= RPC_ROLE_HELPDESK;
-    return role >= method->role;
+    return method->reads_messages ? rpc_table_includes(role, method->role)
+                                  : role >= method->role;
+}
+
+bool rpc_table_includes(enum rpc_role role, enum rpc_role other)
+{
+    return role >= other && !(role == RPC_ROLE_HELPDESK && other == RPC_ROLE_AUDITOR);
 }
 
 const char *rpc_table_role_name(enum rpc_role role)

@@ -14,7 +14,8 @@ struct rpc_call;
 
 enum rpc_kind { RPC_KIND_UNARY, RPC_KIND_SERVER_STREAM, RPC_KIND_CLIENT_STREAM };
 
-/* Each role includes the permissions of those before it, except SENDER. */
+/* Each role includes the permissions of those before it, except SENDER and the methods that
+ * read messages. */
 enum rpc_role {
     RPC_ROLE_UNSET,
     RPC_ROLE_ANYONE, /* no certificate needed */
@@ -31,9 +32,10 @@ struct rpc_method {
     const char *path; /* "/presenced.admin.v1.UserService/Get" */
     const ProtobufCMessageDescriptor *in, *out;
     enum rpc_kind kind;
-    enum rpc_role role; /* the minimum role */
-    bool is_consistent; /* delayed until the handler sees all acknowledged writes */
-    bool is_piece;      /* one of many calls of a transfer: logged only on failure */
+    enum rpc_role role;  /* the minimum role */
+    bool is_consistent;  /* delayed until the handler sees all acknowledged writes */
+    bool reads_messages; /* of any user: always audited, and refused to the help desk */
+    bool is_piece;       /* one of many calls of a transfer: logged only on failure */
     /* Called with a request of type `in`, which lives as long as the call, or with NULL to
      * begin a client stream. It ends the call once, now or later, by rpc_call_finish() or
      * rpc_call_fail(). */
@@ -55,6 +57,10 @@ const struct rpc_method *rpc_table_find(const struct rpc_table *t, struct span p
 
 /* Whether a caller with this role may call the method. */
 bool rpc_table_allows(const struct rpc_method *method, enum rpc_role role);
+
+/* Whether a role has all the permissions of another, and so may change its holders' accounts.
+ */
+bool rpc_table_includes(enum rpc_role role, enum rpc_role other);
 
 /* Convert a role to its name ("viewer") and back; an unknown name gives RPC_ROLE_UNSET. */
 const char *rpc_table_role_name(enum rpc_role role);

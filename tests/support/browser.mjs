@@ -69,9 +69,9 @@ const commands = {
     return (await outcome.jsonValue()).replace(/^done$/, "");
   },
   // Presses a button, and returns the text of the file that it saves.
-  async download(page, within, name) {
+  async download(page, within, name, encoding = "utf8") {
     const [file] = await Promise.all([page.waitForEvent("download"), commands.press(page, within, name)]);
-    return readFile(await file.path(), "utf8");
+    return readFile(await file.path(), encoding);
   },
   async visit(page, url) {
     await page.goto(url);

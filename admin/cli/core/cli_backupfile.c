@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/sys/dirtree.h"
+#include "admin/cli/core/cli_new_file.h"
 #include "base/sys/file_cipher.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -19,8 +19,8 @@ enum { PASSPHRASE_MAX = 1024, READ_SIZE = 256 << 10, BACKUP_FORMAT = 1 + COMMAND
 
 struct cli_backupfile {
     char *path;
-    struct strbuf beside; /* temporary name while writing, otherwise empty */
-    FILE *file;
+    struct cli_new_file written;
+    FILE *file; /* that is read */
     struct file_cipher *sealing;
     struct strbuf sealed, plain; /* ciphertext and plaintext buffers */
     Presenced__Admin__V1__Backup *about;
@@ -62,12 +62,10 @@ void cli_backupfile_close(struct cli_backupfile *f)
         return;
     if (f->file)
         (void)fclose(f->file);
-    if (f->beside.size > 0)
-        (void)unlink(f->beside.data);
+    cli_new_file_done(&f->written);
     file_cipher_free(f->sealing);
     if (f->about)
         presenced__admin__v1__backup__free_unpacked(f->about, NULL);
-    strbuf_done(&f->beside);
     strbuf_done(&f->sealed);
     strbuf_wipe(&f->plain);
     free(f->path);
@@ -90,28 +88,18 @@ static struct cli_backupfile *backupfile_new(const char *path)
 
 static int file_write_sealed(struct cli_backupfile *f)
 {
-    const bool is_done = fwrite(f->sealed.data, 1, f->sealed.size, f->file) == f->sealed.size;
+    const int exit_code = cli_new_file_write(&f->written, strbuf_span(&f->sealed));
     strbuf_clear(&f->sealed);
-    return is_done ? CLI_EXIT_OK : file_failed(f->path);
+    return exit_code;
 }
 
 int cli_backupfile_create(const char *path, struct span passphrase,
                           struct cli_backupfile **ret_file)
 {
-    if (access(path, F_OK) == 0) {
-        cli_output_error("name a file that does not exist yet", "%s already exists", path);
-        return CLI_EXIT_USAGE;
-    }
     CLEANUP(free_backupfile) struct cli_backupfile *f = backupfile_new(path);
-    strbuf_printf(&f->beside, "%s.XXXXXX", path);
-    const int fd = mkostemp(f->beside.data, O_CLOEXEC); /* mode 0600 */
-    if (fd < 0) {
-        strbuf_clear(&f->beside);
-        return file_failed(path);
-    }
-    f->file = fdopen(fd, "w");
-    if (!f->file)
-        return file_failed(path);
+    const int exit_code = cli_new_file_create(&f->written, f->path);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
     f->sealing = file_cipher_new(passphrase, FILE_CIPHER_COST, &f->sealed);
     *ret_file = STEAL(f);
     return CLI_EXIT_OK;
@@ -125,14 +113,7 @@ int cli_backupfile_add(struct cli_backupfile *f, struct span piece, bool is_last
 
 int cli_backupfile_finish(struct cli_backupfile *f)
 {
-    CLEANUP(strbuf_done) struct strbuf folder = {0};
-    const char *slash = strrchr(f->path, '/');
-    strbuf_add(&folder, slash ? span_of(f->path, (size_t)(slash + 1 - f->path)) : SPAN("."));
-    if (fflush(f->file) != 0 || fsync(fileno(f->file)) != 0 ||
-        rename(f->beside.data, f->path) != 0)
-        return file_failed(f->path);
-    strbuf_clear(&f->beside);
-    return dirtree_sync(folder.data) < 0 ? file_failed(folder.data) : CLI_EXIT_OK;
+    return cli_new_file_finish(&f->written);
 }
 
 /* ---- Reading ---------------------------------------------------------------------------- */

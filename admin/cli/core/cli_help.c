@@ -12,7 +12,7 @@ static const struct {
     {"Cluster", " setup cluster node group backup backupschedule "},
     {"Diagnosis", " check diag dns trace log "},
     {"Users", " user login session team domain template bulk job "},
-    {"Chat", " room message announce archive feed push push-app "},
+    {"Chat", " room message announce archive compliance feed push push-app "},
     {"Settings", " setting config completion "},
     {"Access", " apitoken admincert appuser audit syslog "},
     {"LDAP", " ldap ldapauth ldapfilter ldapsystem "},

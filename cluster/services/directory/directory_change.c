@@ -61,7 +61,7 @@ static bool change_is_allowed(struct object_edit *edit,
         return true;
     const enum rpc_role role = rpc_table_role_parse(span_text(account->role));
     store__user_row__free_unpacked(account, NULL);
-    return role <= edit->role ||
+    return rpc_table_includes(edit->role, role) ||
            object_value_fail(&edit->error, RPC_STATUS_PERMISSION_DENIED,
                              "ask an administrator with that role",
                              "%.200s has the role %s, which is above yours", user->address,

@@ -150,7 +150,8 @@ static const char *user_within_role(struct rpc_call *call, const char *name)
     const int found =
         read_user(replica_view(services_context_of(call)->replica), span_text(name), &row);
     if (found == 0 ||
-        (found == 1 && rpc_table_role_parse(span_text(row->role)) <= call->caller.role))
+        (found == 1 &&
+         rpc_table_includes(call->caller.role, rpc_table_role_parse(span_text(row->role)))))
         return name;
     if (found < 0)
         rpc_call_fail(call, rpc_status_of_err(found), NULL, "the store cannot be read");

@@ -14,7 +14,8 @@
 
 enum {
     JOB_POLL_MS = 200,
-    JOB_SLOTS = 1 + JOB_RUN_CONCURRENT_MAX, /* the first is for jobs that run one at a time */
+    /* The first slot is for jobs that run one at a time, and the last for read-only ones. */
+    JOB_SLOTS = 1 + JOB_RUN_CONCURRENT_MAX + JOB_RUN_READ_ONLY_MAX,
     JOB_UPLOAD_IDLE_S = 600,
     JOB_FAILURE_SHOWN_S = 24 * 3600,
 };
@@ -44,6 +45,13 @@ static const struct job_type *job_type_named(const char *name)
     return NULL;
 }
 
+static bool job_fits_slot(const struct job_type *type, size_t slot)
+{
+    if (type->is_read_only || slot > JOB_RUN_CONCURRENT_MAX)
+        return type->is_read_only && slot > JOB_RUN_CONCURRENT_MAX;
+    return (slot > 0) == type->is_concurrent;
+}
+
 static bool job_start_if_due(const void *object, void *arg)
 {
     const Presenced__Admin__V1__Job *job = object;
@@ -56,7 +64,7 @@ static bool job_start_if_due(const void *object, void *arg)
     for (size_t i = 0; i < JOB_SLOTS; i++) {
         if (s->runs[i] && strcmp(s->runs[i]->job->name, job->name) == 0)
             return true;
-        if (!s->runs[i] && (i > 0) == type->is_concurrent)
+        if (!s->runs[i] && job_fits_slot(type, i))
             slot = &s->runs[i];
     }
     if (slot)

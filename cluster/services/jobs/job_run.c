@@ -383,7 +383,8 @@ static void job_step(struct wheel_timer *timer, void *arg)
     job_clear_step(run);
     if (!run->end_state &&
         job_store_read_chunk(run->view, run->job->name, JOB_CANCEL, 0, &run->scratch)) {
-        job_run_set_message(run, "cancelled; the changes made so far stay");
+        job_run_set_message(run, "cancelled%s",
+                            run->type->is_read_only ? "" : "; the changes made so far stay");
         job_run_finish(run, JOB_CANCELLED);
     }
     job_stage_checkpoint(run);

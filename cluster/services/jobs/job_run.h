@@ -21,11 +21,13 @@ enum {
     JOB_RUN_STEP_ROWS = 250, /* changes per step; keeps each log entry quick to apply */
     JOB_RUN_REPORT_MAX = 10000,
     JOB_RUN_CONCURRENT_MAX = 3, /* jobs whose type is_concurrent */
+    JOB_RUN_READ_ONLY_MAX = 2,
 };
 
 struct job_type {
     const char *name;
     bool is_concurrent; /* otherwise such jobs run one at a time, in order of submission */
+    bool is_read_only;  /* runs beside all others, at most JOB_RUN_READ_ONLY_MAX at a time */
     bool has_dry_run;   /* of a job that reads a table */
     /* Stages a bounded amount of work and advances job->checkpoint, or ends the job. */
     void (*step)(struct job_run *run);

@@ -24,6 +24,8 @@ static const struct change_case {
 } changes[] = {
     {"alice", RPC_ROLE_HELPDESK, RPC_STATUS_OK},
     {"helper", RPC_ROLE_HELPDESK, RPC_STATUS_OK},
+    {"auditor", RPC_ROLE_HELPDESK, RPC_STATUS_PERMISSION_DENIED}, /* who may read messages */
+    {"auditor", RPC_ROLE_OPERATOR, RPC_STATUS_OK},
     {"boss", RPC_ROLE_HELPDESK, RPC_STATUS_PERMISSION_DENIED},
     {"boss", RPC_ROLE_OPERATOR, RPC_STATUS_PERMISSION_DENIED},
     {"boss", RPC_ROLE_ADMIN, RPC_STATUS_OK},
@@ -40,6 +42,7 @@ static void nobody_changes_who_may_do_more(void **state)
     assert_int_equal(adminbench_initialise(b), RPC_STATUS_OK);
     make_user(b, "alice", "none");
     make_user(b, "helper", "helpdesk");
+    make_user(b, "auditor", "auditor");
     make_user(b, "boss", "admin");
     for (size_t i = 0; i < COUNT_OF(changes); i++) {
         const struct change_case *c = &changes[i];

@@ -39,6 +39,7 @@ interface Operation {
   parameters?: { name: string }[];
   requestBody?: { content: Record<string, { schema: Schema }> };
   "x-role"?: string;
+  "x-reads-messages"?: boolean;
 }
 
 interface OpenApi {
@@ -115,6 +116,7 @@ export function requestFields(id: string): Record<string, Schema> {
 export function may(id: string): boolean {
   const operation = operations.get(id);
   const needed = operation?.["x-role"] === "sender" ? "helpdesk" : operation?.["x-role"];
+  if (operation?.["x-reads-messages"] && session.role === "helpdesk") return false;
   return !!operation && ROLES.indexOf(session.role) >= ROLES.indexOf(needed ?? "");
 }
 

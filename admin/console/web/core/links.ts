@@ -5,7 +5,7 @@ import { kinds } from "./api";
 /** The page for each noun of presencectl that has no page of the form objects/NOUN. */
 const NOUN_PAGES = new Map(Object.entries({
   admincert: "access", announce: "announcements", apitoken: "access", audit: "audit", backup: "backups", backupschedule: "backups",
-  bulk: "jobs", calendar: "calendars", check: "checks", cluster: "overview", dns: "deployment", enduser: "users",
+  bulk: "jobs", calendar: "calendars", check: "checks", cluster: "overview", compliance: "messages", dns: "deployment", enduser: "users",
   federation: "federation", group: "nodes", idp: "sso", ils: "ils", job: "jobs", ldap: "ldap", login: "logins", node: "nodes",
   peer: "peers", pws: "pws", remotecluster: "ils", room: "rooms", session: "sessions", setting: "settings", sso: "sso",
   team: "teams", user: "users",

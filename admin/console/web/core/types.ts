@@ -108,6 +108,7 @@ export interface Job {
   updated: number;
   disabled: number;
   failed: number;
+  found: number;
 }
 
 export interface User {

@@ -17,7 +17,8 @@ export function Progress({ job }: { job?: Job }) {
   return (
     <div class="progress">
       <progress aria-label={t("Progress")} {...(value === undefined ? {} : { value })} /> {formatCount(job.processed)} / {formatCount(job.total)}
-      <small>{t("{0} created, {1} updated, {2} disabled, {3} failed", job.created, job.updated, job.disabled, job.failed)}</small>
+      <small>{job.type === "search-messages" ? t("{0} found", formatCount(job.found))
+              : t("{0} created, {1} updated, {2} disabled, {3} failed", job.created, job.updated, job.disabled, job.failed)}</small>
       <small>{job.message}</small>
     </div>
   );

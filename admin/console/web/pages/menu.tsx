@@ -12,6 +12,7 @@ import { Audit } from "./audit";
 import { Backups } from "./backups";
 import { Calendars } from "./calendar";
 import { Checks, Expiries, Logs } from "./checks";
+import { Compliance } from "./compliance";
 import { Deployment } from "./deployment";
 import { Ils } from "./ils";
 import { Jobs } from "./jobs";
@@ -90,6 +91,7 @@ function fullMenu(cluster: string): Group[] {
     [t("Administration"), [
       entry(t("Access"), page("access", t("Tokens and certificates"), Access, "ApiTokenService_List"), page("sso", t("Single sign-on"), SingleSignOn), objects("edge")),
       entry(t("Audit"), page("audit", t("Audit trail"), Audit, "AuditRecordService_List"), objects("syslog", "feed").filter(() => may("AuditRecordService_List"))),
+      entry(t("Message search"), on("central", page("messages", t("Message search"), Compliance, "ComplianceService_Search"))),
       entry(t("Settings"), page("settings", t("Settings"), Settings), objects("proxy"), [...unplaced.values()]),
     ]],
   ];

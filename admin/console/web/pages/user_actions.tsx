@@ -47,7 +47,7 @@ export function ProfileActions({ person: { account: { user, role }, entry, ldap 
               text={t("Contacts, rooms and history stay with the user. Sessions and tokens end, and clients must log in with the new name.")} />
       <Action id="UserService_SetRole" name={t("Set role")} subject={user} values={{ user, role: current }} warn={losesRights}
               ask={{ role: { "x-choices": ["none", ...ROLES], default: current } }}
-              text={t("A role opens the console and the admin API. Each role includes those before it.")} />
+              text={t("A role opens the console and the admin API. Each role includes those before it, but the help desk cannot read messages.")} />
     </>
   );
 }

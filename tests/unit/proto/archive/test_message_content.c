@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* message_content: the readable parts of a payload, and searching them. */
-#include "tests/support/xml_text.h"
+#include "tests/support/unit.h"
 
 #include "proto/archive/message_content.h"
 

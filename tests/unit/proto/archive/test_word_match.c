@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* word_match: queries, folding and limits. */
-#include "tests/support/xml_text.h"
+#include "tests/support/unit.h"
 
 #include "base/util/err.h"
 #include "proto/archive/word_match.h"

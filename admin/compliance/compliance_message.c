@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/compliance/compliance_message.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "proto/archive/message_content.h"
+#include "proto/auth/upload_slot.h"
+#include "proto/http/http_params.h"
+#include "replication/read/read_compliance.h"
+
+enum { MESSAGE_FILES_MAX = 100 }; /* from a message's URLs */
+
+typedef Presenced__Admin__V1__RecordedFile recorded_file;
+
+static char *message_text(const char *text)
+{
+    return (char *)(uintptr_t)text;
+}
+
+static void message_take_files(const Store__ComplianceRow *row, struct arena *arena,
+                               recorded_message *m)
+{
+    m->files = arena_zeroed(arena, row->n_files * sizeof(void *));
+    for (; m->n_files < row->n_files; m->n_files++) {
+        const Store__ComplianceFile *from = row->files[m->n_files];
+        recorded_file *file = m->files[m->n_files] =
+            object_value_new(&presenced__admin__v1__recorded_file__descriptor, arena);
+        file->id = from->id;
+        file->name = from->name;
+        file->size = from->size;
+        file->uploader = from->uploader;
+    }
+}
+
+void compliance_message_of_record(uint64_t position, const Store__ComplianceRow *row,
+                                  struct arena *arena, struct compliance_message *ret_message)
+{
+    recorded_message *m = &ret_message->m;
+
+    *ret_message =
+        (struct compliance_message){.m = PRESENCED__ADMIN__V1__RECORDED_MESSAGE__INIT,
+                                    .payload = span_of(row->body.data, row->body.len),
+                                    .record = row};
+    m->position = position;
+    m->time_us = row->sent_us ? row->sent_us : row->stamp_us;
+    m->source = message_text("record");
+    m->type = message_text(row->kind == STORE__COMPLIANCE_ROW__KIND__UPLOAD ? "upload"
+                           : row->kind == STORE__COMPLIANCE_ROW__KIND__DOWNLOAD
+                               ? "download"
+                               : message_content_type((uint32_t)row->type));
+    m->from = row->from;
+    m->to = row->to;
+    m->room = row->room;
+    m->nick = row->nick;
+    m->id = row->id;
+    m->lang = row->lang;
+    m->client_address = row->client_address;
+    if (row->room[0] && (row->type == STORE__COMPLIANCE_ROW__TYPE__GROUPCHAT ||
+                         strcmp(row->to, row->room) == 0)) {
+        m->recipients = row->users;
+        m->n_recipients = row->n_users;
+    }
+    if (row->n_files > 0)
+        message_take_files(row, arena, m);
+}
+
+void compliance_message_of_archive(uint64_t position, const Store__MessageRow *row,
+                                   struct compliance_message *ret_message)
+{
+    recorded_message *m = &ret_message->m;
+
+    *ret_message =
+        (struct compliance_message){.m = PRESENCED__ADMIN__V1__RECORDED_MESSAGE__INIT,
+                                    .payload = span_of(row->body.data, row->body.len),
+                                    .archived = row};
+    m->position = position;
+    m->time_us = row->stamp_us;
+    m->source = message_text("archive");
+    m->type = message_text(message_content_type(row->kind & READ_COMPLIANCE_TYPE_MASK));
+    m->from = row->from;
+    m->to = row->to;
+    m->id = row->id;
+    m->lang = row->lang;
+    m->is_retracted = row->is_retracted || (row->room && row->room->is_retracted);
+    if (row->room) {
+        m->room = row->to; /* private messages are not archived */
+        m->nick = row->room->nick;
+    }
+}
+
+bool compliance_message_has_words(const struct compliance_message *c,
+                                  const struct word_match *words)
+{
+    if (compliance_query_is_transfer(&c->m))
+        return word_match_all(words, span_text(c->m.n_files ? c->m.files[0]->name : ""));
+    return message_content_matches(c->payload, words);
+}
+
+static recorded_file *message_file(recorded_message *m, struct span id, struct arena *arena)
+{
+    for (size_t i = 0; i < m->n_files; i++)
+        if (span_is(id, m->files[i]->id))
+            return m->files[i];
+    recorded_file **files = arena_zeroed(arena, (m->n_files + 1) * sizeof(void *));
+    for (size_t i = 0; i < m->n_files; i++)
+        files[i] = m->files[i];
+    m->files = files;
+    files[m->n_files] =
+        object_value_new(&presenced__admin__v1__recorded_file__descriptor, arena);
+    files[m->n_files]->id = arena_text(arena, id);
+    return files[m->n_files++];
+}
+
+/* Adds the uploads whose URLs a text has, and names those that have no name yet. */
+static void message_find_files(recorded_message *m, const char *text, struct arena *arena)
+{
+    for (; m->n_files < MESSAGE_FILES_MAX && (text = strstr(text, UPLOAD_SLOT_PATH)); text++) {
+        const struct span path = span_of(text, strcspn(text, " \t\r\n?#\"<>"));
+        struct span id;
+        if (upload_slot_parse(span_first(path, UPLOAD_SLOT_NAME_MAX), &id) < 0)
+            continue;
+        recorded_file *file = message_file(m, id, arena);
+        if (file->name[0])
+            continue;
+        const struct span name = span_from(path, strlen(UPLOAD_SLOT_PATH) + id.size + 1);
+        const struct span decoded = http_params_decode(name, arena);
+        file->name = arena_text(
+            arena, utf8_cut(span_is_none(decoded) ? name : decoded, UPLOAD_SLOT_NAME_MAX));
+    }
+}
+
+void compliance_message_add_content(struct compliance_message *c, struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf stanza = {0};
+    recorded_message *m = &c->m;
+    struct message_content content;
+
+    for (size_t i = 0; i < m->n_files; i++)
+        utf8_repair(m->files[i]->name = arena_text(arena, span_text(m->files[i]->name)));
+    if (compliance_query_is_transfer(m))
+        return;
+    message_content_read(c->payload, arena, &content);
+    m->text = arena_text(arena, content.text);
+    m->subject = arena_text(arena, content.subject);
+    m->other_text = arena_text(arena, content.other_text);
+    m->thread = arena_text(arena, content.thread);
+    m->corrects = arena_text(arena, content.corrects);
+    m->retracts = arena_text(arena, content.retracts);
+    m->is_encrypted = content.is_encrypted;
+    m->urls = arena_zeroed(arena, content.url_count * sizeof(char *));
+    for (; m->n_urls < content.url_count; m->n_urls++) {
+        m->urls[m->n_urls] = arena_text(arena, content.urls[m->n_urls]);
+        message_find_files(m, m->urls[m->n_urls], arena);
+    }
+    message_find_files(m, m->text, arena);
+    message_content_stanza(&(struct message_content_envelope){.from = span_text(m->from),
+                                                              .to = span_text(m->to),
+                                                              .id = span_text(m->id),
+                                                              .lang = span_text(m->lang),
+                                                              .type = m->type},
+                           c->payload, &stanza);
+    m->stanza = arena_text(arena, strbuf_span(&stanza));
+}

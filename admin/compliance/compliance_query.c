@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/compliance/compliance_query.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/object/object_rpc.h"
+#include "proto/auth/address.h"
+#include "proto/rpc/rpc_message.h"
+#include "replication/read/read.h"
+#include "replication/read/read_room.h"
+#include "replication/read/routing.h"
+#include "replication/replica.h"
+
+#define QUERY_LITERAL "xmpp:"
+
+/* Within these limits, an audit record has the criteria in full. */
+enum { QUERY_TEXT_MAX = 300, QUERY_SIZE_MAX = 1400 };
+
+typedef Presenced__Admin__V1__MessageCriteria message_criteria;
+
+static bool query_refuse(struct object_error *ret_error, const char *why)
+{
+    return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s", why);
+}
+
+static bool query_was_read(int rc, struct object_error *ret_error)
+{
+    return rc >= 0 || object_value_fail(ret_error, rpc_status_of_err(rc), NULL,
+                                        "the store cannot be read");
+}
+
+/* NAME@DOMAIN as a prepared bare JID, with the given domain if there is none; or NULL. */
+static char *query_address(struct compliance_query *q, const char *name, const char *prefix,
+                           bool may_be_domain)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    struct address address;
+
+    strbuf_add_text(&text, name);
+    if (!may_be_domain && !strchr(name, '@'))
+        strbuf_printf(&text, "@%s%s", prefix, q->domain);
+    if (address_parse_in(strbuf_span(&text), &q->arena, &address) < 0 ||
+        !address_is_bare(&address))
+        return NULL;
+    return arena_text(&q->arena, address_bare(&address));
+}
+
+static void query_add_periods(struct compliance_query *q, struct read_address_periods *all,
+                              struct read_address_periods more)
+{
+    struct read_address_period *list =
+        arena_zeroed(&q->arena, (all->count + more.count) * sizeof(*list));
+
+    for (size_t i = 0; i < all->count + more.count; i++)
+        list[i] = i < all->count ? all->list[i] : more.list[i - all->count];
+    *all = (struct read_address_periods){list, all->count + more.count};
+}
+
+static int query_add_known_as(struct compliance_query *q, const char *address,
+                              struct read_address_periods *all)
+{
+    struct read_address_periods periods;
+    const int rc = read_address_known_as(q->view, span_text(address), &q->arena, &periods);
+
+    query_add_periods(q, all, periods);
+    return rc;
+}
+
+/* An address without an account stands for all who have had it, under all their addresses. */
+static bool query_add_address(struct compliance_query *q, const char *name,
+                              struct read_address_periods *all, struct object_error *ret_error)
+{
+    const bool is_literal = span_has_prefix(span_text(name), SPAN(QUERY_LITERAL));
+    const char *address =
+        query_address(q, is_literal ? name + strlen(QUERY_LITERAL) : name, "", is_literal);
+    const struct span own = span_text(q->domain), bare = span_text(address);
+    Store__AddressRow *row = NULL;
+
+    if (!address)
+        return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "\"%.200s\" is not a user's name or address", name);
+    int rc = read_address(q->view, bare, &q->arena, &row);
+    if (rc == 0 && !is_literal && routing_of(q->view, own, bare) == ROUTING_OURS &&
+        !routing_peer(q->view, own, bare))
+        return object_value_fail(ret_error, RPC_STATUS_NOT_FOUND,
+                                 "for an erased user, write " QUERY_LITERAL
+                                 " before the whole address",
+                                 "there is no present or former user %.200s", address);
+    if (rc >= 0)
+        rc = query_add_known_as(q, address, all);
+    for (size_t i = 0; rc >= 0 && i < row->n_renamed; i++)
+        rc = query_add_known_as(q, row->renamed[i]->address, all);
+    q->addresses[q->address_count++] = address;
+    return query_was_read(rc, ret_error);
+}
+
+static bool query_add_people(struct compliance_query *q, char **names, size_t count,
+                             struct read_address_periods *all, struct object_error *ret_error)
+{
+    for (size_t i = 0; i < count; i++) {
+        Presenced__Admin__V1__EndUser *user = NULL;
+        if (directory_user_resolve(q->view, span_text(names[i]), &q->arena, &user, ret_error) ==
+            1) {
+            q->addresses[q->address_count++] = user->address;
+            if (!query_was_read(query_add_known_as(q, user->address, all), ret_error))
+                return false;
+        } else if (ret_error->status != RPC_STATUS_NOT_FOUND ||
+                   !query_add_address(q, names[i], all, ret_error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool query_add_rooms(struct compliance_query *q, struct object_error *ret_error)
+{
+    for (size_t i = 0; i < q->criteria->n_rooms; i++) {
+        const char *name = q->criteria->rooms[i];
+        Store__RoomRow *row = NULL;
+        q->rooms[i] = span_text(query_address(q, name, READ_ROOM_SERVICE, false));
+        if (span_is_none(q->rooms[i]))
+            return object_value_fail(ret_error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                     "\"%.200s\" is not a room's name or address", name);
+        const int rc = strchr(name, '@') ? 1 : read_room(q->view, q->rooms[i], &row);
+        store__room_row__free_unpacked(row, NULL);
+        if (rc == 0)
+            return object_value_fail(ret_error, RPC_STATUS_NOT_FOUND,
+                                     "name a removed room by its whole address",
+                                     "there is no room %.200s", q->rooms[i].ptr);
+        if (!query_was_read(rc, ret_error))
+            return false;
+    }
+    return true;
+}
+
+static bool query_validate(struct compliance_query *q, struct object_error *ret_error)
+{
+    const message_criteria *c = q->criteria;
+
+    if (c->n_users > COMPLIANCE_QUERY_LIST_MAX || c->n_with > COMPLIANCE_QUERY_LIST_MAX ||
+        c->n_rooms > COMPLIANCE_QUERY_LIST_MAX)
+        return query_refuse(ret_error, "a list of people or rooms may have at most 20 items");
+    if (c->n_with > 0 && c->n_users == 0)
+        return query_refuse(ret_error, "name a user as well as the other party");
+    if (c->until_us && c->until_us <= c->since_us)
+        return query_refuse(ret_error, "the end of the period must be later than its start");
+    if (c->only[0] && strcmp(c->only, "messages") != 0 && strcmp(c->only, "transfers") != 0)
+        return query_refuse(ret_error, "\"only\" must be messages or transfers");
+    if (strlen(c->words) > QUERY_TEXT_MAX ||
+        word_match_parse(span_text(c->words), &q->arena, &q->words) < 0)
+        return query_refuse(ret_error, "give at most 16 words, with 300 bytes in all");
+    return true;
+}
+
+bool compliance_query_init(struct compliance_query *q, const struct statedb_view *view,
+                           const message_criteria *criteria, struct object_error *ret_error)
+{
+    CLEANUP(strbuf_done) struct strbuf packed = {0};
+    ProtobufCMessage *copy = NULL;
+    Store__ClusterRow *cluster = NULL;
+
+    q->view = view;
+    if (criteria)
+        rpc_message_pack(&criteria->base, &packed);
+    if (packed.size > QUERY_SIZE_MAX ||
+        rpc_message_unpack(&presenced__admin__v1__message_criteria__descriptor,
+                           strbuf_span(&packed), &q->arena, &copy) < 0)
+        return query_refuse(ret_error, "the criteria may have at most 1,400 bytes");
+    q->criteria = (message_criteria *)copy;
+    const int rc = read_cluster(view, &cluster);
+    q->domain = arena_text(&q->arena, span_text(rc == 1 ? cluster->domain : ""));
+    store__cluster_row__free_unpacked(cluster, NULL);
+    return query_was_read(rc, ret_error) && query_validate(q, ret_error) &&
+           query_add_people(q, q->criteria->users, q->criteria->n_users, &q->users,
+                            ret_error) &&
+           query_add_people(q, q->criteria->with, q->criteria->n_with, &q->with, ret_error) &&
+           query_add_rooms(q, ret_error);
+}
+
+void compliance_query_done(struct compliance_query *q)
+{
+    arena_done(&q->arena);
+}
+
+bool compliance_query_of_call(struct compliance_query *q, struct rpc_call *call,
+                              const message_criteria *criteria)
+{
+    struct object_error error = {0};
+
+    if (!services_context_has_directory(call))
+        return false;
+    if (!compliance_query_init(q, replica_view(services_context_of(call)->replica), criteria,
+                               &error)) {
+        object_rpc_fail(call, &error);
+        return false;
+    }
+    for (size_t i = 0; i < q->address_count; i++)
+        rpc_call_note_user(call, q->addresses[i]);
+    return true;
+}
+
+/* ---- Matching ---------------------------------------------------------------------------- */
+
+static bool query_is_among(const struct read_address_periods *people, const char *address,
+                           uint64_t index)
+{
+    const struct span bare = span_of(address, strcspn(address, "/"));
+
+    for (size_t i = 0; i < people->count; i++)
+        if (span_equal(people->list[i].address, bare) && index > people->list[i].after &&
+            index <= people->list[i].until)
+            return true;
+    return false;
+}
+
+static bool query_is_received(const struct read_address_periods *people,
+                              const recorded_message *m, uint64_t index)
+{
+    for (size_t i = 0; i < m->n_recipients; i++)
+        if (query_is_among(people, m->recipients[i], index))
+            return true;
+    return query_is_among(people, m->to, index);
+}
+
+bool compliance_query_is_transfer(const recorded_message *m)
+{
+    return strcmp(m->type, "upload") == 0 || strcmp(m->type, "download") == 0;
+}
+
+bool compliance_query_matches(const struct compliance_query *q, const recorded_message *m)
+{
+    const uint64_t index = m->position;
+    const message_criteria *c = q->criteria;
+    bool is_in_room = c->n_rooms == 0;
+
+    for (size_t i = 0; i < c->n_rooms; i++)
+        is_in_room = is_in_room || span_is(q->rooms[i], m->room);
+    if (!is_in_room || m->time_us < c->since_us || (c->until_us && m->time_us >= c->until_us) ||
+        (c->only[0] && compliance_query_is_transfer(m) != (strcmp(c->only, "transfers") == 0)))
+        return false;
+    if (c->n_users == 0)
+        return true;
+    if (m->n_files > 0 && compliance_query_is_transfer(m)) /* a download has no user */
+        return c->n_with == 0 && query_is_among(&q->users, m->files[0]->uploader, index);
+    return (query_is_among(&q->users, m->from, index) &&
+            (c->n_with == 0 || query_is_received(&q->with, m, index))) ||
+           (query_is_received(&q->users, m, index) &&
+            (c->n_with == 0 || query_is_among(&q->with, m->from, index)));
+}

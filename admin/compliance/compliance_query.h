@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An auditor's criteria, with names resolved to the addresses that each person has had.
+ * Threads: any, one at a time. */
+#pragma once
+
+#include "presenced/admin/v1/compliance.pb-c.h"
+#include "proto/archive/word_match.h"
+#include "proto/rpc/object/object_value.h"
+#include "replication/read/read_address.h"
+
+enum { COMPLIANCE_QUERY_LIST_MAX = 20 };
+
+typedef Presenced__Admin__V1__RecordedMessage recorded_message;
+
+struct compliance_query {
+    struct arena arena;
+    const struct statedb_view *view;
+    Presenced__Admin__V1__MessageCriteria *criteria; /* a copy */
+    const char *domain;                              /* the cluster's default one */
+    struct read_address_periods users, with;
+    struct span rooms[COMPLIANCE_QUERY_LIST_MAX];
+    struct word_match words;
+    const char
+        *addresses[2 * COMPLIANCE_QUERY_LIST_MAX]; /* of the people, for the audit trail */
+    size_t address_count;
+};
+
+/* Fills a zeroed query; release it also after an error. criteria may be NULL. */
+bool compliance_query_init(struct compliance_query *q, const struct statedb_view *view,
+                           const Presenced__Admin__V1__MessageCriteria *criteria,
+                           struct object_error *ret_error);
+void compliance_query_done(struct compliance_query *q);
+
+struct rpc_call;
+/* The same for a call, whose audit record then names the people. Fails the call on an error. */
+bool compliance_query_of_call(struct compliance_query *q, struct rpc_call *call,
+                              const Presenced__Admin__V1__MessageCriteria *criteria);
+
+/* Checks all criteria but the words. */
+bool compliance_query_matches(const struct compliance_query *q, const recorded_message *m);
+
+bool compliance_query_is_transfer(const recorded_message *m);

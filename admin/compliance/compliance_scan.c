@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/compliance/compliance_scan.h"
+
+#include "admin/compliance/compliance_copy.h"
+#include "admin/compliance/compliance_message.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/err.h"
+#include "proto/auth/address.h"
+#include "replication/read/read_compliance.h"
+#include "replication/replica.h"
+#include "replication/state/keyspace.h"
+#include "replication/state/statedb_scan.h"
+
+enum { SCAN_CLOCK_ROWS = 32, SCAN_PROBE_ROWS = 64 };
+
+/* The rows of one column family whose keys are log indexes. */
+struct scan_source {
+    struct statedb_scan *scan;
+    uint64_t position; /* of the current row; UINT64_MAX at the end */
+    struct span value;
+};
+
+static void *scan_allocate(void *arena, size_t size)
+{
+    return arena_zeroed(arena, size);
+}
+
+static void scan_deallocate(void *arena, void *pointer)
+{
+    (void)arena; /* freed with the arena */
+    (void)pointer;
+}
+
+static void *scan_unpack(const ProtobufCMessageDescriptor *type, struct span value,
+                         struct arena *arena)
+{
+    ProtobufCAllocator allocator = {scan_allocate, scan_deallocate, arena};
+    return protobuf_c_message_unpack(type, &allocator, value.size, (const uint8_t *)value.ptr);
+}
+
+/* An error closes the source, so that the scan cannot take it for the end. */
+static int source_next(struct scan_source *s)
+{
+    struct span key;
+
+    if (statedb_scan_next(s->scan, &key, &s->value)) {
+        s->position = keyspace_tail_u64(key, sizeof(uint64_t));
+        return 0;
+    }
+    s->position = UINT64_MAX;
+    return statedb_scan_close(STEAL(s->scan));
+}
+
+static int source_open(struct scan_source *s, const struct statedb_view *view,
+                       enum keyspace_cf cf, uint64_t first, uint64_t end)
+{
+    CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
+
+    keyspace_number(&lower, KEYSPACE_GROUP, first);
+    keyspace_number(&upper, KEYSPACE_GROUP, end);
+    const int rc =
+        statedb_scan_open(view, cf, strbuf_span(&lower), strbuf_span(&upper), false, &s->scan);
+    return rc < 0 ? rc : source_next(s);
+}
+
+static void source_done(struct scan_source *s)
+{
+    (void)statedb_scan_close(s->scan);
+}
+
+/* ---- Skipping old messages --------------------------------------------------------------- */
+
+/* No message is newer than its log entry, but imported and spooled ones are older. So the start
+ * of a period gives a first position, while its end gives no last one. */
+
+/* The time of a message's log entry, or 0 if that is not known. */
+static uint64_t scan_entry_time(const struct statedb_view *view, const struct scan_source *at)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+    const Store__MessageRow *m =
+        scan_unpack(&store__message_row__descriptor, at->value, &arena);
+
+    if (!m || m->is_past || m->session_id.len == 0)
+        return 0;
+    keyspace_user_number(&key, KEYSPACE_GROUP,
+                         address_bare_of(span_text(m->room ? m->to : m->from)), at->position);
+    if (statedb_get(view, KEYSPACE_ARCHIVE, strbuf_span(&key), &value) != 1)
+        return 0;
+    const Store__ArchiveRow *row =
+        scan_unpack(&store__archive_row__descriptor, strbuf_span(&value), &arena);
+    return row ? row->stamp_us : 0;
+}
+
+/* A binary search. Where it learns no time, it takes the earlier half. */
+static int scan_skip_old(struct compliance_scan *scan, const struct compliance_query *query)
+{
+    const uint64_t since_us = query->criteria->since_us;
+    uint64_t after = 0;
+    int rc = read_compliance_find(query->view, since_us, &after);
+    uint64_t low = after < scan->next ? scan->next : after + 1;
+
+    for (uint64_t high = scan->end; rc >= 0 && low < high;) {
+        CLEANUP(source_done) struct scan_source at = {0};
+        const uint64_t middle = low + (high - low) / 2;
+        uint64_t time_us = 0;
+        rc = source_open(&at, query->view, KEYSPACE_MESSAGES, middle, high);
+        for (int n = 0; rc == 0 && at.scan && n < SCAN_PROBE_ROWS; n++) {
+            time_us = scan_entry_time(query->view, &at);
+            if (time_us)
+                break;
+            rc = source_next(&at);
+        }
+        if (time_us && time_us < since_us)
+            low = at.position + 1;
+        else
+            high = middle;
+    }
+    if (rc >= 0)
+        scan->first = scan->next = low < scan->end ? low : scan->end;
+    return rc;
+}
+
+/* ---- Scanning ---------------------------------------------------------------------------- */
+
+static int scan_envelope(bool is_recorded, uint64_t position, struct span value,
+                         struct arena *arena, struct compliance_message *ret_message)
+{
+    const void *row = scan_unpack(is_recorded ? &store__compliance_row__descriptor
+                                              : &store__message_row__descriptor,
+                                  value, arena);
+    if (!row)
+        return ERR_CORRUPT;
+    if (is_recorded)
+        compliance_message_of_record(position, row, arena, ret_message);
+    else
+        compliance_message_of_archive(position, row, ret_message);
+    return 0;
+}
+
+/* Returns 1 with the content if the message is to be shown, or 0. query may be NULL. */
+static int scan_select(const struct statedb_view *view, const struct compliance_query *query,
+                       struct compliance_message *c, struct arena *arena)
+{
+    if (query && (!compliance_query_matches(query, &c->m) ||
+                  !compliance_message_has_words(c, &query->words)))
+        return 0;
+    const int rc =
+        c->archived ? compliance_copy_is_shown(view, c->m.position, c->archived, arena) : 1;
+    if (rc == 1)
+        compliance_message_add_content(c, arena);
+    return rc;
+}
+
+struct compliance_scan compliance_scan_new(struct replica *replica, uint64_t first)
+{
+    struct replica_status status;
+
+    replica_status(replica, &status);
+    const uint64_t end = status.applied_index + 1;
+    first = first < end ? first : end;
+    return (struct compliance_scan){.first = first, .next = first, .end = end};
+}
+
+int compliance_scan_run(struct compliance_scan *scan, const struct compliance_query *query,
+                        uint64_t duration_ms, compliance_scan_fn each, void *arg)
+{
+    CLEANUP(source_done) struct scan_source record = {0}, messages = {0};
+    CLEANUP(arena_done) struct arena arena = {0};
+    const uint64_t until_ms = monoclock_ms() + duration_ms;
+    int rc = scan->is_begun || !query->criteria->since_us ? 0 : scan_skip_old(scan, query);
+
+    scan->is_begun = true;
+    if (rc < 0 || scan->next >= scan->end)
+        return rc;
+    rc = source_open(&record, query->view, KEYSPACE_COMPLIANCE, scan->next, scan->end);
+    if (rc == 0)
+        rc = source_open(&messages, query->view, KEYSPACE_MESSAGES, scan->next, scan->end);
+    for (unsigned n = 1; rc >= 0; n++) {
+        const struct scan_source *at =
+            record.position <= messages.position ? &record : &messages;
+        struct compliance_message c;
+        scan->next = at->scan ? at->position : scan->end;
+        if (!at->scan || (n % SCAN_CLOCK_ROWS == 0 && monoclock_ms() >= until_ms))
+            return 0;
+        arena_reset(&arena);
+        rc = scan_envelope(at == &record, at->position, at->value, &arena, &c);
+        if (rc == 0)
+            rc = scan_select(query->view, query, &c, &arena);
+        if (rc == 1 && !each(&c.m, arg))
+            return 1;
+        if (rc >= 0 && record.position == scan->next)
+            rc = source_next(&record);
+        if (rc >= 0 && messages.position == scan->next)
+            rc = source_next(&messages);
+    }
+    return rc;
+}
+
+uint32_t compliance_scan_percent(const struct compliance_scan *scan)
+{
+    return scan->next >= scan->end
+               ? 100
+               : (uint32_t)(100 * (scan->next - scan->first) / (scan->end - scan->first));
+}
+
+int compliance_scan_read(const struct statedb_view *view, uint64_t position,
+                         struct arena *arena, recorded_message **ret_message)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+    struct compliance_message *c = arena_zeroed(arena, sizeof(*c));
+
+    keyspace_number(&key, KEYSPACE_GROUP, position);
+    int rc = statedb_get(view, KEYSPACE_COMPLIANCE, strbuf_span(&key), &value);
+    const bool is_recorded = rc == 1;
+    if (rc == 0)
+        rc = statedb_get(view, KEYSPACE_MESSAGES, strbuf_span(&key), &value);
+    if (rc != 1)
+        return rc;
+    *ret_message = &c->m;
+    rc = scan_envelope(is_recorded, position, strbuf_span(&value), arena, c);
+    return rc < 0 ? rc : scan_select(view, NULL, c, arena);
+}
