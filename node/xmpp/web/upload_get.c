@@ -231,7 +231,10 @@ static void get_record(struct upload_get *g)
     proposal_fill(&g->record, &command);
     g->record.home = g->loop;
     g->record.answered = get_recorded;
-    const int rc = replica_propose(g->place->replica, &g->record);
+    struct replica_status status;
+    replica_status(g->place->replica, &status);
+    const int rc =
+        status.is_ready ? replica_propose(g->place->replica, &g->record) : ERR_NOT_LEADER;
     if (rc < 0) {
         g->record.rc = rc;
         get_recorded(&g->record, NULL);

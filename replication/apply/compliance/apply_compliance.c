@@ -180,7 +180,8 @@ void apply_compliance_message(struct apply *a, const Store__MessagePut *c)
     }
     record_add_user(&r, r.row.from);
     record_add_user(&r, c->to);
-    if (!apply_is_bare(from) || !record_take_request(a, c, from))
+    /* A local user's invitation to a peer's room comes back from the room. */
+    if (r.is_wanted && (!apply_is_bare(from) || !record_take_request(a, c, from)))
         record_put_message(&r);
 }
 
