@@ -341,6 +341,28 @@ static void a_file_is_kept_while_a_row_names_it(void **state)
     assert_int_equal(read_compliance_file(store_view(s), SPAN(FILE_ID), NULL), 0);
 }
 
+/* These bytes are on disk for years. */
+static void a_row_has_its_stored_form(void **state)
+{
+    static const char stored[] = "\x10\x80\x80\xf9\xc0\xc1\xc4\x82\x03"
+                                 "\x1a\x15" STORE_BOB "/desk"
+                                 "\x22\x1b" TEA "\x42\x12<body>hello</body>"
+                                 "\x4a\x1b" TEA "\x52\x02"
+                                 "Bo"
+                                 "\x6a\x10" STORE_BOB;
+    struct strbuf key = {0}, value = {0};
+    (void)state;
+    keep(STORE_BOB, HOLD);
+    in_room('b', ROOMCASE_SHOW, "Bo", "");
+    in_room('b', ROOMCASE_SAY, "", "");
+    keyspace_number(&key, KEYSPACE_GROUP, s->index);
+    assert_int_equal(statedb_get(store_view(s), KEYSPACE_COMPLIANCE, strbuf_span(&key), &value),
+                     1);
+    assert_string_equal(value.data, stored);
+    strbuf_done(&key);
+    strbuf_done(&value);
+}
+
 #define UPGRADED(test) cmocka_unit_test_setup_teardown(test, set_up_upgraded, tear_down)
 
 int main(void)
@@ -354,6 +376,7 @@ int main(void)
         UPGRADED(a_held_room_keeps_its_private_messages),
         UPGRADED(rows_outlast_renames_and_removals),
         UPGRADED(times_and_positions_bound_reads_and_trims),
+        UPGRADED(a_row_has_its_stored_form),
         UPGRADED(a_file_is_kept_while_a_row_names_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
