@@ -3,6 +3,7 @@
 
 #include "proto/archive/message_content.h"
 #include "proto/auth/address.h"
+#include "replication/read/read.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
@@ -20,7 +21,7 @@ struct copy_search {
 };
 
 /* Other servers add their own elements to each copy, so this compares the text. */
-static bool copy_is_archived(const struct read_archive_row *row, void *arg)
+static bool copy_is_equal(const struct read_archive_row *row, void *arg)
 {
     struct copy_search *s = arg;
     const Store__MessageRow *m = s->m, *other = row->message;
@@ -46,9 +47,14 @@ static int copy_find_in_archive(const struct statedb_view *view, uint64_t positi
                                              .end_us = us + COPY_CLOCK_US,
                                              .before = position,
                                              .max = COPY_CANDIDATES_MAX};
+    Store__UserRow *account = NULL;
     bool is_complete = false;
+    const int rc = read_user(view, other, &account);
 
-    return read_archive(view, other, &query, copy_is_archived, s, &is_complete);
+    store__user_row__free_unpacked(account, NULL);
+    if (rc != 1)
+        return rc;
+    return read_archive(view, other, &query, copy_is_equal, s, &is_complete);
 }
 
 static bool copy_is_recorded(uint64_t position, const Store__ComplianceRow *row, void *arg)
@@ -84,26 +90,43 @@ static int copy_find_in_record(const struct statedb_view *view, uint64_t positio
     return rc;
 }
 
+/* Returns 1 with the present addresses of a party who has archived it and of the other one. */
+static int copy_find_owner(const struct statedb_view *view, uint64_t position,
+                           const Store__MessageRow *m, struct arena *arena,
+                           struct span *ret_owner, struct span *ret_other)
+{
+    struct span to = address_bare_of(span_text(m->to));
+    struct span from = address_bare_of(span_text(m->from));
+    int rc = read_address_now(view, position, arena, &to);
+
+    if (rc >= 0)
+        rc = read_address_now(view, position, arena, &from);
+    if (rc >= 0)
+        rc = read_archive_has(view, to, position);
+    *ret_owner = rc == 0 ? from : to;
+    *ret_other = rc == 0 ? to : from;
+    return rc == 0 ? read_archive_has(view, from, position) : rc;
+}
+
+int compliance_copy_is_archived(const struct statedb_view *view, uint64_t position,
+                                const Store__MessageRow *m, struct arena *arena)
+{
+    struct span owner, other;
+    return copy_find_owner(view, position, m, arena, &owner, &other);
+}
+
 int compliance_copy_is_shown(const struct statedb_view *view, uint64_t position,
                              const Store__MessageRow *m, struct arena *arena)
 {
-    struct span parties[] = {address_bare_of(span_text(m->to)),
-                             address_bare_of(span_text(m->from))};
     struct copy_search search = {.m = m, .arena = arena};
-    size_t owner = 0;
-    int rc = 0;
+    struct span owner, other;
+    int rc = copy_find_owner(view, position, m, arena, &owner, &other);
 
-    for (size_t i = 0; rc >= 0 && i < 2; i++)
-        rc = read_address_now(view, position, arena, &parties[i]);
-    if (rc >= 0)
-        rc = read_archive_has(view, parties[owner], position);
-    if (rc == 0)
-        rc = read_archive_has(view, parties[++owner], position);
     if (rc != 1)
         return rc;
     if (m->room && m->room->host_index && !m->is_past)
         rc = copy_find_in_record(view, position, &search);
-    else if (m->is_past && !m->room && !span_equal(parties[0], parties[1]))
-        rc = copy_find_in_archive(view, position, parties[owner], parties[1 - owner], &search);
+    else if (m->is_past && !m->room && !span_equal(owner, other))
+        rc = copy_find_in_archive(view, position, owner, other, &search);
     return rc < 0 ? rc : !search.is_found;
 }

@@ -9,6 +9,8 @@
 
 struct statedb_view;
 
-/* Returns 1 or 0. */
+/* Both return 1 or 0. The second is the cheaper one, for a message that was shown before. */
 int compliance_copy_is_shown(const struct statedb_view *view, uint64_t position,
                              const Store__MessageRow *m, struct arena *arena);
+int compliance_copy_is_archived(const struct statedb_view *view, uint64_t position,
+                                const Store__MessageRow *m, struct arena *arena);

@@ -139,15 +139,18 @@ static int scan_envelope(bool is_recorded, uint64_t position, struct span value,
     return 0;
 }
 
-/* Returns 1 with the content if the message is to be shown, or 0. query may be NULL. */
+/* Returns 1 with the content if the message is to be shown, or 0. query: NULL for one that was
+ * shown before. */
 static int scan_select(const struct statedb_view *view, const struct compliance_query *query,
                        struct compliance_message *c, struct arena *arena)
 {
     if (query && (!compliance_query_matches(query, &c->m) ||
                   !compliance_message_has_words(c, &query->words)))
         return 0;
-    const int rc =
-        c->archived ? compliance_copy_is_shown(view, c->m.position, c->archived, arena) : 1;
+    int rc = 1;
+    if (c->archived)
+        rc = query ? compliance_copy_is_shown(view, c->m.position, c->archived, arena)
+                   : compliance_copy_is_archived(view, c->m.position, c->archived, arena);
     if (rc == 1)
         compliance_message_add_content(c, arena);
     return rc;

@@ -27,6 +27,7 @@ struct mail_draft {
     recorded_message *first; /* in the arena */
     struct mail_writer_party parties[MAIL_PARTIES_MAX];
     size_t party_count;
+    struct span sorted[MAIL_PARTIES_MAX]; /* their addresses */
 };
 
 static struct span mail_bare(const char *address)
@@ -106,14 +107,22 @@ static struct span mail_name(const struct statedb_view *view, struct span addres
 static void mail_note_party(const struct export_mail *mail, struct mail_draft *d,
                             struct span address, uint64_t position)
 {
-    /* From and To may be equal. */
-    for (size_t i = 0; d->party_count >= 2 && i < d->party_count; i++)
-        if (span_equal(d->parties[i].address, address))
+    size_t at = 0;
+
+    for (size_t end = d->party_count; at < end;) {
+        const size_t middle = at + (end - at) / 2;
+        const int order = span_compare(d->sorted[middle], address);
+        if (order == 0 && d->party_count >= 2) /* From and To may be equal */
             return;
-    if (d->party_count < MAIL_PARTIES_MAX)
-        d->parties[d->party_count++] = (struct mail_writer_party){
-            arena_copy(&d->arena, address),
-            mail_name(mail->query->view, address, position, &d->arena)};
+        at = order < 0 ? middle + 1 : at;
+        end = order < 0 ? end : middle;
+    }
+    if (d->party_count == MAIL_PARTIES_MAX)
+        return;
+    memmove(&d->sorted[at + 1], &d->sorted[at], (d->party_count - at) * sizeof(d->sorted[0]));
+    d->sorted[at] = arena_copy(&d->arena, address);
+    d->parties[d->party_count++] = (struct mail_writer_party){
+        d->sorted[at], mail_name(mail->query->view, address, position, &d->arena)};
 }
 
 /* Finds the first message that still exists, and the parties. Only a room has more than two. */

@@ -129,6 +129,16 @@ static void content_walk(struct content_reader *r, const struct xml_node *parent
     }
 }
 
+static void content_add_all_text(const struct xml_node *parent, struct strbuf *out)
+{
+    for (const struct xml_node *n = parent->first_child; n; n = n->next) {
+        if (n->kind == XML_NODE_TEXT)
+            content_add_line(out, n->text);
+        else if (!xml_node_is(n, "thread", CONTENT_NS_CLIENT))
+            content_add_all_text(n, out);
+    }
+}
+
 void message_content_read(struct span payload, struct arena *arena,
                           struct message_content *ret_content)
 {
@@ -154,6 +164,9 @@ void message_content_read(struct span payload, struct arena *arena,
     ret_content->thread = content_joined(parent, "thread", arena);
     ret_content->is_encrypted = message_content_is_encrypted(parent);
     content_walk(&reader, parent);
+    if (!ret_content->is_encrypted && ret_content->url_count == 0 &&
+        ret_content->text.size + ret_content->subject.size + reader.other_text.size == 0)
+        content_add_all_text(parent, &reader.other_text);
     ret_content->other_text = arena_copy(arena, strbuf_span(&reader.other_text));
     strbuf_done(&reader.other_text);
 }
@@ -167,7 +180,7 @@ static bool content_has(struct span payload, struct span part)
 static bool content_is_verbatim(struct span payload, const struct word_match *words)
 {
     for (size_t i = 0; i < words->count; i++)
-        if (strpbrk(words->words[i].ptr, "&<>'\" "))
+        if (strpbrk(words->words[i].ptr, "&<>'\""))
             return false;
     return !content_has(payload, SPAN("&#")) && !content_has(payload, SPAN("xhtml"));
 }

@@ -25,7 +25,7 @@ import cases
 import occupant
 import uploads
 from cases import case, expect, wait_for
-from compliance_traffic import Site, expect_recorded
+from compliance_traffic import WORD, Site, expect_recorded
 from console_page import MARKUP, browser, inspect, log_in, to_close
 from provisioning import ctl_json, web_session
 from server import DOMAIN, PASSWORD, Cluster, Server
@@ -368,7 +368,9 @@ def the_console_searches_and_downloads():
         content = base64.b64decode(page.download("main", "Export as ZIP", "base64"))
         expect(len(lines_of(unpack(io.BytesIO(content)))) == 10)
         page.fill("header.top", {"Language": "ko"})
-        page.see("main", "ZIP으로 내보내기")
+        page.fill("main", {"사용자": "alice"})
+        page.press("main", "검색")
+        page.see("table", "종단 간 암호화")
         inspect(page, "messages")
     with browser().open(n3(), certificate=None) as page:
         log_in(page, "helpdesk", PASSWORD.format("helpdesk"))
@@ -385,7 +387,9 @@ def every_kind_of_message_is_exported_once():
         traffic.node.ctl("compliance", "export", path, "--user", "held")
         files = unpack(path)
         expect_recorded(traffic.sent, (json.dumps(line) for line in lines_of(files)))
-        expect(len(mails_of(files)) > 5, [*files])
+        readable = {*WORD.findall("".join(m.get_content() for m in mails_of(files).values()))}
+        for line in lines_of(files):
+            expect(line["isEncrypted"] or {*WORD.findall(line["stanza"])} <= readable, line)
         expect(set(traffic.files.values()) <= set(files.values()), [*files])
 
 
@@ -406,21 +410,35 @@ def a_large_archive():
                 f"{start + datetime.timedelta(minutes=n):%FT%T}",
                 f"p{n % 700}@partner.example",
                 f"big@{DOMAIN}",
-                f"{KOREAN} number {n} end",
+                f"{KOREAN * 20} R&amp;D {n}.",
             )
             for n in range(count)
         )
         import_archives(node, {"big": rows})
-        alice, bob = signed_in(node, "alice"), signed_in(node, "bob")
         ctl = [node.build / "presencectl", "--socket", node.folder / "run/admin.sock", "compliance"]
-        done = node.ctl("compliance", "search", f"number {count - 1} end")
-        expect("in a job" in done.stderr and done.stdout.count(KOREAN) == 1, done)
-        job = node.ctl("compliance", "search", "no such", "--no-wait").stdout.strip()
+        done = node.ctl("compliance", "search", f"R&D {count - 1}.")
+        expect("in a job" in done.stderr and done.stdout.count("R&D") == 1, done)
+        job = node.ctl("compliance", "search", "A&B", "--no-wait").stdout.strip()
         expect(ctl_json(node, "compliance", "cancel", job)["state"] == "cancelled")
         job = node.ctl("compliance", "search", "계약", "--no-wait").stdout.strip()
         found = texts("--job", job, "--limit", "10500", node=node)
-        expect(found == [f"{KOREAN} number {n} end" for n in range(10500)], found[-1])
+        expect(found == [f"{KOREAN * 20} R&D {n}." for n in range(10500)], found[-1])
+        job = node.ctl("compliance", "search", "R&D", "000.", "--no-wait").stdout.strip()
+        wait_for("progress", lambda: ctl_json(node, "job", "show", job)["found"])
+        node.kill()
+        node.start()
+        found = texts("--job", job, "--limit", "1000", node=node)
+        expect(found == [f"{KOREAN * 20} R&D {n}." for n in range(1000, count, 1000)], len(found))
 
+        with browser().open(node) as page:
+            page.go("messages")
+            page.fill("main", {"Words": f'"R&D {count - 1}."'})
+            page.press("main", "Search")
+            page.see("main progress[value]", "")
+            wait_for("the result", lambda: page.texts("td .message"), 120)
+            expect(page.texts("td .message") == [f"{KOREAN * 20} R&D {count - 1}."])
+
+        alice, bob = signed_in(node, "alice"), signed_in(node, "bob")
         path, before, slowest, most = node.folder / "big.zip", resident_mib(node), 0.0, 0
         with subprocess.Popen([*ctl, "export", path, "--user", "big"]) as export:
             while export.poll() is None:

@@ -39,6 +39,8 @@ static const struct content_case {
      "|||||m1|0|", "", "retract"},
     {"invitation", "<x xmlns='jabber:x:conference' jid='r@c' reason='join us'/>",
      "|||join us|||0|", "join", "jid"},
+    {"unknown element", "<thread>t</thread><n xmlns='urn:x'><a>one</a>two</n>",
+     "||t|one\ntwo|||0|", "one two", "urn"},
     {"OMEMO", "<encrypted xmlns='urn:xmpp:omemo:2'>QUJD</encrypted><body>fallback</body>",
      "fallback||||||1|", "fallback", "qujd"},
 };
