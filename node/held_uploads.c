@@ -57,7 +57,7 @@ static bool held_found_policy(struct span name, void *arg)
 static bool held_found_message(const struct read_archive_row *row, void *arg)
 {
     struct held_archive *archive = arg;
-    struct span text = span_of(row->message->body.data, row->message->body.len);
+    struct span text = read_archive_as_sent(row->message);
 
     for (struct span id = read_compliance_next_file(&text); !span_is_none(id);
          id = read_compliance_next_file(&text))

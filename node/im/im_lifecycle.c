@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
+#include "base/event/pool.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -141,6 +142,7 @@ void im_lifecycle_free(struct im *im)
     if (!im)
         return;
     for (unsigned i = 0; i < im->config.worker_count; i++) {
+        pool_free(im->workers[i]->searches);
         remote_domain_done(im->workers[i]);
         free(im->workers[i]);
     }

@@ -32,7 +32,6 @@ static const struct command_level_rule level_rules[] = {
      "compliance_download", 2},
     {STORE__COMMAND__BODY_UPLOAD_GRANT, &store__upload_grant__descriptor, "file", 2},
     {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "is_transient", 2},
-    {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "retracts", 2},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_limits__descriptor, "is_transient", 2},
 };
 

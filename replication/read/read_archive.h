@@ -35,6 +35,13 @@ struct read_archive_row {
     const Store__MessageRow *message; /* borrowed for the call */
 };
 
+/* The body as it was sent. For auditors only: under a hold it outlives a retraction. */
+static inline struct span read_archive_as_sent(const Store__MessageRow *m)
+{
+    return m->original.len ? span_of(m->original.data, m->original.len)
+                           : span_of(m->body.data, m->body.len);
+}
+
 /* Called in the order of the index, newest first when backwards. Returns false to end the
  * walk. */
 typedef bool (*read_archive_fn)(const struct read_archive_row *row, void *arg);

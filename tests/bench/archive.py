@@ -6,12 +6,14 @@
     cluster    a join under load, a returning node, two backups, and retention
     upgrade    three nodes of the last release are upgraded under load, and killed as they convert
     large      an archive page, a restart and memory, with ten times the messages
+    search     one user searches 10,000 and 100,000 messages, while others chat
 """
 import argparse
 import contextlib
 import json
 import os
 import random
+import statistics
 import sys
 import tempfile
 import time
@@ -21,12 +23,14 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import bystanders
 import machine
 import sentences
+from archive_query import WORDS, query
 from archive_site import LIMIT_S, Site, store_size
 from cases import expect, wait_for
 from jobs import document
 from released import PREVIOUS, released_build
 from server import ROOT
 from sip_site import metric
+from wire import show
 
 CURRENT = "current"
 JOIN_RATE, UPGRADE_RATE = 1200, 200  # messages a second
@@ -226,7 +230,38 @@ def part_large(options):
                 print(f"# {side}: {name}: {value:.4g} against {small[name][0]:.4g} {unit}")
 
 
-PARTS = {"size": part_size, "cluster": part_cluster, "upgrade": part_upgrade, "large": part_large}
+def search_s(wire):
+    """The time to search a whole archive for words that it does not have."""
+    begun, before = time.monotonic(), ""
+    while True:
+        page = query(wire, fields={WORDS: "Xylophone 실로폰"}, paging=f"<before>{before}</before>")
+        expect(page.reply.get("type") == "result" and not page.messages, show(page.reply))
+        if page.is_complete:
+            return time.monotonic() - begun
+        before = page.first
+
+
+def part_search(options):
+    pair = argparse.Namespace(**{**vars(options), "users": 2})
+    with contextlib.closing(Site(pair, options.build)) as site:
+        times = []
+        for total in (10_000, 100_000):
+            site.fill(total - site.messages)
+            wire = site.log_in(0)
+            times.append(1000 * statistics.median(search_s(wire) for _ in range(21)))
+        ratio("a search of 100,000 messages, against 10,000", times[1], times[0], "ms", 10)
+        with bystanders.watching(site.nodes) as quiet:
+            time.sleep(15)
+        with bystanders.watching(site.nodes) as busy:
+            end = time.monotonic() + 15
+            while time.monotonic() < end:
+                search_s(wire)
+        print(f"# p50: {busy['p50_ms']:.2f} against {quiet['p50_ms']:.2f} ms")
+        ratio("other users' p99 during searches", busy["p99_ms"], quiet["p99_ms"], "ms", 3)
+
+
+PARTS = {"size": part_size, "cluster": part_cluster, "upgrade": part_upgrade, "large": part_large,
+         "search": part_search}
 
 
 def parse():

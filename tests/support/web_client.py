@@ -73,6 +73,12 @@ def say(page, text):
     page.see(f"{field}:placeholder-shown:enabled", "")
 
 
+def search_history(page, words):
+    page.click(f"{OPEN_CHAT} .chatbox-title__buttons converse-dropdown button")
+    page.click(f"{OPEN_CHAT} .search-history")
+    page.enter("#history [name=words]", words)
+
+
 def has_once(page, texts):
     """The open chat shows each text exactly once, and in this order."""
     page.see(MESSAGE, texts[-1])

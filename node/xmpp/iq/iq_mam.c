@@ -8,12 +8,10 @@
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "node/im/core/im.h"
-#include "node/im/core/packet.h"
 #include "node/im/room/rooms.h"
-#include "node/xmpp/core/muc_render.h"
 #include "node/xmpp/core/xmpp_iq.h"
-#include "node/xmpp/core/xmpp_render.h"
 #include "node/xmpp/core/xmpp_session_state.h"
+#include "node/xmpp/iq/mam_search.h"
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/im/mam_query.h"
 #include "replication/read/read_archive.h"
@@ -26,20 +24,11 @@ struct archive_request {
     struct read_archive_query bounds; /* from the form: the whole result set */
     uint64_t after, before;           /* RSM page bounds; 0: none */
     uint32_t max;
-    struct packet *rows[IQ_MAM_PAGE_MAX]; /* owned references */
-    size_t row_count;
-    size_t byte_count;
-    bool is_complete;
+    struct mam_page page;
     enum stanza_error_condition condition; /* the error, if the query is refused */
     bool is_of_room;
-    struct span secret; /* the room's, for occupant ids */
+    bool shows_addresses; /* the room is not anonymous */
 };
-
-static void archive_request_done(struct archive_request *r)
-{
-    for (size_t i = 0; i < r->row_count; i++)
-        packet_unref(r->rows[i]);
-}
 
 /* The archive's owner: the user or a room. */
 static struct span archive_owner(const struct archive_request *r)
@@ -61,7 +50,8 @@ static void archive_find_room(struct archive_request *r)
     if (!r->is_of_room)
         return;
     const Store__RoomRow *row = rooms_row(r->iq->worker, archive_owner(r), &own);
-    r->secret =
+    r->shows_addresses = row && row->config && row->config->is_open;
+    r->page.secret =
         row ? arena_copy(r->iq->arena, span_of(row->secret.data, row->secret.len)) : SPAN_NONE;
     if (own)
         store__room_row__free_unpacked(own, NULL);
@@ -100,13 +90,19 @@ static int archive_read_request(struct archive_request *r, const struct xml_node
 
     if (mam_query_parse(payload, r->iq->arena, q, &r->condition) < 0)
         return ERR_PROTOCOL;
-    /* Paging by index is not supported (XEP-0059, 2.4). Neither is `with` in a room's archive,
-     * where all messages are with the room. */
-    if (q->page.has_index || (r->is_of_room && q->has_with))
+    if (r->is_of_room && q->has_with) { /* in a room, it names the sender */
+        q->from = q->has_from ? q->from : q->with;
+        q->has_from = true;
+        q->has_with = false;
+    }
+    /* Paging by index is not supported (XEP-0059, 2.4). */
+    if (q->page.has_index || (q->id_count && (q->has_from || q->words.size)))
         return archive_refuse(r, STANZA_ERROR_FEATURE_NOT_IMPLEMENTED);
-    r->max = q->page.has_max ? q->page.max : IQ_MAM_PAGE;
-    if (r->max > IQ_MAM_PAGE_MAX)
-        r->max = IQ_MAM_PAGE_MAX;
+    r->page.query_id = q->query_id;
+    r->page.is_flipped = q->is_flipped;
+    r->max = q->page.has_max ? q->page.max : MAM_PAGE_DEFAULT;
+    if (r->max > MAM_PAGE_MAX)
+        r->max = MAM_PAGE_MAX;
     r->bounds = (struct read_archive_query){
         .with = q->has_with ? address_full(&q->with) : SPAN_NONE,
         .start_us = q->has_start ? q->start_us : 0,
@@ -127,18 +123,6 @@ static int archive_read_request(struct archive_request *r, const struct xml_node
 
 /* ---- Reading the archive ----------------------------------------------------------------- */
 
-static bool archive_take(const struct read_archive_row *row, void *arg)
-{
-    struct archive_request *r = arg;
-    const size_t size = row->message->body.len;
-
-    if (r->row_count > 0 && size > IQ_MAM_PAGE_BYTES - r->byte_count)
-        return false;
-    r->byte_count += size < IQ_MAM_PAGE_BYTES ? size : IQ_MAM_PAGE_BYTES;
-    r->rows[r->row_count++] = packet_of_row(row->message, row->index);
-    return true;
-}
-
 /* The intersection of the form's bounds and the page's. */
 static struct read_archive_query archive_page_bounds(const struct archive_request *r)
 {
@@ -152,21 +136,13 @@ static struct read_archive_query archive_page_bounds(const struct archive_reques
     return page;
 }
 
-static int archive_order(const void *a, const void *b)
-{
-    const struct packet *const *x = a;
-    const struct packet *const *y = b;
-    return ((*x)->index > (*y)->index) - ((*x)->index < (*y)->index);
-}
-
 static int archive_find_page(struct archive_request *r)
 {
     const struct read_archive_query page = archive_page_bounds(r);
 
-    if (read_archive(xmpp_iq_view(r->iq), archive_owner(r), &page, archive_take, r,
-                     &r->is_complete) < 0)
+    if (read_archive(xmpp_iq_view(r->iq), archive_owner(r), &page, mam_page_take, &r->page,
+                     &r->page.is_complete) < 0)
         return archive_refuse(r, STANZA_ERROR_INTERNAL_SERVER_ERROR);
-    qsort((void *)r->rows, r->row_count, sizeof(void *), archive_order);
     return 0;
 }
 
@@ -198,42 +174,25 @@ static int archive_find_ids(struct archive_request *r)
         if (archive_index_of(r, r->query.ids[i], &indexes[i]) < 0)
             return ERR_PROTOCOL;
     qsort(indexes, count, sizeof(indexes[0]), archive_number_order);
-    r->is_complete = true;
-    for (size_t i = 0; i < count && r->is_complete; i++) {
+    r->page.is_complete = true;
+    for (size_t i = 0; i < count && r->page.is_complete; i++) {
         const size_t at = is_backwards ? count - 1 - i : i;
         struct read_archive_query one;
         bool has_room = true;
         if (i > 0 && indexes[at] == indexes[is_backwards ? at + 1 : at - 1])
             continue; /* duplicate id */
         archive_keep_one(r, &one, indexes[at]);
-        if (r->row_count == r->max)
+        if (r->page.row_count == r->max)
             one.max = 0; /* the page is full: only test for more */
-        if (read_archive(xmpp_iq_view(r->iq), archive_owner(r), &one, archive_take, r,
+        if (read_archive(xmpp_iq_view(r->iq), archive_owner(r), &one, mam_page_take, &r->page,
                          &has_room) < 0)
             return archive_refuse(r, STANZA_ERROR_INTERNAL_SERVER_ERROR);
-        r->is_complete = has_room;
+        r->page.is_complete = has_room;
     }
-    qsort((void *)r->rows, r->row_count, sizeof(void *), archive_order);
     return 0;
 }
 
 /* ---- Response ---------------------------------------------------------------------------- */
-
-static void archive_write_row(const struct archive_request *r, const struct packet *p)
-{
-    CLEANUP(arena_done) struct arena arena = {0};
-    const struct span owner = archive_owner(r);
-    struct xml_node *message = stanza_new(
-        &arena, STANZA_MESSAGE, STANZA_NORMAL, owner,
-        r->iq->xmpp ? session_info_address(r->iq->xmpp->session) : r->iq->stanza->from,
-        SPAN_NONE);
-    struct xml_node *stored = span_is_none(p->room) ? xmpp_render_stored(&arena, p, owner)
-                                                    : muc_render_stored(&arena, p, r->secret);
-
-    xml_node_add(message, mam_query_result(&arena, &r->query, decimal_text(&arena, p->index),
-                                           p->stamp_us, stored));
-    xmpp_iq_write(r->iq, message);
-}
 
 /* Counts the whole result set. The count is omitted if counting would take too long. */
 static int archive_count(struct archive_request *r, struct rsm_page *page)
@@ -252,21 +211,40 @@ static int archive_count(struct archive_request *r, struct rsm_page *page)
 static int archive_answer(struct archive_request *r)
 {
     struct arena *arena = r->iq->arena;
-    struct rsm_page page = {.first = SPAN_NONE, .last = SPAN_NONE};
+    struct rsm_page page = mam_page_finish(&r->page, arena);
 
     if (archive_count(r, &page) < 0)
         return ERR_PROTOCOL;
-    /* XEP-0313, 4.2: flip-page reverses the sending order, but not the page's first and
-     * last. */
-    for (size_t i = 0; i < r->row_count; i++)
-        archive_write_row(r, r->rows[r->query.is_flipped ? r->row_count - 1 - i : i]);
-    if (r->row_count > 0) {
-        page.first = decimal_text(arena, r->rows[0]->index);
-        page.last = decimal_text(arena, r->rows[r->row_count - 1]->index);
+    for (size_t i = 0; i < r->page.row_count; i++) {
+        CLEANUP(arena_done) struct arena scratch = {0};
+        xmpp_iq_write(r->iq, mam_page_stanza(&r->page, i, &scratch));
     }
     if (r->max > 0 && !r->query.has_with && r->query.id_count == 0 && !r->is_of_room)
         session_archive_queried(r->iq->xmpp->session);
-    xmpp_iq_result(r->iq, mam_query_fin(arena, r->is_complete, &page));
+    xmpp_iq_result(r->iq, mam_query_fin(arena, r->page.is_complete, &page));
+    return 0;
+}
+
+/* Answers a query with words or a sender, unless it is refused. */
+static int archive_search(struct archive_request *r)
+{
+    const struct mam_query *q = &r->query;
+    struct read_archive_query bounds = archive_page_bounds(r);
+    struct mam_search_filter filter = {.words = q->words};
+    const struct span sender = q->has_from ? address_bare(&q->from) : SPAN_NONE;
+    const bool is_owner = q->has_from && span_equal(sender, archive_owner(r));
+
+    if (r->is_of_room && is_owner)
+        filter.nick = q->from.resource;
+    else
+        filter.sender = sender;
+    /* The results would reveal that user's nickname. */
+    if (r->is_of_room && filter.sender.size && !r->shows_addresses &&
+        !span_equal(sender, r->iq->asker))
+        return archive_refuse(r, STANZA_ERROR_FORBIDDEN);
+    if (!r->is_of_room && q->has_from && !is_owner && !q->has_with)
+        bounds.with = sender;
+    mam_search_start(r->iq, &r->page, &bounds, &filter);
     return 0;
 }
 
@@ -278,15 +256,18 @@ void iq_mam_query(struct xmpp_iq *iq, const struct xml_node *payload)
     }
     struct archive_request *r = arena_zeroed(iq->arena, sizeof(*r));
     r->iq = iq;
+    r->page.owner = archive_owner(r);
+    r->page.asker = iq->xmpp ? session_info_address(iq->xmpp->session) : iq->stanza->from;
     archive_find_room(r);
     int rc = archive_read_request(r, payload);
-    if (rc == 0)
+    const bool is_search = r->query.has_from || r->query.words.size > 0;
+    if (rc == 0 && !is_search)
         rc = r->query.id_count ? archive_find_ids(r) : archive_find_page(r);
     if (rc == 0)
-        rc = archive_answer(r);
+        rc = is_search ? archive_search(r) : archive_answer(r);
     if (rc < 0)
         xmpp_iq_fail(iq, r->condition);
-    archive_request_done(r);
+    mam_page_done(&r->page);
 }
 
 /* ---- Metadata ---------------------------------------------------------------------------- */

@@ -7,7 +7,8 @@
  * would have a gap, so the request fails with a `wait` error. An id that is not in this archive
  * gives item-not-found.
  *
- * A page ends early at IQ_MAM_PAGE_BYTES and is then marked incomplete.
+ * A page ends early at MAM_PAGE_BYTES and is then marked incomplete. A query with words or a
+ * sender goes to mam_search.h.
  *
  * IQ handlers (xmpp_iq.h). Threads: the user's worker. */
 #pragma once
@@ -18,9 +19,6 @@ struct xmpp_session;
 struct xmpp_iq;
 
 enum {
-    IQ_MAM_PAGE = 50,                  /* default page size, in messages */
-    IQ_MAM_PAGE_MAX = 100,             /* maximum page size */
-    IQ_MAM_PAGE_BYTES = 1024 * 1024,   /* payload; well below the output queue limit */
     IQ_MAM_COUNT_MAX = 1000,           /* a page reports the set's size up to this */
     IQ_MAM_COUNT_ASKED_MAX = 10 * 1000 /* the same for a count query (max = 0) */
 };

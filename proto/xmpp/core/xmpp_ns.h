@@ -63,6 +63,8 @@
 #define XMPP_NS_FORWARD          "urn:xmpp:forward:0"         /* XEP-0297 */
 #define XMPP_NS_CORRECT          "urn:xmpp:message-correct:0" /* XEP-0308 */
 #define XMPP_NS_MAM              "urn:xmpp:mam:2"             /* XEP-0313 */
+#define XMPP_NS_FULLTEXT         "urn:xmpp:fulltext:0"        /* XEP-0431 */
+#define XMPP_NS_TOMBSTONE        "urn:xmpp:message-retract:1#tombstone"
 #define XMPP_NS_MAM_EXTENDED     "urn:xmpp:mam:2#extended"
 #define XMPP_NS_MARKERS          "urn:xmpp:chat-markers:0"     /* XEP-0333 */
 #define XMPP_NS_HINTS            "urn:xmpp:hints"              /* XEP-0334 */

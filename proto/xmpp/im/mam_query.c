@@ -7,6 +7,9 @@
 #include "proto/xmpp/core/xmpp_ns.h"
 #include "proto/xmpp/core/xmpp_time.h"
 
+#define MAM_FIELD_FULLTEXT "{" XMPP_NS_FULLTEXT "}fulltext"
+#define MAM_FIELD_FROM     "{urn:presenced:mam:0}from"
+
 struct mam_reader {
     struct arena *arena;
     struct mam_query *query;
@@ -31,6 +34,20 @@ static int read_with(struct mam_reader *m)
     if (address_parse_in(m->value, m->arena, &m->query->with) < 0)
         return mam_refuse(m, STANZA_ERROR_JID_MALFORMED);
     m->query->has_with = true;
+    return 0;
+}
+
+static int read_from(struct mam_reader *m)
+{
+    if (address_parse_in(m->value, m->arena, &m->query->from) < 0)
+        return mam_refuse(m, STANZA_ERROR_JID_MALFORMED);
+    m->query->has_from = true;
+    return 0;
+}
+
+static int read_fulltext(struct mam_reader *m)
+{
+    m->query->words = m->value;
     return 0;
 }
 
@@ -85,6 +102,8 @@ static const struct {
     {"before-id", read_before_id},
     {"after-id", read_after_id},
     {"ids", read_ids},
+    {MAM_FIELD_FULLTEXT, read_fulltext},
+    {MAM_FIELD_FROM, read_from},
 };
 enum { MAM_FIELDS = sizeof(fields) / sizeof(fields[0]) };
 
@@ -148,6 +167,8 @@ struct xml_node *mam_query_form(struct arena *arena)
     dataform_add_field(arena, form, "end", "text-single", SPAN_NONE);
     dataform_add_field(arena, form, "before-id", "text-single", SPAN_NONE);
     dataform_add_field(arena, form, "after-id", "text-single", SPAN_NONE);
+    dataform_add_field(arena, form, MAM_FIELD_FULLTEXT, "text-single", SPAN_NONE);
+    dataform_add_field(arena, form, MAM_FIELD_FROM, "jid-single", SPAN_NONE);
     struct xml_node *ids = dataform_add_field(arena, form, "ids", "list-multi", SPAN_NONE);
     /* XEP-0122: an open list, because the form cannot offer all ids as options. */
     struct xml_node *validate =

@@ -16,6 +16,9 @@ struct mam_query {
     struct span query_id; /* echoed in the results; SPAN_NONE when absent */
     bool has_with;
     struct address with; /* prepared */
+    bool has_from;
+    struct address from; /* the sender; prepared */
+    struct span words;   /* XEP-0431; empty when absent */
     bool has_start, has_end;
     uint64_t start_us, end_us;
     struct span after_id, before_id; /* SPAN_NONE when absent */

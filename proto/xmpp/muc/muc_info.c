@@ -51,6 +51,9 @@ static void muc_info_options(struct arena *arena, struct xml_node *query,
     if (c->is_archived) {
         muc_info_feature(arena, query, XMPP_NS_MAM);
         muc_info_feature(arena, query, XMPP_NS_MAM_EXTENDED);
+        muc_info_feature(arena, query, XMPP_NS_FULLTEXT);
+        muc_info_feature(arena, query, XMPP_NS_RETRACT);
+        muc_info_feature(arena, query, XMPP_NS_TOMBSTONE);
     }
 }
 

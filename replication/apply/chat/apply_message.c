@@ -6,6 +6,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_dedupe.h"
+#include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -346,6 +347,7 @@ static void message_store(struct apply *a, const Store__MessagePut *c, bool is_f
     if (!has_sender)
         apply_dedupe_remember(a, c);
     apply_compliance_message(a, c);
+    apply_retraction_message(a, c, SPAN_NONE, NULL);
 }
 
 void apply_message_store(struct apply *a, const Store__MessagePut *c)
@@ -406,6 +408,7 @@ void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, stru
 {
     message_row_put(a, c, false, &(struct message_early){.count = 0}, said);
     apply_compliance_room_message(a, c, room, said);
+    apply_retraction_message(a, c, room, said);
     apply_roomhost_message(a, room, c, said);
     apply_dedupe_remember(a, c);
     if (is_archived) {

@@ -6,6 +6,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/apply_retraction.h"
 #include "replication/apply/chat/apply_roomteam.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_homes.h"
@@ -313,9 +314,7 @@ static void room_retract(struct apply *a, struct room_change *ch, const Store__R
 
     if (!m)
         return;
-    m->body = s->body;
-    m->room->is_retracted = true;
-    apply_put(a, KEYSPACE_MESSAGES, &m->base);
+    apply_retraction_replace(a, m, s->message, span_of(s->body.data, s->body.len));
     notice.from = notice.to = ch->command->room;
     notice.class_ = STORE__MESSAGE_CLASS__KEEP;
     notice.kind = s->notice_kind;

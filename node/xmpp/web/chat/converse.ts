@@ -26,6 +26,9 @@ export interface Connection {
   authenticated: boolean;
   do_bind: boolean;
   features: Element;
+  addHandler(handler: (stanza: Element) => boolean, namespace: string, name: string): object;
+  deleteHandler(handler: object): void;
+  getUniqueId(): string;
   _proto: { socket: unknown; _connect(): void };
   _changeConnectStatus(status: number): void;
   _dataRecv(wrapper: Element): void;

@@ -4,6 +4,7 @@ import { returnToLogin } from "./account";
 import { adjust } from "./adjust";
 import { type Core, extend, html, parseXml, Strophe } from "./converse";
 import { useConnectedNodeForFiles } from "./files";
+import { offerHistorySearch } from "./history";
 import { languageButton, t } from "./i18n";
 import { revoke } from "./oauth";
 import { definePasswordForm } from "./password";
@@ -85,6 +86,7 @@ export function initialize(core: Core, stream: Stream): void {
   });
   presence.definePresenceLine(core);
   defineSearch(core);
+  offerHistorySearch(core);
   useConnectedNodeForFiles(core, stream);
   adjust(core);
   extend(core, "converse-controlbox-buttons", (original) => html`${languageButton()}${original}`);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Pages of the archive over a real store: XEP-0313 and XEP-0059 as a client meets them. */
 #include "node/xmpp/iq/iq_mam.h"
+#include "node/xmpp/iq/mam_page.h"
 
 #include "replication/read/read_archive.h"
 #include "tests/support/xmppworld.h"
@@ -233,7 +234,7 @@ static void a_page_has_its_limits(void **state)
     struct {
         const char *query;
         size_t count;
-    } rows[] = {{"", IQ_MAM_PAGE}, {RSM("<max>5000</max>"), IQ_MAM_PAGE_MAX}};
+    } rows[] = {{"", MAM_PAGE_DEFAULT}, {RSM("<max>5000</max>"), MAM_PAGE_MAX}};
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         size_t count = 0;
         ask(rows[i].query);

@@ -126,7 +126,7 @@ static void shapes_answers(void **state)
                     "timestamp='2026-11-22T20:00:00Z'/></metadata>");
     xml_text_assert(mam_query_metadata(&a, SPAN_NONE, 0, SPAN_NONE, 0),
                     "<metadata xmlns='urn:xmpp:mam:2'/>");
-    assert_int_equal(xml_node_child_count(mam_query_form(&a)->first_child), 7);
+    assert_int_equal(xml_node_child_count(mam_query_form(&a)->first_child), 9);
     arena_done(&a);
 }
 

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/iq/mam_page.h"
+
+#include <stdlib.h>
+
+#include "base/util/decimal.h"
+#include "node/im/core/packet.h"
+#include "node/xmpp/core/muc_render.h"
+#include "node/xmpp/core/xmpp_render.h"
+#include "proto/xmpp/im/mam_query.h"
+
+bool mam_page_take(const struct read_archive_row *row, void *page)
+{
+    struct mam_page *p = page;
+    const size_t size = row->message->body.len;
+
+    if (p->row_count > 0 && size > MAM_PAGE_BYTES - p->byte_count)
+        return false;
+    p->byte_count += size < MAM_PAGE_BYTES ? size : MAM_PAGE_BYTES;
+    p->rows[p->row_count++] = packet_of_row(row->message, row->index);
+    return true;
+}
+
+static int mam_page_order(const void *a, const void *b)
+{
+    const struct packet *const *x = a;
+    const struct packet *const *y = b;
+    return ((*x)->index > (*y)->index) - ((*x)->index < (*y)->index);
+}
+
+struct rsm_page mam_page_finish(struct mam_page *page, struct arena *arena)
+{
+    if (page->row_count == 0)
+        return (struct rsm_page){.first = SPAN_NONE, .last = SPAN_NONE};
+    qsort((void *)page->rows, page->row_count, sizeof(void *), mam_page_order);
+    return (struct rsm_page){.first = decimal_text(arena, page->rows[0]->index),
+                             .last =
+                                 decimal_text(arena, page->rows[page->row_count - 1]->index)};
+}
+
+struct xml_node *mam_page_stanza(const struct mam_page *page, size_t position,
+                                 struct arena *arena)
+{
+    /* XEP-0313, 4.2: flip-page reverses the sending order, but not the first and last ID. */
+    const struct packet *p =
+        page->rows[page->is_flipped ? page->row_count - 1 - position : position];
+    struct xml_node *message =
+        stanza_new(arena, STANZA_MESSAGE, STANZA_NORMAL, page->owner, page->asker, SPAN_NONE);
+    struct xml_node *stored = span_is_none(p->room) ? xmpp_render_stored(arena, p, page->owner)
+                                                    : muc_render_stored(arena, p, page->secret);
+
+    xml_node_add(message,
+                 mam_query_result(arena, &(struct mam_query){.query_id = page->query_id},
+                                  decimal_text(arena, p->index), p->stamp_us, stored));
+    return message;
+}
+
+void mam_page_done(struct mam_page *page)
+{
+    for (size_t i = 0; i < page->row_count; i++)
+        packet_unref(page->rows[i]);
+}

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One page of an archive query (XEP-0313): collects its messages and builds their stanzas.
+ *
+ * Threads: one at a time. */
+#pragma once
+
+#include "proto/xmpp/core/rsm.h"
+#include "replication/read/read_archive.h"
+
+struct packet;
+
+enum {
+    MAM_PAGE_DEFAULT = 50, /* messages */
+    MAM_PAGE_MAX = 100,
+    MAM_PAGE_BYTES = 1024 * 1024, /* payload; well below the output queue limit */
+};
+
+/* Fill in the first part; the spans are borrowed. */
+struct mam_page {
+    struct span owner;    /* the user or the room */
+    struct span asker;    /* full JID */
+    struct span secret;   /* the room's, for occupant ids */
+    struct span query_id; /* SPAN_NONE: none */
+    bool is_flipped;
+
+    struct packet *rows[MAM_PAGE_MAX];
+    size_t row_count, byte_count;
+    bool is_complete;
+};
+
+/* A read_archive_fn whose argument is a page with a free row. Returns false, and leaves the
+ * message out, if the page would exceed MAM_PAGE_BYTES. */
+bool mam_page_take(const struct read_archive_row *row, void *page);
+
+/* Call it after the last message. Returns the page's first and last ID. */
+struct rsm_page mam_page_finish(struct mam_page *page, struct arena *arena);
+
+/* The stanza to send at this position. It borrows from the page. */
+struct xml_node *mam_page_stanza(const struct mam_page *page, size_t position,
+                                 struct arena *arena);
+
+void mam_page_done(struct mam_page *page);

@@ -1,0 +1,206 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/iq/mam_search.h"
+
+#include "base/event/pool.h"
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/xmpp/core/xmpp_session_state.h"
+#include "proto/archive/message_content.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/im/mam_query.h"
+#include "replication/read/read_address.h"
+
+enum {
+    MAM_SEARCH_STEP = 1000,    /* messages that are read with one iterator */
+    MAM_SEARCH_QUEUE_MAX = 16, /* for each worker; a shutdown waits for them */
+};
+
+struct mam_search {
+    struct pool_job job; /* must be first */
+    struct im_worker *worker;
+    const struct statedb_view *view;
+    bool has_session; /* otherwise the requester is remote */
+    char session_id[SESSION_ID_SIZE];
+    struct strbuf ticket;
+    struct arena arena;
+
+    struct read_archive_query bounds;
+    struct word_match words;
+    struct span sender, nick;
+    struct read_address_periods addresses; /* of the sender */
+
+    struct mam_page page;
+    uint64_t position; /* of the last message that the page accounts for */
+    bool is_full;
+    int rc;
+};
+
+/* ---- On the pool's thread --------------------------------------------------------------- */
+
+static bool mam_search_is_sender(const struct mam_search *s, const struct read_archive_row *row)
+{
+    const struct span from = im_bare(span_text(row->message->from));
+    for (size_t i = 0; i < s->addresses.count; i++) {
+        const struct read_address_period *period = &s->addresses.list[i];
+        if (row->index > period->after && row->index <= period->until &&
+            span_equal(from, period->address))
+            return true;
+    }
+    return false;
+}
+
+static bool mam_search_visit(const struct read_archive_row *row, void *arg)
+{
+    struct mam_search *s = arg;
+    const Store__MessageRow *m = row->message;
+
+    if ((s->sender.size == 0 || mam_search_is_sender(s, row)) &&
+        (s->nick.size == 0 || (m->room && span_is(s->nick, m->room->nick))) &&
+        (s->words.count == 0 ||
+         message_content_matches(span_of(m->body.data, m->body.len), &s->words)))
+        s->is_full = s->page.row_count == s->bounds.max || !mam_page_take(row, &s->page);
+    if (!s->is_full)
+        s->position = row->index;
+    return !s->is_full;
+}
+
+static void mam_search_scan(struct pool_job *job)
+{
+    struct mam_search *s = (struct mam_search *)job;
+    const uint64_t end_ms = monoclock_ms() + MAM_SEARCH_TIME_MS;
+    struct read_archive_query step = s->bounds;
+
+    step.max = MAM_SEARCH_STEP;
+    if (s->sender.size > 0)
+        s->rc = read_address_known_as(s->view, s->sender, &s->arena, &s->addresses);
+    while (s->rc >= 0) {
+        s->rc = read_archive(s->view, s->page.owner, &step, mam_search_visit, s,
+                             &s->page.is_complete);
+        if (s->page.is_complete || s->is_full || monoclock_ms() >= end_ms)
+            return;
+        *(step.is_backwards ? &step.before : &step.after) = s->position;
+    }
+}
+
+/* ---- On the worker ---------------------------------------------------------------------- */
+
+static void mam_search_free(struct message *message)
+{
+    struct mam_search *s = (struct mam_search *)message;
+    mam_page_done(&s->page);
+    strbuf_done(&s->ticket);
+    arena_done(&s->arena);
+    free(s);
+}
+
+/* Writing may end the session, so it is looked up each time. */
+static void mam_search_send(const struct mam_search *s, const struct xml_node *stanza)
+{
+    CLEANUP(strbuf_done) struct strbuf out = {0};
+    struct session *session =
+        s->has_session
+            ? hashmap_find(&s->worker->sessions, span_of(s->session_id, SESSION_ID_SIZE))
+            : NULL;
+
+    if (session) {
+        xml_writer_node(&out, stanza, SPAN(XMPP_NS_CLIENT));
+        session_write(session, strbuf_span(&out));
+    } else if (!s->has_session) {
+        xmpp_iq_write(&(struct xmpp_iq){.worker = s->worker}, stanza);
+    }
+}
+
+static void mam_search_answer(struct mam_search *s)
+{
+    const struct xmpp_iq_asked asked = xmpp_iq_ticket_read(strbuf_span(&s->ticket));
+    struct arena *arena = &s->arena;
+    struct xml_node *reply =
+        stanza_new(arena, STANZA_IQ, s->rc < 0 ? STANZA_ERROR : STANZA_RESULT, asked.to,
+                   s->page.asker, asked.id);
+    struct rsm_page ids = mam_page_finish(&s->page, arena);
+
+    if (!s->page.is_complete && !s->is_full && s->position) { /* the time was up */
+        const struct span position = decimal_text(arena, s->position);
+        if (s->bounds.is_backwards || s->page.row_count == 0)
+            ids.first = position;
+        if (!s->bounds.is_backwards || s->page.row_count == 0)
+            ids.last = position;
+    }
+    for (size_t i = 0; s->rc >= 0 && i < s->page.row_count; i++)
+        mam_search_send(s, mam_page_stanza(&s->page, i, arena));
+    xml_node_add(reply, s->rc < 0
+                            ? stanza_error_node(arena, STANZA_ERROR_INTERNAL_SERVER_ERROR, NULL)
+                            : mam_query_fin(arena, s->page.is_complete, &ids));
+    mam_search_send(s, reply);
+}
+
+static void mam_search_scanned(struct message *message, void *owner)
+{
+    struct mam_search *s = (struct mam_search *)message;
+    struct im_worker *w = s->worker;
+    (void)owner;
+
+    if (w->is_open)
+        mam_search_answer(s);
+    mam_search_free(message);
+    w->pending--;
+    im_worker_settled(w);
+}
+
+static struct span mam_search_copy(struct mam_search *s, struct span text)
+{
+    return span_is_none(text) ? text : arena_copy(&s->arena, text);
+}
+
+static bool mam_search_submit(struct mam_search *s, struct span asker)
+{
+    struct im_worker *w = s->worker;
+    return (w->searches || pool_new(1, MAM_SEARCH_QUEUE_MAX, &w->searches) == 0) &&
+           pool_submit_for(w->searches, &s->job, hashmap_hash(asker)) == 0;
+}
+
+void mam_search_start(struct xmpp_iq *iq, const struct mam_page *page,
+                      const struct read_archive_query *bounds,
+                      const struct mam_search_filter *filter)
+{
+    struct mam_search *s = mem_zeroed(1, sizeof(*s));
+
+    s->job =
+        (struct pool_job){.done = {.deliver = mam_search_scanned, .discard = mam_search_free},
+                          .work = mam_search_scan,
+                          .home = im_worker_loop(iq->worker)};
+    s->worker = iq->worker;
+    s->view = xmpp_iq_view(iq);
+    s->has_session = iq->xmpp != NULL;
+    if (iq->xmpp)
+        memcpy(s->session_id, iq->xmpp->session->live.id, SESSION_ID_SIZE);
+    xmpp_iq_ticket(iq, &s->ticket);
+    s->bounds = *bounds;
+    s->bounds.with = mam_search_copy(s, bounds->with);
+    s->sender = mam_search_copy(s, filter->sender);
+    s->nick = mam_search_copy(s, filter->nick);
+    s->page = (struct mam_page){.owner = mam_search_copy(s, page->owner),
+                                .asker = mam_search_copy(s, page->asker),
+                                .secret = mam_search_copy(s, page->secret),
+                                .query_id = mam_search_copy(s, page->query_id),
+                                .is_flipped = page->is_flipped};
+    if (filter->words.size > 0 && word_match_parse(filter->words, &s->arena, &s->words) < 0) {
+        mam_search_free(&s->job.done);
+        xmpp_iq_fail_with(iq,
+                          stanza_error_node(iq->arena, STANZA_ERROR_POLICY_VIOLATION,
+                                            "a search has at most 16 words and 1024 bytes"));
+    } else if (!mam_search_submit(s, iq->asker)) {
+        mam_search_free(&s->job.done);
+        xmpp_iq_fail_with(iq, stanza_error_node(iq->arena, STANZA_ERROR_RESOURCE_CONSTRAINT,
+                                                "too many searches are waiting"));
+    } else {
+        iq->worker->pending++;
+        if (iq->xmpp)
+            session_handled(iq->xmpp->session, iq->n);
+    }
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Searches one archive by words (XEP-0431) and by sender. There is no index: a thread of lower
+ * priority scans it. A scan that takes MAM_SEARCH_TIME_MS answers with an incomplete page,
+ * perhaps an empty one, whose first or last ID says where the client continues.
+ *
+ * Threads: the user's worker. */
+#pragma once
+
+#include "node/xmpp/core/xmpp_iq.h"
+#include "node/xmpp/iq/mam_page.h"
+
+enum { MAM_SEARCH_TIME_MS = 1000 };
+
+struct mam_search_filter { /* an empty one matches every message */
+    struct span words;     /* as for word_match_parse() */
+    struct span sender;    /* bare JID */
+    struct span nick;      /* in a room */
+};
+
+/* Answers the request, now or later. page: empty. bounds->max: the page size. The arguments are
+ * copied. */
+void mam_search_start(struct xmpp_iq *iq, const struct mam_page *page,
+                      const struct read_archive_query *bounds,
+                      const struct mam_search_filter *filter);

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_retraction.h"
+
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "proto/archive/message_content.h"
+#include "proto/xml/xml_writer.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+#include "proto/xmpp/core/xmpp_time.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_archive.h"
+#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/user/apply_address.h"
+#include "replication/apply/user/apply_policy.h"
+#include "replication/read/read_archive.h"
+#include "replication/read/read_room.h"
+
+struct retraction {
+    struct apply *a;
+    const Store__MessagePut *command;
+    const Store__RoomMessage *said;
+    struct span owner;               /* of the archive that is searched */
+    struct read_archive_query query; /* of the conversation */
+    struct span id;                  /* that is searched for */
+    uint64_t found[APPLY_RETRACTION_LOOKS_MAX];
+    size_t count;
+};
+
+static struct span retraction_body(const Store__MessageRow *m)
+{
+    return span_of(m->body.data, m->body.len);
+}
+
+static bool retraction_has(struct span payload, const char *text)
+{
+    return payload.size > 0 && memmem(payload.ptr, payload.size, text, strlen(text));
+}
+
+static Store__MessageRow *retraction_row(struct apply *a, uint64_t index)
+{
+    keyspace_number(&a->key, a->group, index);
+    return apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+}
+
+static bool retraction_is_held(struct apply *a, const Store__MessageRow *m, uint64_t index)
+{
+    const struct span from = apply_bare(span_text(m->from)), to = apply_bare(span_text(m->to));
+    struct apply_roomrow room;
+
+    if (!m->room)
+        return apply_archive_holds(a, from, index) || apply_archive_holds(a, to, index);
+    return apply_policy_holds(a, apply_address_now(a, from, index)) ||
+           (apply_roomrow_find(a, to, &room) && read_room_is_held(room.row));
+}
+
+void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t index,
+                              struct span tombstone)
+{
+    if (!m->is_retracted && apply_has_level(a, 2)) {
+        m->is_retracted = true;
+        if (retraction_is_held(a, m, index))
+            m->original = m->body;
+    }
+    m->body = (ProtobufCBinaryData){tombstone.size, (uint8_t *)apply_text(a, tombstone)};
+    if (m->room)
+        m->room->is_retracted = true;
+    keyspace_number(&a->key, a->group, index);
+    apply_put(a, KEYSPACE_MESSAGES, &m->base);
+}
+
+/* The occupants of another cluster's or server's room may share a bare JID. */
+static bool retraction_is_allowed(const struct retraction *r, const Store__MessageRow *m,
+                                  uint64_t index)
+{
+    const struct span from = span_text(m->from), sender = span_text(r->command->from);
+
+    if (m->is_retracted || (m->room && (m->room->is_retracted || m->room->is_subject)) ||
+        retraction_has(retraction_body(m), "urn:xmpp:message-retract:"))
+        return false;
+    if (m->room && span_equal(apply_bare(from), r->owner))
+        return m->room->nick[0] && strcmp(m->room->nick, r->said->nick) == 0;
+    if (!m->room && retraction_has(retraction_body(m), XMPP_NS_MUC "#user"))
+        return span_equal(from, sender);
+    return span_equal(apply_address_now(r->a, apply_bare(from), index), apply_bare(sender));
+}
+
+/* In a room it is named by its stanza ID; otherwise by its ID or, by older clients, its origin
+ * ID. */
+static bool retraction_find_original(const struct read_archive_row *row, void *arg)
+{
+    struct retraction *r = arg;
+    const Store__MessageRow *m = row->message;
+    uint64_t index = 0;
+
+    if ((m->room ? decimal_u64(r->id, &index) == 0 && index == m->room->host_index
+                 : span_is(r->id, m->id) || span_is(r->id, m->origin_id)) &&
+        row->index < r->a->index)
+        r->found[r->count++] = row->index;
+    return true;
+}
+
+static bool retraction_find_correction(const struct read_archive_row *row, void *arg)
+{
+    struct retraction *r = arg;
+    struct message_content content;
+
+    if (!retraction_has(retraction_body(row->message), "urn:xmpp:message-correct:"))
+        return true;
+    message_content_read(retraction_body(row->message), r->a->arena, &content);
+    if (span_equal(content.corrects, r->id) && row->index < r->a->index)
+        r->found[r->count++] = row->index;
+    return true;
+}
+
+static void retraction_search(struct retraction *r, read_archive_fn each)
+{
+    bool is_complete = false;
+
+    r->count = 0;
+    const int rc = read_archive(r->a->view, r->owner, &r->query, each, r, &is_complete);
+    if (rc < 0)
+        r->a->rc = rc;
+}
+
+/* Returns the message, or NULL if it is not the sender's to retract. */
+static const Store__MessageRow *retraction_bury(const struct retraction *r, uint64_t index)
+{
+    CLEANUP(strbuf_done) struct strbuf tombstone = {0};
+    Store__MessageRow *m = retraction_row(r->a, index);
+    char stamp[XMPP_TIME_SIZE];
+
+    if (!m || !retraction_is_allowed(r, m, index))
+        return NULL;
+    xmpp_time_format(r->a->stamp_us, stamp);
+    strbuf_printf(&tombstone, "<retracted xmlns='" XMPP_NS_RETRACT "' stamp='%s'", stamp);
+    xml_writer_attr(&tombstone, "id",
+                    r->command->id[0] ? span_text(r->command->id) : SPAN_NONE);
+    strbuf_add_text(&tombstone, "/>");
+    apply_retraction_replace(r->a, m, index, strbuf_span(&tombstone));
+    return m;
+}
+
+/* Retracts the first of the found messages that is the sender's. Returns whether there is one.
+ */
+static bool retraction_finish(struct retraction *r)
+{
+    const Store__MessageRow *m = NULL;
+
+    for (size_t i = 0; i < r->count && !m; i++)
+        m = retraction_bury(r, r->query.after = r->found[i]);
+    if (!m || !m->id[0])
+        return m != NULL;
+    r->id = span_text(m->id);
+    r->query.is_backwards = false;
+    retraction_search(r, retraction_find_correction);
+    for (size_t i = 0; i < r->count; i++)
+        (void)retraction_bury(r, r->found[i]);
+    return true;
+}
+
+static bool retraction_try(struct retraction *r, struct span owner, struct span with)
+{
+    struct apply_roomrow room;
+
+    r->owner = owner;
+    r->query = (struct read_archive_query){
+        .with = with, .max = APPLY_RETRACTION_LOOKS_MAX, .is_backwards = true};
+    if (r->said && apply_roomrow_find(r->a, owner, &room) && !room.row->host_peer)
+        r->count = decimal_u64(r->id, &r->found[0]) == 0 &&
+                   apply_roomrow_has_message(r->a, owner, r->found[0]);
+    else
+        retraction_search(r, retraction_find_original);
+    return retraction_finish(r);
+}
+
+/* What message_content_read() finds here is part of command level 2. */
+void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struct span room,
+                              const Store__RoomMessage *said)
+{
+    const struct span payload = span_of(c->body.data, c->body.len);
+    struct message_content content;
+
+    if (!retraction_has(payload, "urn:xmpp:message-retract:") || !apply_has_level(a, 2) ||
+        (said && said->only_user[0]))
+        return;
+    message_content_read(payload, a->arena, &content);
+    if (content.retracts.size == 0)
+        return;
+    const struct span from = apply_bare(span_text(c->from)), to = apply_bare(span_text(c->to));
+    struct retraction r = {.a = a, .command = c, .said = said, .id = content.retracts};
+    if (said)
+        (void)retraction_try(&r, room, SPAN_NONE);
+    else if (!retraction_try(&r, from, to))
+        (void)retraction_try(&r, to, from);
+}

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Retractions (XEP-0424): replaces the archived message, and its corrections, with a tombstone.
+ * Under a hold, the row also keeps what was sent (read_archive_as_sent()). */
+#pragma once
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+/* A conversation has no index of message IDs, so only its latest messages are searched. */
+enum { APPLY_RETRACTION_LOOKS_MAX = 200 };
+
+/* Call it when a message is stored. It does nothing unless that retracts one of the same
+ * sender. room, said: SPAN_NONE and NULL for a message between users. */
+void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struct span room,
+                              const Store__RoomMessage *said);
+
+/* Stores the message of that index with the tombstone as its body. */
+void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t index,
+                              struct span tombstone);

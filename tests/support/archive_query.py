@@ -1,0 +1,44 @@
+# SPDX-License-Identifier: Apache-2.0
+"""One page of an archive query (XEP-0313), with the fields of a search."""
+
+import types
+import uuid
+
+from wire import CLIENT, MAM
+
+WORDS, FROM = "{urn:xmpp:fulltext:0}fulltext", "{urn:presenced:mam:0}from"
+RSM = "http://jabber.org/protocol/rsm"
+
+
+def query(wire, to=None, fields=None, paging=""):
+    """to: a room. fields: values are XML. paging: the children of <set/>."""
+    number, messages = uuid.uuid4().hex[:12], []
+    form = "".join(
+        f"<field var='{name}'><value>{value}</value></field>"
+        for name, value in {"FORM_TYPE": "urn:xmpp:mam:2", **(fields or {})}.items()
+    )
+    address = f" to='{to}'" if to else ""
+    wire.send(
+        f"<iq type='set' id='{number}'{address}><query xmlns='urn:xmpp:mam:2' queryid='{number}'>"
+        f"<x xmlns='jabber:x:data' type='submit'>{form}</x><set xmlns='{RSM}'>{paging}</set>"
+        "</query></iq>"
+    )
+
+    def is_reply(element):
+        result = element.find(MAM + "result")
+        if result is not None and result.get("queryid") == number:
+            messages.append(result.find(".//" + CLIENT + "message"))
+        return element.get("id") == number
+
+    reply = wire.until(is_reply)
+    return types.SimpleNamespace(
+        reply=reply,
+        messages=messages,
+        is_complete=reply.find(MAM + "fin[@complete='true']") is not None,
+        first=reply.findtext(f".//{{{RSM}}}first"),
+        last=reply.findtext(f".//{{{RSM}}}last"),
+    )
+
+
+def texts(page):
+    return [message.findtext(CLIENT + "body") for message in page.messages]
