@@ -6,6 +6,7 @@
 #include "proto/archive/message_content.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http_params.h"
+#include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
 
 enum { MESSAGE_FILES_MAX = 100 }; /* from a message's URLs */
@@ -71,7 +72,7 @@ void compliance_message_of_archive(uint64_t position, const Store__MessageRow *r
 
     *ret_message =
         (struct compliance_message){.m = PRESENCED__ADMIN__V1__RECORDED_MESSAGE__INIT,
-                                    .payload = span_of(row->body.data, row->body.len),
+                                    .payload = read_archive_as_sent(row),
                                     .archived = row};
     m->position = position;
     m->time_us = row->stamp_us;

@@ -106,6 +106,17 @@ def a_retraction_leaves_a_tombstone():
 
 
 @case
+def a_hold_keeps_what_was_sent_before_it():
+    names = people("alice", "bob")
+    alice, bob = map(online, names)
+    first = talk(alice, bob, "evidence")
+    server().ctl("archive", "keep", "hold", names[1])
+    number = talk(alice, bob, "retracted", retraction(first))
+    expect(tombstones(bob) == [number] and not query(bob, fields={WORDS: "evidence"}).messages)
+    expect("evidence" in server().ctl("compliance", "search", "--user", names[1]).stdout)
+
+
+@case
 def an_occupant_retracts_only_own_messages():
     owner, guest, late = map(online, people("owner", "guest", "late"))
     room = create(owner, "Owner")
