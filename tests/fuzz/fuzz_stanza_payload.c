@@ -6,6 +6,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/archive/message_content.h"
+#include "proto/archive/message_text.h"
 #include "proto/presence/presence_state.h"
 #include "proto/presence/stanza_payload.h"
 #include "proto/sip/body/iscomposing.h"
@@ -35,6 +36,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct word_match words;
     struct message_content content;
     message_content_read(bytes, &arena, &content);
+    const struct message_text text = message_text_read(bytes, &arena);
+    if (content.text.size + content.subject.size + content.thread.size > 0 &&
+        !(span_equal(text.body, content.text) && span_equal(text.subject, content.subject) &&
+          span_equal(text.thread, content.thread)))
+        abort();
     if (word_match_parse(bytes, &arena, &words) < 0)
         return 0;
     (void)message_content_matches(bytes, &words);

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The body, subject and thread of a stored payload, for a caller that reads every message.
+ *
+ * For a well-formed payload the result is that of message_content_read(). The usual form, with
+ * at most one of each and no attributes on them, is scanned without an XML parser, whose start
+ * costs many times as much.
+ *
+ * Pure; any thread. Results are in the payload or the arena, and an absent one is empty. */
+#pragma once
+
+#include "base/util/arena.h"
+
+struct message_text {
+    struct span body, subject, thread;
+};
+
+struct message_text message_text_read(struct span payload, struct arena *arena);

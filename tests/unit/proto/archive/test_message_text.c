@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* message_text: the scanned forms, and those that are left to the parser. */
+#include "tests/support/unit.h"
+
+#include "proto/archive/message_text.h"
+
+static const struct text_case {
+    const char *name, *payload, *body, *subject, *thread;
+} cases[] = {
+    {"empty", "", "", "", ""},
+    {"all three", "<thread>t</thread><body>안녕</body><subject>s</subject>", "안녕", "s", "t"},
+    {"entities", "<body>&lt;&gt;&amp;lt;&apos;&quot;</body>", "<>&lt;'\"", "", ""},
+    {"other elements", "<a xmlns='x' b='/>' c=\"'\"><b/></a><body>x</body><bodyx/>", "x", "",
+     ""},
+    {"a nested body", "<a xmlns='x'><body>no</body></a>", "", "", ""},
+    {"another namespace", "<body xmlns='x'>no</body>", "", "", ""},
+    {"a prefix", "<c:body xmlns:c='jabber:client'>x</c:body>", "x", "", ""},
+    {"two languages", "<body>a</body><body xml:lang='ko'>b</body>", "a\nb", "", ""},
+    {"a character reference", "<body>a&#13;</body>", "a\r", "", ""},
+    {"a line ending", "<body>a\r\nb</body>", "a\nb", "", ""},
+    {"CDATA", "<body><![CDATA[<a>]]></body>", "<a>", "", ""},
+    {"an empty element", "<subject/><body>x</body>", "x", "", ""},
+    {"unfinished", "<body>x</body><a b='", "", "", ""},
+};
+
+static void text_case_holds(void **state)
+{
+    const struct text_case *t = *state;
+    struct arena arena = {0};
+    const struct message_text text = message_text_read(span_text(t->payload), &arena);
+
+    assert_string_equal(arena_text(&arena, text.body), t->body);
+    assert_string_equal(arena_text(&arena, text.subject), t->subject);
+    assert_string_equal(arena_text(&arena, text.thread), t->thread);
+    arena_done(&arena);
+}
+
+int main(void)
+{
+    struct CMUnitTest tests[COUNT_OF(cases)];
+
+    for (size_t i = 0; i < COUNT_OF(cases); i++)
+        tests[i] = (struct CMUnitTest){.name = cases[i].name,
+                                       .test_func = text_case_holds,
+                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
