@@ -2,6 +2,7 @@
 #include "cluster/services/pgfeed/pgfeed_rows.h"
 
 #include "proto/archive/message_content.h"
+#include "proto/archive/message_text.h"
 #include "proto/http/http_params.h"
 
 #define ROWS_UPLOAD_PATH "/upload/"
@@ -128,9 +129,8 @@ static struct rows_message rows_message_of(struct pgfeed_rows *rows,
 {
     const struct span payload = rows_payload(row);
     const char *type = message_content_type(row->type);
-    struct message_content content;
+    const struct message_text content = message_text_read(payload, &rows->arena);
 
-    message_content_read(payload, &rows->arena, &content);
     struct rows_message m = {.row = row,
                              .from = rows_text(rows, row->from),
                              .to = rows_text(rows, row->to),
@@ -140,7 +140,7 @@ static struct rows_message rows_message_of(struct pgfeed_rows *rows,
                              .subject = pgfeed_table_text(content.subject, &rows->arena),
                              .thread = pgfeed_table_text(content.thread, &rows->arena),
                              .type = span_of(type, 1),
-                             .body = rows_long_text(rows, content.text),
+                             .body = rows_long_text(rows, content.body),
                              .time = NUMBER(row->sent_us ? row->sent_us : row->stamp_us)};
     const struct message_content_envelope envelope = {
         .from = m.from,
@@ -208,10 +208,10 @@ void pgfeed_rows_add_room(struct pgfeed_rows *rows, struct span line,
     const size_t tab = span_index(line, '\t');
     const ProtobufCBinaryData subject =
         room && room->subject ? room->subject->body : (ProtobufCBinaryData){0};
-    struct message_content content;
 
     arena_reset(&rows->arena);
-    message_content_read(span_of(subject.data, subject.len), &rows->arena, &content);
+    const struct message_text content =
+        message_text_read(span_of(subject.data, subject.len), &rows->arena);
     rows_put(rows, PGFEED_TABLE_ROOMS,
              (struct pgfeed_table_value[]){
                  TEXT(span_first(line, tab)), TEXT(rows_text(rows, room ? room->maker : "")),

@@ -64,12 +64,42 @@ static void runner_work(struct pool_job *job)
     pgfeed_send_round(&((struct runner_slot *)job)->send);
 }
 
+static void runner_worked(struct message *message, void *owner);
+
+/* A job holds the loop open. */
+static void runner_discarded(struct message *message)
+{
+    (void)message;
+    abort();
+}
+
+static void runner_begin_round(struct runner_slot *slot)
+{
+    struct services_context *services = slot->runner->services;
+
+    slot->job =
+        (struct pool_job){.done = {.deliver = runner_worked, .discard = runner_discarded},
+                          .work = runner_work,
+                          .home = services->loop};
+    if ((!slot->pool && pool_new(1, 1, &slot->pool) < 0) ||
+        pool_submit(slot->pool, &slot->job) < 0) {
+        log_warn("feed: no thread is available", LOG_STR("feed", slot->send.feed->name));
+        slot->due_ms = loop_now_ms(services->loop) + RUNNER_PAUSE_MAX_MS;
+        return;
+    }
+    slot->is_busy = true;
+    services_context_hold(services);
+}
+
 /* If the state was not stored, the next round finds that it differs. */
 static void runner_stored(int rc, const Store__Result *result, void *arg)
 {
-    (void)rc;
+    struct runner_slot *slot = arg;
+
     (void)result;
-    ((struct runner_slot *)arg)->is_busy = false;
+    slot->is_busy = false;
+    if (rc == 0 && slot->send.has_more && !atomic_cell_get(&slot->cancel))
+        runner_begin_round(slot);
 }
 
 /* Returns whether the state has changed. */
@@ -121,31 +151,6 @@ static void runner_worked(struct message *message, void *owner)
         slot->is_busy = false;
     }
     services_context_release(services);
-}
-
-/* A job holds the loop open. */
-static void runner_discarded(struct message *message)
-{
-    (void)message;
-    abort();
-}
-
-static void runner_start(struct runner_slot *slot)
-{
-    struct services_context *services = slot->runner->services;
-
-    slot->job =
-        (struct pool_job){.done = {.deliver = runner_worked, .discard = runner_discarded},
-                          .work = runner_work,
-                          .home = services->loop};
-    if ((!slot->pool && pool_new(1, 1, &slot->pool) < 0) ||
-        pool_submit(slot->pool, &slot->job) < 0) {
-        log_warn("feed: no thread is available", LOG_STR("feed", slot->send.feed->name));
-        slot->due_ms = loop_now_ms(services->loop) + RUNNER_PAUSE_MAX_MS;
-        return;
-    }
-    slot->is_busy = true;
-    services_context_hold(services);
 }
 
 /* ---- The slots -------------------------------------------------------------------------- */
@@ -206,7 +211,7 @@ void pgfeed_runner_poll(struct pgfeed_runner *runner)
         (void)object_store_list(view, &kinds_feed, SPAN(""), SPAN(""), runner_add, runner);
     for (struct runner_slot *slot = runner->slots; slot; slot = slot->next)
         if (!slot->is_busy && slot->due_ms <= loop_now_ms(services->loop))
-            runner_start(slot);
+            runner_begin_round(slot);
 }
 
 void pgfeed_runner_close(struct pgfeed_runner *runner)

@@ -55,7 +55,7 @@ static bool send_read_failed(struct pgfeed_send *s, int rc)
     return pgfeed_conn_fail(&s->conn, "cannot read the compliance record: %s", err_name(rc));
 }
 
-static uint64_t send_number(const PGresult *result, int column)
+static uint64_t send_number_in(const PGresult *result, int column)
 {
     return PQntuples(result) > 0 && column < PQnfields(result)
                ? strtoull(PQgetvalue(result, 0, column), NULL, 10)
@@ -78,7 +78,7 @@ static bool send_copy_rest(struct send_batch *b, enum pgfeed_table_id id)
            pgfeed_conn_copy_end(&b->send->conn, name);
 }
 
-static bool send_copy(struct send_batch *b, enum pgfeed_table_id id)
+static bool send_copy_table(struct send_batch *b, enum pgfeed_table_id id)
 {
     return b->rows.data[id].size == 0 ||
            (send_copy_begin(&b->send->conn, id) && send_copy_rest(b, id));
@@ -131,7 +131,7 @@ static bool send_rooms(struct send_batch *b)
         pgfeed_rows_add_room(&b->rows, line, room);
         store__room_row__free_unpacked(room, NULL);
     }
-    return missing && send_copy(b, PGFEED_TABLE_ROOMS);
+    return missing && send_copy_table(b, PGFEED_TABLE_ROOMS);
 }
 
 /* The lock on the cursor is taken last: no timeout ends a COPY whose client hangs. Returns 1,
@@ -164,12 +164,13 @@ static bool send_fill(struct send_batch *b, struct read_compliance_range range)
 
     if (!block || !send_copy_begin(&s->conn, PGFEED_TABLE_JM))
         return false;
-    b->rows.next_id = b->first_id = send_number(block, 0);
+    b->rows.next_id = b->first_id = send_number_in(block, 0);
     const int rc = read_compliance_rows(s->view, range, send_take, b);
     if (rc < 0)
         return send_read_failed(s, rc);
     return !b->is_failed && send_copy_rest(b, PGFEED_TABLE_JM) &&
-           send_copy(b, PGFEED_TABLE_ROOM_MESSAGES) && send_copy(b, PGFEED_TABLE_FILES);
+           send_copy_table(b, PGFEED_TABLE_ROOM_MESSAGES) &&
+           send_copy_table(b, PGFEED_TABLE_FILES);
 }
 
 /* Sends rows after s->position, and advances that. */
@@ -253,7 +254,7 @@ static bool send_source(struct pgfeed_send *s, const struct send_source *source,
 
     if (!found)
         return false;
-    const struct send_cursor cursor = {send_number(found, 0), send_number(found, 1)};
+    const struct send_cursor cursor = {send_number_in(found, 0), send_number_in(found, 1)};
     int rc = send_resume_point(s, source, cursor, &after);
     if (rc == 0)
         rc = send_next_row(s, after, source->last, &next);

@@ -6,7 +6,8 @@
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 
-#define TABLE_CUT_MARK "..."
+#define TABLE_CUT_MARK   "..."
+#define TABLE_EACH(byte) (UINT64_C(0x0101010101010101) * (byte))
 
 enum {
     TABLE_JID = 3071,
@@ -87,11 +88,34 @@ const struct pgfeed_table pgfeed_table_all[PGFEED_TABLE_COUNT] = {
 
 /* ---- Values ----------------------------------------------------------------------------- */
 
+/* Every byte of every message passes here several times, so runs of ASCII go by eight. */
+static uint64_t table_word(const char *at)
+{
+    uint64_t word = 0;
+    memcpy(&word, at, sizeof(word));
+    return word;
+}
+
+/* The text without the whole words of ASCII at its start. */
+static struct span table_after_ascii(struct span text)
+{
+    size_t at = 0;
+    while (at + 8 <= text.size && !(table_word(text.ptr + at) & TABLE_EACH(0x80)))
+        at += 8;
+    return at ? span_from(text, at) : text;
+}
+
+/* Whether a byte of the word is less than a limit of at most 128. */
+static bool table_has_less(uint64_t word, unsigned limit)
+{
+    return (word - TABLE_EACH(limit)) & ~word & TABLE_EACH(0x80);
+}
+
 struct span pgfeed_table_text(struct span bytes, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
 
-    if (span_index(bytes, '\0') == bytes.size && utf8_is_valid(bytes))
+    if (span_index(bytes, '\0') == bytes.size && utf8_is_valid(table_after_ascii(bytes)))
         return bytes;
     while (bytes.size > 0) {
         uint32_t character = 0;
@@ -112,9 +136,10 @@ static bool table_starts_character(char byte)
 
 size_t pgfeed_table_length(struct span text)
 {
-    size_t count = 0;
-    for (size_t i = 0; i < text.size; i++)
-        count += table_starts_character(text.ptr[i]);
+    const struct span rest = table_after_ascii(text);
+    size_t count = text.size - rest.size;
+    for (size_t i = 0; i < rest.size; i++)
+        count += table_starts_character(rest.ptr[i]);
     return count;
 }
 
@@ -132,13 +157,19 @@ static void table_add_escaped(struct span text, struct strbuf *out)
     static const char escapes[256] = {['\\'] = '\\', ['\t'] = 't', ['\n'] = 'n', ['\r'] = 'r'};
     char *const start = strbuf_reserve(out, 2 * text.size), *at = start;
 
-    for (size_t i = 0; i < text.size; i++) {
+    for (size_t i = 0; i < text.size;) {
+        const uint64_t word = i + 8 <= text.size ? table_word(text.ptr + i) : 0;
         const char escape = escapes[(unsigned char)text.ptr[i]];
-        if (escape) {
+        if (!table_has_less(word, ' ') && !table_has_less(word ^ TABLE_EACH('\\'), 1)) {
+            memcpy(at, &word, 8);
+            at += 8;
+            i += 8;
+        } else if (escape) {
             *at++ = '\\';
             *at++ = escape;
+            i++;
         } else {
-            *at++ = text.ptr[i];
+            *at++ = text.ptr[i++];
         }
     }
     *at = '\0';
@@ -166,13 +197,28 @@ static void table_add_text(struct span text, size_t width, bool counts_bytes,
 /* A column without a time zone ignores the offset. */
 static void table_add_time(uint64_t time_us, struct strbuf *out)
 {
-    const time_t seconds = (time_t)(time_us / 1000000);
+    const uint64_t last_s = UINT64_C(253402300799); /* of the year 9999 */
+    const time_t seconds = (time_t)(time_us / 1000000 < last_s ? time_us / 1000000 : last_s);
     struct tm utc = {0};
 
     (void)gmtime_r(&seconds, &utc);
-    strbuf_printf(out, "%04d-%02d-%02d %02d:%02d:%02d.%06u+00", utc.tm_year + 1900,
-                  utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec,
-                  (unsigned)(time_us % 1000000));
+    char text[] = "0000-00-00 00:00:00.000000+00";
+    const struct {
+        size_t end;
+        int value;
+    } fields[] = {{4, utc.tm_year + 1900},
+                  {7, utc.tm_mon + 1},
+                  {10, utc.tm_mday},
+                  {13, utc.tm_hour},
+                  {16, utc.tm_min},
+                  {19, utc.tm_sec},
+                  {26, (int)(time_us % 1000000)}};
+    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+        char *at = text + fields[i].end;
+        for (int value = fields[i].value; value > 0; value /= 10)
+            *--at = (char)('0' + value % 10);
+    }
+    strbuf_add_text(out, text);
 }
 
 void pgfeed_table_row(enum pgfeed_table_id id, const struct pgfeed_table_value *values,

@@ -96,6 +96,19 @@ static void rows_case_holds(void **state)
         assert_string_equal(strbuf_span(&rows.data[i]).ptr, text_of(t->wanted[i]));
 }
 
+/* An import or a peer may claim any time. */
+static void a_time_stays_valid(void **state)
+{
+    CLEANUP(pgfeed_rows_done) struct pgfeed_rows rows = {0};
+    Store__ComplianceRow row = STORE__COMPLIANCE_ROW__INIT;
+
+    (void)state;
+    row.sent_us = UINT64_MAX;
+    pgfeed_rows_add(&rows, &row, "");
+    assert_non_null(
+        strstr(rows.data[PGFEED_TABLE_JM].data, "\t9999-12-31 23:59:59.551615+00\t"));
+}
+
 static void bytes_become_text(void **state)
 {
     CLEANUP(arena_done) struct arena arena = {0};
@@ -103,6 +116,25 @@ static void bytes_become_text(void **state)
     (void)state;
     assert_true(span_is(pgfeed_table_text(SPAN("a\0가\xed\xa0\x80\xea\xb0"), &arena),
                         "a\\x00가\\xed\\xa0\\x80\\xea\\xb0"));
+}
+
+static void each_byte_is_escaped_at_each_offset(void **state)
+{
+    static const char special[] = "\\\t\n\r", escapes[] = "\\tnr";
+
+    (void)state;
+    for (size_t k = 0; special[k]; k++)
+        for (int at = 0; at < 20; at++) {
+            CLEANUP(strbuf_done) struct strbuf text = {0}, wanted = {0}, out = {0};
+            struct pgfeed_table_value values[8] = {0};
+            strbuf_printf(&text, "%*s%c가%*s", at, "", special[k], 20 - at, "");
+            strbuf_printf(&wanted, "%*s\\%c가%*s\t\t\t\t\t\t0\t0\n", at, "", escapes[k],
+                          20 - at, "");
+            values[0].text = strbuf_span(&text);
+            pgfeed_table_row(PGFEED_TABLE_ROOMS, values, false, &out);
+            assert_string_equal(out.data, wanted.data);
+            assert_int_equal(pgfeed_table_length(values[0].text), 22);
+        }
 }
 
 /* The first three columns of tc_rooms have the widths 3,071, 3,071 and 255. */
@@ -133,7 +165,9 @@ static void long_values_are_cut(void **state)
 int main(void)
 {
     enum { COUNT = COUNT_OF(cases) };
-    struct CMUnitTest tests[COUNT + 2] = {[COUNT] = cmocka_unit_test(bytes_become_text),
+    struct CMUnitTest tests[COUNT + 4] = {[COUNT] = cmocka_unit_test(bytes_become_text),
+                                          cmocka_unit_test(a_time_stays_valid),
+                                          cmocka_unit_test(each_byte_is_escaped_at_each_offset),
                                           cmocka_unit_test(long_values_are_cut)};
 
     for (size_t i = 0; i < COUNT; i++)
