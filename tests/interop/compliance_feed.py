@@ -506,6 +506,31 @@ def a_restored_cluster_continues_the_originals_rows():
 
 
 @case
+def retention_keeps_what_is_not_sent():
+    def recorded():
+        found = ctl_json(node, "compliance", "search", "--user", "alice")["messages"]
+        return [message["text"] for message in found if message["source"] == "record"]
+
+    with contextlib.ExitStack() as stack:
+        node = owned(stack, Server(name="late", pki=shared().pki, has_clock=True))
+        recording(node.start()).ctl("setting", "set", "compliance.days", 1)
+        database = new_database()
+        database.feed(node)
+        sent = say(node, 2)
+        expect_once(database, sent)
+        wait_for("stored position", lambda: is_caught_up(node, database.name))
+        database.sql("ALTER TABLE jm RENAME body_text TO body")
+        unsent = say(node, 2)
+        node.stop()
+        node.turn_clock(30 * 3600)
+        node.start()
+        wait_for("retention", lambda: time.sleep(1) or sent[-1] not in recorded(), 2 * LIMIT_S)
+        expect(recorded() == unsent, recorded())
+        database.sql("ALTER TABLE jm RENAME body TO body_text")
+        expect_once(database, sent + unsent)
+
+
+@case
 def a_frozen_leader_neither_blocks_nor_repeats():
     with contextlib.closing(Cluster(0)) as cluster:
         cluster.nodes.append(Server(pki=shared().pki).start())
