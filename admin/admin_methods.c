@@ -66,6 +66,7 @@
 #include "cluster/services/sso/sso_module.h"
 #include "cluster/services/telephony/phone/phone_module.h"
 #include "cluster/services/telephony/telephony_module.h"
+#include "cluster/services/telephony/telephony_token.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "presenced/admin/v1/backup.pb-c.h"
 #include "presenced/admin/v1/probe.pb-c.h"
@@ -223,6 +224,7 @@ static const struct services_module *const modules[] = {
     &ldapsync_module,
     &oauth_module,
     &telephony_module,
+    &telephony_token_module,
     &peer_module,
     &sip_admin_module,
     &phone_module,

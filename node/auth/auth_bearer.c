@@ -7,6 +7,7 @@
 #include "base/event/loop.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/telephony/telephony_sync.h"
+#include "cluster/services/telephony/telephony_token.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/single_use.h"
 #include "replication/replica.h"
@@ -69,6 +70,20 @@ static bool bearer_matches_name(struct auth_check *check)
             strcmp(named.name, check->token.account.name) == 0);
 }
 
+/* Whether it is the token of an issuer whose keys we do not have, and a telephony cluster may
+ * verify it. */
+static bool bearer_is_for_uds(struct auth_check *check)
+{
+    const struct statedb_view *view = replica_view(check->service->shared->replica);
+    const char *key_id = check->token.unknown_key;
+    struct oauth_key known;
+    return check->request.method == AUTH_BEARER && check->service->services &&
+           !check->token.has_known_key &&
+           (!key_id || oauth_keys_find_issuer(view, jwt_key_issuer(span_text(key_id)),
+                                              &check->arena, &known) == 0) &&
+           telephony_token_is_offered(view, SPAN_NONE);
+}
+
 static void bearer_spent(bool is_first, void *arg)
 {
     auth_service_finish(arg, is_first ? AUTH_ACCEPTED : AUTH_REFUSED,
@@ -89,7 +104,9 @@ static void bearer_verify(struct wheel_timer *timer, void *arg)
     check->has_account = check->token.account.name != NULL;
     if (check->token.unknown_key && bearer_waits_for_key(check))
         return;
-    if (verdict == AUTH_ACCEPTED && !bearer_matches_name(check)) {
+    if (verdict == AUTH_REFUSED && bearer_is_for_uds(check)) {
+        auth_uds_begin(check);
+    } else if (verdict == AUTH_ACCEPTED && !bearer_matches_name(check)) {
         auth_service_finish(check, AUTH_REFUSED, LOGIN_REASON_TOKEN_INVALID,
                             "The token belongs to another user");
     } else if (verdict == AUTH_ACCEPTED && is_one_time) {

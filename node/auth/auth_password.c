@@ -135,7 +135,8 @@ int auth_password_find_account(struct auth_check *check)
     const struct auth_request *request = &check->request;
     enum auth_account_key key = request->is_address ? AUTH_ACCOUNT_ADDRESS : AUTH_ACCOUNT_LOGIN;
     struct strbuf text = {0};
-    if (request->method != AUTH_PASSWORD) { /* no IM address contains a colon before its '@' */
+    /* No IM address contains a colon before its '@'. */
+    if (request->method == AUTH_APPLICATION || request->method == AUTH_CLIENT) {
         key = request->method == AUTH_CLIENT ? AUTH_ACCOUNT_CLIENT : AUTH_ACCOUNT_APPLICATION;
         strbuf_add_text(&text, request->method == AUTH_CLIENT ? "client:" : "application:");
     }
@@ -163,9 +164,15 @@ static int password_throttle(struct auth_check *check, uint64_t *ret_delay_ms)
 
 void auth_password_begin(struct auth_check *check)
 {
+    auth_password_begin_with(check, password_verify);
+}
+
+void auth_password_begin_with(struct auth_check *check,
+                              void (*verify)(struct wheel_timer *timer, void *check))
+{
     struct loop *loop = check->service->loop;
     uint64_t delay_ms = 0;
-    check->timer.expired = password_verify;
+    check->timer.expired = verify;
     if (auth_password_find_account(check) < 0)
         auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_UNAVAILABLE,
                             "The store cannot be read");
@@ -175,5 +182,5 @@ void auth_password_begin(struct auth_check *check)
     else if (delay_ms > 0)
         wheel_set(loop_wheel(loop), &check->timer, loop_now_ms(loop) + delay_ms);
     else
-        password_verify(&check->timer, check);
+        verify(&check->timer, check);
 }

@@ -65,3 +65,8 @@ int auth_password_find_account(struct auth_check *check);
 /* Start a check of their kind; each leads to auth_service_finish(). */
 void auth_password_begin(struct auth_check *check);
 void auth_bearer_begin(struct auth_check *check);
+void auth_uds_begin(struct auth_check *check);
+
+/* Finds the account and applies the throttle; then calls verify, unless the check has ended. */
+void auth_password_begin_with(struct auth_check *check,
+                              void (*verify)(struct wheel_timer *timer, void *check));

@@ -11,6 +11,7 @@
 #include "cluster/services/grant/grant.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/object_store.h"
+#include "cluster/services/telephony/telephony_token.h"
 #include "proto/rpc/object/kinds_oauth.h"
 #include "replication/replica.h"
 
@@ -93,6 +94,8 @@ static const struct jwt_key *token_find_key(const char *id, void *arg)
     check->store_rc = oauth_keys_find(check->view, id, check->arena, &stored);
     if (check->store_rc == 0)
         check->token->unknown_key = id;
+    else
+        check->token->has_known_key = true;
     if (check->store_rc <= 0 ||
         (stored.role != OAUTH_KEY_SESSION) != token_is_oauth(check->type))
         return NULL;
@@ -135,6 +138,9 @@ static bool token_has_origin(struct token_check *check)
                (!claims->application_index ||
                 claims->application_index == other.credentials_index);
     }
+    if (strcmp(claims->source_key, AUTH_TOKEN_SOURCE_UDS) == 0 &&
+        check->type != JWT_TOKEN_ACCESS)
+        return telephony_token_is_offered(check->view, span_text(claims->source_cluster));
     if (claims->source_key[0] && check->type != JWT_TOKEN_ACCESS) {
         check->store_rc = oauth_keys_find(check->view, claims->source_key, check->arena, &key);
         if (check->store_rc != 1 || strcmp(key.cluster, claims->source_cluster) != 0)

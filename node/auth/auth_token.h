@@ -11,6 +11,9 @@
 #include "node/auth/auth_service.h"
 #include "proto/auth/jwt/jwt_token.h"
 
+/* The source_key of a token that a telephony cluster has verified (telephony_token.h). */
+#define AUTH_TOKEN_SOURCE_UDS "uds"
+
 struct auth_keyring;
 struct replica;
 
@@ -23,6 +26,7 @@ struct auth_token {
     const char *reason;          /* a constant sentence; never NULL */
     enum login_reason cause;     /* the same for the login event */
     const char *unknown_key;     /* the key ID, if that is why it was refused; else NULL */
+    bool has_known_key;
 };
 
 /* Checks signature, type, lifetime, the grant (grant.h), and everything that the token was made

@@ -197,7 +197,7 @@ def both_states(s):
         (
             "telephony",
             {"name": "a", "address": a, "axl_user": "a", "axl_password": secret},
-            {"address": b, "port": 1, "axl_user": "b", "ca_certificate": ca},
+            {"address": b, "port": 1, "axl_user": "b", "ca_certificate": ca, "uds_tokens": True},
         ),
         (
             "oauthclient",

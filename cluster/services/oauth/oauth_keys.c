@@ -110,18 +110,18 @@ int oauth_keys_count(const struct statedb_view *view, struct span cluster)
 bool oauth_keys_has_empty_source(const struct statedb_view *view)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    void **clusters = NULL;
+    Presenced__Admin__V1__TelephonyCluster **clusters = NULL;
     size_t count = 0;
     struct oauth_key_list keys;
-    if (object_store_all(view, &kinds_telephony_cluster, &arena, &clusters, &count) < 0 ||
+    if (object_store_all(view, &kinds_telephony_cluster, &arena, (void *)&clusters, &count) <
+            0 ||
         oauth_keys_list(view, SPAN_NONE, &arena, &keys) < 0)
         return false;
     for (size_t i = 0; i < count; i++) {
         size_t k = 0;
-        while (k < keys.count &&
-               strcmp(keys.rows[k]->cluster, *object_value_uuid(clusters[i])) != 0)
+        while (k < keys.count && strcmp(keys.rows[k]->cluster, clusters[i]->uuid) != 0)
             k++;
-        if (k == keys.count)
+        if (k == keys.count && !clusters[i]->uds_tokens)
             return true;
     }
     return false;

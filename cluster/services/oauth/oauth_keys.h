@@ -47,7 +47,7 @@ bool oauth_keys_is_enabled(const struct statedb_view *view);
 /* Whether a telephony cluster is configured, from which keys may come. */
 bool oauth_keys_has_sources(const struct statedb_view *view);
 
-/* Whether one of them has no stored keys. */
+/* Whether one of them has no stored keys, although its keys are fetched. */
 bool oauth_keys_has_empty_source(const struct statedb_view *view);
 
 /* Look up the key with an ID, any key of an issuer, or the key that this cluster uses for new

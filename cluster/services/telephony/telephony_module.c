@@ -68,6 +68,8 @@ static bool telephony_stage_cluster(struct object_edit *edit)
                                  "give the certificate alone",
                                  "ca_certificate holds a private key");
     cluster->learned_from = arena_text(edit->arena, SPAN("")); /* it has credentials now */
+    if (cluster->uds_tokens)
+        cluster->key_count = 0;
     cluster->status = arena_text(
         edit->arena, span_text(telephony_remote_status_name(TELEPHONY_REMOTE_UNSUPPORTED)));
     cluster->reason = arena_text(edit->arena, SPAN("the first sync has not finished"));
@@ -75,6 +77,12 @@ static bool telephony_stage_cluster(struct object_edit *edit)
     cluster->phone_presence = false; /* not stored, but telephony_committed() needs it */
     (void)object_edit_put(edit);
     cluster->phone_presence = has_phone_presence;
+    const int rc = former && cluster->uds_tokens
+                       ? oauth_keys_stage_drop(edit->view, span_text(former->uuid), edit->batch)
+                       : 0;
+    if (rc < 0)
+        return object_value_fail(&edit->error, rpc_status_of_err(rc), NULL,
+                                 "the store cannot be read: %s", err_name(rc));
     return !has_phone_presence || phone_setup_stage(edit);
 }
 

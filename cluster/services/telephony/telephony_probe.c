@@ -16,7 +16,7 @@ static void telephony_probe_answered(const struct telephony_remote_reply *reply,
     } steps[] = {
         {TELEPHONY_REMOTE_UNREACHABLE, "connect", "it answers, with a trusted certificate"},
         {TELEPHONY_REMOTE_REFUSED, "login", "it does not refuse the AXL user"},
-        {TELEPHONY_REMOTE_UNSUPPORTED, "read", "it gives its token keys"},
+        {TELEPHONY_REMOTE_UNSUPPORTED, "read", "its AXL service answers as expected"},
     };
     struct object_probe *probe = arg;
     bool is_passed = true;
@@ -46,6 +46,6 @@ void telephony_probe_test(struct rpc_call *call, const ProtobufCMessage *request
     else if (!client)
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, NULL, "this node is stopping");
     else
-        telephony_remote_ask(client, cluster, "getTokenKeys", "", TELEPHONY_PROBE_TIMEOUT_MS,
-                             telephony_probe_answered, probe);
+        telephony_remote_ask(client, cluster, telephony_remote_sync_operation(cluster), "",
+                             TELEPHONY_PROBE_TIMEOUT_MS, telephony_probe_answered, probe);
 }

@@ -30,6 +30,13 @@ void telephony_remote_ask(struct webclient *client,
                           const char *operation, const char *arguments, uint32_t timeout_ms,
                           telephony_remote_fn done, void *arg);
 
+/* The operation of a sync. For a cluster with uds_tokens it only tests the connection. */
+static inline const char *
+telephony_remote_sync_operation(const Presenced__Admin__V1__TelephonyCluster *cluster)
+{
+    return cluster->uds_tokens ? "getCCMVersion" : "getTokenKeys";
+}
+
 /* Classifies an HTTP response. Texts are in the arena. */
 struct telephony_remote_reply telephony_remote_read(const struct webclient_response *response,
                                                     const char *operation, struct arena *arena);

@@ -116,8 +116,8 @@ static void keysync_attempt(struct keysync_run *run)
         return;
     (void)snprintf(run->uuid, sizeof(run->uuid), "%s", cluster->uuid);
     run->version = cluster->version;
-    telephony_remote_ask(run->sync->client, cluster, "getTokenKeys", "", KEYSYNC_TIMEOUT_MS,
-                         keysync_fetched, run);
+    telephony_remote_ask(run->sync->client, cluster, telephony_remote_sync_operation(cluster),
+                         "", KEYSYNC_TIMEOUT_MS, keysync_fetched, run);
 }
 
 static void keysync_stored(int rc, const Store__Result *result, void *arg)
@@ -150,6 +150,12 @@ keysync_take_keys(const struct statedb_view *view, const struct xml_node *result
     cluster->cluster_id = utf8_printable(telephony_remote_text(result, "clusterId"), arena);
     cluster->remote_version = utf8_printable(telephony_remote_text(result, "version"), arena);
     cluster->ils_role = utf8_printable(telephony_remote_text(result, "ilsRole"), arena);
+    if (cluster->uds_tokens) {
+        const struct xml_node *component = xml_node_child(result, "componentVersion", NULL);
+        cluster->remote_version =
+            utf8_printable(component ? telephony_remote_text(component, "version") : "", arena);
+        return TELEPHONY_REMOTE_OK;
+    }
     if (strcmp(telephony_remote_text(result, "clusterKind"), "central") == 0) {
         strbuf_add_text(reason, "unsupported: it is a central cluster");
         return TELEPHONY_REMOTE_UNSUPPORTED;
@@ -350,7 +356,8 @@ static void keysync_look(struct keysync *sync, const char *wanted)
         const bool is_refused =
             strcmp(all[i]->status, telephony_remote_status_name(TELEPHONY_REMOTE_REFUSED)) == 0;
         s->is_seen = true;
-        s->is_wanted |= wanted && !is_refused && (!wanted[0] || strcmp(wanted, s->uuid) == 0);
+        s->is_wanted |= wanted && !is_refused && !all[i]->uds_tokens &&
+                        (!wanted[0] || strcmp(wanted, s->uuid) == 0);
         if (s->is_running || !status.is_ready || egress_refusal(EGRESS_ACT) ||
             !((s->is_wanted && since_ms >= KEYSYNC_GAP_MS) ||
               (status.is_leader && since_ms >= KEYSYNC_PERIOD_MS)))

@@ -134,6 +134,8 @@ static const struct object_field cluster_fields[] = {
     {"axl_password", "The password of that user.", .flags = OBJECT_REQUIRED | OBJECT_SECRET},
     {"ca_certificate", "The CA of its certificate, in PEM; by default the system's CAs.",
      .flags = OBJECT_FILE, .max = 65536},
+    {"uds_tokens", "Verify its users' tokens through its UDS, as a Unified CM needs.",
+     .section = "Tokens"},
     {"phone_presence",
      "Also set up its gateway, ACL and TLS peer subject here, and its publish trunk there.",
      .flags = OBJECT_INPUT_ONLY, .section = "Phone presence"},

@@ -1,0 +1,362 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/telephony/telephony_token.h"
+
+#include <strings.h>
+
+#include "base/event/loop.h"
+#include "base/sys/entropy.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/oauth/oauth_sharing.h"
+#include "cluster/services/object/object_store.h"
+#include "cluster/services/telephony/telephony_remote.h"
+#include "proto/auth/plain_cache.h"
+#include "proto/http/http_params.h"
+#include "proto/xml/xml_document.h"
+#include "proto/xml/xml_writer.h"
+#include "replication/replica.h"
+
+enum { TOKEN_TIMEOUT_MS = 4000, TOKEN_RESPONSE_MAX = 256 << 10, TOKEN_CACHE_ENTRIES = 10000 };
+
+typedef Presenced__Admin__V1__TelephonyCluster telephony_cluster;
+
+struct token_verifier {
+    struct services_context *services;
+    struct webclient *client; /* NULL once the node is stopping */
+    struct plain_cache *cache;
+    uint64_t second;
+    unsigned started_count, running_count; /* the first: in that second */
+};
+
+struct token_run {
+    struct message message; /* must be first */
+    struct services_context *services;
+    struct token_verifier *verifier;
+    struct telephony_token_request *request; /* NULL once it is answered */
+    struct arena arena;
+    const telephony_cluster *home;
+    unsigned call_count; /* that are not answered yet */
+    bool has_failure;    /* a cluster could not be asked */
+};
+
+struct token_lookup { /* in the run's arena */
+    struct token_run *run;
+    const telephony_cluster *cluster;
+};
+
+bool telephony_token_is_offered(const struct statedb_view *view, struct span uuid)
+{
+    CLEANUP(arena_wipe) struct arena arena = {0};
+    telephony_cluster **clusters = NULL;
+    size_t count = 0;
+
+    (void)object_store_all(view, &kinds_telephony_cluster, &arena, (void *)&clusters, &count);
+    for (size_t i = 0; i < count; i++)
+        if (clusters[i]->uds_tokens && (span_is_none(uuid) || span_is(uuid, clusters[i]->uuid)))
+            return true;
+    return false;
+}
+
+/* ---- Ending ----------------------------------------------------------------------------- */
+
+static void token_answer(struct token_run *run, enum telephony_token_verdict verdict,
+                         const char *reason)
+{
+    struct telephony_token_request *request = STEAL(run->request);
+
+    request->verdict = verdict;
+    request->reason = reason;
+    if (verdict == TELEPHONY_TOKEN_VALID)
+        (void)snprintf(request->cluster, sizeof(request->cluster), "%s", run->home->uuid);
+    loop_reply(request->home, &request->done);
+}
+
+/* Ends a call, or the start. After the last one, no cluster has claimed the user. */
+static void token_release(struct token_run *run)
+{
+    if (--run->call_count > 0)
+        return;
+    if (run->request && run->has_failure)
+        token_answer(run, TELEPHONY_TOKEN_UNAVAILABLE,
+                     "The user's home cluster does not answer");
+    else if (run->request)
+        token_answer(run, TELEPHONY_TOKEN_INVALID, "No telephony cluster is the user's home");
+    run->verifier->running_count--;
+    arena_wipe(&run->arena);
+    free(run);
+}
+
+static void token_note_failure(struct token_run *run, const telephony_cluster *cluster,
+                               const char *why)
+{
+    run->has_failure = true;
+    if (run->verifier->client)
+        log_warn("telephony: a token cannot be verified", LOG_STR("cluster", cluster->name),
+                 LOG_STR("why", why));
+}
+
+static struct span token_cache_key(struct token_run *run, const telephony_cluster *cluster)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    strbuf_printf(&key, "%s %s", cluster->uuid, run->request->address.data);
+    return arena_copy(&run->arena, strbuf_span(&key));
+}
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+static void token_ask_axl(struct token_run *run, const telephony_cluster *cluster,
+                          const char *operation, const char *arguments,
+                          telephony_remote_fn done, void *arg)
+{
+    /* After a refusal, unauthenticated clients must not get the AXL user locked out. */
+    if (!run->verifier->client ||
+        strcmp(cluster->status, telephony_remote_status_name(TELEPHONY_REMOTE_REFUSED)) == 0) {
+        run->has_failure = true;
+        return;
+    }
+    run->call_count++;
+    telephony_remote_ask(run->verifier->client, cluster, operation, arguments, TOKEN_TIMEOUT_MS,
+                         done, arg);
+}
+
+static void token_present(struct token_run *run, const char *user_id, webclient_done_fn done)
+{
+    CLEANUP(strbuf_wipe) struct strbuf url = {0}, authorization = {0};
+
+    if (!run->verifier->client) {
+        run->has_failure = true;
+        return;
+    }
+    http_params_origin(&url, "https", run->home->address, run->home->port);
+    strbuf_add_text(&url, "/cucm-uds/user/");
+    http_params_encode(&url, span_text(user_id));
+    strbuf_printf(&authorization, "Authorization: Bearer %s", run->request->token.data);
+    const char *const headers[] = {authorization.data, "Accept: application/xml", NULL};
+    run->call_count++;
+    webclient_send(run->verifier->client,
+                   &(struct webclient_request){.url = url.data,
+                                               .headers = headers,
+                                               .body = SPAN_NONE,
+                                               .ca = span_text(run->home->ca_certificate),
+                                               .is_lookup = true,
+                                               .keeps_connection = true,
+                                               .timeout_ms = TOKEN_TIMEOUT_MS,
+                                               .response_max = TOKEN_RESPONSE_MAX},
+                   done, run);
+}
+
+/* Whether UDS has accepted or refused the request; otherwise notes the failure. */
+static bool token_has_decision(struct token_run *run, const struct webclient_response *response)
+{
+    const int status = response->status;
+    char why[40];
+
+    if (response->outcome == WEBCLIENT_ANSWERED &&
+        (status == 200 || status == 401 || status == 403 || status == 404))
+        return true;
+    (void)snprintf(why, sizeof(why), "UDS answers with HTTP status %d", status);
+    token_note_failure(run, run->home,
+                       response->outcome == WEBCLIENT_ANSWERED ? why : response->error);
+    return false;
+}
+
+/* Whether the telephony cluster's user is the one who wants to log in. */
+static bool token_is_same_user(struct token_run *run, const struct xml_node *user,
+                               const char *id_element)
+{
+    const char *user_id = telephony_remote_text(user, id_element);
+    Presenced__Admin__V1__EndUser *local = NULL;
+
+    return strcasecmp(user_id, run->request->user_id.data) == 0 &&
+           strcmp(telephony_remote_text(user, "homeCluster"), "false") != 0 &&
+           oauth_sharing_find_user(replica_view(run->services->replica), user_id,
+                                   telephony_remote_text(user, "directoryUri"), &run->arena,
+                                   &local) == 1 &&
+           strcmp(local->address, run->request->address.data) == 0;
+}
+
+/* ---- The steps, from the last to the first ---------------------------------------------- */
+
+static void token_accept(struct token_run *run)
+{
+    plain_cache_put(run->verifier->cache, token_cache_key(run, run->home), run->home->version,
+                    strbuf_span(&run->request->token), loop_now_ms(run->services->loop));
+    token_answer(run, TELEPHONY_TOKEN_VALID, "");
+}
+
+static void token_other_answered(const struct webclient_response *response, void *arg)
+{
+    struct token_run *run = arg;
+
+    if (response->outcome == WEBCLIENT_ANSWERED && response->status == 200)
+        token_answer(run, TELEPHONY_TOKEN_INVALID,
+                     "The token also gives access to other users, so it identifies nobody");
+    else if (token_has_decision(run, response))
+        token_accept(run);
+    token_release(run);
+}
+
+static void token_others_listed(const struct telephony_remote_reply *reply, void *arg)
+{
+    struct token_run *run = arg;
+    const struct xml_node *other =
+        reply->result ? xml_node_child(reply->result, NULL, NULL) : NULL;
+
+    if (other &&
+        strcasecmp(telephony_remote_text(other, "userid"), run->request->user_id.data) == 0)
+        other = xml_node_next(other, NULL, NULL);
+    if (reply->status != TELEPHONY_REMOTE_OK)
+        token_note_failure(run, run->home, reply->reason);
+    else if (other)
+        token_present(run, telephony_remote_text(other, "userid"), token_other_answered);
+    else
+        token_accept(run);
+    token_release(run);
+}
+
+static void token_own_answered(const struct webclient_response *response, void *arg)
+{
+    struct token_run *run = arg;
+    struct xml_node *user = NULL;
+    const char *error = NULL;
+
+    if (!token_has_decision(run, response)) {
+        token_release(run);
+        return;
+    }
+    if (response->status != 200)
+        token_answer(run, TELEPHONY_TOKEN_INVALID, "The user's home cluster refuses the token");
+    else if (xml_document_parse(response->body, &run->arena, &user, &error) < 0 ||
+             !span_is(user->name, "user") || !token_is_same_user(run, user, "userName"))
+        token_answer(run, TELEPHONY_TOKEN_INVALID,
+                     "The home cluster's answer does not name this user");
+    else
+        token_ask_axl(run, run->home, "listUser",
+                      "<searchCriteria><userid>%</userid></searchCriteria><returnedTags>"
+                      "<userid/></returnedTags><skip>0</skip><first>2</first>",
+                      token_others_listed, run);
+    token_release(run);
+}
+
+static void token_home_answered(const struct telephony_remote_reply *reply, void *arg)
+{
+    const struct token_lookup *lookup = arg;
+    struct token_run *run = lookup->run;
+    const struct xml_node *user =
+        reply->result ? xml_node_child(reply->result, "user", NULL) : NULL;
+
+    /* An unknown user is a SOAP fault, which counts as unsupported. */
+    if (reply->status == TELEPHONY_REMOTE_UNREACHABLE ||
+        reply->status == TELEPHONY_REMOTE_REFUSED) {
+        token_note_failure(run, lookup->cluster, reply->reason);
+    } else if (user && !run->home &&
+               strcmp(telephony_remote_text(user, "homeCluster"), "true") == 0 &&
+               token_is_same_user(run, user, "userid")) {
+        run->home = lookup->cluster;
+        token_present(run, run->request->user_id.data, token_own_answered);
+    }
+    token_release(run);
+}
+
+static bool token_is_within_limits(struct token_verifier *v)
+{
+    const uint64_t second = loop_now_ms(v->services->loop) / 1000;
+
+    v->started_count = second == v->second ? v->started_count + 1 : 1;
+    v->second = second;
+    return v->started_count <= TELEPHONY_TOKEN_PER_SECOND_MAX &&
+           v->running_count <= TELEPHONY_TOKEN_RUNNING_MAX;
+}
+
+static void token_begin(struct message *message, void *owner)
+{
+    CLEANUP(strbuf_done) struct strbuf arguments = {0};
+    struct token_run *run = (struct token_run *)message;
+    struct token_verifier *v = services_module_state(run->services, &telephony_token_module);
+    telephony_cluster **clusters = NULL;
+    size_t count = 0;
+    (void)owner;
+
+    run->verifier = v;
+    run->call_count = 1;
+    v->running_count++;
+    run->has_failure =
+        object_store_all(replica_view(run->services->replica), &kinds_telephony_cluster,
+                         &run->arena, (void *)&clusters, &count) < 0;
+    for (size_t i = 0; i < count && run->request; i++)
+        if (plain_cache_has(v->cache, token_cache_key(run, clusters[i]), clusters[i]->version,
+                            strbuf_span(&run->request->token),
+                            loop_now_ms(run->services->loop))) {
+            run->home = clusters[i];
+            token_answer(run, TELEPHONY_TOKEN_VALID, "");
+        }
+    if (run->request && !token_is_within_limits(v))
+        token_answer(run, TELEPHONY_TOKEN_UNAVAILABLE, "Too many tokens are being verified");
+    if (run->request) {
+        strbuf_add_text(&arguments, "<userid>");
+        xml_writer_text(&arguments, strbuf_span(&run->request->user_id));
+        strbuf_add_text(&arguments, "</userid><returnedTags><userid/><directoryUri/>"
+                                    "<homeCluster/></returnedTags>");
+    }
+    for (size_t i = 0; i < count && run->request; i++) {
+        struct token_lookup *lookup = arena_zeroed(&run->arena, sizeof(*lookup));
+        *lookup = (struct token_lookup){run, clusters[i]};
+        if (clusters[i]->uds_tokens)
+            token_ask_axl(run, clusters[i], "getUser", arguments.data, token_home_answered,
+                          lookup);
+    }
+    token_release(run);
+}
+
+static void token_discard(struct message *message)
+{
+    struct token_run *run = (struct token_run *)message;
+    token_answer(run, TELEPHONY_TOKEN_UNAVAILABLE, "This node is stopping");
+    free(run);
+}
+
+bool telephony_token_submit(struct services_context *services,
+                            struct telephony_token_request *request)
+{
+    struct token_run *run = mem_zeroed(1, sizeof(*run));
+
+    run->message = (struct message){.deliver = token_begin, .discard = token_discard};
+    run->services = services;
+    run->request = request;
+    if (loop_post(services->loop, &run->message) == 0)
+        return true;
+    free(run);
+    return false;
+}
+
+/* ---- The module ------------------------------------------------------------------------- */
+
+static void *token_module_open(struct services_context *services)
+{
+    struct token_verifier *v = mem_zeroed(1, sizeof(*v));
+    uint8_t key[PLAIN_CACHE_KEY_SIZE];
+
+    entropy_fill(key, sizeof(key));
+    v->services = services;
+    v->client = webclient_new(services->loop);
+    v->cache = plain_cache_new(key, TOKEN_CACHE_ENTRIES);
+    plain_cache_set_lifetime(v->cache, TELEPHONY_TOKEN_CACHE_MS);
+    return v;
+}
+
+static void token_module_close(void *state)
+{
+    struct token_verifier *v = state;
+    webclient_free(STEAL(v->client));
+}
+
+static void token_module_free(void *state)
+{
+    plain_cache_free(((struct token_verifier *)state)->cache);
+    free(state);
+}
+
+const struct services_module telephony_token_module = {
+    .open = token_module_open, .close = token_module_close, .free = token_module_free};
