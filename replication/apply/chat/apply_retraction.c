@@ -23,7 +23,7 @@ struct retraction {
     struct read_archive_query query; /* of the conversation */
     struct span id;                  /* that is searched for */
     uint64_t found[APPLY_RETRACTION_LOOKS_MAX];
-    size_t count;
+    size_t count, byte_count;
 };
 
 static struct span retraction_body(const Store__MessageRow *m)
@@ -84,6 +84,13 @@ static bool retraction_is_allowed(const struct retraction *r, const Store__Messa
     return span_equal(apply_address_now(r->a, apply_bare(from), index), apply_bare(sender));
 }
 
+/* Counts a message that was read. Returns whether the search may go on. */
+static bool retraction_spend(struct retraction *r, const Store__MessageRow *m)
+{
+    r->byte_count += m->body.len + m->original.len;
+    return r->byte_count < APPLY_RETRACTION_BYTES_MAX;
+}
+
 /* In a room it is named by its stanza ID; otherwise by its ID or, by older clients, its origin
  * ID. */
 static bool retraction_find_original(const struct read_archive_row *row, void *arg)
@@ -96,7 +103,7 @@ static bool retraction_find_original(const struct read_archive_row *row, void *a
                  : span_is(r->id, m->id) || span_is(r->id, m->origin_id)) &&
         row->index < r->a->index)
         r->found[r->count++] = row->index;
-    return true;
+    return retraction_spend(r, row->message);
 }
 
 static bool retraction_find_correction(const struct read_archive_row *row, void *arg)
@@ -105,11 +112,11 @@ static bool retraction_find_correction(const struct read_archive_row *row, void 
     struct message_content content;
 
     if (!retraction_has(retraction_body(row->message), "urn:xmpp:message-correct:"))
-        return true;
+        return retraction_spend(r, row->message);
     message_content_read(retraction_body(row->message), r->a->arena, &content);
     if (span_equal(content.corrects, r->id) && row->index < r->a->index)
         r->found[r->count++] = row->index;
-    return true;
+    return retraction_spend(r, row->message);
 }
 
 static void retraction_search(struct retraction *r, read_archive_fn each)
@@ -190,6 +197,6 @@ void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struc
     struct retraction r = {.a = a, .command = c, .said = said, .id = content.retracts};
     if (said)
         (void)retraction_try(&r, room, SPAN_NONE);
-    else if (!retraction_try(&r, from, to))
+    else if (!retraction_try(&r, from, to) && r.byte_count < APPLY_RETRACTION_BYTES_MAX)
         (void)retraction_try(&r, to, from);
 }

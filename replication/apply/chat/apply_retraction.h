@@ -8,8 +8,9 @@
 
 struct apply;
 
-/* A conversation has no index of message IDs, so only its latest messages are searched. */
-enum { APPLY_RETRACTION_LOOKS_MAX = 200 };
+/* A conversation has no index of message IDs, so only its latest messages are searched. The
+ * bytes are those of all searches for one retraction. */
+enum { APPLY_RETRACTION_LOOKS_MAX = 200, APPLY_RETRACTION_BYTES_MAX = 512 * 1024 };
 
 /* Call it when a message is stored. It does nothing unless that retracts one of the same
  * sender. room, said: SPAN_NONE and NULL for a message between users. */
