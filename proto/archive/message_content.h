@@ -39,6 +39,9 @@ struct message_content_envelope {
 void message_content_stanza(const struct message_content_envelope *envelope,
                             struct span payload, struct strbuf *out);
 
+/* Appends the payload that replaces a retracted message (XEP-0424). id: the retraction's. */
+void message_content_tombstone(uint64_t stamp_us, struct span id, struct strbuf *out);
+
 /* The type attribute for the `kind` of a stored message; "normal" for an unknown one. */
 const char *message_content_type(uint32_t kind);
 

@@ -37,7 +37,7 @@ def tombstones(wire, to=None):
 def own_archive_by_words_and_sender():
     names = people("alice", "bob", "carol")
     alice, bob, carol = map(online, names)
-    said = ["Budget for Q3", "내일 예산회의를 합니다", "the budget &amp; more", "budget? no", "lunch"]
+    said = ["Budget for Q3", "내일 예산회의를 합니다", "the budget &amp; more", "budget?", "tea"]
     for sender, receiver, text in zip(
         (alice, bob, bob, carol, alice), (bob, alice, alice, alice, carol), said, strict=True
     ):

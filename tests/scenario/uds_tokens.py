@@ -103,8 +103,7 @@ def only_the_home_cluster_gets_the_token():
     for user, given in (("frank", token), ("local", token), ("", token), ("erin", token[:-9])):
         expect(attempt(user, given) == "not-authorized", user)
     expect(not other.tokens, other.tokens)
-    logins = ctl_json(node, "login", "list", "--user", "frank")
-    expect("home cluster refuses" in str(logins), logins)
+    expect("home cluster refuses the token" in node.log.read_text())
 
 
 @case

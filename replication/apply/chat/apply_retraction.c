@@ -4,9 +4,6 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "proto/archive/message_content.h"
-#include "proto/xml/xml_writer.h"
-#include "proto/xmpp/core/xmpp_ns.h"
-#include "proto/xmpp/core/xmpp_time.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_roomrow.h"
@@ -79,7 +76,7 @@ static bool retraction_is_allowed(const struct retraction *r, const Store__Messa
         return false;
     if (m->room && span_equal(apply_bare(from), r->owner))
         return m->room->nick[0] && strcmp(m->room->nick, r->said->nick) == 0;
-    if (!m->room && retraction_has(retraction_body(m), XMPP_NS_MUC "#user"))
+    if (!m->room && retraction_has(retraction_body(m), "http://jabber.org/protocol/muc#user"))
         return span_equal(from, sender);
     return span_equal(apply_address_now(r->a, apply_bare(from), index), apply_bare(sender));
 }
@@ -134,15 +131,10 @@ static const Store__MessageRow *retraction_bury(const struct retraction *r, uint
 {
     CLEANUP(strbuf_done) struct strbuf tombstone = {0};
     Store__MessageRow *m = retraction_row(r->a, index);
-    char stamp[XMPP_TIME_SIZE];
 
     if (!m || !retraction_is_allowed(r, m, index))
         return NULL;
-    xmpp_time_format(r->a->stamp_us, stamp);
-    strbuf_printf(&tombstone, "<retracted xmlns='" XMPP_NS_RETRACT "' stamp='%s'", stamp);
-    xml_writer_attr(&tombstone, "id",
-                    r->command->id[0] ? span_text(r->command->id) : SPAN_NONE);
-    strbuf_add_text(&tombstone, "/>");
+    message_content_tombstone(r->a->stamp_us, span_text(r->command->id), &tombstone);
     apply_retraction_replace(r->a, m, index, strbuf_span(&tombstone));
     return m;
 }
@@ -180,7 +172,7 @@ static bool retraction_try(struct retraction *r, struct span owner, struct span 
     return retraction_finish(r);
 }
 
-/* What message_content_read() finds here is part of command level 2. */
+/* What message_content.h reads and writes here is part of command level 2. */
 void apply_retraction_message(struct apply *a, const Store__MessagePut *c, struct span room,
                               const Store__RoomMessage *said)
 {

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which message a retraction replaces, from which level on, and how far back. */
+#include "tests/support/roomcase.h"
+
+#include "replication/apply/chat/apply_retraction.h"
+#include "replication/read/read.h"
+
+#define RETRACT "<retract xmlns='urn:xmpp:message-retract:1' id='m'/>"
+#define PRIVATE "<x xmlns='http://jabber.org/protocol/muc#user'/>"
+
+static struct store store, *const s = &store;
+
+static uint64_t put(const char *from, const char *id, const char *body)
+{
+    Store__MessagePut m = STORE__MESSAGE_PUT__INIT;
+    m.from = store_text(s, from);
+    m.to = store_text(s, STORE_BOB);
+    m.id = store_text(s, id);
+    m.class_ = STORE__MESSAGE_CLASS__KEEP;
+    m.body = (ProtobufCBinaryData){strlen(body), (uint8_t *)store_text(s, body)};
+    assert_int_equal(store_apply(s, STORE_COMMAND(MESSAGE_PUT, message_put, &m)).outcome,
+                     STORE__RESULT__OUTCOME__DONE);
+    return s->index;
+}
+
+static void a_retraction_finds_its_message(void **state)
+{
+    static const struct {
+        const char *name, *body, *by;
+        size_t later_count, later_size;
+        bool is_upgraded, is_retracted;
+    } rows[] = {
+        {"from another device", "<body>x</body>", STORE_ALICE "/b", 0, 0, true, true},
+        {"before level 2", "<body>x</body>", STORE_ALICE "/a", 0, 0, false, false},
+        {"by another user", "<body>x</body>", STORE_CAROL "/a", 0, 0, true, false},
+        {"by its occupant", PRIVATE, STORE_ALICE "/a", 0, 0, true, true},
+        {"by another occupant", PRIVATE, STORE_ALICE "/b", 0, 0, true, false},
+        {"the oldest", "", STORE_ALICE "/a", APPLY_RETRACTION_LOOKS_MAX - 2, 1, true, true},
+        {"too old", "", STORE_ALICE "/a", APPLY_RETRACTION_LOOKS_MAX, 1, true, false},
+        {"behind too many bytes", "", STORE_ALICE "/a", 4, 140000, true, false},
+    };
+    static char filler[140001];
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        Store__MessageRow *row = NULL;
+        store_populate(s);
+        if (rows[i].is_upgraded)
+            (void)store_upgrade(s);
+        const uint64_t index = put(STORE_ALICE "/a", "m", rows[i].body);
+        memset(filler, 'x', rows[i].later_size);
+        filler[rows[i].later_size] = '\0';
+        for (size_t k = 0; k < rows[i].later_count; k++)
+            (void)put(STORE_ALICE "/a", "later", filler);
+        (void)put(rows[i].by, "r'", RETRACT);
+        assert_int_equal(read_message(store_view(s), index, &row), 1);
+        if (row->is_retracted != rows[i].is_retracted ||
+            row->is_retracted != (row->body.len > 0 && memmem(row->body.data, row->body.len,
+                                                              "id='r&apos;'", 12) != NULL))
+            fail_msg("%s", rows[i].name);
+        store__message_row__free_unpacked(row, NULL);
+        store_close(s);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_retraction_finds_its_message)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
