@@ -116,7 +116,7 @@ void transcript_message(const Presenced__Admin__V1__RecordedMessage *m, const ch
     transcript_lines("",
                      m->is_encrypted ? "Encrypted end to end; the text is not readable." : "",
                      line_end, out);
-    transcript_lines("", m->is_retracted ? "Retracted; the text is gone." : "", line_end, out);
+    transcript_lines("", m->is_retracted ? "Retracted later." : "", line_end, out);
     transcript_lines("Corrects: ", m->corrects, line_end, out);
     transcript_lines("Retracts: ", m->retracts, line_end, out);
     transcript_lines("Subject: ", m->subject, line_end, out);
