@@ -159,7 +159,9 @@ static void receipt_retry(struct wheel_timer *timer, void *arg)
 /* Returns false if the item has to wait. */
 static bool receipt_start(struct federation_inbox *inbox, struct federation_op *op)
 {
-    if (op->is_durable && (inbox->deferred[op->slot] || wheel_is_set(&inbox->retry)))
+    /* A transient item is delivered in its turn, whenever it was recorded. */
+    const bool would_overtake = inbox->deferred[op->slot] && !op->needs_record;
+    if (op->is_durable && (would_overtake || wheel_is_set(&inbox->retry)))
         return false;
     if (op->is_durable) {
         federation_inbox_flush(inbox);

@@ -161,7 +161,8 @@ static void foreign_stanza(const struct federation_input *in)
     class.kind =
         message_class_stored(&class, im_worker_settings(in->context->worker)->keeps_receipts);
     /* Like that of a local account, a PEP notification is not a message for the record. */
-    const bool is_pep = class.is_event && address_is_bare(&in->from) && in->from.local.size > 0;
+    const bool is_pep =
+        class.is_lone_event && address_is_bare(&in->from) && in->from.local.size > 0;
     Peering__Stanza stanza = federation_input_stanza(
         in,
         (struct packet){.class = class.kind == MESSAGE_CLASS_KEEP ? PACKET_KEEP : PACKET_QUEUE,

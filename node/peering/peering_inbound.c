@@ -186,7 +186,9 @@ static bool inbound_start(struct peering_inbound *s, struct inbound_op *op)
     op->needs_record = op->item && op->is_valid && !op->item->position &&
                        peering_stanza_needs_record(s->context->worker, op->item);
     if (op->item && (op->item->position || op->needs_record)) {
-        if (s->deferred[op->slot] || s->proposals == INBOUND_PROPOSALS_MAX)
+        /* A transient item is delivered in its turn, whenever it was recorded. */
+        if ((s->deferred[op->slot] && !op->needs_record) ||
+            s->proposals == INBOUND_PROPOSALS_MAX)
             return false;
         inbound_spread(s, NULL);
         inbound_propose(s, op);

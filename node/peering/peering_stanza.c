@@ -163,7 +163,7 @@ bool peering_stanza_needs_record(const struct im_worker *w, const Peering__Item 
 bool peering_stanza_is_recorded(struct im_worker *w, const Peering__Item *item,
                                 const Store__Result *result)
 {
-    if (strcmp(result->reason, "blocked") == 0) {
+    if (strcmp(result->reason, "blocked") == 0 || strcmp(result->reason, "no-such-user") == 0) {
         struct packet *p = remote_peer_packet_of(item->stanza, 0);
         delivery_bounce(w, p, "service-unavailable");
         packet_unref(p);

@@ -21,6 +21,13 @@ void read_compliance_file_key(struct strbuf *key, uint32_t group, struct span id
     keyspace_mention(key, group, SPAN(""), KEYSPACE_MENTION_FILE, id);
 }
 
+void read_compliance_download_key(struct strbuf *key, uint32_t group, struct span id,
+                                  const char *client_address, uint64_t now_us)
+{
+    keyspace_origin_id(key, group, now_us / KEYSPACE_BUCKET_US, id, span_text(client_address),
+                       SPAN(""));
+}
+
 /* ---- Who is recorded -------------------------------------------------------------------- */
 
 int read_compliance_state(const struct statedb_view *view, Store__ComplianceState *ret_state)
@@ -79,20 +86,16 @@ bool read_compliance_covers(const struct statedb_view *view, uint32_t kind, stru
 bool read_compliance_covers_download(const struct statedb_view *view, struct span id,
                                      const char *client_address, uint64_t now_us)
 {
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
     Store__ComplianceState state;
-    Store__ComplianceFileRow *row = NULL;
     int rc = read_compliance_state(view, &state);
 
-    if (rc == 1)
-        rc = read_compliance_file(view, id, &row);
-    else if (rc == 0)
-        return false;
-    if (!row)
-        return rc < 0 || state.records_all;
-    const bool is_repeated = strcmp(row->download_address, client_address) == 0 &&
-                             now_us < row->download_us + READ_COMPLIANCE_DOWNLOAD_US;
-    store__compliance_file_row__free_unpacked(row, NULL);
-    return !is_repeated;
+    if (rc == 1 && !state.records_all)
+        rc = read_compliance_file(view, id, NULL);
+    if (rc != 1)
+        return rc < 0;
+    read_compliance_download_key(&key, KEYSPACE_GROUP, id, client_address, now_us);
+    return statedb_get(view, KEYSPACE_ORIGIN_IDS, strbuf_span(&key), &value) != 1;
 }
 
 /* ---- Rows ------------------------------------------------------------------------------- */

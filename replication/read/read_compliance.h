@@ -29,8 +29,6 @@ enum {
      * or a receipt, so a message that nobody has examined is recorded. */
     READ_COMPLIANCE_NO_CONTENT = 0x800,
     READ_COMPLIANCE_TYPE_MASK = 0xff,
-    /* Further downloads of a file by the same client within this time are not recorded. */
-    READ_COMPLIANCE_DOWNLOAD_US = 60 * 1000 * 1000,
 };
 
 /* Whether a MessagePut.kind is that of a message with content. */
@@ -42,6 +40,10 @@ static inline bool read_compliance_is_content(uint32_t kind)
 
 void read_compliance_state_key(struct strbuf *key, uint32_t group);
 void read_compliance_file_key(struct strbuf *key, uint32_t group, struct span id);
+/* In the family origin_ids: this client's download of the file has been recorded. So a client
+ * counts once in each KEYSPACE_BUCKET_US. */
+void read_compliance_download_key(struct strbuf *key, uint32_t group, struct span id,
+                                  const char *client_address, uint64_t now_us);
 
 /* The stored state, or an empty one. Returns 1 if anybody is recorded now, or 0. */
 int read_compliance_state(const struct statedb_view *view, Store__ComplianceState *ret_state);

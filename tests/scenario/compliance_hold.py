@@ -16,6 +16,7 @@ import occupant
 import uploads
 from cases import case, expect, wait_for
 from compliance_traffic import CHAT_STATE, HELD, Site, expect_recorded, receive
+from peers import wait_drained
 from people import condition
 from provisioning import ctl_json
 from released import PREVIOUS, released_build
@@ -129,6 +130,25 @@ def a_blocked_transient_message_bounces_unrecorded():
         expect("service-unavailable" in show(receive(wire, number)), wire.jid)
         s.held.ask(f"<unblock xmlns='urn:xmpp:blocking'>{item}</unblock>", "set")
     expect("unwanted" not in texts(s.node))
+
+
+@case
+def a_peers_room_records_only_what_it_delivers():
+    s = site()
+    room = occupant.create(s.westerner, "westerner")
+    wait_drained(s.west)
+    occupant.entered(s.held, room, "held")
+    for kind, to in (("groupchat", room), ("chat", f"{room}/held")):
+        number = uuid.uuid4().hex
+        s.free.send(f"<message to='{to}' type='{kind}' id='{number}'><body>no</body></message>")
+        expect(condition(receive(s.free, number)) == "not-acceptable", kind)
+    s.held.send(
+        f"<message to='{room}' type='groupchat'><body>last words</body>{NO_STORE}</message>"
+        f"<presence to='{room}/held' type='unavailable'/>"
+    )
+    receive(s.westerner, "last words")
+    wait_drained(s.west)
+    expect(texts(s.node, "--room", room) == ["last words"])
 
 
 @case

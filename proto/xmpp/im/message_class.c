@@ -67,7 +67,8 @@ static const struct {
     {NULL, XMPP_NS_SID, CONTENT_BYSTANDER},
     {NULL, XMPP_NS_DELAY, CONTENT_BYSTANDER},
     {NULL, XMPP_NS_NICK, CONTENT_BYSTANDER},
-    {NULL, "urn:xmpp:occupant-id:0", CONTENT_BYSTANDER}, /* XEP-0421 */
+    {NULL, "urn:xmpp:occupant-id:0", CONTENT_BYSTANDER},                    /* XEP-0421 */
+    {"addresses", "http://jabber.org/protocol/address", CONTENT_BYSTANDER}, /* XEP-0033 */
 };
 
 static unsigned content_of(const struct xml_node *n)
@@ -101,8 +102,9 @@ static unsigned contents_of(const struct xml_node *message)
     unsigned all = 0;
     const struct xml_node *n = xml_node_child(message, NULL, NULL);
     for (; n; n = xml_node_next(n, NULL, NULL)) {
-        all |= content_of(n);
-        if (!(all & CONTENT_ANY) && has_text(n))
+        const unsigned content = content_of(n);
+        all |= content;
+        if (!(content & CONTENT_ANY) && has_text(n))
             all |= CONTENT_TEXT;
     }
     return all;
@@ -150,6 +152,7 @@ void message_class_of(const struct stanza *message, struct message_class *ret_cl
         .is_lone_state = (all & CONTENT_STATE) && !meaning,
         .is_event = (all & CONTENT_EVENT) && !(all & (CONTENT_KEEP | CONTENT_RECEIPT)),
         .is_receipt = (all & CONTENT_RECEIPT) && !(all & (CONTENT_KEEP | CONTENT_OTHER)),
+        .is_lone_event = (all & CONTENT_ANY) == CONTENT_EVENT,
         .has_no_content = !(all & CONTENT_ANY),
     };
     /* Private messages through a room get no received carbons: the room makes the copies. */

@@ -22,6 +22,7 @@ struct message_class {
     bool is_carbon_received; /* copies to the recipient's other resources */
     bool is_lone_state;      /* a chat state and nothing else that matters (XEP-0085) */
     bool is_event;           /* a PubSub or PEP notification without a body */
+    bool is_lone_event;      /* the same without any other content */
     bool is_receipt;         /* only a receipt (XEP-0184) or a chat marker (XEP-0333) */
     bool has_no_content;     /* see message_class_has_content() */
 };

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/util/cleanup.h"
-#include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/compliance/apply_keptfile.h"
@@ -14,6 +13,7 @@
 #include "replication/read/read_room.h"
 
 enum { RECORD_ADDRESS_MAX = 64 }; /* bytes of an IP address as text */
+enum { RECORD_DAY_BUCKETS = 86400 / (KEYSPACE_BUCKET_US / 1000000), RECORD_REQUEST_DAYS = 2 };
 
 /* A row that is being made. */
 struct record {
@@ -131,29 +131,27 @@ static void record_set_room(struct record *r, struct span name)
 
 /* ---- Rooms of peer clusters ------------------------------------------------------------- */
 
-/* A recorded request is counted among the origin IDs until it comes back or they expire. This
- * sets a->key to its key in the current bucket. */
-static void record_request_key(struct apply *a, const Store__MessagePut *c, struct span room)
+/* A recorded request is counted among the origin IDs until it comes back. Its bucket is that of
+ * a later day, so that the count outlasts a day in the peer's queue. Sets a->key. */
+static void record_request_key(struct apply *a, const Store__MessagePut *c, struct span room,
+                               unsigned days_ahead)
 {
     CLEANUP(strbuf_done) struct strbuf content = {0};
+    const uint64_t day = a->stamp_us / KEYSPACE_BUCKET_US / RECORD_DAY_BUCKETS + days_ahead;
 
     strbuf_add_text(&content, c->id);
     strbuf_add(&content, span_of(c->body.data, c->body.len));
-    keyspace_origin_id(&a->key, a->group, a->stamp_us / KEYSPACE_BUCKET_US, room,
-                       span_text(c->to), strbuf_span(&content));
+    keyspace_origin_id(&a->key, a->group, day * RECORD_DAY_BUCKETS, room, span_text(c->to),
+                       strbuf_span(&content));
 }
 
 /* Whether the message was recorded on its way to the room's host. */
 static bool record_take_request(struct apply *a, const Store__MessagePut *c, struct span room)
 {
-    const uint64_t newest = a->stamp_us / KEYSPACE_BUCKET_US;
-    const uint64_t count = APPLIER_DEDUPE_KEPT_S * UINT64_C(1000000) / KEYSPACE_BUCKET_US;
-
     if (!a->peer || a->peer == ROUTING_FEDERATION)
         return false;
-    record_request_key(a, c, room);
-    for (uint64_t age = 0; age <= count && age <= newest; age++) {
-        keyspace_set_bucket(&a->key, newest - age);
+    for (unsigned days = 0; days <= RECORD_REQUEST_DAYS; days++) {
+        record_request_key(a, c, room, days);
         const uint64_t waiting = apply_get_number(a, KEYSPACE_ORIGIN_IDS);
         if (waiting > 0) {
             apply_put_number(a, KEYSPACE_ORIGIN_IDS, waiting - 1);
@@ -243,7 +241,8 @@ void apply_compliance_room_message(struct apply *a, const Store__MessagePut *c,
     struct record r;
 
     if (!record_begin_message(a, c, &r) ||
-        (a->peer && apply_is_local(a, span_text(c->from)) && record_take_request(a, c, room)))
+        (a->peer && about->only_user[0] && apply_is_local(a, span_text(c->from)) &&
+         record_take_request(a, c, room)))
         return;
     record_set_room(&r, room);
     r.row.nick = about->nick;
@@ -257,22 +256,27 @@ void apply_compliance_room_message(struct apply *a, const Store__MessagePut *c,
 
 void apply_compliance_room_request(struct apply *a, const Store__MessagePut *c)
 {
-    const struct span room = span_text(c->room);
+    const struct span room = span_text(c->room), to = span_text(c->to);
+    const bool is_private = span_equal(apply_bare(to), room);
     struct record r;
 
-    if (!record_begin_message(a, c, &r))
+    if (span_equal(to, room) || !record_begin_message(a, c, &r))
         return;
     record_set_room(&r, room);
-    if (span_equal(apply_bare(span_text(c->to)), room)) {
-        record_add_occupants(&r, c->only_role);
-    } else {
-        record_add_user(&r, c->from);
+    keyspace_room_occupant(&a->key, a->group, room,
+                           span_of(a->session->session_id.data, a->session->session_id.len));
+    /* The host refuses a private message from outside, unless the sender's join is on its way.
+     */
+    const bool has_recipient = !is_private || apply_has(a, KEYSPACE_ROOMS);
+    record_add_user(&r, c->from);
+    if (!is_private)
         record_add_user(&r, c->to);
-    }
-    if (!r.is_wanted)
-        return;
+    else if (has_recipient)
+        record_add_occupants(&r, c->only_role);
     record_put_message(&r);
-    record_request_key(a, c, room);
+    if (!r.is_wanted || !has_recipient)
+        return;
+    record_request_key(a, c, room, RECORD_REQUEST_DAYS);
     apply_put_number(a, KEYSPACE_ORIGIN_IDS, apply_get_number(a, KEYSPACE_ORIGIN_IDS) + 1);
 }
 
@@ -313,7 +317,10 @@ void apply_compliance_download(struct apply *a, const Store__ComplianceDownload 
                                          a->stamp_us))
         return;
     Store__ComplianceFile file = *c->file, *files = &file;
-    apply_keptfile_downloaded(a, &file, c->client_address);
+    apply_keptfile_describe(a, &file);
+    read_compliance_download_key(&a->key, a->group, span_text(file.id), c->client_address,
+                                 a->stamp_us);
+    apply_put_bytes(a, KEYSPACE_ORIGIN_IDS, SPAN(""));
     r.row.kind = STORE__COMPLIANCE_ROW__KIND__DOWNLOAD;
     r.row.files = &files;
     r.row.n_files = 1;

@@ -5,6 +5,7 @@
 #include "base/util/hashmap.h"
 #include "proto/auth/upload_slot.h"
 #include "replication/apply/apply.h"
+#include "replication/apply/user/apply_address.h"
 #include "replication/read/read_compliance.h"
 
 /* Also sets a->key to the row's key. */
@@ -14,27 +15,42 @@ static Store__ComplianceFileRow *keptfile_find(struct apply *a, const char *id)
     return apply_get(a, KEYSPACE_MENTIONS, &store__compliance_file_row__descriptor);
 }
 
+void apply_keptfile_describe(struct apply *a, Store__ComplianceFile *file)
+{
+    const Store__ComplianceFileRow *row = keptfile_find(a, file->id);
+
+    if (!row || !row->file || !row->file->uploader[0])
+        return;
+    *file = *row->file;
+    file->uploader =
+        apply_text(a, apply_address_now(a, span_text(file->uploader), row->first_index));
+}
+
 void apply_keptfile_keep(struct apply *a, Store__ComplianceFile *file)
 {
     Store__ComplianceFileRow fresh = STORE__COMPLIANCE_FILE_ROW__INIT;
     Store__ComplianceFileRow *row = keptfile_find(a, file->id);
 
+    fresh.file = file;
+    fresh.first_index = a->index;
     row = row ? row : &fresh;
-    if (row->file)
-        *file = *row->file;
-    row->file = file;
     row->references++;
     apply_put(a, KEYSPACE_MENTIONS, &row->base);
+    if (row != &fresh)
+        apply_keptfile_describe(a, file);
 }
 
 void apply_keptfile_keep_named(struct apply *a, Store__ComplianceRow *row)
 {
     CLEANUP(hashmap_done) struct hashmap seen = {0};
     struct span text = span_of(row->body.data, row->body.len);
+    size_t new_count = 0;
 
     for (struct span id = read_compliance_next_file(&text); !span_is_none(id);
          id = read_compliance_next_file(&text)) {
-        if (hashmap_find(&seen, id))
+        read_compliance_file_key(&a->key, a->group, id);
+        if (hashmap_find(&seen, id) ||
+            (!apply_has(a, KEYSPACE_MENTIONS) && ++new_count > APPLY_KEPTFILE_NEW_MAX))
             continue;
         if (!row->files)
             row->files =
@@ -56,18 +72,4 @@ void apply_keptfile_release(struct apply *a, const char *id)
         apply_put(a, KEYSPACE_MENTIONS, &row->base);
     else if (row)
         apply_delete(a, KEYSPACE_MENTIONS);
-}
-
-void apply_keptfile_downloaded(struct apply *a, Store__ComplianceFile *file,
-                               char *client_address)
-{
-    Store__ComplianceFileRow *row = keptfile_find(a, file->id);
-
-    if (!row || !row->file)
-        return;
-    file->name = row->file->name;
-    file->uploader = row->file->uploader;
-    row->download_address = client_address;
-    row->download_us = a->stamp_us;
-    apply_put(a, KEYSPACE_MENTIONS, &row->base);
 }

@@ -9,10 +9,11 @@ struct apply;
 
 /* Adds a reference. If the file's upload was recorded, fills in *file from that. */
 void apply_keptfile_keep(struct apply *a, Store__ComplianceFile *file);
-/* Adds one to each upload whose URL is in the row's body, and lists them in the row. */
+/* Adds one to each upload whose URL is in the row's body, and lists them in the row. URLs can
+ * be invented, so a row adds at most APPLY_KEPTFILE_NEW_MAX files that are not kept yet. */
+enum { APPLY_KEPTFILE_NEW_MAX = 64 };
 void apply_keptfile_keep_named(struct apply *a, Store__ComplianceRow *row);
 void apply_keptfile_release(struct apply *a, const char *id);
 
-/* Notes the download of a kept file, and fills in its name and uploader. */
-void apply_keptfile_downloaded(struct apply *a, Store__ComplianceFile *file,
-                               char *client_address);
+/* Fills in the name and the uploader's present address, if the upload was recorded. */
+void apply_keptfile_describe(struct apply *a, Store__ComplianceFile *file);

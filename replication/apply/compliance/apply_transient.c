@@ -12,6 +12,10 @@ void apply_transient_put(struct apply *a, const Store__MessagePut *c)
 
     if (!apply_message_is_new(a, c))
         return;
+    if ((a->peer || apply_is_local(a, recipient)) && !apply_has_user(a, recipient)) {
+        apply_refuse(a, "no-such-user");
+        return;
+    }
     if (!span_equal(apply_bare(from), recipient) && apply_is_blocked(a, recipient, from)) {
         apply_refuse(a, "blocked");
         return;

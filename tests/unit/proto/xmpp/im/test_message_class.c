@@ -127,6 +127,7 @@ static const struct content_case content_cases[] = {
     {"content: body beside a state", STATE("active") BODY HINT("no-store"), true},
     {"content: unknown element", RECEIPT "<x xmlns='what'/>", true},
     {"content: event", EVENT, true},
+    {"content: beside an event", EVENT "<x xmlns='jabber:x:oob'/>", true},
     {"content: text in a receipt", "<received xmlns='urn:xmpp:receipts'>hi</received>", true},
     {"content: text of an error", "<error>" CONDITION "<text>hi</text></error>", true},
 };
@@ -141,6 +142,7 @@ static void content_case_holds(void **state)
 
     struct message_class c;
     message_class_of(&s, &c);
+    assert_int_equal(c.is_lone_event, strcmp(t->content, EVENT) == 0);
     assert_int_equal(c.has_no_content, !t->has_content);
     assert_int_equal(message_class_has_content(s.node), t->has_content);
     strbuf_done(&text);

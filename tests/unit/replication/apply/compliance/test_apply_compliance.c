@@ -2,6 +2,7 @@
 /* The compliance record: who is in it, what its rows say, and when they expire. */
 #include "tests/support/roomcase.h"
 
+#include "replication/apply/compliance/apply_keptfile.h"
 #include "replication/read/read_compliance.h"
 #include "replication/state/statedb_core.h"
 #include "replication/state/statedb_disk.h"
@@ -218,6 +219,9 @@ static void a_transient_message_is_only_in_the_record(void **state)
     assert_string_equal(store_feed(s, before), "");
     (void)store_block(s, STORE_ALICE, STORE_BOB);
     assert_string_equal(apply(put).reason, "blocked");
+    put.from = store_text(s, STORE_ALICE);
+    put.to = store_text(s, "nobody@demo.example");
+    assert_string_equal(apply(put).reason, "no-such-user");
     put = message(STORE_ALICE, STORE_CAROL, "<received/>");
     put.kind = READ_COMPLIANCE_NO_CONTENT;
     (void)apply(put);
@@ -326,11 +330,16 @@ static void a_file_is_kept_while_a_row_names_it(void **state)
                         "/upload/upload/" FILE_ID "/a /upload/" FILE_ID " /upload/0123"));
     download("::1");
     download("::1");
-    s->stamp_us += READ_COMPLIANCE_DOWNLOAD_US;
+    s->stamp_us += KEYSPACE_BUCKET_US;
+    (void)store_rename(s, STORE_ALICE, "alma@demo.example");
     download("::1");
+    Store__ComplianceRow *row = NULL;
+    assert_int_equal(read_compliance_row(store_view(s), s->index, &row), 1);
+    assert_string_equal(row->files[0]->uploader, "alma@demo.example");
+    store__compliance_row__free_unpacked(row, NULL);
     assert_string_equal(rows_after(0),
                         "alice>:a+a.txt alice>bob:ab+a.txt ::1>+a.txt ::1>+a.txt");
-    keep(STORE_ALICE, NO_HOLD);
+    keep("alma@demo.example", NO_HOLD);
     keep(STORE_BOB, HOLD);
     trim_all();
     assert_string_equal(rows_after(0), "alice>bob:ab+a.txt ::1>+a.txt ::1>+a.txt");
@@ -339,6 +348,24 @@ static void a_file_is_kept_while_a_row_names_it(void **state)
     trim_all();
     assert_string_equal(rows_after(0), "");
     assert_int_equal(read_compliance_file(store_view(s), SPAN(FILE_ID), NULL), 0);
+}
+
+static void downloads_and_invented_files_are_limited(void **state)
+{
+    struct strbuf body = {0};
+    Store__ComplianceRow *row = NULL;
+    (void)state;
+    record_all("true");
+    for (int i = 0; i < 4; i++)
+        download(i % 2 ? "::2" : "::1");
+    assert_string_equal(rows_after(0), "::1>+ ::2>+");
+    for (int i = 0; i < 2 * APPLY_KEPTFILE_NEW_MAX; i++)
+        strbuf_printf(&body, "/upload/%032x/a ", (unsigned)i);
+    (void)apply(message(STORE_ALICE, STORE_BOB, body.data));
+    assert_int_equal(read_compliance_row(store_view(s), s->index, &row), 1);
+    assert_int_equal(row->n_files, APPLY_KEPTFILE_NEW_MAX);
+    store__compliance_row__free_unpacked(row, NULL);
+    strbuf_done(&body);
 }
 
 /* These bytes are on disk for years. */
@@ -376,6 +403,7 @@ int main(void)
         UPGRADED(a_held_room_keeps_its_private_messages),
         UPGRADED(rows_outlast_renames_and_removals),
         UPGRADED(times_and_positions_bound_reads_and_trims),
+        UPGRADED(downloads_and_invented_files_are_limited),
         UPGRADED(a_row_has_its_stored_form),
         UPGRADED(a_file_is_kept_while_a_row_names_it),
     };
