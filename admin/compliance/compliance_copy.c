@@ -9,6 +9,7 @@
 #include "replication/read/read_compliance.h"
 
 enum {
+    COPY_DELAY_US = 10000000,   /* between a message's times in this cluster and at a peer */
     COPY_CLOCK_US = 2000000,    /* by which the times of two imported copies may differ */
     COPY_CANDIDATES_MAX = 1000, /* archived messages in that time */
     COPY_LOOK_BACK = 1 << 14,   /* log entries from a request to a peer's room to its answer */
@@ -20,19 +21,36 @@ struct copy_search {
     bool is_found;
 };
 
-/* Other servers add their own elements to each copy, so this compares the text. */
+static bool copy_is_same_party(const char *one, const char *other)
+{
+    return span_equal(address_bare_of(span_text(one)), address_bare_of(span_text(other)));
+}
+
+/* Other servers add their own elements to each copy, so this compares the text. A tombstone has
+ * none, and is known by its ID. */
+static bool copy_has_content(const struct copy_search *s, struct span payload)
+{
+    const Store__MessageRow *m = s->m;
+    struct message_content ours, theirs;
+
+    if (span_equal(read_archive_as_sent(m), payload))
+        return true;
+    if ((m->is_retracted || (m->room && m->room->is_retracted)) && m->original.len == 0)
+        return m->id[0];
+    message_content_read(read_archive_as_sent(m), s->arena, &ours);
+    message_content_read(payload, s->arena, &theirs);
+    return span_equal(ours.text, theirs.text) && span_equal(ours.subject, theirs.subject) &&
+           span_equal(ours.other_text, theirs.other_text) && (m->id[0] || ours.text.size > 0);
+}
+
 static bool copy_is_equal(const struct read_archive_row *row, void *arg)
 {
     struct copy_search *s = arg;
-    const Store__MessageRow *m = s->m, *other = row->message;
-    struct message_content ours, theirs;
+    const Store__MessageRow *other = row->message;
 
-    if (strcmp(m->id, other->id) != 0 || !span_equal(address_bare_of(span_text(m->from)),
-                                                     address_bare_of(span_text(other->from))))
-        return true;
-    message_content_read(span_of(m->body.data, m->body.len), s->arena, &ours);
-    message_content_read(span_of(other->body.data, other->body.len), s->arena, &theirs);
-    s->is_found = span_equal(ours.text, theirs.text) && (m->id[0] || ours.text.size > 0);
+    s->is_found = strcmp(s->m->id, other->id) == 0 &&
+                  copy_is_same_party(s->m->from, other->from) &&
+                  copy_has_content(s, read_archive_as_sent(other));
     return !s->is_found;
 }
 
@@ -63,11 +81,27 @@ static bool copy_is_recorded(uint64_t position, const Store__ComplianceRow *row,
     const Store__MessageRow *m = s->m;
 
     (void)position;
-    s->is_found =
-        strcmp(row->room, m->to) == 0 && strcmp(row->from, m->from) == 0 &&
-        strcmp(row->id, m->id) == 0 &&
-        span_equal(span_of(row->body.data, row->body.len), span_of(m->body.data, m->body.len));
+    s->is_found = strcmp(row->id, m->id) == 0 && copy_is_same_party(row->from, m->from) &&
+                  copy_is_same_party(row->to, m->to) &&
+                  copy_has_content(s, span_of(row->body.data, row->body.len));
     return !s->is_found;
+}
+
+/* A peer's room sends its history again when it is reopened, and a user who moves back brings
+ * the archive along. The record may have these messages from when they were sent. */
+static int copy_find_by_time(const struct statedb_view *view, uint64_t position,
+                             struct copy_search *s)
+{
+    const uint64_t us = s->m->stamp_us;
+    struct read_compliance_range range = {.max = SIZE_MAX};
+    int rc = read_compliance_find(view, us + COPY_DELAY_US, &range.last);
+
+    range.last = range.last < position ? range.last : position;
+    if (rc == 0 && range.last > 0 && us > COPY_DELAY_US)
+        rc = read_compliance_find(view, us - COPY_DELAY_US, &range.after);
+    return rc < 0 || range.after >= range.last
+               ? rc
+               : read_compliance_rows(view, range, copy_is_recorded, s);
 }
 
 /* A local user's message to a peer's room is recorded when it leaves, and archived when it
@@ -124,9 +158,11 @@ int compliance_copy_is_shown(const struct statedb_view *view, uint64_t position,
 
     if (rc != 1)
         return rc;
-    if (m->room && m->room->host_index && !m->is_past)
+    if (m->is_past)
+        rc = copy_find_by_time(view, position, &search);
+    else if (m->room && m->room->host_index)
         rc = copy_find_in_record(view, position, &search);
-    else if (m->is_past && !m->room && !span_equal(owner, other))
+    if (rc >= 0 && !search.is_found && m->is_past && !m->room && !span_equal(owner, other))
         rc = copy_find_in_archive(view, position, owner, other, &search);
     return rc < 0 ? rc : !search.is_found;
 }

@@ -9,8 +9,6 @@
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
 
-enum { MESSAGE_FILES_MAX = 100 }; /* from a message's URLs */
-
 typedef Presenced__Admin__V1__RecordedFile recorded_file;
 
 static char *message_text(const char *text)
@@ -97,36 +95,48 @@ bool compliance_message_has_words(const struct compliance_message *c,
     return message_content_matches(c->payload, words);
 }
 
+/* m->files has room for one more. */
 static recorded_file *message_file(recorded_message *m, struct span id, struct arena *arena)
 {
     for (size_t i = 0; i < m->n_files; i++)
         if (span_is(id, m->files[i]->id))
             return m->files[i];
-    recorded_file **files = arena_zeroed(arena, (m->n_files + 1) * sizeof(void *));
+    recorded_file *file = m->files[m->n_files++] =
+        object_value_new(&presenced__admin__v1__recorded_file__descriptor, arena);
+    file->id = arena_text(arena, id);
+    return file;
+}
+
+/* rest: the payload after an upload's ID. */
+static char *message_file_name(struct span rest, struct arena *arena)
+{
+    struct span name = span_has_prefix(rest, SPAN("/")) ? span_from(rest, 1) : SPAN("");
+
+    name = utf8_cut(name, (size_t)3 * UPLOAD_SLOT_NAME_MAX);
+    for (const char *end = " \t\r\n?#&'\"<>"; *end; end++)
+        name = span_first(name, span_index(name, *end));
+    const struct span decoded = http_params_decode(name, arena);
+    return arena_text(arena,
+                      utf8_cut(span_is_none(decoded) ? name : decoded, UPLOAD_SLOT_NAME_MAX));
+}
+
+/* Adds the uploads whose URLs are anywhere in the payload, and names those without a name. */
+static void message_find_files(recorded_message *m, struct span payload, struct arena *arena)
+{
+    size_t max = m->n_files;
+
+    for (struct span rest = payload; !span_is_none(read_compliance_next_file(&rest));)
+        max++;
+    recorded_file **files = arena_zeroed(arena, max * sizeof(void *));
     for (size_t i = 0; i < m->n_files; i++)
         files[i] = m->files[i];
     m->files = files;
-    files[m->n_files] =
-        object_value_new(&presenced__admin__v1__recorded_file__descriptor, arena);
-    files[m->n_files]->id = arena_text(arena, id);
-    return files[m->n_files++];
-}
-
-/* Adds the uploads whose URLs a text has, and names those that have no name yet. */
-static void message_find_files(recorded_message *m, const char *text, struct arena *arena)
-{
-    for (; m->n_files < MESSAGE_FILES_MAX && (text = strstr(text, UPLOAD_SLOT_PATH)); text++) {
-        const struct span path = span_of(text, strcspn(text, " \t\r\n?#\"<>"));
-        struct span id;
-        if (upload_slot_parse(span_first(path, UPLOAD_SLOT_NAME_MAX), &id) < 0)
-            continue;
+    for (struct span rest = payload, id;
+         !span_is_none(id = read_compliance_next_file(&rest));) {
         recorded_file *file = message_file(m, id, arena);
-        if (file->name[0])
-            continue;
-        const struct span name = span_from(path, strlen(UPLOAD_SLOT_PATH) + id.size + 1);
-        const struct span decoded = http_params_decode(name, arena);
-        file->name = arena_text(
-            arena, utf8_cut(span_is_none(decoded) ? name : decoded, UPLOAD_SLOT_NAME_MAX));
+        if (!file->name[0])
+            file->name = message_file_name(
+                span_from(payload, (size_t)(id.ptr - payload.ptr) + id.size), arena);
     }
 }
 
@@ -149,11 +159,9 @@ void compliance_message_add_content(struct compliance_message *c, struct arena *
     m->retracts = arena_text(arena, content.retracts);
     m->is_encrypted = content.is_encrypted;
     m->urls = arena_zeroed(arena, content.url_count * sizeof(char *));
-    for (; m->n_urls < content.url_count; m->n_urls++) {
+    for (; m->n_urls < content.url_count; m->n_urls++)
         m->urls[m->n_urls] = arena_text(arena, content.urls[m->n_urls]);
-        message_find_files(m, m->urls[m->n_urls], arena);
-    }
-    message_find_files(m, m->text, arena);
+    message_find_files(m, c->payload, arena);
     message_content_stanza(&(struct message_content_envelope){.from = span_text(m->from),
                                                               .to = span_text(m->to),
                                                               .id = span_text(m->id),

@@ -134,10 +134,30 @@ static bool query_add_rooms(struct compliance_query *q, struct object_error *ret
     return true;
 }
 
+/* Adds the backslashes that JSON needs. Returns false for a control character. */
+static bool query_add_escapes(char *const *texts, size_t count, size_t *size)
+{
+    for (size_t i = 0; i < count; i++)
+        for (const char *c = texts[i]; *c; c++) {
+            if ((unsigned char)*c < ' ')
+                return false;
+            *size += *c == '"' || *c == '\\';
+        }
+    return true;
+}
+
 static bool query_validate(struct compliance_query *q, struct object_error *ret_error)
 {
     const message_criteria *c = q->criteria;
+    size_t size = protobuf_c_message_get_packed_size(&c->base);
 
+    if (!query_add_escapes(c->users, c->n_users, &size) ||
+        !query_add_escapes(c->with, c->n_with, &size) ||
+        !query_add_escapes(c->rooms, c->n_rooms, &size) ||
+        !query_add_escapes(&c->words, 1, &size))
+        return query_refuse(ret_error, "the criteria may not have control characters");
+    if (size > QUERY_SIZE_MAX)
+        return query_refuse(ret_error, "the criteria may have at most 1,400 bytes");
     if (c->n_users > COMPLIANCE_QUERY_LIST_MAX || c->n_with > COMPLIANCE_QUERY_LIST_MAX ||
         c->n_rooms > COMPLIANCE_QUERY_LIST_MAX)
         return query_refuse(ret_error, "a list of people or rooms may have at most 20 items");
@@ -163,10 +183,9 @@ bool compliance_query_init(struct compliance_query *q, const struct statedb_view
     q->view = view;
     if (criteria)
         rpc_message_pack(&criteria->base, &packed);
-    if (packed.size > QUERY_SIZE_MAX ||
-        rpc_message_unpack(&presenced__admin__v1__message_criteria__descriptor,
+    if (rpc_message_unpack(&presenced__admin__v1__message_criteria__descriptor,
                            strbuf_span(&packed), &q->arena, &copy) < 0)
-        return query_refuse(ret_error, "the criteria may have at most 1,400 bytes");
+        return query_refuse(ret_error, "the criteria are not valid");
     q->criteria = (message_criteria *)copy;
     const int rc = read_cluster(view, &cluster);
     q->domain = arena_text(&q->arena, span_text(rc == 1 ? cluster->domain : ""));
@@ -234,8 +253,11 @@ bool compliance_query_matches(const struct compliance_query *q, const recorded_m
     const message_criteria *c = q->criteria;
     bool is_in_room = c->n_rooms == 0;
 
+    /* Another server's room is only the sender or recipient of its private messages. */
     for (size_t i = 0; i < c->n_rooms; i++)
-        is_in_room = is_in_room || span_is(q->rooms[i], m->room);
+        is_in_room = is_in_room || span_is(q->rooms[i], m->room) ||
+                     span_equal(q->rooms[i], address_bare_of(span_text(m->from))) ||
+                     span_equal(q->rooms[i], address_bare_of(span_text(m->to)));
     if (!is_in_room || m->time_us < c->since_us || (c->until_us && m->time_us >= c->until_us) ||
         (c->only[0] && compliance_query_is_transfer(m) != (strcmp(c->only, "transfers") == 0)))
         return false;

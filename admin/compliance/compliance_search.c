@@ -20,7 +20,7 @@ enum {
     /* These keep a response below RPC_MESSAGE_SIZE_MAX. */
     PAGE_BYTES = 400 << 10,
     PAGE_TEXT_MAX = 16 << 10,
-    PAGE_RECIPIENTS_MAX = 100,
+    PAGE_LIST_MAX = 100,
 };
 
 typedef Presenced__Admin__V1__SearchMessagesRequest search_request;
@@ -59,10 +59,10 @@ static bool page_add_message(recorded_message *m, void *arg)
         page_shorten(p, m, texts[i]);
     for (size_t i = 0; i < m->n_urls; i++)
         page_shorten(p, m, &m->urls[i]);
-    if (m->n_recipients > PAGE_RECIPIENTS_MAX) {
-        m->n_recipients = PAGE_RECIPIENTS_MAX;
-        m->is_shortened = true;
-    }
+    m->is_shortened =
+        m->is_shortened || m->n_recipients > PAGE_LIST_MAX || m->n_files > PAGE_LIST_MAX;
+    m->n_recipients = m->n_recipients < PAGE_LIST_MAX ? m->n_recipients : PAGE_LIST_MAX;
+    m->n_files = m->n_files < PAGE_LIST_MAX ? m->n_files : PAGE_LIST_MAX;
     rpc_message_pack(&m->base, &packed);
     p->rc = rpc_message_unpack(m->base.descriptor, strbuf_span(&packed), &p->arena, &copy);
     if (p->rc < 0)

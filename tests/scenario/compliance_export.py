@@ -44,7 +44,7 @@ def say(sender, recipient, text, extra=""):
     recipient.wait_message(text)
 
 
-def import_archives(node, rows_by_user):
+def import_archives(node, rows_by_user, *options):
     """Rows: (time, sender, recipient, text)."""
     path = node.folder / "archives.xml"
     with path.open("w") as file:
@@ -60,7 +60,7 @@ def import_archives(node, rows_by_user):
             )
             file.write("</archive></user>")
         file.write("</host></server-data>")
-    node.ctl("user", "import", path, "--format", "xep0227")
+    node.ctl("user", "import", path, "--format", "xep0227", *options)
 
 
 def talk(node):
@@ -84,7 +84,8 @@ def talk(node):
     url = uploads.upload(node, alice, FILE)
     say(alice, bob, url)
     uploads.expect_downloads(node, {url: FILE})
-    say(carol, dave, f"https://{DOMAIN}/upload/{'0' * 32}/..%2Fgone.pdf")
+    link = f"<subject>https://{DOMAIN}/upload/{'0' * 32}/..%2Fgone.pdf</subject>"
+    say(carol, dave, "see the subject", link)
     say(odd, bob, "odd sender")
     for wire in (alice, bob, carol, dave, odd):
         wire.leave()
@@ -245,6 +246,20 @@ def pages_and_jobs_give_the_same():
 
 
 @case
+def an_imported_copy_of_a_recorded_message_is_left_out():
+    with contextlib.closing(Server()) as node:
+        node.start().add_users("ann", "ben")
+        node.ctl("archive", "keep", "hold", "ann")
+        ann, ben = signed_in(node, "ann"), signed_in(node, "ben")
+        ann.send(f"<message to='{ben.jid}' type='chat'><body>once</body>{HINT}</message>")
+        ben.wait_message("once")
+        now = f"{datetime.datetime.now(datetime.UTC):%FT%T}"
+        rows = [(now, ann.jid, f"ben@{DOMAIN}", text) for text in ("once", "only imported")]
+        import_archives(node, {"ben": rows}, "--merge")
+        expect(texts(node=node) == ["once", "only imported"], texts(node=node))
+
+
+@case
 def text_stays_text_on_a_terminal():
     lines = n3().ctl("compliance", "search", "Bcc").stdout.splitlines()
     expect(len(lines) == 4 and all(line.startswith("  > ") for line in lines[1:]), lines)
@@ -302,6 +317,16 @@ def a_mail_for_each_conversation_and_local_day():
 
 
 @case
+def the_largest_criteria_are_audited_in_full():
+    people = [f"{'p' * 10}{n:02}@a.test" for n in range(20)]
+    criteria = {"users": people, "with": people, "rooms": [f"r{n}@a" for n in range(20)]}
+    criteria |= {"words": "큰" + "\\" * 200, "only": "messages", "sinceUs": "1", "untilUs": "9"}
+    expect(post("search", {"criteria": criteria, "pageSize": 9, "pageToken": "1"}).ok)
+    records = wait_for("the audit record", lambda: ctl_json(n3(), "audit", "큰")["records"])
+    expect(json.loads(records[0]["request"])["criteria"] == criteria, records)
+
+
+@case
 def roles_and_the_audit_trail():
     for role, status in (("viewer", 403), ("helpdesk", 403), ("operator", 200), ("auditor", 200)):
         criteria = {"criteria": {"users": ["bob"], "words": f"비밀 {role}"}}
@@ -336,6 +361,8 @@ def errors_name_their_cause():
         (["search", "--since", "1d", "--until", "2d"], "must be later than its start"),
         (["search", "--only", "cats"], "must be messages or transfers"),
         (["search", "x" * 301], "300 bytes"),
+        (["search", "a\x01b"], "control characters"),
+        (["search", *["--room", '"' * 200] * 4], "1,400 bytes"),
         (["search", "--job", "none"], "there is no job none"),
         (["export", folder / "exists.zip"], "already exists"),
         (["export", folder / "no" / "a.zip"], "No such file or directory"),
@@ -390,6 +417,8 @@ def every_kind_of_message_is_exported_once():
         readable = {*WORD.findall("".join(m.get_content() for m in mails_of(files).values()))}
         for line in lines_of(files):
             expect(line["isEncrypted"] or {*WORD.findall(line["stanza"])} <= readable, line)
+        found = search("--room", traffic.other_room, node=traffic.node)
+        expect(any(m["type"] == "chat" for m in found), "no private message of a federated room")
         expect(set(traffic.files.values()) <= set(files.values()), [*files])
 
 
