@@ -26,7 +26,7 @@ from cases import Skip, case, expect, wait_for
 from people import bare, fence
 from postgresql import PORT, ROLE, PostgreSQL, give_away
 from provisioning import ctl_json, findings
-from server import Cluster, Server, make_authority, make_certificate
+from server import Cluster, Server, free_address, make_authority, make_certificate
 from sip_site import metric
 from wire import signed_in
 
@@ -230,12 +230,14 @@ def the_connection_test_names_the_step():
     own = ("--client-certificate", node.pki / "certified.pem")
     own += ("--client-key-file", node.pki / "certified.key")
     other_ca = ("--ca-certificate", node.folder / "other/ca.pem")
+    relay = started.enter_context(contextlib.closing(Relay(postgresql().address)))
     rows = (
         ((), {}, "tables", "can be created", True),
         (("--plaintext", "true"), {}, "tables", "can be created", True),
         (("--user", "certified", *own), {}, "tables", "can be created", True),
         (("--port", 5433), {}, "connect", "refused", False),
         (other_ca, {}, "tls", "certificate verify failed", False),
+        (relay.place, {}, "tls", "does not match host name", False),
         ((), {"password": "wrong"}, "login", "password authentication failed", False),
         (("--user", "certified"), {}, "login", "valid client certificate", False),
         (("--database", "dbname=x port=1"), {}, "login", '"dbname=x port=1" does not', False),
@@ -345,13 +347,15 @@ def a_full_database_stops_the_feed_until_it_has_room():
 
 
 class Relay:
-    """Passes a connection without TLS on. While `losses` is above 0, it drops the reply to the
+    """Passes a connection on. While `losses` is above 0, it drops the reply to the
     COMMIT of a batch. With is_frozen it reads nothing more."""
 
     def __init__(self, address):
         self.address, self.losses, self.is_frozen = address, 0, False
-        self.listener = socket.create_server((address, 0))
-        self.options = ("--port", self.listener.getsockname()[1], "--plaintext", "true")
+        self.listener = socket.create_server((free_address(), 0))
+        host, port = self.listener.getsockname()
+        self.place = ("--host", host, "--port", port)  # which the certificate does not name
+        self.options = (*self.place, "--plaintext", "true")
         self.held = []
         threading.Thread(target=self.accept, daemon=True).start()
 
@@ -466,6 +470,15 @@ def a_hung_database_delays_neither_chat_nor_a_stop():
         relay.is_frozen = False
         node.start()
         expect_once(database, texts)
+
+
+@case
+def a_silent_database_is_given_up():
+    with contextlib.closing(Relay(postgresql().address)) as relay:
+        with fed(new_database(), *relay.options) as database:
+            wait_state(shared(), database.name, "running")
+            steps = [functools.partial(setattr, relay, "is_frozen", on) for on in (True, False)]
+            stops_and_resumes(database, *steps, "did not answer for 30 s")
 
 
 @case

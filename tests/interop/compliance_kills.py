@@ -6,6 +6,7 @@ export, although nodes are killed and the database restarts. PRESENCED_KILLS (30
 
 import contextlib
 import functools
+import itertools
 import os
 import pathlib
 import random
@@ -22,6 +23,7 @@ from provisioning import findings
 from wire import Ended
 
 KILLS, LIMIT_S = int(os.environ.get("PRESENCED_KILLS", "30")), 120
+STRIDE, numbers = 1009, itertools.count()  # a prime, so each row comes up, in mixed order
 FAILURES = (AssertionError, Ended, OSError)
 # Keeps each batch open for a moment, after its rows are copied and its cursor is moved.
 SLOW_COMMITS = """
@@ -46,9 +48,11 @@ def reconnect(site, *nodes):
 
 
 def send_during(site, fault):
-    """Sends rows in random order until the fault has happened, in another thread."""
-    rows = list(site.table())
-    random.shuffle(rows)
+    """Sends the table's next rows, and goes on until another thread has caused the fault."""
+    table = list(site.table())
+    rows = (table[n * STRIDE % len(table)] for n in numbers)
+    for row in itertools.islice(rows, len(table) // KILLS + 1):
+        site.send(row)
     errors = []
 
     def run():
@@ -60,9 +64,8 @@ def send_during(site, fault):
     thread = threading.Thread(target=run)
     thread.start()
     try:
-        for row in rows:
-            if thread.is_alive():
-                site.send(row)
+        while thread.is_alive():
+            site.send(next(rows))
     except FAILURES:
         pass  # site.sent has that message as not delivered
     finally:
