@@ -5,8 +5,6 @@
 #include "base/util/decimal.h"
 #include "proto/archive/message_content.h"
 #include "replication/apply/apply.h"
-#include "replication/apply/chat/apply_archive.h"
-#include "replication/apply/chat/apply_roomrow.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/read/read_archive.h"
@@ -39,15 +37,20 @@ static Store__MessageRow *retraction_row(struct apply *a, uint64_t index)
     return apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
 }
 
+static const Store__RoomRow *retraction_room(struct apply *a, struct span room)
+{
+    keyspace_room(&a->key, a->group, room);
+    return apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+}
+
 static bool retraction_is_held(struct apply *a, const Store__MessageRow *m, uint64_t index)
 {
     const struct span from = apply_bare(span_text(m->from)), to = apply_bare(span_text(m->to));
-    struct apply_roomrow room;
+    const Store__RoomRow *room = m->room ? retraction_room(a, to) : NULL;
 
-    if (!m->room)
-        return apply_archive_holds(a, from, index) || apply_archive_holds(a, to, index);
     return apply_policy_holds(a, apply_address_now(a, from, index)) ||
-           (apply_roomrow_find(a, to, &room) && read_room_is_held(room.row));
+           (m->room ? room && read_room_is_held(room)
+                    : apply_policy_holds(a, apply_address_now(a, to, index)));
 }
 
 void apply_retraction_replace(struct apply *a, Store__MessageRow *m, uint64_t index,
@@ -159,16 +162,18 @@ static bool retraction_finish(struct retraction *r)
 
 static bool retraction_try(struct retraction *r, struct span owner, struct span with)
 {
-    struct apply_roomrow room;
+    const Store__RoomRow *room = r->said ? retraction_room(r->a, owner) : NULL;
 
     r->owner = owner;
     r->query = (struct read_archive_query){
         .with = with, .max = APPLY_RETRACTION_LOOKS_MAX, .is_backwards = true};
-    if (r->said && apply_roomrow_find(r->a, owner, &room) && !room.row->host_peer)
-        r->count = decimal_u64(r->id, &r->found[0]) == 0 &&
-                   apply_roomrow_has_message(r->a, owner, r->found[0]);
-    else
+    if (!room || room->host_peer) {
         retraction_search(r, retraction_find_original);
+    } else if (decimal_u64(r->id, &r->found[0]) == 0) {
+        const int rc = read_archive_has(r->a->view, owner, r->found[0]);
+        r->a->rc = rc < 0 ? rc : r->a->rc;
+        r->count = rc == 1;
+    }
     return retraction_finish(r);
 }
 
