@@ -77,11 +77,19 @@ def objects_of(node):
     return found
 
 
+# docs/upgrade.md tells administrators of each.
+CHANGED_DEFAULTS = {"sip.forward_subscription_requests": ("true", "false")}
+
+
 def contents_of(node):
     listings = TELEPHONY_LISTINGS if isinstance(node, Telephony) else CENTRAL_LISTINGS
     found = {" ".join(words): ctl_json(node, *words) for words in listings}
     # By name, because a later version may add settings.
     found["setting list"] = {one["name"]: one for one in found["setting list"]["settings"]}
+    for name, (former, standard) in CHANGED_DEFAULTS.items():
+        one = found["setting list"].get(name, {})
+        if one.get("standard") == former:  # a value that was set must stay
+            one.update({"standard": standard} | ({} if one.get("isSet") else {"value": standard}))
     return {**objects_of(node), **found}
 
 
