@@ -39,7 +39,7 @@ static Store__MessageRow *retraction_row(struct apply *a, uint64_t index)
 
 static const Store__RoomRow *retraction_room(struct apply *a, struct span room)
 {
-    keyspace_room(&a->key, a->group, room);
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, room);
     return apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
 }
 
