@@ -242,11 +242,11 @@ def search_s(wire):
 
 
 def part_search(options):
-    pair = argparse.Namespace(**{**vars(options), "users": 2})
-    with contextlib.closing(Site(pair, options.build)) as site:
+    few = argparse.Namespace(**{**vars(options), "users": 22})  # each has 1/11 of the messages
+    with contextlib.closing(Site(few, options.build)) as site:
         times = []
         for total in (10_000, 100_000):
-            site.fill(total - site.messages)
+            site.fill(11 * total - site.messages, sm="off")
             wire = site.log_in(0)
             times.append(1000 * statistics.median(search_s(wire) for _ in range(21)))
         ratio("a search of 100,000 messages, against 10,000", times[1], times[0], "ms", 10)
