@@ -71,17 +71,17 @@ const char *pgfeed_state_name(enum pgfeed_state_phase phase)
 static bool state_lower_floor(const void *object, void *arg)
 {
     const Presenced__Admin__V1__FeedState *state = object;
-    uint64_t *floor = arg;
-    if (state->position < *floor)
-        *floor = state->position;
+    uint64_t *lowest = arg;
+    if (state->position < *lowest)
+        *lowest = state->position;
     return true;
 }
 
-uint64_t pgfeed_state_floor(const struct statedb_view *view)
+uint64_t pgfeed_state_lowest_position(const struct statedb_view *view)
 {
-    uint64_t floor = UINT64_MAX;
+    uint64_t lowest = UINT64_MAX;
     return object_store_list(view, &kinds_feed_state, SPAN(""), SPAN(""), state_lower_floor,
-                             &floor) < 0
+                             &lowest) < 0
                ? 0
-               : floor;
+               : lowest;
 }

@@ -44,4 +44,4 @@ const char *pgfeed_state_name(enum pgfeed_state_phase phase);
 
 /* The position up to which every feed, disabled ones too, has sent the compliance record.
  * Retention deletes nothing after it. UINT64_MAX without a feed; 0 after a read error. */
-uint64_t pgfeed_state_floor(const struct statedb_view *view);
+uint64_t pgfeed_state_lowest_position(const struct statedb_view *view);

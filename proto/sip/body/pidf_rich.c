@@ -33,7 +33,6 @@ static bool rich_is_translated(struct span ns)
 
 /* The bytes of the namespaces that writing it declares. A document names one once and can then
  * use its prefix on any number of elements and attributes. The parser limits the depth. */
-/* NOLINTNEXTLINE(misc-no-recursion) */
 static size_t rich_declared_size(const struct xml_node *n)
 {
     size_t size = 0;
@@ -45,7 +44,6 @@ static size_t rich_declared_size(const struct xml_node *n)
 }
 
 /* Clients match the usual prefixes literally, so those are written. */
-/* NOLINTNEXTLINE(misc-no-recursion) */
 static void rich_write_node(struct strbuf *out, const struct xml_node *n)
 {
     const char *prefix = span_is(n->ns, PIDF_NS_RPID)         ? "rpid:"
