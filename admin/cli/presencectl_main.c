@@ -13,6 +13,7 @@
 #include "admin/cli/cli_compliance.h"
 #include "admin/cli/cli_diag.h"
 #include "admin/cli/cli_ils.h"
+#include "admin/cli/cli_migrate.h"
 #include "admin/cli/cli_pws.h"
 #include "admin/cli/cli_restored.h"
 #include "admin/cli/cli_schedule.h"
@@ -106,6 +107,9 @@ static const struct cli_verb verbs[] = {
      "Set a user's role for the console and ad-hoc commands.", 0, 2, 2, .run = cli_user_role},
     {"user", "roster", "USER", "List a user's contacts.", 0, 1, 1, .run = cli_user_roster},
     {"user", "count", "", "Count registered and online users.", 0, 0, 0, .run = cli_user_count},
+    {"migrate", "cisco", "FILE|FOLDER... [--dry-run] [--report FILE]",
+     "Import users, contacts, rooms and history from Cisco IM and Presence.", 0, 1,
+     CLI_ARGS_MAX, .run = cli_migrate_cisco, .flags = cli_migrate_flags},
     {"team", "join", "TEAM [USER...]", "Add users to a team; create the team if needed.", 0, 1,
      CLI_ARGS_MAX, .run = cli_team_join},
     {"team", "leave", "TEAM USER...", "Remove users from a team.", 0, 2, CLI_ARGS_MAX,

@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* presencectl migrate cisco: finds the files, and runs the parts of the migration. */
+#pragma once
+
+#include "admin/cli/core/cli_command.h"
+
+extern const struct cli_flag cli_migrate_flags[];
+
+int cli_migrate_cisco(struct cli_command *command);
