@@ -39,6 +39,7 @@
 #include "admin/users/admin_import.h"
 #include "admin/users/admin_logins.h"
 #include "admin/users/admin_message.h"
+#include "admin/users/admin_migration.h"
 #include "admin/users/admin_person.h"
 #include "admin/users/admin_room.h"
 #include "admin/users/admin_roster.h"
@@ -248,6 +249,7 @@ static const struct services_module *const modules[] = {
     &admin_logins_module,
     &admin_person_module,
     &admin_message_module,
+    &admin_migration_module,
     &diag_module,
     &pgfeed_module,
     &check_monitor_module,

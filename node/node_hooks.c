@@ -13,6 +13,7 @@
 #include "node/pws_server.h"
 #include "node/sip_server.h"
 #include "node/worker_set.h"
+#include "node/xmpp/migration_import.h"
 #include "replication/replica.h"
 
 static uint64_t node_session_count(uint64_t *ret_clients, void *arg)
@@ -142,6 +143,7 @@ struct admin_hooks node_hooks_make(struct presence_node *node)
                                 .listener_warning = node_listener_warning,
                                 .write_piece = node_xep0227_write,
                                 .read_piece = node_xep0227_read,
+                                .convert_migrated = migration_import_convert,
                                 .trace = node_trace,
                                 .list_sip = node_list_sip,
                                 .ask_pws = node_ask_pws,

@@ -8,11 +8,13 @@
 
 #include "admin/cli/core/cli_table_file.h"
 #include "admin/cli/migrate/migration.h"
+#include "admin/cli/migrate/migration_database.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 
 /* In the order in which they run. A file goes to the last part that accepts it. */
 static const struct migration_part migrate_parts[] = {
+    {migration_database_accepts, migration_database_run},
 };
 enum { MIGRATE_PARTS = sizeof(migrate_parts) / sizeof(migrate_parts[0]) };
 

@@ -18,6 +18,7 @@
 #include "base/util/strbuf.h"
 #include "presenced/store/v1/store.pb-c.h"
 
+struct admin_migration;
 struct arena;
 struct calendar_admin_query;
 struct pws_admin_query;
@@ -189,6 +190,7 @@ struct admin_hooks {
     /* 0, or a negative error. */
     int (*write_piece)(struct admin_hooks_piece *piece, const struct statedb_view *view);
     int (*read_piece)(struct admin_hooks_restore *piece);
+    void (*convert_migrated)(struct admin_migration *call); /* admin/users/admin_migration.h */
     /* Accepts the query and returns 0, or rejects it with a negative error. */
     int (*trace)(struct admin_hooks_trace *ask, void *arg);
     /* Likewise (admin/features/sip_admin.h); ERR_NOT_FOUND if the node has no SIP server. */

@@ -121,6 +121,12 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	archives. Any refusal is reported and makes the exit status 1. Existing users are refused;
 	with --merge they get the data that they lack. --dry-run changes nothing.
 
+*migrate cisco* _FILE_|_FOLDER_... [--dry-run] [--report _FILE_] [--encoding _NAME_]
+	Import Unified CM's export, contact lists, and dumps of the external database of Cisco IM
+	and Presence: persistent rooms, their history and the message archive. A repetition adds
+	only what is missing. --report lists each item that was skipped or refused. Any refusal
+	makes the exit status 1.
+
 *user export* _FILE_ [_USER_...]
 	Export the given users, or all, to a new XEP-0227 file. It contains password verifiers and
 	is readable by its owner only.

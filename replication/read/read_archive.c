@@ -10,6 +10,8 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
+enum { ARCHIVE_SKIM_ROWS = 128 };
+
 /* The rows of a query that are stored under one address, or one pair of addresses. */
 struct archive_part {
     struct span user, with;
@@ -174,6 +176,27 @@ static int archive_edge(const struct archive_range *r, bool is_last, uint64_t *r
     return rc < 0 ? rc : index != 0;
 }
 
+/* Narrows the bounds of a binary search in a conversation by reading its first rows. Most
+ * conversations are short, and a probe costs as much as all of these rows. */
+static int archive_skim(const struct archive_range *r, uint64_t us, uint64_t *from,
+                        uint64_t *to)
+{
+    struct archive_scan scan;
+    struct span value;
+
+    const int rc = archive_scan_open(r, false, &scan);
+    if (rc < 0)
+        return rc;
+    for (unsigned i = 0; i < ARCHIVE_SKIM_ROWS && *from < *to; i++) {
+        const uint64_t index = archive_scan_next(&scan, &value);
+        if (index == 0 || keyspace_tail_u64(value, sizeof(uint64_t)) >= us)
+            *to = *from;
+        else
+            *from = index + 1;
+    }
+    return archive_scan_close(&scan, 0);
+}
+
 /* Binary search for the lowest index from which on no row is older than `us`. Timestamps grow
  * with the index. */
 static int archive_bisect(const struct archive_range *r, uint64_t us, uint64_t *ret_index)
@@ -181,6 +204,9 @@ static int archive_bisect(const struct archive_range *r, uint64_t us, uint64_t *
     struct archive_range part = *r;
     uint64_t from = r->low, to = r->high + 1;
 
+    const int skimmed = span_is_none(r->with) ? 0 : archive_skim(r, us, &from, &to);
+    if (skimmed < 0)
+        return skimmed;
     while (from < to) {
         uint64_t index = 0, stamp_us = 0;
         part.low = from + (to - from) / 2;
@@ -373,6 +399,16 @@ int read_archive(const struct statedb_view *view, struct span user,
         return rc;
     *ret_is_complete = !page.has_more;
     return 0;
+}
+
+int read_archive_end(const struct statedb_view *view, struct span user, uint64_t *ret_us)
+{
+    struct archive_range r = {.view = view, .user = user, .low = 1, .high = UINT64_MAX - 1};
+    CLEANUP(arena_done) struct arena arena = {0};
+    uint64_t index = 0;
+
+    const int rc = archive_find_parts(&r, &arena);
+    return rc < 0 ? rc : archive_edge(&r, true, &index, ret_us);
 }
 
 int read_archive_has(const struct statedb_view *view, struct span user, uint64_t index)

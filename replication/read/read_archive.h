@@ -52,6 +52,9 @@ int read_archive(const struct statedb_view *view, struct span user,
                  const struct read_archive_query *query, read_archive_fn each, void *arg,
                  bool *ret_is_complete);
 
+/* Returns 1 with the timestamp of the archive's last message; 0 if it is empty; or an error. */
+int read_archive_end(const struct statedb_view *view, struct span user, uint64_t *ret_us);
+
 /* Whether the archive of a user holds a row of this index: 1 or 0. */
 int read_archive_has(const struct statedb_view *view, struct span user, uint64_t index);
 

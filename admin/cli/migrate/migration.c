@@ -49,14 +49,14 @@ void migration_progress(struct migration *m, const char *what, uint64_t done, ui
 void migration_begin(struct migration *m, struct cli_command *command)
 {
     const char *path = cli_command_flag(command, "report");
-    *m = (struct migration){
-        .command = command,
-        .is_dry_run = cli_command_flag(command, "dry-run") != NULL,
-        .counts = json_object(),
-        .notes = json_object(),
-        .refusals = json_array(),
-        .progress_us = monoclock_us() +
-                       (isatty(STDERR_FILENO) ? MIGRATION_TERMINAL_US : MIGRATION_LOG_US)};
+    *m = (struct migration){.command = command,
+                            .is_dry_run = cli_command_flag(command, "dry-run") != NULL,
+                            .counts = json_object(),
+                            .notes = json_object(),
+                            .refusals = json_array(),
+                            .progress_us =
+                                monoclock_us() + (isatty(STDERR_FILENO) ? MIGRATION_TERMINAL_US
+                                                                        : MIGRATION_LOG_US)};
     if (!path)
         return;
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);

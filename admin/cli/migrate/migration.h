@@ -9,8 +9,8 @@
  *     skipped    it was left out on purpose; counted by reason
  *     refused    it could not be imported; makes the exit status 1
  *
- * `kind` is a string constant that names the items in the plural: "users". A line of 0 means the
- * whole file. Memory use does not depend on the number of reports. */
+ * `kind` is a string constant that names the items in the plural: "users". A line of 0 means
+ * the whole file. Memory use does not depend on the number of reports. */
 #pragma once
 
 #include <stdio.h>

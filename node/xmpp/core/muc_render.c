@@ -212,7 +212,8 @@ struct xml_node *muc_render_stored(struct arena *arena, const struct packet *p,
     if (p->index && p->class == PACKET_KEEP && !is_private)
         stanza_id_add(arena, n, p->room,
                       decimal_text(arena, p->host_index ? p->host_index : p->index));
-    if (packet_is_message(p) && p->nick.size)
+    /* Of a migrated message, only the occupant's address may be known. */
+    if (packet_is_message(p) && p->nick.size && !span_equal(p->from, from))
         muc_add_occupant_id(arena, n, secret, p->from);
     if (is_private) /* XEP-0045, 7.5 */
         muc_message_add_status(arena, n, 0);

@@ -156,6 +156,26 @@ static void import_bookmarks(struct xep0227_import *in, struct xml_node *storage
     (void)xml_node_remove_all(storage, "conference", BOOKMARKS_STORAGE);
 }
 
+void import_items_move_bookmark(struct xep0227_import *in, struct span former, struct span room,
+                                const struct xml_node *otherwise)
+{
+    const struct span node = SPAN(BOOKMARKS_NODE);
+    struct pep_batch steps = {.arena = in->arena};
+    void **moved = import_output_slot(in, "moved", former);
+    if (*moved)
+        return;
+    *moved = in->arena;
+    const struct xml_node *old =
+        span_equal(former, room)
+            ? NULL
+            : pep_batch_stored(in->view, span_text(in->user), node, former, in->arena);
+    import_publish(in, node, room, old ? old : otherwise, true);
+    if (!old)
+        return;
+    (void)pep_batch_add(&steps, STORE__ITEM_STEP__KIND__RETRACT, node, former);
+    import_add_steps(in, &steps);
+}
+
 static void import_private(struct xep0227_import *in, const struct xml_node *original,
                            bool is_converted)
 {

@@ -46,8 +46,7 @@ static void import_remove_ids(const struct xep0227_import *in, struct xml_node *
     }
 }
 
-/* Returns NULL if the message is refused. */
-static Store__MessagePut *import_message(struct xep0227_import *in, struct xml_node *n)
+Store__MessagePut *import_messages_convert(struct xep0227_import *in, struct xml_node *n)
 {
     struct stanza stanza;
     enum stanza_error_condition condition;
@@ -151,7 +150,7 @@ void import_messages_offline(struct xep0227_import *in, const struct xml_node *e
         const uint64_t us = import_delay_us(n);
         if (us) /* delivery adds it again */
             (void)xml_node_remove_all(n, "delay", XMPP_NS_DELAY);
-        Store__MessagePut *put = import_message(in, n);
+        Store__MessagePut *put = import_messages_convert(in, n);
         if (!put)
             continue;
         if (*import_message_slot(in, "inbox", put->from, put->id, put->body)) {
@@ -173,7 +172,7 @@ static bool import_is_user(const struct xep0227_import *in, const char *address)
 
 static void import_archived(struct xep0227_import *in, struct xml_node *n, uint64_t us)
 {
-    Store__MessagePut *put = import_message(in, n);
+    Store__MessagePut *put = import_messages_convert(in, n);
     if (!put || import_is_archived(in, put, us))
         return;
     if (!import_is_user(in, put->from) && !import_is_user(in, put->to)) {
@@ -196,20 +195,10 @@ static void import_archived(struct xep0227_import *in, struct xml_node *n, uint6
     import_output_add(in, STORE__COMMAND__BODY_MESSAGE_PUT)->message_put = put;
 }
 
-static bool import_note_end(const struct read_archive_row *row, void *arg)
-{
-    struct xep0227_import *in = arg;
-    in->archive_end_us = row->stamp_us;
-    return false;
-}
-
 void import_messages_archive(struct xep0227_import *in, const struct xml_node *element)
 {
-    const struct read_archive_query last = {.with = SPAN_NONE, .max = 1, .is_backwards = true};
-    bool is_complete = false;
     if (in->view && in->archive_end_us == 0)
-        (void)read_archive(in->view, span_text(in->user), &last, import_note_end, in,
-                           &is_complete);
+        (void)read_archive_end(in->view, span_text(in->user), &in->archive_end_us);
     for (const struct xml_node *result = xml_node_child(element, NULL, NULL); result;
          result = xml_node_next(result, NULL, NULL)) {
         const struct xml_node *forwarded = xml_node_child(result, "forwarded", NULL);

@@ -9,3 +9,6 @@
 
 void import_messages_offline(struct xep0227_import *in, const struct xml_node *element);
 void import_messages_archive(struct xep0227_import *in, const struct xml_node *element);
+
+/* The addresses and content of a `<message/>`; NULL if it is refused. */
+Store__MessagePut *import_messages_convert(struct xep0227_import *in, struct xml_node *n);

@@ -71,7 +71,10 @@ void import_output_warn(struct xep0227_import *in, const char *format, ...)
 void **import_output_slot(struct xep0227_import *in, const char *kind, struct span name)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    strbuf_printf(&key, "%s ", kind);
+    strbuf_add_text(&key, in->user);
+    strbuf_add_byte(&key, ' ');
+    strbuf_add_text(&key, kind);
+    strbuf_add_byte(&key, ' ');
     strbuf_add(&key, name);
     void **slot = (void **)hashmap_find(&in->seen, strbuf_span(&key));
     if (!slot) {

@@ -14,7 +14,7 @@ void import_output_refuse(struct xep0227_import *in, const struct xml_node *what
 void import_output_warn(struct xep0227_import *in, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* A scratch slot keyed by kind and name, initially NULL. It lasts for one piece. */
+/* A scratch slot keyed by the user, kind and name, initially NULL. It lasts for one piece. */
 void **import_output_slot(struct xep0227_import *in, const char *kind, struct span name);
 
 /* Strings for a command's fields. An invalid address gives NULL. */

@@ -63,9 +63,7 @@ static void options_take_texts(struct arena *arena, const struct muc_config *sai
         c->password = muc_iq_text(arena, SPAN_NONE);
 }
 
-/* Overwrites the stored options with the fields that the form contains. */
-static void options_take(struct arena *arena, const struct muc_config *said,
-                         Store__RoomConfig *c)
+void muc_iq_owner_take(struct arena *arena, const struct muc_config *said, Store__RoomConfig *c)
 {
     const struct {
         unsigned field;
@@ -191,7 +189,7 @@ static void options_configure(struct xmpp_iq *iq, const Store__RoomRow *row,
     Store__RoomConfig config = *row->config;
     const struct options_users users = {iq->arena, now, said, &change};
 
-    options_take(iq->arena, said, &config);
+    muc_iq_owner_take(iq->arena, said, &config);
     if (said->is_protected && !config.password[0]) { /* XEP-0045, 10.1.3 */
         xmpp_iq_fail(iq, STANZA_ERROR_NOT_ACCEPTABLE);
         return;

@@ -12,3 +12,6 @@ void muc_iq_owner_handle(struct xmpp_iq *iq, const struct xml_node *payload);
 /* Converts stored options to their XEP-0045 form, without the user lists. Borrows the
  * strings. */
 void muc_iq_owner_show(const Store__RoomConfig *stored, struct muc_config *ret_config);
+/* Overwrites the stored options with the fields that a form contains, except the user lists. */
+void muc_iq_owner_take(struct arena *arena, const struct muc_config *said,
+                       Store__RoomConfig *c);

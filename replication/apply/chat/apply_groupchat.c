@@ -173,8 +173,38 @@ static const char *groupchat_put(struct apply *a, const Store__MessagePut *c)
     return to.size == g.room.name.size ? groupchat_post(a, &g) : groupchat_send_private(a, &g);
 }
 
+/* An imported message, or subject. `to` is the occupant address of its sender. */
+static void groupchat_put_past(struct apply *a, const Store__MessagePut *c)
+{
+    const struct span name = span_text(c->room), to = span_text(c->to);
+    Store__RoomOccupantRow sender = STORE__ROOM_OCCUPANT_ROW__INIT;
+    Store__RoomMessage said = STORE__ROOM_MESSAGE__INIT;
+    struct groupchat g = {.command = c, .sender = &sender};
+    Store__MessagePut put = *c;
+
+    if (!span_is(name, c->past_of) || !span_equal(apply_bare(to), name)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    if (!apply_roomrow_find(a, name, &g.room) || g.room.row->host_peer) {
+        apply_refuse(a, "no-such-room");
+        return;
+    }
+    sender.nick = said.nick = apply_text(a, span_from(to, name.size + 1));
+    put.to = c->room;
+    if (c->is_subject) /* in the archive it would precede the older messages that follow */
+        groupchat_set_subject(a, &g);
+    else
+        apply_message_put_past_in_room(a, &put, &said);
+}
+
 void apply_groupchat_put(struct apply *a, const Store__MessagePut *c)
 {
+    if (!a->session && c->past_of[0] && apply_has_level(a, 2)) {
+        if (apply_message_is_new(a, c))
+            groupchat_put_past(a, c);
+        return;
+    }
     if (!a->session) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;

@@ -383,24 +383,40 @@ void apply_message_return(struct apply *a, const Store__MessagePut *c, const cha
     apply_feed_of(a, sender, a->index, false);
 }
 
-/* Stores an imported message in one user's archive, without delivering it. */
+/* Stores an imported message in the archive of one user or both, without delivering it. */
 static void message_put_past(struct apply *a, const Store__MessagePut *c)
 {
     const struct span owner = span_text(c->past_of);
     const struct span sender = apply_bare(span_text(c->from));
     const struct span recipient = apply_bare(span_text(c->to));
-    const bool is_sent = span_equal(owner, sender);
+    const bool is_both = span_is(owner, APPLY_MESSAGE_PAST_OF_BOTH) &&
+                         !span_equal(sender, recipient) && apply_has_level(a, 2);
+    const bool has_sender = is_both || span_equal(owner, sender);
+    const bool has_recipient = is_both || (!has_sender && span_equal(owner, recipient));
 
-    if (a->session || (!is_sent && !span_equal(owner, recipient))) {
+    if (a->session || (!has_sender && !has_recipient)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    if (!apply_has_user(a, owner)) {
+    if ((has_sender && !apply_has_user(a, sender)) ||
+        (has_recipient && !apply_has_user(a, recipient))) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
     message_row_put(a, c, false, &(struct message_early){.count = 0}, NULL);
-    apply_archive_add(a, sender, recipient, is_sent, !is_sent);
+    apply_archive_add(a, sender, recipient, has_sender, has_recipient);
+}
+
+void apply_message_put_past_in_room(struct apply *a, const Store__MessagePut *c,
+                                    Store__RoomMessage *said)
+{
+    const uint64_t now_us = a->stamp_us;
+
+    if (c->original_us && c->original_us < now_us)
+        a->stamp_us = c->original_us;
+    message_row_put(a, c, false, &(struct message_early){.count = 0}, said);
+    apply_archive_add_room(a, span_text(c->room));
+    a->stamp_us = now_us;
 }
 
 void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, struct span room,

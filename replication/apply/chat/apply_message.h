@@ -14,6 +14,9 @@
 
 struct apply;
 
+/* For MessagePut.past_of, from level 2 on: the archives of the sender and the recipient. */
+#define APPLY_MESSAGE_PAST_OF_BOTH "*"
+
 void apply_message_put(struct apply *a, const Store__MessagePut *c);
 
 /* The steps of apply_message_put(). Returns false and sets the outcome if the command is
@@ -34,6 +37,10 @@ void apply_message_return(struct apply *a, const Store__MessagePut *c, const cha
 /* Stores a room message: in the room's archive, or until the feed is trimmed. */
 void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, struct span room,
                                Store__RoomMessage *said, bool is_archived);
+
+/* Adds an imported message to a room's archive, and notifies nobody. */
+void apply_message_put_past_in_room(struct apply *a, const Store__MessagePut *c,
+                                    Store__RoomMessage *said);
 
 /* A session of the user received the message: removes its inbox row, if any. */
 void apply_message_delivered(struct apply *a, struct span user, uint64_t index);

@@ -1,0 +1,337 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/migrate/dump_file.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/table/charset.h"
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+
+enum {
+    DUMP_READ_SIZE = 256 * 1024,
+    DUMP_RECORD_MAX = 16 << 20,   /* bytes; beyond it, the next row cannot be found */
+    DUMP_VALUES_MAX = 400 * 1000, /* bytes of a row's values; a request is limited to 1 MiB */
+};
+
+/* ---- Tables ----------------------------------------------------------------------------- */
+
+struct dump_column {
+    const char *name;
+    enum dump_value value;
+    bool is_required;
+};
+
+static const struct dump_column dump_rooms[] = {
+    {"room_jid", DUMP_TO, true},          {"creator_jid", DUMP_FROM, false},
+    {"subject", DUMP_SUBJECT, false},     {"type", DUMP_TYPE, true},
+    {"config", DUMP_CONFIG, true},        {"spacket", DUMP_STANZA, false},
+    {"start_msg_id", DUMP_UNUSED, false}, {"next_msg_id", DUMP_UNUSED, false},
+};
+static const struct dump_column dump_members[] = {
+    {"room_jid", DUMP_TO, true},
+    {"real_jid", DUMP_FROM, true},
+    {"role", DUMP_ROLE, false},
+    {"affiliation", DUMP_AFFILIATION, true},
+    {"nick_jid", DUMP_NICK, false},
+    {"reason", DUMP_REASON, false},
+    {"initiator_jid", DUMP_UNUSED, false},
+};
+static const struct dump_column dump_room_archive[] = {
+    {"msg_id", DUMP_NUMBER, false},   {"to_jid", DUMP_TO, true},
+    {"from_jid", DUMP_FROM, true},    {"nick_jid", DUMP_NICK, true},
+    {"sent_date", DUMP_TIME, true},   {"msg_type", DUMP_TYPE, true},
+    {"body_len", DUMP_UNUSED, false}, {"message_len", DUMP_UNUSED, false},
+    {"body_string", DUMP_BODY, true}, {"message_string", DUMP_STANZA, false},
+    {"body_text", DUMP_BODY, true},   {"message_text", DUMP_STANZA, false},
+};
+static const struct dump_column dump_room_history[] = {
+    {"msg_id", DUMP_NUMBER, false}, /* a dump without a header may lack it */
+    {"room_jid", DUMP_TO, true},
+    {"stamp", DUMP_TIME, true},
+    {"msg", DUMP_STANZA, true},
+};
+static const struct dump_column dump_archive[] = {
+    {"to_jid", DUMP_TO, true},
+    {"from_jid", DUMP_FROM, true},
+    {"sent_date", DUMP_TIME, true},
+    {"subject", DUMP_UNUSED, false},
+    {"thread_id", DUMP_UNUSED, false},
+    {"msg_type", DUMP_TYPE, true},
+    {"direction", DUMP_DIRECTION, true},
+    {"body_len", DUMP_UNUSED, false},
+    {"message_len", DUMP_UNUSED, false},
+    {"body_string", DUMP_BODY, true},
+    {"message_string", DUMP_STANZA, false},
+    {"body_text", DUMP_BODY, true},
+    {"message_text", DUMP_STANZA, false},
+    {"history_flag", DUMP_HISTORY_FLAG, false},
+};
+
+#define DUMP_COLUMNS(array) (array), sizeof(array) / sizeof((array)[0])
+
+static const struct dump_layout {
+    const char *name, *kind;
+    const struct dump_column *columns;
+    size_t count;
+} dump_layouts[] = {
+    [DUMP_ROOMS] = {"tc_rooms", "rooms", DUMP_COLUMNS(dump_rooms)},
+    [DUMP_MEMBERS] = {"tc_users", "room members", DUMP_COLUMNS(dump_members)},
+    [DUMP_ROOM_ARCHIVE] = {"tc_msgarchive", "room messages", DUMP_COLUMNS(dump_room_archive)},
+    [DUMP_ROOM_HISTORY] = {"tc_messages", "room messages", DUMP_COLUMNS(dump_room_history)},
+    [DUMP_ARCHIVE] = {"jm", "messages", DUMP_COLUMNS(dump_archive)},
+};
+
+static bool dump_is_named(const char *name, const char *table)
+{
+    const size_t size = strlen(table);
+    return strncasecmp(name, table, size) == 0 && !isalpha((unsigned char)name[size]);
+}
+
+enum dump_table dump_file_table(const char *path)
+{
+    const char *slash = strrchr(path, '/'), *name = slash ? slash + 1 : path;
+    if (strncasecmp(name, "public.", strlen("public.")) == 0)
+        name += strlen("public.");
+    for (enum dump_table table = DUMP_ROOMS; table < DUMP_UNUSED_TABLE; table++)
+        if (dump_is_named(name, dump_layouts[table].name))
+            return table;
+    return dump_is_named(name, "tc_timelog") || dump_is_named(name, "aft_log")
+               ? DUMP_UNUSED_TABLE
+               : DUMP_NO_TABLE;
+}
+
+/* ---- Records ---------------------------------------------------------------------------- */
+
+/* Appends to the buffer. Returns false at the end of the file, or after an error. */
+static bool dump_fill(struct dump_file *f, size_t size)
+{
+    char *room = strbuf_reserve(&f->buffer, size);
+    const ssize_t got = pread(f->fd, room, size, (off_t)(f->buffer_offset + f->buffer.size));
+    if (got < 0)
+        migration_fail(f->m, f->at, strerror(errno));
+    if (got <= 0)
+        return false;
+    f->buffer.size += (size_t)got;
+    f->buffer.data[f->buffer.size] = '\0';
+    return true;
+}
+
+/* Empty at the end, or after an error. */
+static struct span dump_next_record(struct dump_file *f)
+{
+    size_t start = (size_t)(f->next_offset - f->buffer_offset);
+    size_t size = pgcopy_record_size(f->format, span_from(strbuf_span(&f->buffer), start));
+
+    f->at.line = f->next_line;
+    while (size == 0) {
+        strbuf_consume(&f->buffer, start);
+        f->buffer_offset = f->next_offset;
+        start = 0;
+        if (f->buffer.size > DUMP_RECORD_MAX) {
+            migration_fail(f->m, f->at, "a quote is not closed, or the row exceeds 16 MiB");
+            return SPAN_NONE;
+        }
+        if (!dump_fill(f, DUMP_READ_SIZE)) {
+            size = f->buffer.size; /* the last line may lack its end */
+            break;
+        }
+        size = pgcopy_record_size(f->format, strbuf_span(&f->buffer));
+    }
+    const struct span record = span_first(span_from(strbuf_span(&f->buffer), start), size);
+    f->position = (struct dump_position){f->next_offset, (uint32_t)size, (uint32_t)f->at.line};
+    f->next_offset += size;
+    for (struct span rest = record; rest.size > 0; f->next_line++)
+        rest = span_from(rest, span_index(rest, '\n') + 1);
+    return f->m->exit_code == CLI_EXIT_OK ? record : SPAN_NONE;
+}
+
+/* Each of these returns the reason for refusing the row, or NULL. */
+static const char *dump_split(struct dump_file *f, struct span record)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const char *encoding = cli_command_flag(f->m->command, "encoding");
+
+    if (encoding && !utf8_is_valid(record)) {
+        strbuf_clear(&f->decoded);
+        if (charset_to_utf8(record, encoding, &f->decoded, &why) < 0)
+            return "the row is not in the encoding that --encoding names";
+        record = strbuf_span(&f->decoded);
+    }
+    if (pgcopy_split(f->format, record, &f->record) < 0)
+        return f->format.is_csv ? "a quote is not closed, or there are more than 64 columns"
+                                : "the row ends with a backslash, or has more than 64 columns";
+    return NULL;
+}
+
+static const char *dump_take_values(struct dump_file *f)
+{
+    size_t size = 0;
+
+    if (f->record.count != f->column_count)
+        return "the row has another number of columns than the first";
+    for (size_t i = 0; i < DUMP_VALUES; i++)
+        f->values[i] = SPAN("");
+    for (size_t i = 0; i < f->column_count; i++)
+        if (f->columns[i] != DUMP_UNUSED &&
+            f->record.fields[i].size > f->values[f->columns[i]].size)
+            f->values[f->columns[i]] = f->record.fields[i];
+    for (size_t i = 0; i < DUMP_VALUES; i++) {
+        if (!utf8_is_valid(f->values[i]))
+            return "the row is not UTF-8; name the file's encoding with --encoding";
+        if (span_index(f->values[i], '\0') < f->values[i].size)
+            return "the row contains a NUL byte";
+        size += f->values[i].size;
+    }
+    return size > DUMP_VALUES_MAX ? "the row exceeds 400 KB" : NULL;
+}
+
+static bool dump_is_blank(const struct dump_file *f)
+{
+    for (size_t i = 0; i < f->record.count; i++)
+        if (f->record.fields[i].size > strspn(f->record.fields[i].ptr, " "))
+            return false;
+    return true;
+}
+
+bool dump_file_next(struct dump_file *f)
+{
+    for (struct span record; (record = dump_next_record(f)).size > 0;) {
+        const char *reason = dump_split(f, record);
+        if (!reason && dump_is_blank(f))
+            continue;
+        if (!reason)
+            reason = dump_take_values(f);
+        if (!reason)
+            return true;
+        migration_refuse(f->m, f->kind, f->at, "", reason);
+    }
+    return false;
+}
+
+bool dump_file_read_at(struct dump_file *f, struct dump_position position)
+{
+    f->at.line = position.line;
+    f->position = position;
+    f->buffer_offset = position.offset;
+    strbuf_clear(&f->buffer);
+    if (dump_fill(f, position.size) && f->buffer.size == position.size &&
+        !dump_split(f, strbuf_span(&f->buffer)) && !dump_take_values(f))
+        return true;
+    migration_fail(f->m, f->at, "the file changed during the migration");
+    return false;
+}
+
+/* ---- Opening ---------------------------------------------------------------------------- */
+
+/* The field of the first row that has this name, or their count. */
+static size_t dump_find_name(const struct dump_file *f, const char *name)
+{
+    for (size_t i = 0; i < f->record.count; i++) {
+        const char *field = f->record.fields[i].ptr + strspn(f->record.fields[i].ptr, " ");
+        const size_t size = strlen(name);
+        if (strncasecmp(field, name, size) == 0 && !field[size + strspn(field + size, " ")])
+            return i;
+    }
+    return f->record.count;
+}
+
+static bool dump_is_header(const struct dump_file *f, const struct dump_layout *layout)
+{
+    bool has_name = false;
+    for (size_t i = 0; i < f->record.count; i++)
+        if (strchr(f->record.fields[i].ptr, '@'))
+            return false;
+    for (size_t i = 0; i < layout->count; i++)
+        has_name = has_name || dump_find_name(f, layout->columns[i].name) < f->record.count;
+    return has_name;
+}
+
+static void dump_map_header(struct dump_file *f, const struct dump_layout *layout)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    for (size_t i = 0; i < layout->count && why.size == 0; i++) {
+        const struct dump_column *column = &layout->columns[i];
+        const size_t field = dump_find_name(f, column->name);
+        if (field < f->record.count)
+            f->columns[field] = column->value;
+        else if (column->is_required)
+            strbuf_printf(&why, "the header lacks the column %s of %s", column->name,
+                          layout->name);
+    }
+    if (why.size > 0)
+        migration_fail(f->m, f->at, why.data);
+}
+
+static void dump_map_positions(struct dump_file *f, const struct dump_layout *layout)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const size_t first = f->table == DUMP_ROOM_HISTORY && f->record.count == layout->count - 1;
+
+    if (f->record.count + first != layout->count) {
+        strbuf_printf(&why,
+                      "%s has %zu columns, but the first row has %zu; dump the table WITH "
+                      "(FORMAT csv, HEADER)",
+                      layout->name, layout->count, f->record.count);
+        migration_fail(f->m, f->at, why.data);
+        return;
+    }
+    for (size_t i = 0; i < f->record.count; i++)
+        f->columns[i] = layout->columns[first + i].value;
+    f->next_offset = f->position.offset; /* it is data */
+    f->next_line = f->position.line;
+}
+
+void dump_file_open(struct dump_file *f, struct migration *m, const char *path)
+{
+    const enum dump_table table = dump_file_table(path);
+    const struct dump_layout *layout = &dump_layouts[table];
+    struct stat status;
+
+    *f = (struct dump_file){.table = table, .kind = layout->kind, .at = {path, 0}, .m = m};
+    f->fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (f->fd < 0 || fstat(f->fd, &status) != 0) {
+        migration_fail(m, f->at, strerror(errno));
+        return;
+    }
+    f->size = (uint64_t)status.st_size;
+    f->next_line = 1;
+    migration_count(m, f->kind, 0, 0);
+    if (!dump_fill(f, DUMP_READ_SIZE))
+        return;
+    const struct span start = strbuf_span(&f->buffer), head = span_first(start, 64);
+    if (span_index(head, '\0') < head.size || span_has_prefix(head, SPAN("\x1f\x8b"))) {
+        migration_fail(m, f->at,
+                       "the file is compressed, binary or UTF-16; give the output of \\copy in "
+                       "the text format or as CSV");
+        return;
+    }
+    f->next_offset = span_has_prefix(start, SPAN("\xef\xbb\xbf")) ? 3 : 0;
+    f->format = pgcopy_detect(span_from(start, (size_t)f->next_offset));
+    for (struct span record; (record = dump_next_record(f)).size > 0;) {
+        const char *reason = dump_split(f, record);
+        f->column_count = f->record.count;
+        if (reason)
+            migration_fail(m, f->at, reason);
+        else if (dump_is_blank(f))
+            continue;
+        else if (dump_is_header(f, layout))
+            dump_map_header(f, layout);
+        else
+            dump_map_positions(f, layout);
+        return;
+    }
+}
+
+void dump_file_close(struct dump_file *f)
+{
+    if (f->fd >= 0)
+        (void)close(f->fd);
+    strbuf_done(&f->buffer);
+    strbuf_done(&f->decoded);
+    strbuf_done(&f->record.text);
+}

@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/users/admin_migration.h"
+
+#include "admin/core/admin_hooks.h"
+#include "base/sys/monoclock.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
+#include "proto/xml/xml_document.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+enum {
+    MIGRATION_ITEMS_MAX = 5000,
+    MIGRATION_WINDOW = 512, /* commands in flight; they enter the log in order */
+};
+
+struct migration_call {
+    struct rpc_call *call;
+    const Presenced__Admin__V1__MigrationBatch *batch;
+    struct admin_migration state;
+    Presenced__Admin__V1__MigrationResults answer;
+    size_t item_count, pending;
+    bool is_proposing;
+    int rc;
+};
+
+struct migration_step {
+    struct migration_call *owner;
+    Presenced__Admin__V1__MigrationResult *result;
+};
+
+static const ProtobufCMessage *migration_item(const Presenced__Admin__V1__MigrationBatch *batch,
+                                              size_t i)
+{
+    if (i < batch->n_rooms)
+        return &batch->rooms[i]->base;
+    i -= batch->n_rooms;
+    return i < batch->n_members ? &batch->members[i]->base
+                                : &batch->messages[i - batch->n_members]->base;
+}
+
+static const char *migration_reason(const Store__Result *result)
+{
+    if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED)
+        return "a name or value is empty, too long, or has a forbidden character";
+    if (strcmp(result->reason, "homed-at-peer") == 0)
+        return "a peer cluster has a room of this name";
+    if (strcmp(result->reason, "too-many-members") == 0)
+        return "a room has at most 10,000 affiliations";
+    return result->reason[0] ? result->reason : "the user or room was changed at the same time";
+}
+
+static void migration_continue(struct migration_call *m);
+
+static void migration_applied(int rc, const Store__Result *result, void *arg)
+{
+    const struct migration_step *step = arg;
+    struct migration_call *m = step->owner;
+    m->pending--;
+    if (rc < 0) {
+        m->rc = rc;
+    } else if (result->outcome != STORE__RESULT__OUTCOME__DONE &&
+               step->result->outcome !=
+                   PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__REFUSED) {
+        step->result->outcome = PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__REFUSED;
+        step->result->reason = arena_text(&m->call->arena, span_text(migration_reason(result)));
+    }
+    if (!m->is_proposing)
+        migration_continue(m);
+}
+
+static void migration_propose_next(struct migration_call *m)
+{
+    struct services_context *services = services_context_of(m->call);
+    struct admin_migration *state = &m->state;
+    struct migration_step *step = arena_zeroed(state->arena, sizeof(*step));
+
+    step->owner = m;
+    step->result = state->result = arena_zeroed(state->arena, sizeof(*state->result));
+    presenced__admin__v1__migration_result__init(state->result);
+    state->view = replica_view(services->replica);
+    state->item = migration_item(m->batch, m->answer.n_results);
+    m->answer.results[m->answer.n_results++] = state->result;
+    services->hooks->convert_migrated(state);
+    for (size_t i = 0; i < state->command_count && !state->is_dry_run && m->rc == 0; i++) {
+        m->pending++;
+        services_propose_for(services, state->commands[i], migration_applied, step);
+    }
+}
+
+static void migration_continue(struct migration_call *m)
+{
+    m->is_proposing = true;
+    while (m->rc == 0 && m->answer.n_results < m->item_count && m->pending < MIGRATION_WINDOW)
+        migration_propose_next(m);
+    m->is_proposing = false;
+    if (m->pending > 0)
+        return;
+    xml_document_parser_free(m->state.parser);
+    hashmap_done(&m->state.seen);
+    if (m->rc < 0)
+        (void)services_propose_succeeded(m->call, m->rc, NULL);
+    else
+        rpc_call_finish(m->call, &m->answer.base);
+}
+
+static void migration_import(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__MigrationBatch *batch = (const void *)request;
+    const struct services_context *services = services_context_of(call);
+    const size_t count = batch->n_rooms + batch->n_members + batch->n_messages;
+    struct cluster_settings settings;
+
+    if (!services_context_has_users(call))
+        return;
+    const struct statedb_view *view = replica_view(services->replica);
+    const char *domain = directory_account_domain(call);
+    if (count > MIGRATION_ITEMS_MAX) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "a batch has at most 5,000 items");
+        return;
+    }
+    if (!domain || !services->hooks->convert_migrated || !read_node_has_level(view, 2)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "presencectl node list",
+                      "importing rooms and history needs the new version on every node");
+        return;
+    }
+    (void)cluster_settings_load(&settings, view);
+    struct migration_call *m = arena_zeroed(&call->arena, sizeof(*m));
+    *m = (struct migration_call){.call = call,
+                                 .batch = batch,
+                                 .state = {.arena = &call->arena,
+                                           .domain = domain,
+                                           .now_us = monoclock_wall_us(),
+                                           .has_archive = settings.has_archive,
+                                           .archive_days = settings.archive_days,
+                                           .is_dry_run = batch->is_dry_run,
+                                           .parser = xml_document_parser_new()},
+                                 .answer = PRESENCED__ADMIN__V1__MIGRATION_RESULTS__INIT,
+                                 .item_count = count};
+    m->answer.results = arena_zeroed(&call->arena, count * sizeof(void *));
+    migration_continue(m);
+}
+
+static const struct rpc_method migration_methods[] = {
+    SERVICES_METHOD("MigrationService", "Import", migration_batch, migration_results, ADMIN,
+                    migration_import),
+};
+
+const struct services_module admin_migration_module = {SERVICES_METHODS(migration_methods)};

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* MigrationService: the rooms and the history of another server.
+ *
+ * The node converts each item to commands (admin_hooks.convert_migrated), while those of the
+ * earlier items are being replicated. Threads: the admin loop. */
+#pragma once
+
+#include "base/util/hashmap.h"
+#include "cluster/services/core/services_module.h"
+#include "presenced/admin/v1/migration.pb-c.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+struct xml_document_parser;
+
+/* The state of one call. */
+struct admin_migration {
+    struct arena *arena;
+    const struct statedb_view *view;
+    const char *domain; /* the cluster's default domain */
+    uint64_t now_us;
+    bool has_archive; /* the settings archive.enabled and archive.days */
+    uint32_t archive_days;
+    bool is_dry_run;
+
+    /* For the hook; they last as long as the call. */
+    struct xml_document_parser *parser;
+    struct hashmap seen;
+    uint64_t last_us;
+
+    /* The current item: a MigratedRoom, MigratedMember or MigratedMessage. */
+    const ProtobufCMessage *item;
+    Presenced__Admin__V1__MigrationResult *result; /* initialized; the hook fills it in */
+    Store__Command **commands;                     /* output, in the arena */
+    size_t command_count;
+};
+
+extern const struct services_module admin_migration_module;

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/xmpp/import/import_migration.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/util/utf8.h"
+#include "proto/auth/address.h"
+#include "proto/xml/xml_document.h"
+#include "proto/xmpp/core/xmpp_ns.h"
+
+enum {
+    MIGRATION_WARNINGS_MAX = 32, /* for one item */
+    MIGRATION_DEPTH_MAX = 48,    /* leaves room for the elements of an archive result */
+};
+
+void import_migration_skip(struct import_migration *m, const char *reason)
+{
+    m->call->result->outcome = PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__SKIPPED;
+    m->call->result->reason = arena_text(m->in.arena, span_text(reason));
+}
+
+void import_migration_refuse(struct import_migration *m, const char *reason)
+{
+    m->call->result->outcome = PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__REFUSED;
+    m->call->result->reason = arena_text(m->in.arena, span_text(reason));
+}
+
+void import_migration_warn(struct import_migration *m, const char *format, ...)
+{
+    Presenced__Admin__V1__MigrationResult *result = m->call->result;
+    char text[400];
+    va_list args;
+
+    if (result->n_warnings == MIGRATION_WARNINGS_MAX)
+        return;
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof(text), format, args);
+    va_end(args);
+    utf8_repair(text);
+    if (!result->warnings)
+        result->warnings =
+            (char **)arena_zeroed(m->in.arena, MIGRATION_WARNINGS_MAX * sizeof(char *));
+    result->warnings[result->n_warnings++] = arena_text(m->in.arena, span_text(text));
+}
+
+char *import_migration_bare(const struct import_migration *m, const char *text)
+{
+    struct address_text storage;
+    struct address address;
+    return address_parse(span_text(text), &storage, &address) < 0
+               ? NULL
+               : arena_text(m->in.arena, address_bare(&address));
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): at most MIGRATION_DEPTH_MAX deep */
+static void migration_move_to_client(struct xml_node *n, struct span former)
+{
+    n->ns = SPAN(XMPP_NS_CLIENT);
+    for (struct xml_node *child = xml_node_child(n, NULL, NULL); child;
+         child = xml_node_next(child, NULL, NULL))
+        if (span_equal(child->ns, former))
+            migration_move_to_client(child, former);
+}
+
+struct xml_node *import_migration_stanza(const struct import_migration *m, const char *xml)
+{
+    struct xml_node *root = NULL;
+    const char *error = NULL;
+    if (!xml[0] || xml_document_parse_with(m->call->parser, span_text(xml), MIGRATION_DEPTH_MAX,
+                                           m->in.arena, &root, &error) < 0)
+        return NULL;
+    if (!xml_node_is(root, "message", NULL))
+        return NULL;
+    migration_move_to_client(root, root->ns);
+    return root;
+}

@@ -1,0 +1,321 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Cisco's tables are loaded into PostgreSQL, dumped by psql and migrated; slixmpp then sees the
+rooms and the history."""
+
+import contextlib
+import datetime
+import functools
+import json
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+from slixmpp import JID
+from slixmpp.exceptions import PresenceError
+
+import cases
+import cisco_database as cisco
+import client_view as view
+from cases import case, expect
+from people import bare
+from postgresql import PostgreSQL
+from server import DOMAIN
+from slixperson import LIMIT_S, Client, close, server
+from wire import signed_in
+
+Client.PLUGINS += ("xep_0045",)
+ALICE, BOB, CAROL, DAVE, ERIN = map(bare, ("alice", "bob", "carol", "dave", "erin"))
+OLD, NEW = f"ops@{cisco.ROOM_SERVICE}", f"ops@conference.{DOMAIN}"
+TWIN, AD_HOC = "ops@pchat.example.com", f"chat1@{cisco.ROOM_SERVICE}"
+AWKWARD, LONG = ' tab\t"quote", back\\slash\nline <&> 계약 ', "long " * 1000
+FORMATS = {
+    "csv_header": "WITH (FORMAT csv, HEADER)",
+    "csv": "WITH (FORMAT csv)",
+    "text": "",
+    "text_header": "WITH (HEADER)",
+}
+started = contextlib.ExitStack()
+started.callback(close)
+
+
+def at(minute, fraction=""):
+    return f"2020-03-01 10:{minute:02}:00{fraction}"
+
+
+def both_directions(minute, sender, recipient, text, name=""):
+    parties = (f"{sender}/jabber", recipient)
+    delivered = (parties[0], f"{recipient}/jabber")
+    return [
+        cisco.chat_row(at(minute, ".02"), delivered, text, name, "O"),
+        cisco.chat_row(at(minute), parties, text, name),
+    ]
+
+
+def recent(minute, nick, text):
+    return (OLD, at(minute, ".3"), cisco.stanza(f"{OLD}/{nick}", OLD, text, "groupchat"))
+
+
+ROWS = {
+    "tc_rooms": [
+        cisco.room_row(OLD, DAVE, "Plans & " + "more " * 60, roomname="Opérations", membersonly=1,
+                       publicroom=0, whois="anyone", passwordprotectedroom=1, roomsecret="k,ey",
+                       unheard_of=1),
+        cisco.room_row(TWIN, DAVE, "", roomname="Other"),
+        cisco.room_row(AD_HOC, BOB, "", "ad-hoc"),
+    ],
+    "tc_users": [
+        cisco.member_row(OLD, ALICE, "owner"),
+        cisco.member_row(OLD, f"{BOB}/jabber", "member", "participant"),
+        cisco.member_row(OLD, CAROL, "outcast"),
+        cisco.member_row(OLD, DAVE, "none"),
+        cisco.member_row(OLD, ERIN, "admin"),
+        cisco.member_row(TWIN, DAVE, "owner"),
+    ],
+    "tc_msgarchive": [
+        cisco.room_message_row(3, at(2), OLD, f"{BOB}/jabber", "then this"),
+        cisco.room_message_row(2, at(2), OLD, f"{ALICE}/jabber", AWKWARD),
+        cisco.room_message_row(1, at(1), OLD, f"{BOB}/jabber", "first"),
+        cisco.room_message_row(1, at(1), TWIN, f"{DAVE}/jabber", "elsewhere"),
+        cisco.room_message_row(1, at(1), AD_HOC, f"{BOB}/jabber", "gone"),
+    ],
+    "tc_messages": [recent(2, "Bob", "then this"), recent(3, "Bob", "only recent")],
+    "jm": [
+        *both_directions(9, BOB, ALICE, LONG, "m9"),
+        *both_directions(5, ALICE, BOB, "ok"),
+        *both_directions(5, ALICE, BOB, "ok"),
+        *both_directions(1, "Alice@" + DOMAIN, BOB, AWKWARD, "m1"),
+        cisco.chat_row(at(30), (f"{ALICE}/jabber", f"{BOB}/phone"), AWKWARD, "m1", "O"),
+        *both_directions(3, ERIN, ALICE, "from a later wave", "m3"),
+        cisco.chat_row(at(4), ("pat@partner.example/x", ALICE), "federated", "m4"),
+        cisco.chat_row(at(6), (f"{ALICE}/jabber", BOB), ""),
+        cisco.chat_row(at(7), (f"{ALICE}/jabber", f"{OLD}/Bob"), "whispered"),
+    ],
+}  # fmt: skip
+CHAT = [(1, ALICE, AWKWARD), (5, ALICE, "ok"), (5, ALICE, "ok"), (9, BOB, LONG)]
+ROOM_HISTORY = [
+    (1, "Bob", "first"),
+    (2, "Alice", AWKWARD),
+    (2, "Bob", "then this"),
+    (3, "Bob", "only recent"),
+]
+
+
+@functools.cache
+def dumps():
+    """A folder for each format."""
+    folders = {name: server().folder / name for name in FORMATS}
+    with contextlib.closing(PostgreSQL(server().pki)) as postgresql:
+        script = cisco.SCHEMA
+        for table, rows in ROWS.items():
+            script += f"COPY {table} FROM STDIN;\n{''.join(map(cisco.copy_text, rows))}\\.\n"
+        for name, folder in folders.items():
+            folder.mkdir()
+            for table in cisco.TABLES:
+                script += f"\\copy {table} TO '{folder}/{table}.dump' {FORMATS[name]}\n"
+        postgresql.sql(script)
+    return folders
+
+
+def migrate(*arguments, status=0):
+    done = server().ctl("migrate", "cisco", *arguments, "-o", "json", may_fail=True)
+    expect(done.returncode == status, done.returncode, done.stdout, done.stderr)
+    return json.loads(done.stdout)
+
+
+def counts(report, column):
+    return {kind: row[column] for kind, row in report["counts"].items() if row[column]}
+
+
+@functools.cache
+def first_wave():
+    planned = migrate(dumps()["csv_header"], "--dry-run")
+    expect(NEW not in server().ctl("room", "list").stdout, "the dry run made a room")
+    report = migrate(dumps()["csv_header"], "--report", server().folder / "report.jsonl")
+    expect(planned["counts"] == report["counts"], planned, report)
+    return report
+
+
+def minute_of(stamp):
+    minutes = (stamp - datetime.datetime(2020, 3, 1, 10, tzinfo=datetime.UTC)).total_seconds() / 60
+    return round(minutes, 1)
+
+
+async def archive(client, **filters):
+    result = await client["xep_0313"].retrieve(rsm={"max": 50}, **filters)
+    found = (message["mam_result"]["forwarded"] for message in result["mam"]["results"])
+    return [
+        (minute_of(f["delay"]["stamp"]), f["stanza"]["from"], f["stanza"]["body"]) for f in found
+    ]
+
+
+async def chats(name, **filters):
+    client = await Client(name).enter()
+    rows = await archive(client, **filters)
+    await client.leave()
+    return [(minute, sender.bare, text) for minute, sender, text in rows]
+
+
+def bookmarks(name):
+    wire = signed_in(server(), name, has_presence=False)
+    found = view.legacy_bookmarks(wire)
+    wire.leave()
+    return found
+
+
+def write_dump(name, *rows):
+    path = server().folder / name
+    path.write_text("".join(row if isinstance(row, str) else cisco.copy_text(row) for row in rows))
+    return path
+
+
+@case
+def the_report_accounts_for_every_row():
+    report = first_wave()
+    wanted = {"rooms": 2, "room members": 5, "room messages": 5, "messages": 6}
+    expect(counts(report, "imported") == wanted, report)
+    skipped = counts(report, "skipped")
+    expect(sum(wanted.values()) + sum(skipped.values()) == sum(map(len, ROWS.values())), report)
+    lines = [json.loads(line) for line in (server().folder / "report.jsonl").open()]
+    expect(sum(line["result"] == "skipped" for line in lines) == sum(skipped.values()), lines)
+    expect(all(line["line"] > 1 and line["reason"] for line in lines), lines)
+    for text in ("unheard_of", "the new address is ops-", "only members may", "no bookmark"):
+        expect(any(text in note["reason"] for note in report["notes"]), text, report)
+
+
+@case
+def every_format_gives_the_same_rows():
+    imported = counts(first_wave(), "imported")
+    for folder in dumps().values():
+        again = migrate(folder)
+        expect(not counts(again, "imported") and counts(again, "present") == imported, again)
+    together = migrate(*dumps().values())
+    expect(not counts(together, "imported"), together)
+
+
+@case
+async def rooms_keep_their_options_members_and_history():
+    first_wave()
+    alice, carol, dave = [await Client(name).enter() for name in ("alice", "carol", "dave")]
+    rooms, room = alice["xep_0045"], JID(NEW)
+    _, subject, _, history = await rooms.join_muc_wait(
+        room, "A", password="k,ey", maxstanzas=20, timeout=LIMIT_S
+    )
+    expect(subject["subject"] == "Plans & " + "more " * 60, subject)
+    expect(subject["from"].resource == "Founder", subject)
+    seen = [(minute_of(m["delay"]["stamp"]), m["from"].resource, m["body"]) for m in history]
+    expect(seen == ROOM_HISTORY, seen)
+    archived = [(m, sender.resource, text) for m, sender, text in await archive(alice, jid=room)]
+    expect(archived == ROOM_HISTORY, archived)
+    form = (await rooms.get_room_config(room)).get_values()
+    options = {"roomname": "Opérations", "membersonly": True, "publicroom": False,
+               "whois": "anyone", "persistentroom": True, "roomsecret": "k,ey"}  # fmt: skip
+    expect(all(form[f"muc#roomconfig_{key}"] == value for key, value in options.items()), form)
+    for kind, user in {"owner": ALICE, "admin": ERIN, "member": BOB, "outcast": CAROL}.items():
+        expect(await rooms.get_affiliation_list(room, kind) == [user], kind)
+    for client, condition in ((carol, "forbidden"), (dave, "registration-required")):
+        try:
+            await client["xep_0045"].join_muc_wait(room, "X", password="k,ey", timeout=LIMIT_S)
+            raise AssertionError(f"{client.boundjid} entered")
+        except PresenceError as error:
+            expect(error.condition == condition, error.condition)
+    for client in (alice, carol, dave):
+        await client.leave()
+    expect(bookmarks("bob") == {NEW: ("Opérations", True, [("nick", "Bob")])}, bookmarks("bob"))
+    expect(not bookmarks("carol"), "an outcast has a bookmark")
+
+
+@case
+async def conversations_keep_their_times():
+    first_wave()
+    expect(await chats("bob") == CHAT, await chats("bob"))
+    others = [(3, ERIN, "from a later wave"), (4, "pat@partner.example", "federated")]
+    expect(await chats("alice") == sorted(CHAT + others), await chats("alice"))
+    period = {"start": "2020-03-01T10:02:00Z", "end": "2020-03-01T10:05:00Z"}
+    expect(await chats("alice", with_jid=JID(BOB), **period) == CHAT[1:3])
+
+
+@case
+async def a_later_wave_gets_its_side_and_its_bookmarks():
+    first_wave()
+    server().add_users("erin")
+    wire = signed_in(server(), "erin", has_presence=False)
+    wire.ask(
+        "<query xmlns='jabber:iq:private'><storage xmlns='storage:bookmarks'>"
+        f"<conference jid='{OLD}' name='Mine'><nick>E</nick></conference></storage></query>",
+        "set",
+    )
+    wire.leave()
+    report = migrate(dumps()["text"])
+    expect(counts(report, "imported") == {"room members": 1, "messages": 1}, report)
+    expect(await chats("erin") == [(3, ERIN, "from a later wave")])
+    expect(await chats("alice", with_jid=JID(ERIN)) == [(3, ERIN, "from a later wave")])
+    expect(bookmarks("erin") == {NEW: ("Mine", False, [("nick", "E")])}, bookmarks("erin"))
+
+
+@case
+async def older_history_is_refused_until_the_archive_is_rebuilt():
+    server().add_users("fay", "gus")
+    fay, gus = bare("fay"), bare("gus")
+    migrate(write_dump("jm-new.txt", cisco.chat_row(at(20), (fay, "x@y.example"), "newer")))
+    old = write_dump("jm-old.txt", cisco.chat_row(at(10), (gus, fay), "older", "o1"))
+    (refusal,) = migrate(old, status=1)["refused"]
+    expect(refusal["line"] == 1 and f"{fay} already has newer" in refusal["reason"], refusal)
+    expect(await chats("gus") == [(10, gus, "older")])
+    expect(await chats("fay") == [(20, fay, "newer")])
+    saved = server().folder / "fay.xml"
+    server().ctl("archive", "export", saved, "fay")
+    server().ctl("archive", "purge", "fay", "--yes")
+    migrate(old)
+    server().ctl("user", "import", saved, "--merge")
+    expect(await chats("fay") == [(10, gus, "older"), (20, fay, "newer")])
+    expect(await chats("gus") == [(10, gus, "older")])
+
+
+@case
+def bad_rows_are_refused_with_their_line():
+    parties = (CAROL, DAVE)
+    path = write_dump(
+        "jm-bad.txt",
+        cisco.chat_row(at(1), parties, "good"),
+        cisco.chat_row("01/03/2020 10:00:00", parties, "date style"),
+        cisco.chat_row("2999-01-01 00:00:00", parties, "future"),
+        cisco.chat_row(at(2), ("a b@c", DAVE), "address"),
+        cisco.chat_row(at(3), parties, "x" * 300_000),
+        "cut\toff",
+    )
+    report = migrate(path, status=1)
+    reasons = {row["line"]: row["reason"] for row in report["refused"]}
+    wanted = {2: "DateStyle", 3: "future", 4: "sender", 5: "400 KB", 6: "columns"}
+    expect(reasons.keys() == wanted.keys() and all(wanted[n] in reasons[n] for n in wanted), report)
+    expect(counts(report, "imported") == {"messages": 1}, report)
+    for name, content, text in (
+        ("jm-header.csv", "to_jid,from_jid\n", "jm-header.csv:1: the header lacks the column"),
+        ("tc_users-short.csv", "a@b,c@d\n", "tc_users-short.csv:1: tc_users has 7 columns"),
+        ("jm.gz", "\x1f\0", "compressed"),
+    ):
+        error = migrate(write_dump(name, content), status=1)["error"]
+        expect(text in error["message"], error)
+
+
+@case
+def a_dump_larger_than_the_sort_buffer_arrives_in_order():
+    """Two rows for each of 150,000 messages, the newest first."""
+    server().add_users("hal", "ida")
+    begin, count = datetime.datetime(2020, 1, 1, tzinfo=datetime.UTC), 150_000
+    rows = (
+        cisco.chat_row(begin + datetime.timedelta(seconds=n), (bare("hal"), bare("ida")), f"{n}",
+                       f"m{n}", direction)
+        for n in reversed(range(count))
+        for direction in "OI"
+    )  # fmt: skip
+    report = migrate(write_dump("jm-large.txt", *rows))
+    expect(counts(report, "imported") == counts(report, "skipped") == {"messages": count}, report)
+    wire = signed_in(server(), "ida", has_presence=False)
+    found = view.archive(wire, start="2020-01-02T00:00:00Z", end="2020-01-02T00:00:02Z")
+    expect([text for _, _, text in found] == ["86400", "86401", "86402"], found)
+    wire.leave()
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(started.close))
