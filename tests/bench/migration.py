@@ -134,7 +134,8 @@ def measure(scale):
         people, people_s, first = migrate(nodes, sorted(folder.glob("*.csv")))
         history, history_s, second = migrate(nodes, sorted(folder.glob("*.txt")))
         nodes.kill()
-    imported = {kind: row["imported"] for r in (people, history) for kind, row in r["counts"].items()}
+    counts = {**people["counts"], **history["counts"]}
+    imported = {kind: row["imported"] for kind, row in counts.items()}
     expect(imported["messages"] + imported["room messages"] == messages, imported)
     expect(imported["rooms"] == rooms and imported["users"] == users, imported)
     peaks = {name: max(first[name], second[name]) for name in second}

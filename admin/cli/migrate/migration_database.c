@@ -65,7 +65,7 @@ static void database_add_member(struct migration_history *h, const struct dump_f
     migration_batch_add(h->batch, f, &member.base);
 }
 
-static void database_read(struct migration_history *h, enum dump_table table)
+static void database_read_table(struct migration_history *h, enum dump_table table)
 {
     bool has_members = false;
     for (size_t i = 0; i < h->file_count; i++)
@@ -103,8 +103,8 @@ void migration_database_run(struct migration *m, char *const *paths, size_t coun
         else
             dump_file_open(&h.files[h.file_count++], m, paths[i]);
     }
-    database_read(&h, DUMP_ROOMS);
-    database_read(&h, DUMP_MEMBERS);
+    database_read_table(&h, DUMP_ROOMS);
+    database_read_table(&h, DUMP_MEMBERS);
     migration_history_run(&h);
     for (size_t i = 0; i < h.file_count; i++)
         dump_file_close(&h.files[i]);

@@ -126,8 +126,8 @@ static bool history_count_row(const struct read_archive_row *row, void *arg)
 }
 
 /* Sets h->count to the copies within a margin around the message's time. */
-static int history_count(struct history_message *h, struct span owner, struct span with,
-                         uint64_t margin_us)
+static int history_count_copies(struct history_message *h, struct span owner, struct span with,
+                                uint64_t margin_us)
 {
     const uint64_t us = h->put->original_us;
     const struct read_archive_query query = {.with = with,
@@ -152,9 +152,9 @@ static int history_take_copy(struct history_message *h, struct span owner, struc
     void **slot = import_output_slot(&h->m->in, "copies", strbuf_span(&key));
     size_t *copies = *slot;
     if (!copies) {
-        int rc = history_count(h, owner, with, 0);
+        int rc = history_count_copies(h, owner, with, 0);
         if (rc >= 0 && h->count == 0 && put->id[0])
-            rc = history_count(h, owner, with, HISTORY_CLOCKS_US);
+            rc = history_count_copies(h, owner, with, HISTORY_CLOCKS_US);
         if (rc < 0)
             return rc;
         *slot = copies = arena_zeroed(h->m->in.arena, sizeof(*copies));

@@ -164,8 +164,8 @@ static bool room_create(struct import_migration *m, struct import_room *room,
     return true;
 }
 
-static void room_set_subject(struct import_migration *m, struct import_room *room,
-                             const Presenced__Admin__V1__MigratedRoom *item)
+static void room_import_subject(struct import_migration *m, struct import_room *room,
+                                const Presenced__Admin__V1__MigratedRoom *item)
 {
     struct arena *arena = m->in.arena;
     const struct xml_node *stanza = import_migration_stanza(m, item->subject_stanza);
@@ -201,7 +201,7 @@ void import_rooms_add(struct import_migration *m,
 {
     struct import_room *room = room_look_up(m, item->room);
     if (room && (room->exists || room_create(m, room, item)) && !room->has_subject)
-        room_set_subject(m, room, item);
+        room_import_subject(m, room, item);
 }
 
 /* ---- Members ---------------------------------------------------------------------------- */
