@@ -17,6 +17,10 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c);
 void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c);
 void apply_roster_put(struct apply *a, const Store__RosterPut *c);
 
+/* Level 2. Completes the approved requests that were made before the account existed, as in a
+ * migration in waves. */
+void apply_roster_user_created(struct apply *a, struct span user);
+
 /* Removes the user from all rosters, and the user's own roster. */
 void apply_roster_forget(struct apply *a, struct span user);
 /* Removes only the user's own roster, without notifying contacts. */

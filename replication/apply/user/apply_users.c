@@ -100,6 +100,7 @@ static void directory_create(struct apply *a, const Store__UserPut *c)
     apply_user_put(a, span_text(c->user), &row);
     directory_count(a, c->n_verifiers, c->verifiers, true);
     apply_object_user_created(a, span_text(c->user));
+    apply_roster_user_created(a, span_text(c->user));
 }
 
 /* Adds a feed row for a change of a user's credentials or rights, and ends the user's

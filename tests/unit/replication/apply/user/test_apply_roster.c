@@ -404,6 +404,39 @@ static void a_component_hears_of_removals(void **state)
     store_close(&s);
 }
 
+static void ask_absent(struct store *s, const char *from, bool is_approved)
+{
+    Store__Subscribe c = STORE__SUBSCRIBE__INIT;
+    c.from = store_text(s, from);
+    c.to = store_text(s, "late@demo.example");
+    c.kind = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
+    c.is_approved = is_approved;
+    c.is_denial_omitted = true;
+    assert_int_equal(store_apply(s, STORE_COMMAND(SUBSCRIBE, subscribe, &c)).outcome, DONE);
+}
+
+static void an_approved_request_waits_for_the_account(void **state)
+{
+    static const char late[] = "late@demo.example", renamed[] = "renamed@demo.example";
+    struct store s;
+    (void)state;
+    store_populate(&s);
+    (void)store_upgrade(&s);
+    ask_absent(&s, STORE_ALICE, true);
+    ask_absent(&s, STORE_BOB, false);
+    ask_absent(&s, STORE_CAROL, true);
+    (void)store_subscribe(&s, STORE_CAROL, late, CANCEL);
+    assert_int_equal(store_rename(&s, STORE_ALICE, renamed).outcome, DONE);
+
+    assert_int_equal(store_user(&s, late).outcome, DONE);
+    assert_int_equal(roster_state(&s, renamed, late), ROSTERTABLE_TO);
+    assert_int_equal(roster_state(&s, late, renamed), ROSTERTABLE_FROM);
+    assert_int_equal(roster_state(&s, STORE_BOB, late), ROSTERTABLE_NONE_OUT);
+    assert_int_equal(roster_state(&s, late, STORE_BOB), ROSTERTABLE_NONE);
+    assert_int_equal(roster_state(&s, late, STORE_CAROL), ROSTERTABLE_NONE);
+    store_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -412,6 +445,7 @@ int main(void)
         cmocka_unit_test(lost_half_is_mended_by_a_second_request),
         cmocka_unit_test(preapproval_answers_at_once),
         cmocka_unit_test(domain_may_grant_all),
+        cmocka_unit_test(an_approved_request_waits_for_the_account),
         cmocka_unit_test(blocked_and_absent_look_alike),
         cmocka_unit_test(block_leaves_nothing_half_open),
         cmocka_unit_test(refuses_with_a_word_and_changes_nothing),
