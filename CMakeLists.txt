@@ -68,7 +68,8 @@ add_dependencies(presenced presenced-saml)
 file(GLOB_RECURSE cli_sources CONFIGURE_DEPENDS admin/cli/*.c cluster/services/repository/*.c)
 if(cli_sources)
     add_program(presencectl proto ${cli_sources})
-    target_link_libraries(presencectl PRIVATE build_version PkgConfig::SMARTCOLS ${CMAKE_DL_LIBS})
+    target_link_libraries(presencectl PRIVATE build_version PkgConfig::SMARTCOLS
+                          PkgConfig::ARCHIVE ${CMAKE_DL_LIBS})
     target_include_directories(presencectl SYSTEM PRIVATE ${CURL_INCLUDE_DIRS})
 endif()
 

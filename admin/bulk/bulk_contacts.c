@@ -2,6 +2,7 @@
 #include "admin/bulk/bulk_contacts.h"
 
 #include "admin/bulk/bulk_rows.h"
+#include "admin/bulk/bulk_vcard.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -9,6 +10,10 @@
 #include "cluster/services/directory/directory_user.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
+#include "replication/read/routing.h"
+
+/* Of non-presence contacts that have no address. RFC 6761 reserves the top-level domain. */
+#define CONTACTS_NO_DOMAIN "contacts.invalid"
 
 enum { CONTACTS_TEXT_MAX = 1023, CONTACTS_GROUPS_MAX = 64 }; /* as in a roster item */
 
@@ -20,22 +25,32 @@ enum {
     CONTACTS_NICKNAME,
     CONTACTS_GROUP,
     CONTACTS_STATE,
+    CONTACTS_INFO,
     CONTACTS_COLUMN_COUNT
 };
 
 static const char *const contacts_columns[CONTACTS_COLUMN_COUNT] = {
     "user_id",  "user_domain", "contact_id", "contact_domain",
-    "nickname", "group_name",  "state"};
+    "nickname", "group_name",  "state",      "info"};
 
 struct contacts_step {
     struct hashmap items; /* this step's, by user and contact: rows may add several groups */
     uint32_t roster_max;
+    const char *domain; /* the default one */
+};
+
+/* Where a contact's presence comes from. */
+enum contacts_reach {
+    CONTACTS_LOCAL,
+    CONTACTS_ABSENT, /* an address of this cluster without an account so far */
+    CONTACTS_REMOTE, /* a peer cluster, a federated server or a component */
+    CONTACTS_UNREACHABLE,
 };
 
 struct contacts_item {
     Store__RosterSet set;
     char *groups[CONTACTS_GROUPS_MAX];
-    bool is_listed, is_subscribed;
+    bool is_listed, is_subscribed, is_asked;
     bool is_from_first_attempt;
 };
 
@@ -90,21 +105,52 @@ static struct contacts_item *contacts_load(struct job_run *run, struct contacts_
             arena_text(&run->scratch, span_text(row->groups[i]));
     item->is_listed = row->is_listed;
     item->is_subscribed = row->is_to;
+    item->is_asked = row->is_pending_out;
     item->is_from_first_attempt = run->is_repeat && job_run_wrote(run, row->index);
     store__roster_row__free_unpacked(row, NULL);
     return item;
 }
 
+static void contacts_send(struct job_run *run, struct job_item line, Store__RosterSet *set,
+                          bool subscribes)
+{
+    Store__Command command = STORE__COMMAND__INIT;
+    if (run->job->dry_run) {
+        run->job->created++;
+        return;
+    }
+    command.body_case = STORE__COMMAND__BODY_ROSTER_SET;
+    command.roster_set = set;
+    job_run_send(run, line, &command);
+    if (!subscribes)
+        return;
+    Store__Subscribe subscribe = STORE__SUBSCRIBE__INIT;
+    subscribe.from = set->user;
+    subscribe.to = set->contact;
+    subscribe.kind = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
+    subscribe.items_max = set->items_max;
+    subscribe.is_approved = true; /* has no effect on a remote contact */
+    subscribe.is_denial_omitted = true;
+    command.body_case = STORE__COMMAND__BODY_SUBSCRIBE;
+    command.subscribe = &subscribe;
+    line.counter = NULL;
+    job_run_send(run, line, &command);
+}
+
 static void contacts_add(struct job_run *run, struct job_item line, struct contacts_item *item,
-                         char *const *cells, bool may_subscribe)
+                         char *const *cells, enum contacts_reach reach)
 {
     Store__RosterSet *set = &item->set;
     char *group = cells[CONTACTS_GROUP], *nickname = cells[CONTACTS_NICKNAME];
+    const bool has_vcard = cells[CONTACTS_INFO][0] != '\0';
     const bool adds_group =
         group[0] && bulk_rows_column(set->groups, set->n_groups, group) == set->n_groups;
-    const bool renames = nickname[0] && strcmp(nickname, set->name) != 0;
-    const bool subscribes = may_subscribe && !item->is_subscribed &&
-                            strcmp(cells[CONTACTS_STATE], BULK_CONTACTS_UNSUBSCRIBED) != 0;
+    const bool renames =
+        nickname[0] && strcmp(nickname, set->name) != 0 && !(has_vcard && set->name[0]);
+    const bool wants_presence = !has_vcard && !item->is_subscribed &&
+                                strcmp(cells[CONTACTS_STATE], BULK_CONTACTS_UNSUBSCRIBED) != 0;
+    const bool subscribes = wants_presence && reach != CONTACTS_UNREACHABLE &&
+                            (reach == CONTACTS_LOCAL || !item->is_asked);
     if (item->is_listed && !adds_group && !renames && !subscribes) {
         ++*(item->is_from_first_attempt ? &run->job->created : &run->job->unchanged);
         return;
@@ -114,28 +160,34 @@ static void contacts_add(struct job_run *run, struct job_item line, struct conta
                        CONTACTS_GROUPS_MAX);
         return;
     }
+    const struct job_item about = {line.line, set->contact, NULL};
+    if (subscribes && reach == CONTACTS_ABSENT && !run->job->dry_run)
+        job_run_report(run, about, "warning",
+                       "the contact has no account yet; the subscription begins when it is "
+                       "created");
+    if (wants_presence && reach == CONTACTS_UNREACHABLE && !item->is_listed)
+        job_run_report(run, about, "warning",
+                       "no subscription request can be sent; enable federation and repeat the "
+                       "import");
     if (adds_group)
         set->groups[set->n_groups++] = group;
     if (renames)
         set->name = nickname;
     item->is_listed = true;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_ROSTER_SET;
-    command.roster_set = set;
-    job_run_send(run, line, &command);
-    if (!subscribes)
-        return;
-    item->is_subscribed = true;
-    Store__Subscribe subscribe = STORE__SUBSCRIBE__INIT;
-    subscribe.from = set->user;
-    subscribe.to = set->contact;
-    subscribe.kind = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
-    subscribe.items_max = set->items_max;
-    subscribe.is_approved = true;
-    command.body_case = STORE__COMMAND__BODY_SUBSCRIBE;
-    command.subscribe = &subscribe;
-    line.counter = NULL;
-    job_run_send(run, line, &command);
+    item->is_subscribed |= subscribes;
+    contacts_send(run, line, set, subscribes);
+}
+
+static enum contacts_reach
+contacts_reach_of(struct job_run *run, const struct contacts_step *step, const char *contact)
+{
+    const struct span own = span_text(step->domain), address = span_text(contact);
+    if (routing_peer(run->view, own, address))
+        return CONTACTS_REMOTE;
+    const int routing = routing_of(run->view, own, address);
+    if (routing == ROUTING_OURS && strchr(contact, '@'))
+        return CONTACTS_ABSENT;
+    return routing == ROUTING_COMPONENT ? CONTACTS_REMOTE : CONTACTS_UNREACHABLE;
 }
 
 /* Whether the text fits into a roster item and is valid in XML. */
@@ -160,16 +212,22 @@ static void contacts_row(struct job_run *run, const Presenced__Admin__V1__JobChu
     const struct job_item line = {row->line, cells[CONTACTS_USER_ID], &run->job->created};
     bool is_user = false, is_contact_user = false;
     char *user = contacts_resolve(run, line.subject, cells[CONTACTS_USER_DOMAIN], &is_user);
-    char *contact = contacts_resolve(run, cells[CONTACTS_CONTACT_ID],
-                                     cells[CONTACTS_CONTACT_DOMAIN], &is_contact_user);
+    if (user && run->job->dry_run && row->user_is_planned)
+        is_user = directory_domain_is_served(run->view, address_domain_of(span_text(user)));
+    if (cells[CONTACTS_INFO][0]) {
+        CLEANUP(strbuf_done) struct strbuf nickname = {0};
+        bulk_vcard_nickname(span_text(cells[CONTACTS_INFO]), &nickname);
+        cells[CONTACTS_NICKNAME] = arena_text(&run->scratch, strbuf_span(&nickname));
+    }
+    const char *id = cells[CONTACTS_CONTACT_ID], *domain = cells[CONTACTS_CONTACT_DOMAIN];
+    if (cells[CONTACTS_INFO][0] && id[0] && !domain[0] && !strchr(id, '@'))
+        domain = CONTACTS_NO_DOMAIN;
+    char *contact = contacts_resolve(run, id, domain, &is_contact_user);
     if (!is_user)
         job_run_report(run, line, "error", "there is no user %s", user ? user : line.subject);
     else if (!contact)
         job_run_report(run, line, "error", "the contact \"%s\" is not a user or an IM address",
-                       cells[CONTACTS_CONTACT_ID]);
-    else if (!is_contact_user && strchr(contact, '@') &&
-             directory_domain_is_served(run->view, address_domain_of(span_text(contact))))
-        job_run_report(run, line, "error", "the contact %s does not exist", contact);
+                       id);
     else if (strcmp(user, contact) == 0)
         job_run_report(run, line, "error", "the contact is the same user");
     else if (!contacts_is_text(cells[CONTACTS_NICKNAME]) ||
@@ -178,20 +236,22 @@ static void contacts_row(struct job_run *run, const Presenced__Admin__V1__JobChu
                        "the nickname or group has a control character or more than %d bytes",
                        CONTACTS_TEXT_MAX);
     else
-        contacts_add(run, line, contacts_load(run, arg, user, contact), cells, is_contact_user);
+        contacts_add(run, line, contacts_load(run, arg, user, contact), cells,
+                     is_contact_user ? CONTACTS_LOCAL : contacts_reach_of(run, arg, contact));
 }
 
 static void contacts_run_step(struct job_run *run)
 {
     struct cluster_settings settings;
     (void)cluster_settings_load(&settings, run->view);
-    struct contacts_step step = {.roster_max = settings.roster_max};
+    struct contacts_step step = {.roster_max = settings.roster_max,
+                                 .domain = directory_domain_default(run->view, &run->scratch)};
     bulk_rows_step(run, JOB_RUN_STEP_ROWS, contacts_row, &step);
     hashmap_done(&step.items);
 }
 
-const struct job_type bulk_contacts_type = {.name = "import-contacts",
-                                            .step = contacts_run_step};
+const struct job_type bulk_contacts_type = {
+    .name = "import-contacts", .has_dry_run = true, .step = contacts_run_step};
 
 static bool contacts_is_column(const char *name)
 {
@@ -203,7 +263,14 @@ static bool contacts_is_column(const char *name)
 
 void bulk_contacts_submit(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    (void)request;
-    if (bulk_rows_check(call, contacts_is_column))
-        bulk_rows_store(call, &bulk_contacts_type);
+    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)request;
+    const size_t info = bulk_rows_column(ask->columns, ask->n_columns, "info");
+    if (!bulk_rows_check(call, contacts_is_column))
+        return;
+    for (size_t i = 0; i < ask->n_rows; i++)
+        if (info < ask->rows[i]->n_cells && ask->rows[i]->cells[info][0])
+            bulk_rows_warn(call, ask->rows[i],
+                           "of a non-presence contact's vCard, only the name and one number "
+                           "are kept, as the nickname");
+    bulk_rows_store(call, &bulk_contacts_type);
 }

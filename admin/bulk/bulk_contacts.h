@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* BulkService.ImportContacts: adds a contact to a user's list for each row, and subscribes the
- * user to the contact's presence. Existing contacts and their groups stay. */
+ * user to the contact's presence. Existing contacts and their groups stay. A
+ * contact elsewhere gets a request, and one without an account is subscribed to later. */
 #pragma once
 
 #include "cluster/services/jobs/job_run.h"

@@ -38,8 +38,14 @@ static bool export_add_contact(struct span contact, const Store__RosterRow *row,
     const bool is_watcher = row->is_from && !is_subscribed && !row->name[0] && !row->n_groups;
     if (!row->is_listed || is_watcher || span_compare(contact, page->after_contact) <= 0)
         return true;
+    /* An import would approve a request that a local user has not answered. */
+    Presenced__Admin__V1__EndUser *local = NULL;
+    const bool is_wanted =
+        row->is_to ||
+        (row->is_pending_out &&
+         directory_user_by_address(page->view, contact, &page->call->arena, &local) == 0);
     struct span cells[7] = {[4] = span_text(row->name),
-                            [6] = row->is_to ? SPAN("0") : SPAN(BULK_CONTACTS_UNSUBSCRIBED)};
+                            [6] = is_wanted ? SPAN("0") : SPAN(BULK_CONTACTS_UNSUBSCRIBED)};
     export_split(page->user, &cells[0]);
     export_split(contact, &cells[2]);
     for (size_t i = 0; i == 0 || i < row->n_groups; i++) {
@@ -86,27 +92,116 @@ static int export_fill_page(struct export_page *page, struct span token)
     return rc < 0 ? rc : page->rc;
 }
 
-void bulk_export_contacts(struct rpc_call *call, const ProtobufCMessage *request)
+/* ---- Users ------------------------------------------------------------------------------ */
+
+static const struct {
+    const char *header, *field;
+} export_columns[] = {
+    {"USER ID", "name"},
+    {"IM ADDRESS", "address"},
+    {"STATUS", "disabled"},
+    {"FIRST NAME", "first_name"},
+    {"MIDDLE NAME", "middle_name"},
+    {"LAST NAME", "last_name"},
+    {"DISPLAY NAME", "display_name"},
+    {"TITLE", "title"},
+    {"DEPARTMENT", "department"},
+    {"MANAGER USER ID", "manager"},
+    {"TELEPHONE NUMBER", "telephone_number"},
+    {"MOBILE NUMBER", "mobile_number"},
+    {"HOME NUMBER", "home_number"},
+    {"PAGER NUMBER", "pager_number"},
+    {"MAIL ID", "mail"},
+    {"DIRECTORY URI", "directory_uri"},
+    {"USER PRINCIPAL NAME", "user_principal_name"},
+    {"HOME CLUSTER", "home_cluster"},
+    {"ENABLE USER FOR UNIFIED CM IM AND PRESENCE", "im_enabled"},
+    {"INCLUDE MEETING INFORMATION IN PRESENCE", "calendar_presence"},
+    {"UC SERVICE PROFILE", "service_profile"},
+    {"ASSIGNED PRESENCE SERVER", "presence_server"},
+    {"PUBLISH PHONE PRESENCE", "publish_phone_presence"},
+    {"PRESENCE GATEWAY", "presence_gateway"},
+};
+enum { EXPORT_COLUMNS = sizeof(export_columns) / sizeof(export_columns[0]) };
+
+static struct span export_cell(const Presenced__Admin__V1__EndUser *user, const char *field,
+                               struct arena *arena)
 {
-    const Presenced__Admin__V1__ExportContactsRequest *ask = (const void *)request;
+    const struct span text = span_text(object_value_text(user, field, 0, arena));
+    if (strcmp(field, "disabled") == 0)
+        return user->disabled ? SPAN("2") : SPAN("1");
+    const bool is_flag = object_value_field(user, field)->type == PROTOBUF_C_TYPE_BOOL;
+    return is_flag ? span_first(text, 1) : text;
+}
+
+static bool export_add_entry(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct export_page *page = arg;
+    const Presenced__Admin__V1__ExportUsersRequest *ask = (const void *)page->call->request;
+    if (bulk_query_matches(ask->where, ask->n_where, user, &page->call->arena)) {
+        struct span cells[EXPORT_COLUMNS];
+        for (size_t i = 0; i < EXPORT_COLUMNS; i++)
+            cells[i] = export_cell(user, export_columns[i].field, &page->call->arena);
+        csv_write_record(&page->csv, cells, EXPORT_COLUMNS);
+        page->row_count++;
+    }
+    page->is_full =
+        ++page->user_count == EXPORT_PAGE_USERS || page->csv.size >= EXPORT_PAGE_SIZE;
+    if (page->is_full)
+        strbuf_add_text(&page->token, user->address);
+    return !page->is_full;
+}
+
+static int export_fill_users(struct export_page *page, struct span token)
+{
+    for (size_t i = 0; token.size == 0 && i < EXPORT_COLUMNS; i++)
+        strbuf_printf(&page->csv, "%s%s", export_columns[i].header,
+                      i + 1 < EXPORT_COLUMNS ? "," : "\r\n");
+    return directory_user_list(page->view, token, export_add_entry, page);
+}
+
+/* ---- The calls -------------------------------------------------------------------------- */
+
+/* The requests of both methods have the same fields, and so have the responses. */
+static void export_answer(struct rpc_call *call, const ProtobufCMessageDescriptor *type,
+                          int (*fill)(struct export_page *page, struct span token))
+{
     struct export_page page = {.call = call, .view = job_api_view(call)};
     struct object_error error;
     if (!page.view)
         return;
-    if (!bulk_query_check(ask->where, ask->n_where, &error)) {
+    if (!bulk_query_check(
+            *(Presenced__Admin__V1__UserCondition ***)object_value_at(call->request, "where"),
+            object_value_count(call->request, "where"), &error)) {
         object_rpc_fail(call, &error);
         return;
     }
-    const int rc = export_fill_page(&page, span_text(ask->page_token));
-    Presenced__Admin__V1__ExportContactsResponse answer =
-        PRESENCED__ADMIN__V1__EXPORT_CONTACTS_RESPONSE__INIT;
-    answer.csv = arena_text(&call->arena, strbuf_span(&page.csv));
-    answer.rows = page.row_count;
-    answer.next_page_token = arena_text(&call->arena, strbuf_span(&page.token));
+    const int rc =
+        fill(&page, span_text(object_value_text(call->request, "page_token", 0, NULL)));
+    void *answer = object_value_new(type, &call->arena);
+    *(char **)object_value_at(answer, "csv") = arena_text(&call->arena, strbuf_span(&page.csv));
+    *(uint32_t *)object_value_at(answer, "rows") = page.row_count;
+    *(char **)object_value_at(answer, "next_page_token") =
+        arena_text(&call->arena, strbuf_span(&page.token));
     strbuf_done(&page.csv);
     strbuf_done(&page.token);
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     else
-        rpc_call_finish(call, &answer.base);
+        rpc_call_finish(call, answer);
+}
+
+void bulk_export_contacts(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    export_answer(call, &presenced__admin__v1__export_contacts_response__descriptor,
+                  export_fill_page);
+}
+
+void bulk_export_users(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    export_answer(call, &presenced__admin__v1__export_users_response__descriptor,
+                  export_fill_users);
 }

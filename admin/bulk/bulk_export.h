@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* BulkService.ExportContacts: contact lists as pages of the CSV that ImportContacts reads. */
+/* BulkService.ExportContacts and ExportUsers: pages of the CSV files that the imports read. */
 #pragma once
 
 #include "proto/rpc/rpc_call.h"
 
 void bulk_export_contacts(struct rpc_call *call, const ProtobufCMessage *request);
+void bulk_export_users(struct rpc_call *call, const ProtobufCMessage *request);

@@ -2,7 +2,9 @@
 #include "admin/bulk/bulk_insert.h"
 
 #include <stdio.h>
+#include <strings.h>
 
+#include "admin/bulk/bulk_cisco.h"
 #include "admin/bulk/bulk_credentials.h"
 #include "admin/bulk/bulk_rows.h"
 #include "base/util/err.h"
@@ -38,18 +40,30 @@ static bool insert_apply_template(struct job_run *run, const char *name,
     return true;
 }
 
+/* Whether an empty cell removes the value of an existing user. */
+static bool insert_clears(const struct job_run *run, const void *user, const char *column)
+{
+    const unsigned flags = object_kind_field(&kinds_directory_user, span_text(column))->flags;
+    return !run->job->checkpoint->keep_empty && strcmp(column, "address") != 0 &&
+           !(flags & (OBJECT_SECRET | OBJECT_PASSWORD)) &&
+           object_value_field(user, column)->type == PROTOBUF_C_TYPE_STRING;
+}
+
 static bool insert_fill_user(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
-                             const Presenced__Admin__V1__BulkRow *row,
+                             const Presenced__Admin__V1__BulkRow *row, bool is_new,
                              Presenced__Admin__V1__EndUser *user, struct object_error *error)
 {
     const size_t own =
         bulk_rows_column(chunk->columns, chunk->n_columns, "feature_group_template");
     const bool has_own = own < row->n_cells && row->cells[own][0];
-    bool is_good = insert_apply_template(
-        run, has_own ? row->cells[own] : run->job->checkpoint->feature_group_template, user,
-        error);
+    const char *group =
+        has_own ? row->cells[own] : run->job->checkpoint->feature_group_template;
+    for (size_t i = 0; !is_new && i < row->n_cells; i++)
+        if (!row->cells[i][0] && insert_clears(run, user, chunk->columns[i]))
+            object_value_clear(user, chunk->columns[i]);
+    bool is_good = insert_apply_template(run, group, user, error);
     for (size_t i = 0; is_good && i < row->n_cells; i++) {
-        if (i == own || !row->cells[i][0])
+        if (i == own || !row->cells[i][0] || (!is_new && !strcmp(chunk->columns[i], "name")))
             continue;
         if (strcmp(chunk->columns[i], BULK_CREDENTIALS_COLUMN) == 0)
             bulk_credentials_apply(user, row->cells[i]);
@@ -60,17 +74,33 @@ static bool insert_fill_user(struct job_run *run, const Presenced__Admin__V1__Jo
     return is_good;
 }
 
-static void insert_set_verifiers(struct job_run *run, const Presenced__Admin__V1__BulkRow *row,
-                                 Store__ObjectAccount *account)
+/* The password that insert_replace_password() has put into the row, or NULL. */
+static const struct password_hash *insert_password(const Presenced__Admin__V1__BulkRow *row,
+                                                   struct arena *arena)
 {
-    account->verifiers = arena_zeroed(&run->batch.arena, row->n_verifiers * sizeof(void *));
-    for (size_t i = 0; i < row->n_verifiers; i++) {
-        ProtobufCMessage *verifier = NULL;
+    if (row->n_verifiers != SCRAM_VERIFIER_KINDS)
+        return NULL;
+    struct password_hash *password = arena_zeroed(arena, sizeof(*password));
+    for (size_t i = 0; i < SCRAM_VERIFIER_KINDS; i++) {
+        struct scram_verifier *to = &password->verifiers[i];
+        ProtobufCMessage *message = NULL;
         if (rpc_message_unpack(&store__verifier__descriptor,
-                               span_of(row->verifiers[i].data, row->verifiers[i].len),
-                               &run->batch.arena, &verifier) == 0)
-            account->verifiers[account->n_verifiers++] = (Store__Verifier *)verifier;
+                               span_of(row->verifiers[i].data, row->verifiers[i].len), arena,
+                               &message) < 0)
+            return NULL;
+        const Store__Verifier *from = (const void *)message;
+        if (from->salt.len > sizeof(to->salt) ||
+            from->stored_key.len > sizeof(to->stored_key) ||
+            from->server_key.len > sizeof(to->server_key))
+            return NULL;
+        to->kind = (enum scram_verifier_kind)from->kind;
+        to->iterations = from->iterations;
+        to->salt_size = from->salt.len;
+        memcpy(to->salt, from->salt.data, from->salt.len);
+        memcpy(to->stored_key, from->stored_key.data, from->stored_key.len);
+        memcpy(to->server_key, from->server_key.data, from->server_key.len);
     }
+    return password;
 }
 
 static void insert_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
@@ -80,24 +110,23 @@ static void insert_row(struct job_run *run, const Presenced__Admin__V1__JobChunk
     const struct job_item item = {row->line, row->cells[name], &run->job->created};
     Presenced__Admin__V1__EndUser *user =
         object_rules_new(&kinds_directory_user, &run->scratch);
-    Presenced__Admin__V1__EndUser *created = NULL;
+    Presenced__Admin__V1__EndUser *found = NULL;
     struct object_error error;
     char position[16];
     (void)arg;
     (void)snprintf(position, sizeof(position), "%u", run->job->processed);
     user->uuid = job_run_uuid(run, span_text(position));
     if (run->is_repeat && directory_user_by_field(run->view, "uuid", span_text(user->uuid),
-                                                  &run->scratch, &created) == 1) {
+                                                  &run->scratch, &found) == 1)
         run->job->created++;
-        return;
-    }
-    if (!insert_fill_user(run, chunk, row, user, &error)) {
+    else if (run->job->checkpoint->skip_existing &&
+             directory_user_by_id(run->view, span_text(item.subject), &run->scratch, &found) ==
+                 1)
+        run->job->unchanged++;
+    else if (!insert_fill_user(run, chunk, row, true, user, &error))
         job_run_report(run, item, "error", "%s", error.text);
-        return;
-    }
-    const Store__ObjectOp *op = job_run_edit(run, item, NULL, user);
-    if (op)
-        insert_set_verifiers(run, row, op->account);
+    else
+        (void)job_run_edit_account(run, item, NULL, user, insert_password(row, &run->scratch));
 }
 
 static void insert_step(struct job_run *run)
@@ -105,11 +134,51 @@ static void insert_step(struct job_run *run)
     bulk_rows_step(run, JOB_RUN_STEP_ROWS, insert_row, NULL);
 }
 
-const struct job_type bulk_insert_type = {.name = "insert-users", .step = insert_step};
+const struct job_type bulk_insert_type = {
+    .name = "insert-users", .has_dry_run = true, .step = insert_step};
+
+static void insert_update_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
+                              const Presenced__Admin__V1__BulkRow *row, void *arg)
+{
+    const size_t name = bulk_rows_column(chunk->columns, chunk->n_columns, "name");
+    const struct job_item item = {row->line, row->cells[name], &run->job->updated};
+    struct object_edit edit = {.kind = &kinds_directory_user,
+                               .password = insert_password(row, &run->scratch)};
+    Presenced__Admin__V1__EndUser *former = NULL;
+    (void)arg;
+    if (directory_user_resolve(run->view, span_text(item.subject), &run->scratch, &former,
+                               &edit.error) != 1) {
+        job_run_report(run, item, "error", "%s", edit.error.text);
+        return;
+    }
+    Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+    edit.former = former;
+    edit.object = user;
+    if (!insert_fill_user(run, chunk, row, false, user, &edit.error))
+        job_run_report(run, item, "error", "%s", edit.error.text);
+    else if (strcasecmp(user->address, former->address) != 0)
+        job_run_report(run, item, "error",
+                       "the IM address differs; presencectl bulk rename changes it");
+    else if (!object_edit_is_unchanged(&edit))
+        (void)job_run_edit_account(run, item, former, user, edit.password);
+    else if (run->is_repeat && job_run_wrote(run, former->version))
+        run->job->updated++;
+    else
+        run->job->unchanged++;
+}
+
+static void insert_update_step(struct job_run *run)
+{
+    bulk_rows_step(run, JOB_RUN_STEP_ROWS, insert_update_row, NULL);
+}
+
+const struct job_type bulk_insert_update_type = {
+    .name = "update-listed-users", .has_dry_run = true, .step = insert_update_step};
 
 /* ---- The upload ----------------------------------------------------------------------- */
 
 struct insert_upload {
+    const struct job_type *type;
     size_t column; /* the password column */
     size_t count;
     Presenced__Admin__V1__BulkRow *rows[BULK_ROWS_PART_MAX]; /* those with a password */
@@ -152,7 +221,7 @@ static void insert_hashed(int rc, void *arg)
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
                       "too many passwords are being hashed");
     else
-        bulk_rows_store(call, &bulk_insert_type);
+        bulk_rows_store(call, upload->type);
 }
 
 static void insert_client_gone(struct rpc_call *call)
@@ -165,7 +234,7 @@ static bool insert_is_column(const char *name)
 {
     const struct object_field *field =
         object_kind_field(&kinds_directory_user, span_text(name));
-    return field && !(field->flags & OBJECT_READ_ONLY);
+    return field ? !(field->flags & OBJECT_READ_ONLY) : strcmp(name, BULK_CISCO_STATUS) == 0;
 }
 
 static const char *insert_cell(const Presenced__Admin__V1__BulkRowsRequest *ask,
@@ -194,10 +263,13 @@ static bool insert_has_good_password(struct rpc_call *call,
     return false;
 }
 
-void bulk_insert_submit(struct rpc_call *call, const ProtobufCMessage *request)
+static void insert_submit(struct rpc_call *call, const struct job_type *type)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)request;
+    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
     if (!bulk_rows_check(call, insert_is_column))
+        return;
+    bulk_cisco_convert(call);
+    if (!bulk_rows_check_columns(call, insert_is_column)) /* "status" has become "disabled" */
         return;
     if (bulk_rows_column(ask->columns, ask->n_columns, "name") == ask->n_columns) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
@@ -207,10 +279,11 @@ void bulk_insert_submit(struct rpc_call *call, const ProtobufCMessage *request)
     if (ask->feature_group_template[0] &&
         !object_rpc_read(call, &kinds_directory_template, ask->feature_group_template))
         return;
-    bulk_credentials_hash(call, true);
+    bulk_credentials_hash(call, type == &bulk_insert_type);
     struct cluster_settings settings;
     (void)cluster_settings_load(&settings, job_api_view(call));
     struct insert_upload *upload = arena_zeroed(&call->arena, sizeof(*upload));
+    upload->type = type;
     upload->column = bulk_rows_column(ask->columns, ask->n_columns, "password");
     for (size_t i = 0; i < ask->n_rows; i++) {
         if (upload->column >= ask->rows[i]->n_cells ||
@@ -222,7 +295,7 @@ void bulk_insert_submit(struct rpc_call *call, const ProtobufCMessage *request)
         upload->rows[upload->count++] = ask->rows[i];
     }
     if (upload->count == 0) {
-        bulk_rows_store(call, &bulk_insert_type);
+        bulk_rows_store(call, type);
         return;
     }
     struct services_context *services = services_context_of(call);
@@ -231,4 +304,16 @@ void bulk_insert_submit(struct rpc_call *call, const ProtobufCMessage *request)
     upload->hashing =
         password_hash_derive(services->pool, services->loop, settings.auth_iterations,
                              upload->passwords, upload->count, insert_hashed, call);
+}
+
+void bulk_insert_submit(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    insert_submit(call, &bulk_insert_type);
+}
+
+void bulk_insert_submit_update(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    (void)request;
+    insert_submit(call, &bulk_insert_update_type);
 }

@@ -3,6 +3,7 @@
 
 #include "admin/bulk/bulk_contacts.h"
 #include "admin/bulk/bulk_credentials.h"
+#include "admin/bulk/bulk_delete.h"
 #include "admin/bulk/bulk_export.h"
 #include "admin/bulk/bulk_insert.h"
 #include "admin/bulk/bulk_lines.h"
@@ -15,6 +16,12 @@ static const struct rpc_method bulk_methods[] = {
                     bulk_update_submit),
     SERVICES_METHOD("BulkService", "InsertUsers", bulk_rows_request, job, ADMIN,
                     bulk_insert_submit),
+    SERVICES_METHOD("BulkService", "UpdateListedUsers", bulk_rows_request, job, ADMIN,
+                    bulk_insert_submit_update),
+    SERVICES_METHOD("BulkService", "DeleteUsers", bulk_rows_request, job, ADMIN,
+                    bulk_delete_submit),
+    SERVICES_METHOD("BulkService", "ExportUsers", export_users_request, export_users_response,
+                    ADMIN, bulk_export_users),
     SERVICES_METHOD("BulkService", "SetSipCredentials", bulk_rows_request, job, ADMIN,
                     bulk_credentials_submit),
     SERVICES_METHOD("BulkService", "ImportLines", bulk_rows_request, job, ADMIN,
@@ -32,8 +39,9 @@ static const struct rpc_method bulk_methods[] = {
 };
 
 static const struct job_type *const bulk_job_types[] = {
-    &bulk_update_type, &bulk_insert_type,    &bulk_contacts_type, &bulk_credentials_type,
-    &bulk_lines_type,  &bulk_rebalance_type, &bulk_rename_type,   &bulk_rename_convert_type,
+    &bulk_update_type, &bulk_insert_type,        &bulk_contacts_type, &bulk_credentials_type,
+    &bulk_lines_type,  &bulk_rebalance_type,     &bulk_rename_type,   &bulk_rename_convert_type,
+    &bulk_delete_type, &bulk_insert_update_type,
 };
 
 const struct services_module bulk_module = {

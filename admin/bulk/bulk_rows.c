@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "cluster/services/jobs/job_api.h"
+#include "replication/read/read_node.h"
 
 enum { ROWS_IGNORED_MAX = 512, ROWS_IGNORED_SIZE = 64 };
 
@@ -13,6 +14,20 @@ size_t bulk_rows_column(char *const *columns, size_t count, const char *name)
     while (i < count && strcmp(columns[i], name) != 0)
         i++;
     return i;
+}
+
+bool bulk_rows_check_columns(struct rpc_call *call, bool (*is_column)(const char *name))
+{
+    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    for (size_t i = 0; i < ask->n_columns; i++) {
+        if (is_column(ask->columns[i]) &&
+            bulk_rows_column(ask->columns, i, ask->columns[i]) == i)
+            continue;
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                      "the column \"%.64s\" is unknown or appears twice", ask->columns[i]);
+        return false;
+    }
+    return true;
 }
 
 bool bulk_rows_check(struct rpc_call *call, bool (*is_column)(const char *name))
@@ -27,14 +42,8 @@ bool bulk_rows_check(struct rpc_call *call, bool (*is_column)(const char *name))
                       BULK_ROWS_PART_SIZE / 1024);
         return false;
     }
-    for (size_t i = 0; i < ask->n_columns; i++) {
-        if (is_column(ask->columns[i]) &&
-            bulk_rows_column(ask->columns, i, ask->columns[i]) == i)
-            continue;
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
-                      "the column \"%.64s\" is unknown or appears twice", ask->columns[i]);
+    if (!bulk_rows_check_columns(call, is_column))
         return false;
-    }
     for (size_t i = 0; i < ask->n_rows; i++) {
         Presenced__Admin__V1__BulkRow *row = ask->rows[i];
         if (!row->error[0] && row->n_cells != ask->n_columns)
@@ -42,9 +51,38 @@ bool bulk_rows_check(struct rpc_call *call, bool (*is_column)(const char *name))
                 arena_text(&call->arena, SPAN("the row needs one cell for each column"));
         if (row->error[0])
             row->n_cells = 0;
-        row->n_verifiers = 0;
+        row->n_verifiers = row->n_warnings = 0;
     }
     return true;
+}
+
+static void rows_append(char ***texts, size_t *count, const char *text, struct arena *arena)
+{
+    char **longer = arena_zeroed(arena, (*count + 1) * sizeof(char *));
+    for (size_t i = 0; i < *count; i++)
+        longer[i] = (*texts)[i];
+    longer[(*count)++] = (char *)(uintptr_t)text;
+    *texts = longer;
+}
+
+void bulk_rows_warn(struct rpc_call *call, Presenced__Admin__V1__BulkRow *row, const char *text)
+{
+    rows_append(&row->warnings, &row->n_warnings, text, &call->arena);
+}
+
+static void rows_drop_repeated_warnings(Presenced__Admin__V1__BulkRow *row,
+                                        Presenced__Admin__V1__JobCheckpoint *seen,
+                                        struct arena *arena)
+{
+    const size_t count = row->error[0] ? 0 : row->n_warnings;
+    row->n_warnings = 0;
+    for (size_t i = 0; i < count; i++) {
+        char *text = row->warnings[i];
+        if (bulk_rows_column(seen->warnings, seen->n_warnings, text) < seen->n_warnings)
+            continue;
+        rows_append(&seen->warnings, &seen->n_warnings, text, arena);
+        row->warnings[row->n_warnings++] = text;
+    }
 }
 
 static Presenced__Admin__V1__Job *rows_new_job(struct rpc_call *call,
@@ -54,6 +92,8 @@ static Presenced__Admin__V1__Job *rows_new_job(struct rpc_call *call,
     Presenced__Admin__V1__Job *job =
         job_store_new(type->name, ask->subject, call->caller.name, &call->arena);
     job->dry_run = ask->dry_run;
+    job->checkpoint->skip_existing = ask->skip_existing;
+    job->checkpoint->keep_empty = ask->keep_empty;
     job->ignored_columns = ask->ignored_columns;
     job->n_ignored_columns = ask->n_ignored_columns;
     for (size_t i = 0; i < job->n_ignored_columns; i++)
@@ -86,11 +126,19 @@ void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s has no dry run", type->name);
         return;
     }
+    /* An older leader would ignore these options. */
+    if ((ask->dry_run || ask->skip_existing) && !read_node_has_level(job_api_view(call), 2)) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "finish the upgrade",
+                      "this job needs release 0.3.0 or later on every node");
+        return;
+    }
     if (job->total + ask->n_rows > BULK_ROWS_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "split the file",
                       "a job has at most %d rows", BULK_ROWS_MAX);
         return;
     }
+    for (size_t i = 0; i < ask->n_rows; i++)
+        rows_drop_repeated_warnings(ask->rows[i], job->checkpoint, &call->arena);
     Presenced__Admin__V1__JobChunk chunk = PRESENCED__ADMIN__V1__JOB_CHUNK__INIT;
     chunk.columns = ask->columns;
     chunk.n_columns = ask->n_columns;
@@ -106,7 +154,7 @@ void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
     job_api_submit(call, &batch, job->name);
 }
 
-void bulk_rows_step(struct job_run *run, uint32_t row_max, bulk_rows_fn each, void *arg)
+bool bulk_rows_read(struct job_run *run, uint32_t row_max, bulk_rows_fn each, void *arg)
 {
     Presenced__Admin__V1__JobCheckpoint *checkpoint = run->job->checkpoint;
     const Presenced__Admin__V1__JobChunk *chunk = job_store_read_chunk(
@@ -114,7 +162,7 @@ void bulk_rows_step(struct job_run *run, uint32_t row_max, bulk_rows_fn each, vo
     if (!chunk) {
         job_run_set_message(run, "the stored input cannot be read");
         job_run_finish(run, JOB_FAILED);
-        return;
+        return true;
     }
     /* The bounds depend on the input alone, so a repeated step covers the same rows. */
     size_t size = 0;
@@ -124,6 +172,9 @@ void bulk_rows_step(struct job_run *run, uint32_t row_max, bulk_rows_fn each, vo
         const Presenced__Admin__V1__BulkRow *row = chunk->rows[checkpoint->input_row++];
         size += protobuf_c_message_get_packed_size(&row->base);
         run->job->processed++;
+        for (size_t i = 0; i < row->n_warnings; i++)
+            job_run_report(run, (struct job_item){row->line, "", NULL}, "warning", "%s",
+                           row->warnings[i]);
         if (row->error[0])
             job_run_report(run, (struct job_item){row->line, "", NULL}, "error", "%s",
                            row->error);
@@ -131,8 +182,13 @@ void bulk_rows_step(struct job_run *run, uint32_t row_max, bulk_rows_fn each, vo
             each(run, chunk, row, arg);
     }
     if (checkpoint->input_row < chunk->n_rows)
-        return;
+        return true;
     checkpoint->input_row = 0;
-    if (++checkpoint->input_done == checkpoint->input_count)
+    return ++checkpoint->input_done < checkpoint->input_count;
+}
+
+void bulk_rows_step(struct job_run *run, uint32_t row_max, bulk_rows_fn each, void *arg)
+{
+    if (!bulk_rows_read(run, row_max, each, arg))
         job_run_finish(run, JOB_SUCCEEDED);
 }

@@ -20,6 +20,11 @@
             "Selects users; * matches any text, != negates. May be repeated.", NULL            \
     }
 
+#define BULK_DRY_RUN                                                                           \
+    {                                                                                          \
+        "dry-run", NULL, "Only report what would change.", NULL                                \
+    }
+
 /* Reads the --where options; false after printing an error. */
 static bool bulkcli_read_query(const struct cli_command *command, struct arena *arena,
                                Presenced__Admin__V1__UserCondition ***ret_where,
@@ -52,7 +57,9 @@ static const struct cli_flag *bulkcli_update_flags(struct arena *arena)
     static const struct cli_flag own[] = {
         BULK_WHERE,
         {"all", NULL, "Selects every user.", NULL},
-        {"dry-run", NULL, "Only report what would change.", NULL},
+        {"keep-empty", NULL, "With FILE: an empty cell leaves its field unchanged.", NULL},
+        CLI_TABLE_FILE_ENCODING,
+        BULK_DRY_RUN,
         CLI_JOB_NO_WAIT,
     };
     size_t count = sizeof(own) / sizeof(own[0]);
@@ -78,10 +85,13 @@ static int bulkcli_update(struct cli_command *command)
     if (!bulkcli_read_query(command, &arena, &request.where, &request.n_where) ||
         cli_object_options_read(command, &kinds_directory_user, false, &arena, &input) != 0)
         return CLI_EXIT_USAGE;
-    if ((request.n_where > 0) == (cli_command_flag(command, "all") != NULL) ||
-        !input.field_count) {
-        cli_output_error("presencectl bulk update --where home_cluster=true --im-enabled true",
-                         "give either --where or --all, and at least one field to set");
+    const bool is_all = cli_command_flag(command, "all") != NULL;
+    if (command->arg_count > 0 && !request.n_where && !is_all && !input.field_count)
+        return cli_upload_run_with(command, &cli_upload_updates);
+    if (command->arg_count > 0 || (request.n_where > 0) == is_all || !input.field_count) {
+        cli_output_error(
+            "presencectl bulk update --where home_cluster=true --im-enabled true",
+            "give only a file; or either --where or --all, and at least one field to set");
         return CLI_EXIT_USAGE;
     }
     request.values = input.object;
@@ -92,23 +102,48 @@ static int bulkcli_update(struct cli_command *command)
                           &request.base);
 }
 
-static int bulkcli_write_pages(struct cli_command *command,
-                               Presenced__Admin__V1__ExportContactsRequest *request, FILE *file,
+static int bulkcli_delete(struct cli_command *command)
+{
+    const int exit_code =
+        cli_command_flag(command, "dry-run")
+            ? CLI_EXIT_OK
+            : cli_command_confirm(command, "deleting the users in", command->args[0]);
+    return exit_code == CLI_EXIT_OK ? cli_upload_run(command) : exit_code;
+}
+
+/* The messages of both exports have the same fields. */
+struct bulkcli_method {
+    const char *path;
+    const ProtobufCMessageDescriptor *request, *response;
+};
+
+static const struct bulkcli_method bulkcli_contacts = {
+    "/presenced.admin.v1.BulkService/ExportContacts",
+    &presenced__admin__v1__export_contacts_request__descriptor,
+    &presenced__admin__v1__export_contacts_response__descriptor};
+static const struct bulkcli_method bulkcli_users = {
+    "/presenced.admin.v1.BulkService/ExportUsers",
+    &presenced__admin__v1__export_users_request__descriptor,
+    &presenced__admin__v1__export_users_response__descriptor};
+
+static int bulkcli_write_pages(struct cli_command *command, void *request, FILE *file,
                                size_t *ret_rows)
 {
     CLEANUP(arena_done) struct arena arena = {0};
+    const struct bulkcli_method *method = command->verb->data;
+    char **token = object_value_at(request, "page_token");
     int exit_code = CLI_EXIT_OK;
     do {
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__ExportContactsResponse *page = cli_command_call(
-            command, "/presenced.admin.v1.BulkService/ExportContacts", &request->base,
-            &presenced__admin__v1__export_contacts_response__descriptor, &exit_code);
+        void *page =
+            cli_command_call(command, method->path, request, method->response, &exit_code);
         if (!page)
             return exit_code;
-        (void)fputs(page->csv, file);
-        *ret_rows += page->rows;
-        request->page_token = arena_text(&arena, span_text(page->next_page_token));
-    } while (request->page_token[0]);
+        (void)fputs(object_value_text(page, "csv", 0, NULL), file);
+        *ret_rows += *(uint32_t *)object_value_at(page, "rows");
+        *token =
+            arena_text(&arena, span_text(object_value_text(page, "next_page_token", 0, NULL)));
+    } while (**token);
     if (fflush(file) == 0 && !ferror(file))
         return CLI_EXIT_OK;
     cli_output_error(NULL, "%s: %s", command->args[0], strerror(errno));
@@ -118,14 +153,15 @@ static int bulkcli_write_pages(struct cli_command *command,
 static int bulkcli_export(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__ExportContactsRequest request =
-        PRESENCED__ADMIN__V1__EXPORT_CONTACTS_REQUEST__INIT;
+    const struct bulkcli_method *method = command->verb->data;
+    void *request = object_value_new(method->request, &arena);
     const char *path = command->args[0];
     size_t rows = 0;
-    if (!bulkcli_read_query(command, &arena, &request.where, &request.n_where))
+    if (!bulkcli_read_query(command, &arena, object_value_at(request, "where"),
+                            object_value_count_at(request, "where")))
         return CLI_EXIT_USAGE;
     if (strcmp(path, "-") == 0)
-        return bulkcli_write_pages(command, &request, stdout, &rows);
+        return bulkcli_write_pages(command, request, stdout, &rows);
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     FILE *file = fd < 0 ? NULL : fdopen(fd, "w");
     if (!file) {
@@ -133,7 +169,7 @@ static int bulkcli_export(struct cli_command *command)
         return CLI_EXIT_USAGE;
     }
     (void)fputs("\xef\xbb\xbf", file); /* byte order mark, or Excel assumes a code page */
-    const int exit_code = bulkcli_write_pages(command, &request, file, &rows);
+    const int exit_code = bulkcli_write_pages(command, request, file, &rows);
     (void)fclose(file);
     if (exit_code != CLI_EXIT_OK)
         (void)unlink(path);
@@ -144,8 +180,16 @@ static int bulkcli_export(struct cli_command *command)
     return exit_code;
 }
 
-static const struct cli_flag bulkcli_upload_flags[] = {
+static const struct cli_flag bulkcli_insert_flags[] = {
     {"template", "NAME", "A feature group template for what the rows leave empty.", NULL},
+    {"skip-existing", NULL, "Count an existing user as unchanged, not as failed.", NULL},
+    BULK_DRY_RUN,
+    CLI_TABLE_FILE_ENCODING,
+    CLI_JOB_NO_WAIT,
+    {0},
+};
+
+static const struct cli_flag bulkcli_file_flags[] = {
     CLI_TABLE_FILE_ENCODING,
     CLI_JOB_NO_WAIT,
     {0},
@@ -172,8 +216,8 @@ static int bulkcli_rebalance(struct cli_command *command)
                           &request.base);
 }
 
-static const struct cli_flag bulkcli_rename_flags[] = {
-    {"dry-run", NULL, "Only report what would change.", NULL},
+static const struct cli_flag bulkcli_dry_file_flags[] = {
+    BULK_DRY_RUN,
     CLI_TABLE_FILE_ENCODING,
     CLI_JOB_NO_WAIT,
     {0},
@@ -184,7 +228,7 @@ static const struct cli_flag bulkcli_convert_flags[] = {
     {"from-domain", "DOMAIN", "Only users of this domain.", NULL},
     {"to-domain", "DOMAIN", "The new domain of the addresses.", NULL},
     BULK_WHERE,
-    {"dry-run", NULL, "Only report what would change.", NULL},
+    BULK_DRY_RUN,
     CLI_JOB_NO_WAIT,
     {0},
 };
@@ -215,24 +259,30 @@ static const struct cli_verb bulkcli_verbs[] = {
     {"group", "rebalance", "[NAME] [--dry-run] [--include-unassigned]",
      "Reassign users to home nodes by the groups' modes.", 0, 0, 1, .run = bulkcli_rebalance,
      .flags = bulkcli_rebalance_flags},
-    {"bulk", "update", "--where FIELD=PATTERN --FIELD VALUE",
-     "Set fields of all users that a query selects.", 0, 0, 0, .run = bulkcli_update,
-     .make_flags = bulkcli_update_flags},
+    {"bulk", "update", "FILE | --where FIELD=PATTERN --FIELD VALUE",
+     "Set fields of the users in a CSV file, or of those that a query selects.", 0, 0, 1,
+     .run = bulkcli_update, .make_flags = bulkcli_update_flags},
     {"bulk", "insert", "FILE", "Create users from a Bulk Administration CSV file.", 0, 1, 1,
-     .run = cli_upload_users, .flags = bulkcli_upload_flags},
+     .run = cli_upload_run, .flags = bulkcli_insert_flags, .data = &cli_upload_users},
+    {"bulk", "delete", "FILE [--dry-run] [--yes]", "Remove the users that a file lists.",
+     CLI_OPTION_YES, 1, 1, .run = bulkcli_delete, .flags = bulkcli_dry_file_flags,
+     .data = &cli_upload_removals},
+    {"bulk", "export", "FILE", "Write users to a new CSV file.", 0, 1, 1, .run = bulkcli_export,
+     .flags = bulkcli_export_flags, .data = &bulkcli_users},
     {"bulk", "rename", "FILE [--dry-run]", "Change the IM addresses that a CSV file lists.", 0,
-     1, 1, .run = cli_upload_renames, .flags = bulkcli_rename_flags},
+     1, 1, .run = cli_upload_run, .flags = bulkcli_dry_file_flags, .data = &cli_upload_renames},
     {"bulk", "convert", "--scheme SCHEME | --to-domain DOMAIN [--dry-run]",
      "Convert IM addresses to another scheme or domain.", 0, 0, 0, .run = bulkcli_convert,
      .flags = bulkcli_convert_flags},
     {"bulk", "sip-credentials", "FILE", "Set the SIP passwords of users from a CSV file.", 0, 1,
-     1, .run = cli_upload_sip_credentials, .flags = bulkcli_upload_flags + 1},
+     1, .run = cli_upload_run, .flags = bulkcli_file_flags,
+     .data = &cli_upload_sip_credentials},
     {"bulk", "import-lines", "FILE", "Add or update lines from a CSV file.", 0, 1, 1,
-     .run = cli_upload_lines, .flags = bulkcli_upload_flags + 1},
+     .run = cli_upload_run, .flags = bulkcli_file_flags, .data = &cli_upload_lines},
     {"bulk", "import-contacts", "FILE", "Add contacts from a CSV file.", 0, 1, 1,
-     .run = cli_upload_contacts, .flags = bulkcli_upload_flags + 1},
+     .run = cli_upload_run, .flags = bulkcli_dry_file_flags, .data = &cli_upload_contacts},
     {"bulk", "export-contacts", "FILE", "Write contact lists to a new CSV file.", 0, 1, 1,
-     .run = bulkcli_export, .flags = bulkcli_export_flags},
+     .run = bulkcli_export, .flags = bulkcli_export_flags, .data = &bulkcli_contacts},
     {"job", "list", "", "List LDAP syncs and bulk jobs.", 0, 0, 0, .run = cli_job_list},
     {"job", "show", "JOB", "Show the progress and the report of a job.", 0, 1, 1,
      .run = cli_job_show},

@@ -21,7 +21,7 @@ void cli_job_counts(const Presenced__Admin__V1__Job *job, struct strbuf *out)
     } counts[] = {{job->created, "created"},     {job->updated, "updated"},
                   {job->enabled, "enabled"},     {job->disabled, "disabled"},
                   {job->unchanged, "unchanged"}, {job->warnings, "warnings"},
-                  {job->found, "found"}};
+                  {job->found, "found"},         {job->deleted, "deleted"}};
     for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
         if (counts[i].count > 0)
             strbuf_printf(out, "%u %s, ", counts[i].count, counts[i].word);
@@ -64,20 +64,23 @@ Presenced__Admin__V1__Job *cli_job_await(struct cli_command *command, const char
     }
 }
 
+/* Prints a line of the report, or appends it to a JSON array. */
 static void jobcli_print_line(const Presenced__Admin__V1__Job *job,
-                              const Presenced__Admin__V1__JobReportLine *line)
+                              const Presenced__Admin__V1__JobReportLine *line, void *arg)
 {
+    json_t *lines = arg;
     const char *colon = line->subject[0] ? ": " : "";
-    if (line->line)
+    if (lines)
+        (void)json_array_append_new(lines, rpc_json_of(&line->base));
+    else if (line->line)
         cli_output_line("%s:%u: %s: %s%s%s", job->subject, line->line, line->kind,
                         line->subject, colon, line->message);
     else
         cli_output_line("%s: %s%s%s", line->kind, line->subject, colon, line->message);
 }
 
-/* Prints the lines of the report, or appends them to a JSON array. */
-static int jobcli_read_report(struct cli_command *command, const Presenced__Admin__V1__Job *job,
-                              json_t *lines)
+int cli_job_read_report(struct cli_command *command, const Presenced__Admin__V1__Job *job,
+                        cli_job_line_fn each, void *arg)
 {
     Presenced__Admin__V1__JobReportRequest request =
         PRESENCED__ADMIN__V1__JOB_REPORT_REQUEST__INIT;
@@ -92,10 +95,7 @@ static int jobcli_read_report(struct cli_command *command, const Presenced__Admi
         if (!page)
             break;
         for (size_t i = 0; i < page->n_lines; i++)
-            if (lines)
-                (void)json_array_append_new(lines, rpc_json_of(&page->lines[i]->base));
-            else
-                jobcli_print_line(job, page->lines[i]);
+            each(job, page->lines[i], arg);
         request.page_token = arena_text(&arena, span_text(page->next_page_token));
     } while (request.page_token[0]);
     return exit_code;
@@ -104,7 +104,7 @@ static int jobcli_read_report(struct cli_command *command, const Presenced__Admi
 static int jobcli_print(struct cli_command *command, const Presenced__Admin__V1__Job *job)
 {
     json_t *lines = jobcli_is_table(command) ? NULL : json_array();
-    const int exit_code = jobcli_read_report(command, job, lines);
+    const int exit_code = cli_job_read_report(command, job, jobcli_print_line, lines);
     if (exit_code != CLI_EXIT_OK) {
         json_decref(lines);
         return exit_code;

@@ -21,6 +21,12 @@ int cli_job_cancel(struct cli_command *command);
 Presenced__Admin__V1__Job *cli_job_await(struct cli_command *command, const char *id,
                                          int *ret_exit);
 
+/* Calls `each` for the lines of a job's report. */
+typedef void (*cli_job_line_fn)(const Presenced__Admin__V1__Job *job,
+                                const Presenced__Admin__V1__JobReportLine *line, void *arg);
+int cli_job_read_report(struct cli_command *command, const Presenced__Admin__V1__Job *job,
+                        cli_job_line_fn each, void *arg);
+
 /* Waits for a job unless --no-wait was given, and prints its result and report. The exit code
  * is 0 if it succeeded and no line failed. */
 int cli_job_follow(struct cli_command *command, const Presenced__Admin__V1__Job *job);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "admin/cli/core/cli_table_file.h"
+#include "admin/cli/migrate/export_parts.h"
 #include "admin/cli/migrate/migration.h"
 #include "admin/cli/migrate/migration_database.h"
 #include "base/util/cleanup.h"
@@ -14,6 +15,8 @@
 
 /* In the order in which they run. A file goes to the last part that accepts it. */
 static const struct migration_part migrate_parts[] = {
+    {export_parts_is_export, export_parts_run_export},
+    {export_parts_is_contact_list, export_parts_run_contact_lists},
     {migration_database_accepts, migration_database_run},
 };
 enum { MIGRATE_PARTS = sizeof(migrate_parts) / sizeof(migrate_parts[0]) };

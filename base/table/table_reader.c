@@ -5,12 +5,14 @@
 #include <ctype.h>
 
 #include "base/table/charset.h"
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utf8.h"
 
 enum {
     TABLE_HEADER_RECORDS = 10, /* the header is among the first records */
     TABLE_SAMPLE_RECORDS = 100,
+    TABLE_RECORD_MAX = 1 << 20, /* bytes, in a file that is read in pieces */
 };
 
 /* Headers of directory exports. They identify a header line even if no column uses them. */
@@ -101,12 +103,13 @@ static void table_rewind(struct table_reader *t, char separator)
     csv_reader_done(&t->csv);
     csv_reader_init(&t->csv, strbuf_span(&t->text));
     t->csv.separator = separator;
+    t->csv.has_vcards = t->layout->has_vcards;
 }
 
 struct table_guess {
     char separator;
     size_t header_line, header_score;
-    size_t fitting_rows; /* that fit the layout without a header */
+    size_t rows, fitting_rows; /* all, and those that fit the layout without a header */
 };
 
 static struct table_guess table_try_separator(struct table_reader *t, char separator)
@@ -115,6 +118,7 @@ static struct table_guess table_try_separator(struct table_reader *t, char separ
     table_rewind(t, separator);
     int rc;
     for (size_t n = 0; n < TABLE_SAMPLE_RECORDS && (rc = csv_reader_next(&t->csv)) != 0; n++) {
+        guess.rows++;
         if (rc < 0)
             continue;
         const size_t width = table_width(&t->csv);
@@ -143,8 +147,12 @@ static struct table_guess table_guess_format(struct table_reader *t)
     struct table_guess best = table_try_separator(t, ',');
     for (const char *separator = ";\t|"; *separator; separator++) {
         const struct table_guess other = table_try_separator(t, *separator);
+        /* With the wrong separator, the lines of a quoted cell count as rows. */
+        const bool fits_better =
+            best.fitting_rows < best.rows &&
+            (other.fitting_rows > best.fitting_rows || other.fitting_rows == other.rows);
         if (other.header_score > best.header_score ||
-            (other.header_score == best.header_score && other.fitting_rows > best.fitting_rows))
+            (other.header_score == best.header_score && fits_better))
             best = other;
     }
     return best;
@@ -209,19 +217,61 @@ static int table_map_positions(struct table_reader *t)
     return ERR_INVALID;
 }
 
-int table_reader_open(struct table_reader *t, const struct table_layout *layout,
-                      struct span bytes, const char *encoding)
+/* Appends to the text. The first bytes that are not ASCII decide the encoding. */
+static int table_decode(struct table_reader *t, struct span bytes)
 {
-    assert(layout->column_count <= TABLE_READER_COLUMNS_MAX);
-    *t = (struct table_reader){.layout = layout};
-    int rc = charset_to_utf8(bytes, encoding, &t->text, &t->error);
+    const int rc = charset_to_utf8(bytes, t->encoding, &t->text, &t->error);
     if (rc < 0)
         return rc;
     if (rc == 1)
         t->warning = "the file is not UTF-8 and was read as Windows-1252; --encoding selects "
                      "another encoding";
+    if (span_has_prefix(bytes, SPAN("\xef\xbb\xbf")))
+        t->encoding = "UTF-8";
+    for (size_t i = 0; !t->encoding && i < bytes.size; i++)
+        if (bytes.ptr[i] & 0x80)
+            t->encoding = rc == 1 ? "CP1252" : "UTF-8";
     if (t->text.size > 0 && t->text.data[t->text.size - 1] == '\x1a') /* DOS end of file */
         t->text.size--;
+    return 0;
+}
+
+bool table_reader_is_empty(const struct table_reader *t)
+{
+    return strspn(strbuf_span(&t->text).ptr, " \t\r\n") >= t->text.size;
+}
+
+bool table_reader_wants_more(const struct table_reader *t)
+{
+    return t->csv.rest.size < TABLE_RECORD_MAX;
+}
+
+int table_reader_append(struct table_reader *t, struct span bytes)
+{
+    CLEANUP(strbuf_done) struct strbuf cause = {0};
+    size_t lines = t->csv.next_line - 1;
+    for (size_t i = 0; i < t->csv.rest.size; i++)
+        lines += t->csv.rest.ptr[i] == '\n';
+    strbuf_consume(&t->text, t->text.size - t->csv.rest.size);
+    strbuf_clear(&t->error);
+    const int rc = table_decode(t, bytes);
+    t->csv.rest = rc < 0 ? SPAN("") : strbuf_span(&t->text);
+    if (rc == 0)
+        return 0;
+    strbuf_add(&cause, strbuf_span(&t->error));
+    strbuf_clear(&t->error);
+    strbuf_printf(&t->error, "after the first %zu lines, %s", lines, cause.data);
+    return rc;
+}
+
+int table_reader_open(struct table_reader *t, const struct table_layout *layout,
+                      struct span bytes, const char *encoding)
+{
+    assert(layout->column_count <= TABLE_READER_COLUMNS_MAX);
+    *t = (struct table_reader){.layout = layout, .encoding = encoding};
+    int rc = table_decode(t, bytes);
+    if (rc < 0)
+        return rc;
 
     const struct table_guess guess = table_guess_format(t);
     table_rewind(t, guess.separator);
@@ -314,9 +364,11 @@ int table_reader_next(struct table_reader *t)
     for (int rc; (rc = csv_reader_next(&t->csv)) != 0;) {
         t->line = t->csv.line;
         if (rc < 0) {
-            strbuf_add_text(&t->error, rc == ERR_TOO_BIG
-                                           ? "the line has more than 512 cells"
-                                           : "the line has a misplaced or unclosed quote");
+            strbuf_add_text(&t->error,
+                            rc == ERR_TOO_BIG ? "the line has more than 4096 cells"
+                            : t->layout->has_vcards
+                                ? "the line has a misplaced quote or an unfinished vCard"
+                                : "the line has a misplaced or unclosed quote");
             return ERR_INVALID;
         }
         const size_t width = table_width(&t->csv);

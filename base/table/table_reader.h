@@ -2,7 +2,7 @@
 /* Reads a table from a text file as administrators and spreadsheets save it.
  *
  * The encoding (charset.h), the separator (comma, semicolon, tab or bar) and the header are
- * determined for the whole file before the first row is returned. Columns are matched by name,
+ * determined before the first row is returned. Columns are matched by name,
  * ignoring case, blanks and punctuation. Title lines above the header, empty rows, empty
  * trailing cells and repeated headers are skipped. No I/O; any thread. */
 #pragma once
@@ -26,12 +26,14 @@ struct table_layout {
     size_t column_count;
     size_t
         positional_count; /* leading columns of a file without a header; 0: header required */
+    bool has_vcards;      /* see struct csv_reader */
 };
 
 struct table_reader {
     /* After table_reader_open(). */
     bool has_column[TABLE_READER_COLUMNS_MAX];
     struct strbuf ignored; /* headers that match no column, each followed by '\n' */
+    size_t header_line;    /* 0: no header */
     const char *warning;   /* a sentence, or NULL */
     /* After table_reader_next(). */
     size_t line;
@@ -42,19 +44,29 @@ struct table_reader {
     const struct table_layout *layout;
     struct strbuf text;
     struct csv_reader csv;
-    size_t header_line; /* 0: no header */
+    const char *encoding; /* NULL: only ASCII so far */
     size_t field_count;
     int column_of[CSV_FIELDS_MAX]; /* -1: ignored */
 };
 
 /* encoding: an iconv name, or NULL to detect it. Returns 0, or ERR_INVALID with `error` set.
- * Call table_reader_done() in both cases. The layout is borrowed, the bytes are not. */
+ * Call table_reader_done() in both cases. The layout and the encoding are borrowed, the bytes
+ * are not. */
 int table_reader_open(struct table_reader *t, const struct table_layout *layout,
                       struct span bytes, const char *encoding);
 
 /* Returns 1 with `line` and `cells` set (borrowed until the next call); 0 at the end; or
  * ERR_INVALID with `line` and `error` set, after which reading continues. */
 int table_reader_next(struct table_reader *t);
+
+/* Whether the file has nothing but blanks. */
+bool table_reader_is_empty(const struct table_reader *t);
+
+/* For a file that is read in pieces, each of which ends with a line. Its encoding must be a
+ * superset of ASCII. Before each table_reader_next(), append pieces while more are wanted.
+ * Returns 0, or ERR_INVALID with `error` set, which ends the table. */
+bool table_reader_wants_more(const struct table_reader *t);
+int table_reader_append(struct table_reader *t, struct span bytes);
 
 /* Wipes the text, which may hold passwords. */
 void table_reader_done(struct table_reader *t);

@@ -84,6 +84,27 @@ static void csv_read_plain(struct csv_reader *r)
     strbuf_add(&r->text, span_of(text, size));
 }
 
+/* Reads up to and including END:VCARD; false if the next vCard or the end comes first. */
+static bool csv_read_vcard(struct csv_reader *r)
+{
+    const struct span begin = SPAN("BEGIN:VCARD"), end = SPAN("END:VCARD");
+    const struct span start = r->rest;
+    const size_t first_line = r->next_line;
+    r->rest = span_from(r->rest, begin.size);
+    while (r->rest.size > 0 && !span_has_prefix(r->rest, begin)) {
+        if (csv_skip(r, end)) {
+            strbuf_add(&r->text, span_first(start, start.size - r->rest.size));
+            return true;
+        }
+        if (!csv_skip_line_end(r))
+            r->rest = span_from(r->rest, 1);
+    }
+    r->rest = start;
+    r->next_line = first_line;
+    csv_skip_line(r);
+    return false;
+}
+
 enum csv_end { CSV_FIELD, CSV_RECORD, CSV_BROKEN };
 
 /* Appends one field to the text; returns what ended it. */
@@ -92,6 +113,10 @@ static enum csv_end csv_field(struct csv_reader *r)
     csv_skip_blanks(r);
     if (csv_skip(r, SPAN("\"")) || csv_skip(r, SPAN("=\""))) {
         if (!csv_read_quoted(r))
+            return CSV_BROKEN;
+        csv_skip_blanks(r);
+    } else if (r->has_vcards && span_has_prefix(r->rest, SPAN("BEGIN:VCARD"))) {
+        if (!csv_read_vcard(r))
             return CSV_BROKEN;
         csv_skip_blanks(r);
     } else {

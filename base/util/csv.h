@@ -6,12 +6,14 @@
 
 #include "base/util/strbuf.h"
 
-enum { CSV_FIELDS_MAX = 512 };
+enum { CSV_FIELDS_MAX = 4096 }; /* Unified CM exports four columns for each device of a user */
 
 struct csv_reader {
     struct span rest;
-    char separator; /* ',' after init */
-    size_t line;    /* of the record last read, from 1 */
+    char separator;  /* ',' after init */
+    bool has_vcards; /* an unquoted field runs from BEGIN:VCARD to END:VCARD, as Cisco writes it
+                      */
+    size_t line;     /* of the record last read, from 1 */
     size_t next_line;
     struct strbuf text; /* of the record's fields */
     struct span fields[CSV_FIELDS_MAX];

@@ -292,7 +292,7 @@ _NOUN_ *test* _NAME_ [_OPTION_...]
 _NOUN_ *list*, _NOUN_ *show* _NAME_, _NOUN_ *remove* _NAME_ [--yes]
 	An object that another one refers to is not removed.
 
-The nouns are *domain*, *appuser*, *template*, *ucservice*, *profile*, *centralprofile*, *telephony*,
+The nouns are *domain*, *appuser*, *template*, *ucservice*, *profile*, *centralprofile*, *jabberconfig*, *telephony*,
 *gateway*, *acl*, *tlspeer*, *tlscontext*, *trunk*, *line*, *remotecluster*,
 *oauthclient*, *idp*, *calendar*, *backupschedule*, *feed*, *push-app*, *ldap* and *ldapfilter*. *ldapauth*, *ldapsystem*, *ils*, *sso*, *push* and *edge* exist once, and have only *show*
 and *update*.
@@ -303,7 +303,7 @@ and *update*.
 *bulk update* --where _FIELD_=_PATTERN_ --_FIELD_ _VALUE_ [--dry-run]
 	Set fields of all users that a query selects.
 
-*bulk insert*|*import-contacts*|*export-contacts* _FILE_
+*bulk insert*|*update*|*delete*|*export*|*import-contacts*|*export-contacts* _FILE_
 	Users and contact lists in the CSV layouts of Cisco's Bulk Administration Tool.
 
 *bulk rename* _FILE_ [--dry-run]

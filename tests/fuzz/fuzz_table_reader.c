@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as a table: line numbers grow and cells are UTF-8. Any bytes as a cell: it is
- * exported in a form that reads back unchanged and does not begin a formula. */
+ * exported in a form that reads back unchanged and does not begin a formula. Any text as a
+ * vCard: its nickname is short UTF-8. */
 #include <assert.h>
 #include <stdint.h>
 
+#include "admin/bulk/bulk_vcard.h"
 #include "base/table/table_reader.h"
 #include "base/util/utf8.h"
 
@@ -23,7 +25,7 @@ static void fuzz_table(struct span in, size_t positional_count)
         {"PASSWORD", NULL, .is_verbatim = true},
         {.name = "TITLE"},
     };
-    const struct table_layout layout = {columns, 3, positional_count};
+    const struct table_layout layout = {columns, 3, positional_count, in.size % 3 == 0};
     struct table_reader t;
     size_t line = 0;
     const bool is_open = table_reader_open(&t, &layout, in, NULL) == 0;
@@ -48,8 +50,19 @@ static void fuzz_round_trip(struct span cell)
     strbuf_done(&out);
 }
 
+static void fuzz_vcard(struct span vcard)
+{
+    struct strbuf nickname = {0};
+    bulk_vcard_nickname(vcard, &nickname);
+    assert(nickname.size <= 2 * BULK_VCARD_VALUE_MAX + 4 &&
+           utf8_is_valid(strbuf_span(&nickname)));
+    strbuf_done(&nickname);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
+    if (utf8_is_valid(span_of(bytes, size)))
+        fuzz_vcard(span_of(bytes, size));
     fuzz_table(span_of(bytes, size), size % 2 ? 2 : 0);
     fuzz_round_trip(span_of(bytes, size));
     return 0;

@@ -158,7 +158,7 @@ def contact_lists_round_trip():
         f"c-ann,{DOMAIN},c-o'neil,{DOMAIN},Ó; Neil,\n"
         f"c-ben,{DOMAIN},far,elsewhere.test,,Far\n"
         f"nobody,{DOMAIN},c-ann,{DOMAIN},,Team\n"
-        f"c-ann,{DOMAIN},nobody,{DOMAIN},,Team\n"
+        f"c-ann,{DOMAIN},nobody,not a domain,,Team\n"
         f"c-ann,{DOMAIN},c-ann,{DOMAIN},,Team\n"
         f"c-ben,{DOMAIN},c-ann,{DOMAIN},bell\x07,Team\n"))
     expect(sorted(report(ended(job, created=4, failed=4))) == [5, 6, 7, 8], job)

@@ -106,6 +106,7 @@ def samples(node):
         "gateway": ({"Address": free_address()}, *described),
         "idp": ({"Metadata": SamlProvider().metadata()}, "userAttribute", "User attribute", "cn"),
         "ils": (None, "syncMinutes", "Sync minutes", "17"),
+        "jabberconfig": ({"Content": "<config/>"}, *described),
         "ldap": (ldap_form(), "pageSize", "Page size", "77"),
         "ldapauth": (None, "searchBase", "Search base", PEOPLE),
         "ldapfilter": ({"Filter": "(uid=*)"}, "filter", "Filter", "(mail=*)"),
@@ -134,6 +135,7 @@ def add_edit_remove(page, node, kind, sample):
     plural = title if kind["singleton"] else re.sub("ry$", "rie", title) + "s"
     within = section(plural[0].upper() + plural[1:])
     sample = "sample.test" if noun in ("domain", "tlspeer") else "sample"
+    sample += ".xml" if noun == "jabberconfig" else ""
     name = [] if kind["singleton"] else [sample]
     page.go(PAGES.get(noun, f"objects/{noun}"))
     if name:

@@ -204,6 +204,7 @@ def both_states(s):
             {"name": "a", "redirect_uris": "app:/a", "secret": secret},
             {"redirect_uris": "app:/b", "rotate_refresh_tokens": True, **note},
         ),
+        ("jabberconfig", {"name": "a.xml", "content": "<a/>"}, {"content": "<b/>", **note}),
         ("ldapfilter", {"name": "a", "filter": "(uid=*)"}, {"filter": "(cn=*)"}),
         (
             "ldap",

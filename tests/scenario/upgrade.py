@@ -297,6 +297,7 @@ def from_the_previous_release():
             site.add_syslog_server()
             site.add_feed()
             site.add_outbound_proxy()
+            site.add_jabber_config()
             site.check_every_kind_has_a_sample()
             ended(document(n1, "ldap", "sync", "corp"), unchanged=1)
             expect(not document(n1, "ldap", "show", "corp")["followRenames"], "it follows renames")

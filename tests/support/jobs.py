@@ -6,7 +6,7 @@ import signal
 from cases import expect, wait_for
 from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE
 
-COUNTS = ("created", "updated", "unchanged", "disabled", "enabled", "failed")
+COUNTS = ("created", "updated", "unchanged", "disabled", "enabled", "deleted", "failed")
 JOB_LIMIT_S = 300
 
 

@@ -328,6 +328,12 @@ class UpgradeSite(contextlib.ExitStack):
         """Release 0.2.0 has none. Without a host, it is not used."""
         self.n1.ctl("proxy", "update", "--port", "8080")
 
+    def add_jabber_config(self):
+        """Release 0.2.0 has none."""
+        path = self.n1.folder / "jabber-config.xml"
+        path.write_text('<config version="1.0"/>')
+        self.n1.ctl("jabberconfig", "add", path.name, "--content", path)
+
     def check_every_kind_has_a_sample(self):
         """A kind that the release lacks needs its sample after the upgrade."""
         found = [objects_of(node) for node in self.contents]

@@ -17,7 +17,8 @@ static const struct {
     {"Access", " apitoken admincert appuser audit syslog "},
     {"LDAP", " ldap ldapauth ldapfilter ldapsystem "},
     {"Client login", " oauth oauthclient sso idp edge "},
-    {"Telephony", " telephony ucservice profile centralprofile ils remotecluster "},
+    {"Telephony",
+     " telephony ucservice profile centralprofile jabberconfig ils remotecluster "},
     {"Phones, SIP", " sip gateway trunk line acl tlspeer tlscontext "},
     {"Other systems", " peer federation calendar pws proxy "},
 };

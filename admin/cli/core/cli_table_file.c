@@ -44,33 +44,42 @@ char **cli_table_file_ignored(const struct table_reader *reader, struct arena *a
     return names;
 }
 
-int cli_table_file_open(const struct cli_command *command, const struct table_layout *layout,
-                        struct table_reader *ret_reader)
+int cli_table_file_refuse(const struct cli_command *command, const char *reason)
+{
+    if (command->format == CLI_JSON || command->format == CLI_YAML)
+        cli_output_json(json_pack("{s:{s:s,s:s?,s:s}}", "error", "code", "INVALID_ARGUMENT",
+                                  "message", reason, "hint", ""),
+                        command->format);
+    cli_output_error("nothing was imported", "%s: %s", command->args[0], reason);
+    return CLI_EXIT_REFUSED;
+}
+
+void cli_table_file_warn(const struct cli_command *command, const struct table_reader *reader)
 {
     const char *path = command->args[0];
-    CLEANUP(strbuf_wipe) struct strbuf bytes = {0};
-    *ret_reader = (struct table_reader){0};
-    if (!table_file_read(path, &bytes))
-        return CLI_EXIT_USAGE;
-    if (table_reader_open(ret_reader, layout, strbuf_span(&bytes),
-                          cli_command_flag(command, "encoding")) < 0) {
-        if (command->format == CLI_JSON || command->format == CLI_YAML)
-            cli_output_json(json_pack("{s:{s:s,s:s?,s:s}}", "error", "code", "INVALID_ARGUMENT",
-                                      "message", ret_reader->error.data, "hint", ""),
-                            command->format);
-        cli_output_error("nothing was imported", "%s: %s", path, ret_reader->error.data);
-        return CLI_EXIT_REFUSED;
-    }
-    if (ret_reader->warning)
-        cli_output_error(NULL, "%s: warning: %s", path, ret_reader->warning);
+    if (reader->warning)
+        cli_output_error(NULL, "%s: warning: %s", path, reader->warning);
     CLEANUP(strbuf_done) struct strbuf list = {0};
     CLEANUP(arena_done) struct arena arena = {0};
     size_t count = 0;
-    char **ignored = cli_table_file_ignored(ret_reader, &arena, &count);
+    char **ignored = cli_table_file_ignored(reader, &arena, &count);
     for (size_t i = 0; i < count; i++)
         strbuf_printf(&list, "%s%s", i ? ", " : "", ignored[i]);
     if (count > 0)
         cli_output_error(NULL, "%s: ignored columns: %s", path, list.data);
+}
+
+int cli_table_file_open(const struct cli_command *command, const struct table_layout *layout,
+                        struct table_reader *ret_reader)
+{
+    CLEANUP(strbuf_wipe) struct strbuf bytes = {0};
+    *ret_reader = (struct table_reader){0};
+    if (!table_file_read(command->args[0], &bytes))
+        return CLI_EXIT_USAGE;
+    if (table_reader_open(ret_reader, layout, strbuf_span(&bytes),
+                          cli_command_flag(command, "encoding")) < 0)
+        return cli_table_file_refuse(command, ret_reader->error.data);
+    cli_table_file_warn(command, ret_reader);
     return 0;
 }
 

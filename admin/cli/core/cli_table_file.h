@@ -20,6 +20,11 @@
 int cli_table_file_open(const struct cli_command *command, const struct table_layout *layout,
                         struct table_reader *ret_reader);
 
+/* The two things that it prints, for a caller that opens the file itself. The first returns an
+ * exit code. */
+int cli_table_file_refuse(const struct cli_command *command, const char *reason);
+void cli_table_file_warn(const struct cli_command *command, const struct table_reader *reader);
+
 /* The ignored columns, in the arena. */
 char **cli_table_file_ignored(const struct table_reader *reader, struct arena *arena,
                               size_t *ret_count);

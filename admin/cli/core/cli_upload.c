@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/core/cli_upload.h"
 
+#include <errno.h>
+
 #include "admin/cli/cli_job.h"
 #include "admin/cli/core/cli_table_file.h"
 #include "base/util/cleanup.h"
+#include "base/util/err.h"
 #include "base/util/utf8.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_message.h"
 
 enum {
-    UPLOAD_ROWS = 500, /* per call */
+    UPLOAD_ROWS = 500,        /* per call */
+    UPLOAD_IGNORED_MAX = 512, /* columns that a job lists */
     UPLOAD_BYTES = 200 * 1024,
     UPLOAD_UNPACKED_CELL = 100, /* maximum bytes that unpacking adds to a cell's text */
 };
@@ -36,7 +40,9 @@ static const struct upload_column upload_user_columns[] = {
     {"pager_number", {"PAGER NUMBER", .aliases = "pager"}},
     {"mail", {"MAIL ID", .aliases = "mail|email|email address"}},
     {"directory_uri", {.name = "DIRECTORY URI"}},
+    {"user_principal_name", {.name = "USER PRINCIPAL NAME"}},
     {"address", {.name = "IM ADDRESS"}},
+    {"status", {.name = "STATUS"}},
     {"home_cluster", {.name = "HOME CLUSTER"}},
     {"im_enabled", {"ENABLE USER FOR UNIFIED CM IM AND PRESENCE", .aliases = "im enabled"}},
     {"service_profile", {"UC SERVICE PROFILE", .aliases = "service profile"}},
@@ -82,56 +88,155 @@ static const struct upload_column upload_contact_columns[] = {
     {"state", {.name = "State"}},
 };
 
-struct upload {
-    struct cli_command *command;
-    const char *path; /* of the method */
-    const struct upload_column *columns;
-    size_t column_count, positional_count;
-
-    struct table_reader reader;
-    struct arena arena, rows_arena;
-    Presenced__Admin__V1__BulkRowsRequest request;
-    Presenced__Admin__V1__BulkRow *rows[UPLOAD_ROWS];
-    size_t size; /* bytes in the rows */
+static const struct upload_column upload_vcard_columns[] = {
+    {"user_id", {"User JID", "user|user id", .is_required = true}},
+    {"contact_id", {"Contact JID", "contact|contact id", .is_required = true}},
+    {"group_name", {"Group Name", .aliases = "group"}},
+    {NULL, {.name = "Content Type"}},
+    {NULL, {.name = "Version"}},
+    {"info", {"Info", .is_required = true}},
 };
 
-static void upload_describe(struct upload *u)
+struct cli_upload_table {
+    const char *path; /* of the method */
+    const struct upload_column *columns;
+    size_t column_count;
+    bool is_positional; /* the header is optional */
+};
+
+#define UPLOAD_METHOD(name) "/presenced.admin.v1.BulkService/" name
+#define UPLOAD_TABLE(method, columns, is_positional)                                           \
+    {                                                                                          \
+        UPLOAD_METHOD(method), (columns), sizeof(columns) / sizeof((columns)[0]),              \
+            (is_positional)                                                                    \
+    }
+
+const struct cli_upload_table cli_upload_users =
+    UPLOAD_TABLE("InsertUsers", upload_user_columns, false);
+const struct cli_upload_table cli_upload_updates =
+    UPLOAD_TABLE("UpdateListedUsers", upload_user_columns, false);
+const struct cli_upload_table cli_upload_removals = {UPLOAD_METHOD("DeleteUsers"),
+                                                     upload_user_columns, 1, true};
+const struct cli_upload_table cli_upload_renames =
+    UPLOAD_TABLE("RenameUsers", upload_rename_columns, true);
+const struct cli_upload_table cli_upload_sip_credentials =
+    UPLOAD_TABLE("SetSipCredentials", upload_credential_columns, false);
+const struct cli_upload_table cli_upload_lines =
+    UPLOAD_TABLE("ImportLines", upload_line_columns, false);
+const struct cli_upload_table cli_upload_contacts =
+    UPLOAD_TABLE("ImportContacts", upload_contact_columns, true);
+static const struct cli_upload_table upload_vcards =
+    UPLOAD_TABLE("ImportContacts", upload_vcard_columns, true);
+
+static bool upload_is_sent(const struct cli_upload *u, size_t column)
+{
+    return u->stream.reader.has_column[column] && u->table->columns[column].field;
+}
+
+static bool upload_open_as(struct cli_upload *u, const struct cli_upload_table *table,
+                           FILE *file, const char *encoding)
+{
+    u->table = table;
+    for (size_t i = 0; i < table->column_count; i++)
+        u->headers[i] = table->columns[i].header;
+    u->layout = (struct table_layout){u->headers, table->column_count,
+                                      table->is_positional ? table->column_count : 0,
+                                      table == &upload_vcards};
+    return cli_table_stream_open(&u->stream, file, &u->layout, encoding);
+}
+
+/* Whether the file is one of non-presence contacts, by its header or its first rows. */
+static bool upload_has_vcards(struct cli_upload *u, FILE *file, const char *encoding)
+{
+    struct table_reader *reader = &u->stream.reader;
+    const size_t info = upload_vcards.column_count - 1;
+    if (!upload_open_as(u, &upload_vcards, file, encoding))
+        return false;
+    int rc = 1;
+    for (size_t i = 0; !reader->header_line && i < 10 && rc != 0; i++)
+        if ((rc = table_reader_next(reader)) > 0 &&
+            span_has_prefix(reader->cells[info], SPAN("BEGIN:VCARD")))
+            return true;
+    return reader->header_line > 0;
+}
+
+bool cli_upload_open(struct cli_upload *u, const struct cli_upload_table *table, FILE *file,
+                     const char *encoding)
+{
+    Presenced__Admin__V1__BulkRowsRequest *request = &u->request;
+    if (table == &cli_upload_contacts && upload_has_vcards(u, file, encoding))
+        table = &upload_vcards;
+    if (!upload_open_as(u, table, file, encoding))
+        return false;
+    presenced__admin__v1__bulk_rows_request__init(request);
+    request->rows = arena_zeroed(&u->arena, UPLOAD_ROWS * sizeof(void *));
+    request->columns = arena_zeroed(&u->arena, table->column_count * sizeof(char *));
+    for (size_t i = 0; i < table->column_count; i++)
+        if (upload_is_sent(u, i))
+            request->columns[request->n_columns++] = (char *)(uintptr_t)table->columns[i].field;
+    return true;
+}
+
+static size_t upload_position(const struct cli_upload *u, const char *column)
+{
+    size_t i = 0;
+    while (i < u->request.n_columns && strcmp(u->request.columns[i], column) != 0)
+        i++;
+    return i;
+}
+
+bool cli_upload_has_column(const struct cli_upload *u, const char *column)
+{
+    return upload_position(u, column) < u->request.n_columns;
+}
+
+char **cli_upload_cell(const struct cli_upload *u, const Presenced__Admin__V1__BulkRow *row,
+                       const char *column)
+{
+    const size_t position = upload_position(u, column);
+    return position < row->n_cells ? &row->cells[position] : NULL;
+}
+
+/* Fills in what the first part of a job has. */
+static void upload_describe(struct cli_upload *u)
 {
     Presenced__Admin__V1__BulkRowsRequest *request = &u->request;
     const char *group = cli_command_flag(u->command, "template");
-    presenced__admin__v1__bulk_rows_request__init(request);
-    request->rows = u->rows;
+    request->job = arena_text(&u->arena, SPAN(""));
     request->dry_run = cli_command_flag(u->command, "dry-run") != NULL;
-    request->subject = arena_text(&u->arena, span_text(basename(u->command->args[0])));
+    request->keep_empty = cli_command_flag(u->command, "keep-empty") != NULL;
+    request->skip_existing = u->is_migration || cli_command_flag(u->command, "skip-existing");
+    request->subject = arena_text(&u->arena, span_text(basename(u->file_name)));
     utf8_repair(request->subject);
     request->feature_group_template = arena_text(&u->arena, span_text(group ? group : ""));
     request->ignored_columns =
-        cli_table_file_ignored(&u->reader, &u->arena, &request->n_ignored_columns);
-    request->columns = arena_zeroed(&u->arena, u->column_count * sizeof(char *));
-    for (size_t i = 0; i < u->column_count; i++)
-        if (u->reader.has_column[i])
-            request->columns[request->n_columns++] = (char *)(uintptr_t)u->columns[i].field;
+        cli_table_file_ignored(&u->stream.reader, &u->rows_arena, &request->n_ignored_columns);
+    if (request->n_ignored_columns > UPLOAD_IGNORED_MAX)
+        request->n_ignored_columns = UPLOAD_IGNORED_MAX;
 }
 
-static void upload_add_row(struct upload *u, bool is_readable)
+static void upload_add_row(struct cli_upload *u, bool is_readable)
 {
+    struct table_reader *reader = &u->stream.reader;
     struct arena *arena = &u->rows_arena;
     Presenced__Admin__V1__BulkRow *row =
         object_value_new(&presenced__admin__v1__bulk_row__descriptor, arena);
-    row->line = (uint32_t)u->reader.line;
-    row->error = arena_text(arena, strbuf_span(&u->reader.error));
-    row->cells = arena_zeroed(arena, u->column_count * sizeof(char *));
-    if (is_readable)
-        u->reader.cells[0] = cli_table_file_user(u->command, row->line, u->reader.cells[0]);
-    for (size_t i = 0; is_readable && i < u->column_count; i++)
-        if (u->reader.has_column[i])
-            row->cells[row->n_cells++] = arena_text(arena, u->reader.cells[i]);
+    row->line = (uint32_t)reader->line;
+    row->error = arena_text(arena, strbuf_span(&reader->error));
+    row->cells = arena_zeroed(arena, u->table->column_count * sizeof(char *));
+    if (is_readable && !u->is_migration)
+        reader->cells[0] = cli_table_file_user(u->command, row->line, reader->cells[0]);
+    for (size_t i = 0; is_readable && i < u->table->column_count; i++)
+        if (upload_is_sent(u, i))
+            row->cells[row->n_cells++] = arena_text(arena, reader->cells[i]);
+    if (is_readable && u->adjust)
+        u->adjust(u, row, u->arg);
     u->size += presenced__admin__v1__bulk_row__get_packed_size(row);
-    u->rows[u->request.n_rows++] = row;
+    u->request.rows[u->request.n_rows++] = row;
 }
 
 /* A node also refuses a message that grows too much when it is unpacked, as empty cells do. */
-static bool upload_has_room(const struct upload *u)
+static bool upload_has_room(const struct cli_upload *u)
 {
     const size_t cells = (u->request.n_rows + 1) * (u->request.n_columns + 2);
     return u->request.n_rows < UPLOAD_ROWS && u->size < UPLOAD_BYTES &&
@@ -139,91 +244,108 @@ static bool upload_has_room(const struct upload *u)
                u->size * (RPC_MESSAGE_GROWTH_MAX - 1) + RPC_MESSAGE_GROWTH_BASE * 3 / 4;
 }
 
-static int upload_send_rows(struct upload *u)
+/* Reads the rows of the next part. Returns false if the file cannot be read. */
+static bool upload_fill_part(struct cli_upload *u, size_t *rows_left)
 {
-    int exit_code = CLI_EXIT_OK;
-    upload_describe(u);
-    for (;;) {
-        int rc = 1;
-        while (upload_has_room(u) && (rc = table_reader_next(&u->reader)) != 0)
-            upload_add_row(u, rc > 0);
-        u->request.more = rc != 0;
-        CLEANUP(cli_command_release)
-        Presenced__Admin__V1__Job *job =
-            cli_command_call(u->command, u->path, &u->request.base,
-                             &presenced__admin__v1__job__descriptor, &exit_code);
-        arena_wipe(&u->rows_arena);
-        if (!job)
-            return exit_code;
-        if (!u->request.more)
-            return cli_job_follow(u->command, job);
-        u->request.job = arena_text(&u->arena, span_text(job->name));
-        u->request.n_rows = u->request.n_ignored_columns = u->size = 0;
+    for (; *rows_left > 0 && upload_has_room(u); --*rows_left) {
+        const int rc = cli_table_stream_next(&u->stream);
+        u->is_at_end = rc == 0;
+        u->is_unreadable = rc == ERR_STORAGE;
+        if (u->is_at_end || u->is_unreadable)
+            break;
+        upload_add_row(u, rc > 0);
     }
+    return !u->is_unreadable;
 }
 
-static int upload_run(struct upload *u)
+/* Ends an upload that will not be completed. Otherwise it would fail only after a while. */
+static void upload_cancel(struct cli_upload *u)
 {
-    struct table_column headers[TABLE_READER_COLUMNS_MAX];
-    for (size_t i = 0; i < u->column_count; i++)
-        headers[i] = u->columns[i].header;
-    const struct table_layout layout = {headers, u->column_count, u->positional_count};
-    int exit_code = cli_table_file_open(u->command, &layout, &u->reader);
-    if (exit_code == 0)
-        exit_code = upload_send_rows(u);
-    table_reader_done(&u->reader);
+    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    struct cli_reply reply = {0};
+    request.name = u->request.job;
+    if (request.name[0])
+        cli_client_call(u->command->client, "/presenced.admin.v1.JobService/Cancel",
+                        &request.base, &presenced__admin__v1__job__descriptor, &reply);
+    cli_client_reply_done(&reply);
+}
+
+Presenced__Admin__V1__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max,
+                                             int *ret_exit)
+{
+    Presenced__Admin__V1__BulkRowsRequest *request = &u->request;
+    upload_describe(u);
+    while (upload_fill_part(u, &rows_max)) {
+        /* A node of an earlier release may not know dry runs, so its answer must come first. */
+        request->more =
+            (!u->is_at_end && rows_max > 0) || (request->dry_run && !request->job[0]);
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__Job *job =
+            cli_command_call(u->command, u->table->path, &request->base,
+                             &presenced__admin__v1__job__descriptor, ret_exit);
+        arena_wipe(&u->rows_arena);
+        request->n_rows = request->n_ignored_columns = u->size = 0;
+        if (!job || !request->more)
+            return STEAL(job);
+        request->job = arena_text(&u->arena, span_text(job->name));
+        if (request->dry_run && !job->dry_run) {
+            cli_output_error("upgrade the node", "the node has no dry run for this job");
+            break;
+        }
+    }
+    upload_cancel(u);
+    *ret_exit = CLI_EXIT_REFUSED;
+    return NULL;
+}
+
+void cli_upload_done(struct cli_upload *u)
+{
+    cli_table_stream_done(&u->stream);
+    arena_wipe(&u->rows_arena);
     arena_done(&u->arena);
+}
+
+static int upload_run_file(struct cli_command *command, const struct cli_upload_table *table,
+                           FILE *file)
+{
+    CLEANUP(cli_upload_done)
+    struct cli_upload u = {.command = command, .file_name = command->args[0]};
+    const struct table_reader *reader = &u.stream.reader;
+    int exit_code = CLI_EXIT_OK;
+    if (!cli_upload_open(&u, table, file, cli_command_flag(command, "encoding")))
+        return cli_table_file_refuse(command, reader->error.data);
+    if (table_reader_is_empty(reader))
+        return cli_table_file_refuse(command, "the file is empty");
+    if (table == &cli_upload_sip_credentials &&
+        strcasestr(strbuf_span(&reader->ignored).ptr, "USER PKID\n"))
+        return cli_table_file_refuse(command, "this is an export of Unified CM, whose digest "
+                                              "credentials are encrypted");
+    cli_table_file_warn(command, reader);
+    const char *warning = reader->warning;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *job = cli_upload_submit(&u, SIZE_MAX, &exit_code);
+    if (reader->warning != warning)
+        cli_output_error(NULL, "%s: warning: %s", u.file_name, reader->warning);
+    if (u.is_unreadable)
+        return cli_table_file_refuse(command, reader->error.data);
+    return job ? cli_job_follow(command, job) : exit_code;
+}
+
+int cli_upload_run_with(struct cli_command *command, const struct cli_upload_table *table)
+{
+    const char *path = command->args[0];
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+    if (!file) {
+        cli_output_error(NULL, "%s: %s", path, strerror(errno));
+        return CLI_EXIT_USAGE;
+    }
+    const int exit_code = upload_run_file(command, table, file);
+    if (file != stdin)
+        (void)fclose(file);
     return exit_code;
 }
 
-int cli_upload_users(struct cli_command *command)
+int cli_upload_run(struct cli_command *command)
 {
-    struct upload u = {.command = command,
-                       .path = "/presenced.admin.v1.BulkService/InsertUsers",
-                       .columns = upload_user_columns,
-                       .column_count =
-                           sizeof(upload_user_columns) / sizeof(upload_user_columns[0])};
-    return upload_run(&u);
-}
-
-int cli_upload_sip_credentials(struct cli_command *command)
-{
-    struct upload u = {.command = command,
-                       .path = "/presenced.admin.v1.BulkService/SetSipCredentials",
-                       .columns = upload_credential_columns,
-                       .column_count = sizeof(upload_credential_columns) /
-                                       sizeof(upload_credential_columns[0])};
-    return upload_run(&u);
-}
-
-int cli_upload_lines(struct cli_command *command)
-{
-    struct upload u = {.command = command,
-                       .path = "/presenced.admin.v1.BulkService/ImportLines",
-                       .columns = upload_line_columns,
-                       .column_count =
-                           sizeof(upload_line_columns) / sizeof(upload_line_columns[0])};
-    return upload_run(&u);
-}
-
-int cli_upload_contacts(struct cli_command *command)
-{
-    const size_t count = sizeof(upload_contact_columns) / sizeof(upload_contact_columns[0]);
-    struct upload u = {.command = command,
-                       .path = "/presenced.admin.v1.BulkService/ImportContacts",
-                       .columns = upload_contact_columns,
-                       .column_count = count,
-                       .positional_count = count};
-    return upload_run(&u);
-}
-
-int cli_upload_renames(struct cli_command *command)
-{
-    const size_t count = sizeof(upload_rename_columns) / sizeof(upload_rename_columns[0]);
-    struct upload u = {.command = command,
-                       .path = "/presenced.admin.v1.BulkService/RenameUsers",
-                       .columns = upload_rename_columns,
-                       .column_count = count,
-                       .positional_count = count};
-    return upload_run(&u);
+    return cli_upload_run_with(command, command->verb->data);
 }

@@ -495,6 +495,17 @@ static void user_removed(struct rpc_call *call, const Store__Result *result)
         user_removal_finish(call, result);
 }
 
+Store__UserRemove directory_user_rpc_removal(const struct statedb_view *view, const char *user,
+                                             bool erases)
+{
+    Store__UserRemove body = STORE__USER_REMOVE__INIT;
+    body.user = (char *)(uintptr_t)user;
+    body.keeps_history = !erases && read_node_has_level(view, 2); /* level 1 can only erase */
+    if (read_node_has_level(view, 1))
+        body.rows_max = USER_PURGE_STEP_ROWS;
+    return body;
+}
+
 static void user_remove(struct rpc_call *call, const char *user, bool erases,
                         const ProtobufCMessage *reply)
 {
@@ -505,16 +516,12 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases,
     struct user_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
     removal->name = name;
     removal->reply = reply;
-    removal->is_erased = erases || !read_node_has_level(view, 2); /* all that level 1 can do */
+    Store__UserRemove body = directory_user_rpc_removal(view, name, erases);
+    removal->is_erased = !body.keeps_history;
     (void)read_sessions_of(view, span_text(name), user_count_session, &removal->sessions);
     call->user = removal;
 
-    Store__UserRemove body = STORE__USER_REMOVE__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    body.user = (char *)(uintptr_t)name;
-    body.keeps_history = !removal->is_erased;
-    if (read_node_has_level(view, 1))
-        body.rows_max = USER_PURGE_STEP_ROWS;
     command.body_case = STORE__COMMAND__BODY_USER_REMOVE;
     command.user_remove = &body;
     services_propose(call, &command, user_removed);

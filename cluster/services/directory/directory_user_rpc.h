@@ -26,3 +26,8 @@ void directory_user_rpc_remove_account(struct rpc_call *call, const char *user,
 /* Builds a UserPut with derived credentials, entirely in the arena. */
 Store__UserPut *directory_user_rpc_row(struct arena *arena, Store__UserPut__Mode mode,
                                        const char *user, const struct password_hash *password);
+
+/* The body of the command that removes an account. It borrows the address. */
+struct statedb_view;
+Store__UserRemove directory_user_rpc_removal(const struct statedb_view *view, const char *user,
+                                             bool erases);

@@ -35,7 +35,7 @@ struct job_change {
     struct job_run *run;
     struct job_item item;
     size_t op; /* position in the batch; 0: none */
-    bool is_command;
+    bool is_command, is_removal;
 };
 
 /* ---- Reporting ------------------------------------------------------------------------ */
@@ -126,9 +126,9 @@ static struct job_change *job_add_change(struct job_run *run, struct job_item it
 }
 
 static void job_report_preview(struct job_run *run, struct job_item item,
-                               const Presenced__Admin__V1__EndUser *former,
-                               const Presenced__Admin__V1__EndUser *user)
+                               const struct object_edit *edit)
 {
+    const Presenced__Admin__V1__EndUser *former = edit->former, *user = edit->object;
     CLEANUP(strbuf_done) struct strbuf text = {0};
     for (size_t i = 0; former && i < kinds_directory_user.field_count; i++) {
         const char *field = kinds_directory_user.fields[i].name;
@@ -137,6 +137,8 @@ static void job_report_preview(struct job_run *run, struct job_item item,
             strbuf_printf(&text, "%s%s=%s", text.size ? ", " : "", field,
                           object_value_text(user, field, 0, &run->scratch));
     }
+    if (former && edit->password && strcmp(former->ldap_id, user->ldap_id) == 0)
+        strbuf_printf(&text, "%snew password", text.size ? ", " : "");
     const char *kind = former ? "update" : "create";
     if (former && former->disabled != user->disabled)
         kind = user->disabled ? "disable" : "enable";
@@ -144,25 +146,15 @@ static void job_report_preview(struct job_run *run, struct job_item item,
     job_count(item);
 }
 
-Store__ObjectOp *job_run_edit(struct job_run *run, struct job_item item,
-                              const Presenced__Admin__V1__EndUser *former,
-                              Presenced__Admin__V1__EndUser *user)
-{
-    return job_run_edit_object(run, item, &kinds_directory_user, former, user);
-}
-
-Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,
-                                     const struct object_kind *kind, const void *former,
-                                     void *object)
+/* The caller has filled in the edit's kind, objects and password. */
+static Store__ObjectOp *job_stage_edit(struct job_run *run, struct job_item item,
+                                       struct object_edit edit)
 {
     CLEANUP(object_batch_done) struct object_batch discarded = {0};
-    struct object_edit edit = {.view = run->view,
-                               .arena = &run->scratch,
-                               .batch = run->job->dry_run ? &discarded : &run->batch,
-                               .kind = kind,
-                               .former = former,
-                               .object = object,
-                               .role = RPC_ROLE_ADMIN};
+    edit.view = run->view;
+    edit.arena = &run->scratch;
+    edit.batch = run->job->dry_run ? &discarded : &run->batch;
+    edit.role = RPC_ROLE_ADMIN;
     const size_t position = run->batch.count;
     run->change_count++;
     if (!object_edit_stage(&edit)) {
@@ -170,7 +162,7 @@ Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,
         return NULL;
     }
     if (run->job->dry_run) {
-        job_report_preview(run, item, former, object);
+        job_report_preview(run, item, &edit);
         return NULL;
     }
     /* A rename takes as long to apply as many other changes, and fills the step. */
@@ -183,11 +175,37 @@ Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,
     return edit.op;
 }
 
+Store__ObjectOp *job_run_edit(struct job_run *run, struct job_item item,
+                              const Presenced__Admin__V1__EndUser *former,
+                              Presenced__Admin__V1__EndUser *user)
+{
+    return job_run_edit_account(run, item, former, user, NULL);
+}
+
+Store__ObjectOp *job_run_edit_account(struct job_run *run, struct job_item item,
+                                      const Presenced__Admin__V1__EndUser *former,
+                                      Presenced__Admin__V1__EndUser *user,
+                                      const struct password_hash *password)
+{
+    const struct object_edit edit = {
+        .kind = &kinds_directory_user, .former = former, .object = user, .password = password};
+    return job_stage_edit(run, item, edit);
+}
+
+Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,
+                                     const struct object_kind *kind, const void *former,
+                                     void *object)
+{
+    const struct object_edit edit = {.kind = kind, .former = former, .object = object};
+    return job_stage_edit(run, item, edit);
+}
+
 void job_run_send(struct job_run *run, struct job_item item, const Store__Command *command)
 {
     run->change_count++;
     struct job_change *change = job_add_change(run, item);
     change->is_command = true;
+    change->is_removal = command->body_case == STORE__COMMAND__BODY_USER_REMOVE;
     proposal_fill(&change->proposal, command);
 }
 
@@ -298,6 +316,8 @@ static void job_command_answered(struct proposal *p, void *owner)
     else if (strcmp(result->reason, "over-quota") == 0)
         job_run_report(run, change->item, kind,
                        "the contact list is full (setting roster.max)");
+    else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED && change->is_removal)
+        job_run_report(run, change->item, kind, "the user's archive is on hold");
     else
         job_run_report(run, change->item, kind, "the change was refused: %s",
                        result->reason[0] ? result->reason : "not found or not valid");

@@ -16,6 +16,7 @@
 
 struct services_context;
 struct job_run;
+struct password_hash;
 
 enum {
     JOB_RUN_STEP_ROWS = 250, /* changes per step; keeps each log entry quick to apply */
@@ -85,6 +86,12 @@ bool job_run_is_full(const struct job_run *run);
 Store__ObjectOp *job_run_edit(struct job_run *run, struct job_item item,
                               const Presenced__Admin__V1__EndUser *former,
                               Presenced__Admin__V1__EndUser *user);
+
+/* The same with a new password, which may be NULL. */
+Store__ObjectOp *job_run_edit_account(struct job_run *run, struct job_item item,
+                                      const Presenced__Admin__V1__EndUser *former,
+                                      Presenced__Admin__V1__EndUser *user,
+                                      const struct password_hash *password);
 
 /* The same for an object of any kind, in a job that has no dry run. */
 Store__ObjectOp *job_run_edit_object(struct job_run *run, struct job_item item,

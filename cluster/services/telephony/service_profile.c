@@ -5,6 +5,7 @@
 
 #include "base/util/cleanup.h"
 #include "cluster/services/directory/topology.h"
+#include "proto/xml/xml_document.h"
 
 int service_profile_default(const struct statedb_view *view, struct arena *arena,
                             Presenced__Admin__V1__ServiceProfile **ret_profile)
@@ -176,5 +177,33 @@ bool service_profile_stage_service(struct object_edit *edit)
         return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
                                  "product_type must be \"%s\" or \"WebEx (IM and Presence)\"",
                                  section->product);
+    return object_edit_put(edit);
+}
+
+/* A name that needs no escaping in a URL, and is not that of a profile's file. */
+static bool profile_is_config_name(const char *name)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+    const size_t size = strlen(name);
+    return size > 4 && strspn(name, allowed) == size &&
+           strcasecmp(name + size - 4, ".xml") == 0 &&
+           !(strncasecmp(name, "SP", 2) == 0 && strcasestr(name, ".cnf.xml"));
+}
+
+bool service_profile_stage_jabber_config(struct object_edit *edit)
+{
+    const Presenced__Admin__V1__JabberConfig *file = edit->object;
+    struct xml_node *root = NULL;
+    const char *why = "";
+    if (!file)
+        return object_edit_put(edit);
+    if (!profile_is_config_name(file->name))
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, "jabber-config.xml",
+                                 "the name must end in .xml, consist of letters, digits and "
+                                 "\"._-\", and not be that of a service profile's file");
+    if (xml_document_parse(span_text(file->content), edit->arena, &root, &why) < 0)
+        return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
+                                 "the content is not well-formed XML: %s", why);
     return object_edit_put(edit);
 }

@@ -41,6 +41,7 @@ int service_profile_im_servers(const struct statedb_view *view,
                                bool is_central, struct arena *arena,
                                struct service_profile_servers *ret_servers);
 
-/* The stage hooks of the two kinds. */
+/* The stage hooks of profiles, UC services and Jabber configuration files. */
 bool service_profile_stage(struct object_edit *edit);
 bool service_profile_stage_service(struct object_edit *edit);
+bool service_profile_stage_jabber_config(struct object_edit *edit);

@@ -251,6 +251,7 @@ static const struct rpc_method telephony_methods[] = {
 static const struct object_hooks telephony_hooks[] = {
     {&kinds_telephony_service, .stage = service_profile_stage_service},
     {&kinds_telephony_profile, .stage = service_profile_stage},
+    {&kinds_telephony_jabber_config, .stage = service_profile_stage_jabber_config},
     {&kinds_telephony_cluster, .stage = telephony_stage_cluster,
      .committed = telephony_committed},
 };

@@ -44,7 +44,7 @@ static const char *edge_on_request(struct httpd_request *request, void *arg)
 {
     static const char *const allowed[] = {
         "/cucm-uds/",    "/EPASSoap/",   "/SP",          "/get_edge_",        "/.well-known/",
-        "/ssosp/oauth/", "/ssosp/saml/", "/ssosp/oidc/", "/ssosp/ws/public/",
+        "/ssosp/oauth/", "/ssosp/saml/", "/ssosp/oidc/", "/ssosp/ws/public/", "/jabber-config",
     };
     const struct web_context *web = arg;
     edge_policy_apply(replica_view(web->replica), &request->message, request->prefix.size > 0,

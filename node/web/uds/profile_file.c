@@ -79,6 +79,22 @@ static int profile_write_file(struct xml_builder *out, const struct web_context 
     return 0;
 }
 
+static void profile_serve_jabber_config(struct httpd_request *request)
+{
+    const struct web_context *context = request->context;
+    const Presenced__Admin__V1__JabberConfig *file = NULL;
+    const int rc =
+        object_store_read(replica_view(context->replica), &kinds_telephony_jabber_config,
+                          span_from(request->message.path, 1), &request->message.arena, &file);
+    uds_cors_allow(request, context);
+    if (rc == 1)
+        httpd_reply(request, 200, "application/xml", span_text(file->content));
+    else if (rc == 0)
+        httpd_reply_text(request, 404, "Not Found");
+    else
+        httpd_reply_text(request, 500, "The store cannot be read");
+}
+
 static void profile_serve_file(struct httpd_request *request)
 {
     const struct web_context *context = request->context;
@@ -88,11 +104,11 @@ static void profile_serve_file(struct httpd_request *request)
     struct arena *arena = &request->message.arena;
     CLEANUP(xml_builder_done) struct xml_builder out = {0};
     Presenced__Admin__V1__ServiceProfile *profile = NULL;
-    uds_cors_allow(request, context);
     if (!span_is(span_from(request->rest, id.size), PROFILE_FILE_SUFFIX)) {
-        httpd_reply_text(request, 404, "Not Found");
+        profile_serve_jabber_config(request);
         return;
     }
+    uds_cors_allow(request, context);
     int rc = is_default ? service_profile_default(view, arena, &profile)
                         : object_store_find(view, &kinds_telephony_profile, "uuid", id, arena,
                                             &profile);
@@ -112,6 +128,7 @@ static void profile_serve_file(struct httpd_request *request)
 
 static const struct httpd_route profile_routes[] = {
     {.method = "GET", .path = "/SP*", .handle = profile_serve_file},
+    {.method = "GET", .path = "/*", .handle = profile_serve_jabber_config},
     {0},
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Service profile files on ports 6972 and 6970: SPDefault.cnf.xml, and SP<uuid>.cnf.xml for the
- * other profiles. They name servers only and need no login. */
+ * other profiles. They name servers only and need no login. The same ports serve
+ * the Jabber configuration files that administrators have stored. */
 #pragma once
 
 #include "node/web/web_context.h"

@@ -81,6 +81,24 @@ const struct object_kind kinds_telephony_central_profile = {
     OBJECT_FIELDS(central_profile_fields),
 };
 
+static const struct object_field jabber_config_fields[] = {
+    {"name", "The file name: jabber-config.xml, or that of a group configuration file.",
+     .max = 128},
+    {"content", "The XML file. Clients fetch it without a login.",
+     .flags = OBJECT_REQUIRED | OBJECT_FILE, .max = 65536},
+    {"description", "A note for administrators.", .flags = OBJECT_COLUMN},
+};
+
+const struct object_kind kinds_telephony_jabber_config = {
+    .id = KINDS_TELEPHONY_JABBER_CONFIG,
+    .noun = "jabberconfig",
+    .title = "Jabber configuration file",
+    OBJECT_MESSAGES(JabberConfig, jabber_config),
+    .read_role = RPC_ROLE_VIEWER,
+    .write_role = RPC_ROLE_OPERATOR,
+    OBJECT_FIELDS(jabber_config_fields),
+};
+
 const struct kinds_telephony_section kinds_telephony_sections[] = {
     {"IM and Presence",
      "Unified CM (IM and Presence)",
@@ -175,7 +193,7 @@ const struct object_kind kinds_telephony_group_description = {
 static const struct object_kind *const telephony_kinds[] = {
     &kinds_telephony_service,           &kinds_telephony_profile,
     &kinds_telephony_central_profile,   &kinds_telephony_cluster,
-    &kinds_telephony_group_description,
+    &kinds_telephony_group_description, &kinds_telephony_jabber_config,
 };
 
 const struct object_kind_table kinds_telephony_table = OBJECT_KINDS(telephony_kinds);

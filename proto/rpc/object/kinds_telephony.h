@@ -11,6 +11,7 @@ enum {
     KINDS_TELEPHONY_CLUSTER = 22,
     KINDS_TELEPHONY_GROUP_DESCRIPTION = 23,
     KINDS_TELEPHONY_CENTRAL_PROFILE = 24,
+    KINDS_TELEPHONY_JABBER_CONFIG = 25,
 };
 
 enum { KINDS_TELEPHONY_RANKS = 3 }; /* primary, secondary, tertiary */
@@ -36,6 +37,7 @@ size_t kinds_telephony_section_services(const Presenced__Admin__V1__ServiceProfi
 extern const struct object_kind kinds_telephony_service;
 extern const struct object_kind kinds_telephony_profile;
 extern const struct object_kind kinds_telephony_central_profile;
+extern const struct object_kind kinds_telephony_jabber_config;
 extern const struct object_kind kinds_telephony_cluster;
 extern const struct object_kind kinds_telephony_group_description;
 

@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 // Sends a CSV file in the layouts of docs/bulk-administration.md as a bulk job.
 import Papa from "papaparse";
-import { call, kindOf, Problem } from "./api";
+import { call, kindOf, Problem, type Values } from "./api";
 import { t } from "./i18n";
 import type { Job } from "./types";
 
 const FILE_MAX = 64 << 20;
 const PART_CELLS = 500;
 const CONTACT_COLUMNS = ["user_id", "user_domain", "contact_id", "contact_domain", "nickname", "group_name", "state"];
+/** Cisco's file of non-presence contacts. */
+const VCARD_COLUMNS = ["user_id", "contact_id", "group_name", "", "", "info"];
 /** Headers of the user layout that are not the name of their field. */
 const USER_HEADERS = new Map(Object.entries({
   user_id: "name", manager_user_id: "manager", mail_id: "mail", im_address: "address",
   enable_user_for_unified_cm_im_and_presence: "im_enabled", uc_service_profile: "service_profile",
   assigned_presence_server: "presence_server", digest_credentials: "sip_password",
+  include_meeting_information_in_presence: "calendar_presence", manager: "manager", mobile: "mobile_number",
+  home_phone: "home_number", pager: "pager_number",
 }));
 
 interface Row {
@@ -34,6 +38,8 @@ async function readRows(file: File): Promise<Row[]> {
   } catch {
     throw new Problem(400, t("The file is not UTF-8 or UTF-16."), "presencectl bulk insert FILE --encoding NAME");
   }
+  // Cisco writes a vCard without quotes, although it has commas and line breaks.
+  text = text.replace(/,(BEGIN:VCARD(?:(?!BEGIN:VCARD)[^])*?END:VCARD)(?=\r?$)/gm, (_, vcard: string) => `,"${vcard.replaceAll('"', '""')}"`);
   const rows: Row[] = [];
   let line = 1, start = 0;
   Papa.parse<string[]>(text, {
@@ -48,25 +54,29 @@ async function readRows(file: File): Promise<Row[]> {
 }
 
 /** The field of each column; "" for one that is ignored. */
-function fieldsOf(header: string[], isContacts: boolean): string[] {
+function fieldsOf(header: string[], isContacts: boolean, isRemoval: boolean): string[] {
   const writable = Object.entries(kindOf("enduser").fields).filter(([, schema]) => !schema.readOnly);
-  const known = isContacts ? CONTACT_COLUMNS : writable.map(([field]) => snakeCase(field));
+  const userColumns = isRemoval ? ["name"] : [...writable.map(([field]) => snakeCase(field)), "status"];
+  const known = isContacts ? [...CONTACT_COLUMNS, "info"] : userColumns;
   return header.map((cell) => {
     const name = cell.trim().toLowerCase().replace(/[^a-z]+/g, "_");
-    const field = isContacts ? name : (USER_HEADERS.get(name) ?? name);
+    const field = isContacts ? name.replace(/_jid$/, "_id") : (USER_HEADERS.get(name) ?? name);
     return known.includes(field) ? field : "";
   });
 }
 
 export async function uploadCsv(id: string, file: File, progress: (sent: number, total: number) => void,
-                                featureGroupTemplate?: unknown): Promise<Job> {
+                                options: Values = {}): Promise<Job> {
   const isContacts = id === "BulkService_ImportContacts";
   const rows = await readRows(file);
+  if (!rows.length) throw new Problem(400, t("The file is empty."));
+  const isRemoval = id === "BulkService_DeleteUsers";
   const header = rows[0]?.cells ?? [];
-  let fields = fieldsOf(header, isContacts);
+  let fields = fieldsOf(header, isContacts, isRemoval);
   const hasHeader = fields.includes(isContacts ? "user_id" : "name");
   if (hasHeader) rows.shift();
-  else if (isContacts) fields = CONTACT_COLUMNS;
+  else if (isContacts) fields = header[5]?.startsWith("BEGIN:VCARD") ? VCARD_COLUMNS : CONTACT_COLUMNS;
+  else if (isRemoval) fields = ["name"];
   else throw new Problem(400, t("The first line has no column USER ID."));
   const columns = fields.filter(Boolean);
   const clean = (field: string, cell = "") =>
@@ -76,8 +86,8 @@ export async function uploadCsv(id: string, file: File, progress: (sent: number,
     cells: fields.flatMap((field, i) => (field ? [clean(field, cells[i])] : [])),
     error: error ?? (cells.slice(fields.length).some(Boolean) ? "more cells than columns" : undefined),
   });
-  const first = { subject: file.name, featureGroupTemplate,
-                  ignoredColumns: hasHeader ? header.filter((cell, i) => cell && !fields[i]) : [] };
+  const first = { subject: file.name, ...options,
+                  ignoredColumns: hasHeader ? header.filter((cell, i) => cell && !fields[i]).slice(0, 512) : [] };
   const size = Math.floor(PART_CELLS / columns.length);
   let job: Job | undefined;
   for (let at = 0; !job || at < rows.length; at += size) {

@@ -107,6 +107,7 @@ export interface Job {
   created: number;
   updated: number;
   disabled: number;
+  deleted: number;
   failed: number;
   found: number;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { call, callAll, kindOf, Problem, type Schema, type Values } from "../core/api";
 import { snakeCase, uploadCsv } from "../core/csv";
+import { download } from "../core/download";
 import { formatCount, t, translate } from "../core/i18n";
 import { href } from "../core/links";
 import { useLoad, useQuery, type Live } from "../core/live";
@@ -18,6 +19,7 @@ export function Progress({ job }: { job?: Job }) {
     <div class="progress">
       <progress aria-label={t("Progress")} {...(value === undefined ? {} : { value })} /> {formatCount(job.processed)} / {formatCount(job.total)}
       <small>{job.type === "search-messages" ? t("{0} found", formatCount(job.found))
+              : job.type === "delete-users" ? t("{0} deleted, {1} failed", job.deleted, job.failed)
               : t("{0} created, {1} updated, {2} disabled, {3} failed", job.created, job.updated, job.disabled, job.failed)}</small>
       <small>{job.message}</small>
     </div>
@@ -75,10 +77,36 @@ function BulkUpdate() {
                  text={t("Only the fields that you fill in are changed.")} />;
 }
 
-function Upload({ id, name, columns, more }: { id: string; name: string; columns: string; more?: Record<string, Schema> }) {
-  return <Action id={id} name={name} verb={t("Upload")} result={showJob}
-                 ask={{ file: { type: "file", description: t("CSV, with columns such as {0}.", columns), "x-required": true }, ...more }}
-                 submit={({ file, featureGroupTemplate }, progress) => uploadCsv(id, file as File, progress, featureGroupTemplate)} />;
+interface UploadProps {
+  id: string;
+  name: string;
+  columns: string;
+  more?: Record<string, Schema>;
+  /** Marks the job as dangerous, and says why. */
+  danger?: string;
+}
+
+function Upload({ id, name, columns, more, danger }: UploadProps) {
+  const file: Schema = { type: "file", description: t("CSV, with columns such as {0}.", columns), "x-required": true };
+  return <Action id={id} name={name} verb={t("Upload")} result={showJob} text={danger} look={danger ? "danger" : undefined}
+                 ask={{ file, ...more, dryRun: { type: "boolean" } }}
+                 submit={({ file, ...options }, progress) => uploadCsv(id, file as File, progress, options)} />;
+}
+
+function ExportUsers() {
+  const submit = async () => {
+    const pages = ["\ufeff"]; // or Excel assumes a code page
+    let pageToken = "";
+    do {
+      const page = await call<{ csv?: string; nextPageToken?: string }>("BulkService_ExportUsers", { pageToken });
+      pages.push(page.csv ?? "");
+      pageToken = page.nextPageToken ?? "";
+    } while (pageToken);
+    download("users.csv", new Blob(pages), "text/csv");
+    return {};
+  };
+  return <Action id="BulkService_ExportUsers" name={t("Export users")} submit={submit}
+                 text={t("Saves all users as a CSV file, without their passwords.")} />;
 }
 
 export function InsertUsers() {
@@ -95,6 +123,11 @@ export function Jobs({ live }: { live: Live }) {
         <Upload id="BulkService_ImportContacts" name={t("Import contacts")} columns="User ID, User Domain, Contact ID, Contact Domain, Nickname, Group Name" />
       )}
       <BulkUpdate />
+      <Upload id="BulkService_UpdateListedUsers" name={t("Update from a file")} columns="USER ID, DEPARTMENT, STATUS"
+              more={{ keepEmpty: { type: "boolean", description: t("Otherwise an empty cell clears its field.") } }} />
+      <Upload id="BulkService_DeleteUsers" name={t("Delete users")} columns="USER ID"
+              danger={t("Each user in the file is removed. This cannot be undone.")} />
+      <ExportUsers />
     </>
   );
   return (

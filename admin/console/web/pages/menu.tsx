@@ -83,7 +83,7 @@ function fullMenu(cluster: string): Group[] {
     [t("Connections"), [
       entry(t("LDAP"), page("ldap", t("Directories"), Ldap), objects("ldapauth", "ldapfilter", "ldapsystem")),
       entry(t("Telephony"), objects("telephony"), on("telephony", page("ils", t("ILS"), Ils)),
-            objects("profile", "ucservice", "centralprofile", "trunk", "gateway", "line", "acl", "tlspeer", "tlscontext")),
+            objects("profile", "ucservice", "centralprofile", "jabberconfig", "trunk", "gateway", "line", "acl", "tlspeer", "tlscontext")),
       entry(t("Calendars"), on("central", page("calendars", t("Calendars"), Calendars))),
       entry(t("Peers"), on("central", page("peers", t("Peer clusters"), Peers), page("federation", t("XMPP federation"), Federation))),
       entry(t("Applications"), objects("appuser", "oauthclient"), on("central", page("pws", t("Presence Web Service"), Applications)), objects("push-app", "push")),

@@ -24,6 +24,7 @@ function purposeOf(noun: string): string {
     feed: t("Add a PostgreSQL database, and each recorded message is copied to it."),
     gateway: t("Add each PBX that supplies phone presence."),
     idp: t("Add a SAML or OpenID Connect provider for single sign-on."),
+    jabberconfig: t("Add jabber-config.xml, and Jabber fetches it from the service profile port."),
     ldap: t("Add a directory, and its users are synced to this cluster."),
     ldapfilter: t("Add a filter to sync only some of a directory's users or groups."),
     line: t("Add a number with its users, so that its calls show as their presence."),

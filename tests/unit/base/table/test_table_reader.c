@@ -8,7 +8,7 @@ static const struct table_column columns[] = {
     {"USER ID", "user|user name|sAMAccountName", .is_required = true},
     {"PASSWORD", NULL, .is_required = true, .is_verbatim = true},
 };
-static const struct table_layout layout = {columns, 2, 2};
+static const struct table_layout layout = {columns, 2, 2, true};
 
 #define BYTES(literal)                                                                         \
     {                                                                                          \
@@ -40,6 +40,13 @@ static const struct table_case cases[] = {
     {"semicolons", BYTES("user;password\na;b\nc;d,e\n"), "2:a|b;3:c|d,e;", NULL},
     {"semicolons without a header", BYTES("c;d,e\na;b\n"), "1:c|d,e;2:a|b;", NULL},
     {"a semicolon in a password", BYTES("a,b;c\n"), "1:a|b;c;", NULL},
+    {"semicolons in the lines of a quoted cell", BYTES("a,\"b\nc;d\ne;f\ng\"\n"),
+     "1:a|b\nc;d\ne;f\ng;", NULL},
+    {"commas in the lines of a quoted cell", BYTES("a;\"b\nc,d\ne,f\ng\"\n"),
+     "1:a|b\nc,d\ne,f\ng;", NULL},
+    {"unquoted vCards",
+     BYTES("a,BEGIN:VCARD\nN:b;c,\"\nEND:VCARD\nd,BEGIN:VCARD\ne,BEGIN:VCARD END:VCARD"),
+     "1:a|BEGIN:VCARD\nN:b;c,\"\nEND:VCARD;4!;5:e|BEGIN:VCARD END:VCARD;", NULL},
     {"sep line", BYTES("sep=:\na:b,c\n"), "2:a|b,c;", NULL},
     {"CR line ends", BYTES("user,password\ra,b\rc,d"), "2:a|b;3:c|d;", NULL},
     {"empty cells and rows", BYTES("user,password,\na,b,\n,,\n\x1a"), "2:a|b;", NULL},
@@ -92,9 +99,32 @@ static void table_case_holds(void **state)
     strbuf_done(&seen);
 }
 
+static void pieces_share_lines_and_encoding(void **state)
+{
+    struct table_reader t;
+    (void)state;
+    assert_int_equal(table_reader_open(&t, &layout, SPAN("a,b\nc,\"d\n"), NULL), 0);
+    assert_int_equal(table_reader_next(&t), 1);
+    assert_true(table_reader_wants_more(&t));
+    assert_int_equal(table_reader_append(&t, SPAN("e\"\nm\xc3\xbcller,x\n")), 0);
+    assert_int_equal(table_reader_append(&t, SPAN("m\xfcller,y\n")), 0);
+    assert_int_equal(table_reader_next(&t), 1);
+    assert_true(t.line == 2 && span_is(t.cells[1], "d\ne"));
+    assert_int_equal(table_reader_next(&t), 1);
+    assert_true(table_reader_next(&t) < 0 && t.line == 5);
+    assert_int_equal(table_reader_next(&t), 0);
+    table_reader_done(&t);
+
+    assert_int_equal(table_reader_open(&t, &layout, SPAN("a,b\nc,d\n"), NULL), 0);
+    assert_true(table_reader_append(&t, SPAN("\xbb\xe7\xbf\xeb,y\n")) < 0);
+    assert_non_null(strstr(t.error.data, "after the first 2 lines, line 1 is not UTF-8"));
+    table_reader_done(&t);
+}
+
 int main(void)
 {
-    struct CMUnitTest tests[COUNT_OF(cases)];
+    struct CMUnitTest tests[COUNT_OF(cases) + 1] = {
+        [COUNT_OF(cases)] = cmocka_unit_test(pieces_share_lines_and_encoding)};
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = table_case_holds,
