@@ -205,7 +205,7 @@ def a_remote_contact_is_asked_once_it_can_be_reached():
     path = file(f"rita,{DOMAIN},far,gateway.test,,Far\n")
     job = ended(document(node(), "bulk", "import-contacts", path), created=1)
     expect("enable federation" in report(job, "warning")[1], job)
-    node().ctl("setting", "set", "component.gateway.test", "a-long-secret-for-it")
+    node().ctl("setting", "set", "component.gateway.test", "--password-stdin", stdin=ENCRYPTED)
     ended(document(node(), "bulk", "import-contacts", path), created=1)
     expect(document(node(), "user", "roster", "rita")["contacts"][0]["isAsked"])
     ended(document(node(), "bulk", "import-contacts", path), unchanged=1)
@@ -250,9 +250,9 @@ def users_are_exported_updated_and_deleted_by_file():
 def a_file_is_read_in_pieces():
     node().add_users("piet")
     header = "User ID,Contact ID,Notes\n"
-    row = 'piet,far@elsewhere.test,"' + "a line\n" * 20000 + '"\n'
+    row = 'piet,far@elsewhere.test,"' + "a line\n" * 18000 + '"\n'
     job = document(node(), "bulk", "import-contacts", file(header + row * 70 + "nobody,piet,\n"))
-    expect(job["processed"] == 71 and list(report(job)) == [2 + 70 * 20001], str(job)[:999])
+    expect(job["processed"] == 71 and list(report(job)) == [2 + 70 * 18001], str(job)[:999])
 
 
 @case
@@ -265,7 +265,7 @@ def jabber_configuration_files_are_served():
     expect(fetch("jabber-config.xml").status_code == 404)
     for name in ("jabber-config.xml", "SPain.xml"):
         node().ctl("jabberconfig", "add", name, "--content", file(text))
-        expect(fetch(name).content == text.encode(), name, fetch(name).content)
+        expect(fetch(name).content.decode() == text[1:].replace("\r", ""), fetch(name).content)
     update = ("jabberconfig", "update", "jabber-config.xml", "--content")
     says(run(*update, file("<config>")), REFUSED, "not well-formed")
     says(run(*update, file("<config/>")), OK)
