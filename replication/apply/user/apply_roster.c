@@ -7,6 +7,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/user/apply_waiting.h"
 #include "replication/apply/user/rostertable.h"
 
 enum {
@@ -15,9 +16,6 @@ enum {
     ROSTER_BODY_MAX = 16 * 1024,    /* payload kept with a pending request */
     ROSTER_ITEMS_MAX = 1000 * 1000, /* default if the command sets no limit */
 };
-
-/* The value of a mention whose row has an approved request to a user who does not exist yet. */
-#define ROSTER_WAITING "w"
 
 /* One user's roster row for a contact, while a command changes it. */
 struct roster_side {
@@ -67,21 +65,6 @@ static void roster_mention(struct apply *a, const struct roster_side *s, bool is
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
     else
         apply_delete(a, KEYSPACE_MENTIONS);
-}
-
-static void roster_set_waiting(struct apply *a, const struct roster_side *s, bool is_waiting)
-{
-    keyspace_mention(&a->key, a->group, s->contact, KEYSPACE_MENTION_ROSTER, s->user);
-    apply_put_bytes(a, KEYSPACE_MENTIONS, is_waiting ? SPAN(ROSTER_WAITING) : SPAN(""));
-}
-
-static bool roster_is_waiting(struct apply *a, const struct roster_side *s)
-{
-    if (!s->row.is_pending_out)
-        return false;
-    keyspace_mention(&a->key, a->group, s->contact, KEYSPACE_MENTION_ROSTER, s->user);
-    const struct apply_list list = apply_list_prefix(a, KEYSPACE_MENTIONS, 1);
-    return list.count == 1 && span_is(list.rows[0].value, ROSTER_WAITING);
 }
 
 static void roster_count(struct apply *a, const struct roster_side *s)
@@ -412,25 +395,18 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
     roster_side_save(a, &mine);
     roster_side_save(a, &theirs);
     if (is_ask && !is_there && mine.row.is_pending_out && apply_has_level(a, 2))
-        roster_set_waiting(a, &mine, c->is_approved);
+        apply_waiting_set(a, from, to, c->is_approved);
 }
 
 void apply_roster_user_created(struct apply *a, struct span user)
 {
-    if (!apply_has_level(a, 2))
-        return;
-    keyspace_text(&a->key, a->group, user);
-    strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
-    const struct apply_list list = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+    const struct apply_list list = apply_waiting_take(a, user);
 
     for (size_t i = 0; i < list.count; i++) {
-        if (!span_is(list.rows[i].value, ROSTER_WAITING))
-            continue;
         const struct span other = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
         struct roster_side asker = roster_side_load(a, other, user);
         struct roster_side created = roster_side_load(a, user, other);
-        roster_set_waiting(a, &asker, false);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's block list */
         if (!asker.row.is_pending_out || apply_is_blocked(a, other, user))
             continue;
@@ -601,7 +577,7 @@ void apply_roster_rename_own(struct apply *a, struct span from, struct span to)
                                 .contact = keyspace_text_at(list.rows[i].key, 1),
                                 .before = *row,
                                 .row = *row};
-        const bool is_waiting = roster_is_waiting(a, &s);
+        const bool is_waiting = row->is_pending_out && apply_waiting_is(a, from, s.contact);
         roster_mention(a, &s, false);
         apply_delete_key(a, KEYSPACE_ROSTER, list.rows[i].key);
         s.user = to;
@@ -615,6 +591,6 @@ void apply_roster_rename_own(struct apply *a, struct span from, struct span to)
             continue;
         keyspace_pair(&a->key, a->group, to, s.contact);
         apply_put(a, KEYSPACE_ROSTER, &s.row.base);
-        roster_set_waiting(a, &s, is_waiting);
+        apply_waiting_set(a, to, s.contact, is_waiting);
     }
 }
