@@ -96,6 +96,8 @@ def sessions_begin_and_end():
     sees(bob, alice, "AVAILABLE")
     epas.call(node, alice.key, "get-system-config")
     expect(app.error("POST", f"/users/{alice.name}/sessions") == (409, 160))
+    second = pws.application(node, "app").login(alice.name, "POST")
+    expect(second.key == alice.key, "the application's sessions share the user's session")
     other = pws.application(node, "other").login(alice.name, "POST")
     again = app.login(alice.name)
     expect(alice.error("DELETE", "session") == (401, 101))

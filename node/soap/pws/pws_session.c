@@ -279,6 +279,16 @@ void pws_session_login_application(struct pws_call *call)
                              call);
 }
 
+/* Another session of the application has logged the user in. Both share that user session, so
+ * that one program can read the subscriptions that another has made. */
+static void pws_session_share(struct pws_call *call, const struct pws_entry *session)
+{
+    call->session.uid = arena_text(call->arena, span_text(session->value->uid));
+    call->session.user = arena_text(call->arena, span_text(session->value->user));
+    call->session.token = arena_text(call->arena, span_text(session->value->token));
+    pws_session_reply(call);
+}
+
 void pws_session_login_user(struct pws_call *call)
 {
     struct auth_account user;
@@ -300,7 +310,10 @@ void pws_session_login_user(struct pws_call *call)
     struct pws_entry *former =
         pws_store_find_session(call->service, call->session.application, user.name, NULL);
     if (former && !call->request.is_forced && !pws_session_is_revoked(former)) {
-        pws_call_fail(call, PWS_LOGGED_IN, NULL);
+        if (strcmp(former->value->session_uid, call->session.uid) == 0)
+            pws_call_fail(call, PWS_LOGGED_IN, NULL);
+        else
+            pws_session_share(call, former);
         return;
     }
     if (former)
