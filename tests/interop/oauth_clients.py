@@ -205,6 +205,41 @@ def zeep_configuration_and_logout():
 
 
 @case
+def zeep_reads_status_and_public_properties():
+    soap, wire = Soap("alice"), signed_in(node(), "alice")
+    (server,) = soap("get-cluster-info")
+    expect(server.Name == node().address and server.isPub and server.Realm[0].isActive, server)
+    (user,) = soap("get-user-login-info", users={"user": [{"id": "alice"}]}).user
+    expect("xmpp" in [client.type for client in user.info], user)
+    wire.leave()
+    for operation, arguments, options in (
+        ("get-user-login-info", (), {"users": {"user": [{"id": "bob"}]}}),
+        ("set-calendaring", ("true",), {}),
+    ):
+        try:
+            soap.client.service[operation](*arguments, **options,
+                                           _soapheaders={"session-key": soap.key})
+            expect(False, operation, "succeeded")
+        except zeep.exceptions.Fault as fault:
+            expect(fault.message.startswith("Only an"), fault.message)
+    expect(soap("get-calendaring") == "false")
+    now = soap("get-phone-preference")
+    for value, code in ((now, 0), ("Never", 3)):
+        expect(soap.codes("set-phone-preference", **{"include-phone-presence": value}) == [code])
+    expect(soap.codes("set-privacy-policy", **{"default-policy": "allowed"}) == [3])
+
+    Soap("bob")("set-user-config", property=[
+        {"name": "desk", "_value_1": "4.12", "is-public": True}, {"name": "own", "_value_1": "x"}])
+    (bob,) = soap("search-profile", persona=[{"id": "bob"}]).persona
+    expect([(p.name, p._value_1) for p in bob.property] == [("desk", "4.12")], bob)
+    for name, value in (("allow", "a.test b.test"), ("deny", "c.test"), ("enabled", "true")):
+        node().ctl("setting", "set", f"federation.{name}", value)
+    blocked = soap("get-federated-domains", **{"auth-policy": "blocked"})
+    expect([d.name for d in blocked] == ["c.test"] and len(soap("get-federated-domains")) == 3)
+    node().ctl("setting", "set", "federation.enabled", "false")
+
+
+@case
 def zeep_contacts_are_the_roster():
     soap, alice, bob = Soap("alice"), signed_in(node(), "alice"), signed_in(node(), "bob")
     alice.ask("<query xmlns='jabber:iq:roster'/>")

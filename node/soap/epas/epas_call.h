@@ -29,6 +29,7 @@ struct epas_call {
     struct soap_envelope envelope;
     struct auth_token session; /* verified, if the operation needs one */
     const char *user;          /* session.account.name */
+    bool is_application;       /* the session is an application user's own */
     struct xml_builder out;    /* the operation's response element is open */
     void (*committed)(struct epas_call *call, struct epas_status status);
     void *state; /* private to the operation */

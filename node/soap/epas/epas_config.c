@@ -113,8 +113,38 @@ static void config_write_system(struct epas_call *call)
 static void config_write_domains(struct epas_call *call)
 {
     const struct directory_domain_list domains = directory_domain_all(call->view, call->arena);
-    for (size_t i = 0; i < domains.count; i++)
-        xml_builder_leaf(&call->out, "epas:domain", domains.names[i]);
+    for (size_t i = 0; i < domains.count; i++) {
+        xml_builder_open(&call->out, "epas:domain");
+        xml_builder_attr(&call->out, "name", span_text(domains.names[i]));
+        xml_builder_text(&call->out, span_text(domains.names[i]));
+        xml_builder_close(&call->out);
+    }
+}
+
+static void config_write_policy(struct epas_call *call, const char *policy, const char *domains)
+{
+    const struct xml_node *request = call->envelope.operation;
+    const struct xml_node *section = xml_node_child(request, "federated-domains", NULL);
+    const char *wanted = epas_call_attribute(call, section ? section : request, "auth-policy");
+
+    if (wanted[0] && strcmp(wanted, "all") != 0 && strcmp(wanted, policy) != 0)
+        return;
+    for (const char *c = domains + strspn(domains, " ,"); *c; c += strspn(c, " ,")) {
+        const size_t size = strcspn(c, " ,");
+        xml_builder_open(&call->out, "epas:domain");
+        xml_builder_attr(&call->out, "name", span_of(c, size));
+        xml_builder_attr(&call->out, "auth-policy", span_text(policy));
+        xml_builder_close(&call->out);
+        c += size;
+    }
+}
+
+static void config_write_federated(struct epas_call *call)
+{
+    if (!call->settings.federation.is_enabled)
+        return;
+    config_write_policy(call, "allowed", call->settings.federation.allow);
+    config_write_policy(call, "blocked", call->settings.federation.deny);
 }
 
 void epas_config_get_all(struct epas_call *call)
@@ -125,7 +155,7 @@ void epas_config_get_all(struct epas_call *call)
     } sections[] = {
         {"system-config", "epas:get-system-config-resp", config_write_system},
         {"user-config", "epas:get-user-config-resp", epas_preferences_write},
-        {"federated-domains", "epas:get-federated-domains-resp", NULL},
+        {"federated-domains", "epas:get-federated-domains-resp", config_write_federated},
         {"non-presence-aware-contacts", "epas:get-non-presence-aware-contacts-resp", NULL},
         {"contact-info", "epas:get-contact-info-resp", NULL},
         {"im-domains", "epas:get-im-domains-resp", config_write_domains},
@@ -158,5 +188,16 @@ void epas_config_get_user(struct epas_call *call)
 void epas_config_get_domains(struct epas_call *call)
 {
     config_write_domains(call);
+    epas_call_reply(call);
+}
+
+void epas_config_get_federated(struct epas_call *call)
+{
+    config_write_federated(call);
+    epas_call_reply(call);
+}
+
+void epas_config_get_nothing(struct epas_call *call)
+{
     epas_call_reply(call);
 }

@@ -6,6 +6,7 @@
 #include "node/soap/epas/epas_preferences.h"
 #include "node/soap/epas/epas_rules.h"
 #include "node/soap/epas/epas_session.h"
+#include "node/soap/epas/epas_status.h"
 
 const struct epas_operation epas_operations_table[] = {
     {"login", epas_session_login, "Login", "LoginResult", EPAS_ACCESS_PUBLIC},
@@ -30,6 +31,22 @@ const struct epas_operation epas_operations_table[] = {
     {"add-acl", epas_rules_change, "Rules", "Rules", EPAS_ACCESS_USER},
     {"delete-acl", epas_rules_change, "Rules", "Rules", EPAS_ACCESS_USER},
     {"get-privacy-policy", epas_rules_get_policy, "Empty", "Policy", EPAS_ACCESS_USER},
+    {"set-privacy-policy", epas_status_set_privacy_policy, "Policy", "Statuses",
+     EPAS_ACCESS_USER},
+    {"get-phone-preference", epas_status_get_phone_preference, "Empty", "PhonePreference",
+     EPAS_ACCESS_USER},
+    {"set-phone-preference", epas_status_set_phone_preference, "PhonePreference", "Statuses",
+     EPAS_ACCESS_USER},
+    {"get-calendaring", epas_status_get_calendaring, "Empty", "Text", EPAS_ACCESS_USER},
+    {"set-calendaring", epas_status_set_calendaring, "Text", "Text", EPAS_ACCESS_USER},
+    {"get-cluster-info", epas_status_get_cluster, "Empty", "Nodes", EPAS_ACCESS_ANY},
+    {"get-user-login-info", epas_status_get_logins, "Logins", "Logins", EPAS_ACCESS_ANY},
+    {"get-federated-domains", epas_config_get_federated, "DomainFilter", "FederatedDomains",
+     EPAS_ACCESS_ANY},
+    {"search-profile", epas_preferences_search, "Profiles", "Profiles", EPAS_ACCESS_USER},
+    {"get-non-presence-aware-contacts", epas_config_get_nothing, "Empty", "Groups",
+     EPAS_ACCESS_USER},
+    {"get-contact-info", epas_config_get_nothing, "Group", "Empty", EPAS_ACCESS_USER},
     {0},
 };
 
@@ -71,7 +88,7 @@ const struct epas_type epas_operations_types[] = {
     {"DomainFilter", ATTRIBUTE("auth-policy", STRING)},
     {"AllConfig", SEQUENCE(OPTIONAL("get-system-config-resp", "epas:Properties")
                            OPTIONAL("get-user-config-resp", "epas:Properties")
-                           OPTIONAL("get-federated-domains-resp", "epas:Domains")
+                           OPTIONAL("get-federated-domains-resp", "epas:FederatedDomains")
                            OPTIONAL("get-non-presence-aware-contacts-resp", "epas:Groups")
                            OPTIONAL("get-contact-info-resp", "epas:Empty")
                            OPTIONAL("get-im-domains-resp", "epas:Domains"))},
@@ -98,6 +115,20 @@ const struct epas_type epas_operations_types[] = {
     {"Rules", SEQUENCE(MANY("rule", "epas:Rule"))},
     {"Rule", SEQUENCE(MANY("watcher", STRING) MANY("acl", STRING) MANY("status", "epas:Status"))
              ATTRIBUTE("name", STRING)},
+    {"PhonePreference", SEQUENCE(OPTIONAL("include-phone-presence", STRING))},
+    {"Text", TEXT_WITH("")},
+    {"Nodes", SEQUENCE(MANY("Node", "epas:Node"))},
+    {"Node", SEQUENCE(MANY("Realm", "epas:Realm")) ATTRIBUTE("Name", STRING)
+             ATTRIBUTE("isPub", "xs:boolean") ATTRIBUTE("subclusterName", STRING)},
+    {"Realm", TEXT_WITH(ATTRIBUTE("isActive", "xs:boolean"))},
+    {"Logins", SEQUENCE(OPTIONAL("users", "epas:Users"))},
+    {"Users", SEQUENCE(MANY("user", "epas:User"))},
+    {"User", SEQUENCE(MANY("info", "epas:Client")) ATTRIBUTE("id", STRING)},
+    {"Client", ATTRIBUTE("type", STRING) ATTRIBUTE("version", STRING)},
+    {"FederatedDomains", SEQUENCE(MANY("domain", "epas:FederatedDomain"))},
+    {"FederatedDomain", ATTRIBUTE("name", STRING) ATTRIBUTE("auth-policy", STRING)},
+    {"Profiles", SEQUENCE(MANY("persona", "epas:Profile") MANY("property", "epas:Property"))},
+    {"Profile", SEQUENCE(MANY("property", "epas:Property")) ATTRIBUTE("id", STRING)},
     {"Policy", SEQUENCE(OPTIONAL("default-policy", STRING))},
     {0},
 };

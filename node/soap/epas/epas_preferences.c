@@ -2,6 +2,7 @@
 #include "node/soap/epas/epas_preferences.h"
 
 #include "base/util/cleanup.h"
+#include "cluster/services/directory/directory_profile.h"
 #include "proto/xml/xml_document.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/read/read_item.h"
@@ -10,15 +11,19 @@
 #define PREFERENCES_NODE "jabber:iq:private"
 #define PREFERENCES_ITEM "{" PREFERENCES_NS "}properties"
 
-enum { PREFERENCES_COUNT_MAX = 256, PREFERENCES_SIZE_MAX = 64 * 1024 };
+enum {
+    PREFERENCES_COUNT_MAX = 256,
+    PREFERENCES_SIZE_MAX = 64 * 1024,
+    PREFERENCES_USERS_MAX = 50
+};
 
 /* The stored element, an empty one if there is none, or NULL if the store cannot be read. */
-static struct xml_node *preferences_load(struct epas_call *call)
+static struct xml_node *preferences_load(struct epas_call *call, const char *user)
 {
     Store__ItemRow *row = NULL;
     struct xml_node *root = NULL;
     const char *error = NULL;
-    const int rc = read_item(call->view, span_text(call->user), SPAN(PREFERENCES_NODE),
+    const int rc = read_item(call->view, span_text(user), SPAN(PREFERENCES_NODE),
                              SPAN(PREFERENCES_ITEM), &row);
     if (rc < 0)
         return NULL;
@@ -30,17 +35,21 @@ static struct xml_node *preferences_load(struct epas_call *call)
     return root;
 }
 
+static bool preferences_is_public(const struct xml_node *property)
+{
+    const struct span flag = xml_node_attr(property, "is-public");
+    return span_is(flag, "true") || span_is(flag, "1");
+}
+
 static void preferences_add_all(struct epas_call *call, struct xml_builder *out,
                                 const struct xml_node *root, const char *element)
 {
     for (const struct xml_node *p = xml_node_child(root, "property", NULL); p;
          p = xml_node_next(p, "property", NULL)) {
-        const struct span is_public = xml_node_attr(p, "is-public");
         xml_builder_open(out, element);
         xml_builder_attr(out, "name", xml_node_attr(p, "name"));
         xml_builder_attr(out, "is-public",
-                         span_is(is_public, "true") || span_is(is_public, "1") ? SPAN("true")
-                                                                               : SPAN("false"));
+                         preferences_is_public(p) ? SPAN("true") : SPAN("false"));
         xml_builder_text(out, xml_node_text(p, call->arena));
         xml_builder_close(out);
     }
@@ -48,9 +57,62 @@ static void preferences_add_all(struct epas_call *call, struct xml_builder *out,
 
 void epas_preferences_write(struct epas_call *call)
 {
-    const struct xml_node *root = preferences_load(call);
+    const struct xml_node *root = preferences_load(call, call->user);
     if (root)
         preferences_add_all(call, &call->out, root, "epas:property");
+}
+
+static bool preferences_is_wanted(const struct xml_node *request, struct span name)
+{
+    const struct xml_node *p = xml_node_child(request, "property", NULL);
+    if (!p)
+        return true;
+    while (p && !span_equal(xml_node_attr(p, "name"), name))
+        p = xml_node_next(p, "property", NULL);
+    return p != NULL;
+}
+
+static void preferences_write_public(struct epas_call *call, const struct xml_node *root)
+{
+    for (const struct xml_node *p = xml_node_child(root, "property", NULL); p;
+         p = xml_node_next(p, "property", NULL)) {
+        if (!preferences_is_public(p) ||
+            !preferences_is_wanted(call->envelope.operation, xml_node_attr(p, "name")))
+            continue;
+        xml_builder_open(&call->out, "epas:property");
+        xml_builder_attr(&call->out, "name", xml_node_attr(p, "name"));
+        xml_builder_text(&call->out, xml_node_text(p, call->arena));
+        xml_builder_close(&call->out);
+    }
+}
+
+void epas_preferences_search(struct epas_call *call)
+{
+    const struct xml_node *request = call->envelope.operation;
+    if (xml_node_child_count(request) > PREFERENCES_USERS_MAX) {
+        epas_call_fault(call, SOAP_ENVELOPE_SENDER,
+                        "A search names at most 50 users and properties");
+        return;
+    }
+    for (const struct xml_node *persona = xml_node_child(request, "persona", NULL); persona;
+         persona = xml_node_next(persona, "persona", NULL)) {
+        const char *user =
+            epas_call_address(call, epas_call_attribute(call, persona, "id"), "");
+        const bool is_visible = user && (strcmp(user, call->user) == 0 ||
+                                         directory_profile_may_see(call->view, span_text(user),
+                                                                   span_text(call->user)));
+        const struct xml_node *root = is_visible ? preferences_load(call, user) : NULL;
+        if (is_visible && !root) {
+            epas_call_fault(call, SOAP_ENVELOPE_RECEIVER, "The store cannot be read");
+            return;
+        }
+        xml_builder_open(&call->out, "epas:persona");
+        xml_builder_attr(&call->out, "id", xml_node_attr(persona, "id"));
+        if (root)
+            preferences_write_public(call, root);
+        xml_builder_close(&call->out);
+    }
+    epas_call_reply(call);
 }
 
 static void preferences_stored(struct epas_call *call, struct epas_status status)
@@ -116,7 +178,7 @@ static bool preferences_merge(struct epas_call *call, struct xml_node *root)
 void epas_preferences_set(struct epas_call *call)
 {
     CLEANUP(xml_builder_done) struct xml_builder payload = {0};
-    struct xml_node *root = preferences_load(call);
+    struct xml_node *root = preferences_load(call, call->user);
     if (!root) {
         epas_call_fault(call, SOAP_ENVELOPE_RECEIVER, "The store cannot be read");
         return;

@@ -12,3 +12,6 @@ void epas_preferences_write(struct epas_call *call);
 
 /* The handler of set-user-config. An empty value deletes a property. */
 void epas_preferences_set(struct epas_call *call);
+
+/* The handler of search-profile: the properties that other users have marked as public. */
+void epas_preferences_search(struct epas_call *call);

@@ -70,12 +70,14 @@ void epas_rules_get(struct epas_call *call)
         epas_call_reply(call);
 }
 
-/* The policy for a watcher that matches neither rule. */
+const char *epas_rules_policy(const struct epas_call *call)
+{
+    return rule_names[call->settings.roster_auto_accept ? RULE_ALLOWED : RULE_BLOCKED];
+}
+
 void epas_rules_get_policy(struct epas_call *call)
 {
-    xml_builder_leaf(
-        &call->out, "epas:default-policy",
-        rule_names[call->settings.roster_auto_accept ? RULE_ALLOWED : RULE_BLOCKED]);
+    xml_builder_leaf(&call->out, "epas:default-policy", epas_rules_policy(call));
     epas_call_reply(call);
 }
 

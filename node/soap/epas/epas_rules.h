@@ -9,3 +9,6 @@
 void epas_rules_get(struct epas_call *call);
 void epas_rules_change(struct epas_call *call); /* add-acl, delete-acl */
 void epas_rules_get_policy(struct epas_call *call);
+
+/* The name of the rule for a watcher who matches neither. */
+const char *epas_rules_policy(const struct epas_call *call);

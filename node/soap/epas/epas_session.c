@@ -33,6 +33,7 @@ bool epas_session_verify(struct epas_call *call, bool allows_application)
     const char *why = key[0] ? call->session.reason : "The header session-key is missing";
     if (verdict == AUTH_REFUSED &&
         session_read_key(call, JWT_TOKEN_APP_SESSION, key) == AUTH_ACCEPTED) {
+        call->is_application = true;
         verdict = allows_application ? AUTH_ACCEPTED : AUTH_REFUSED;
         why = "This operation needs the session key of an end user";
     }
