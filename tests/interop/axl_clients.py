@@ -25,6 +25,8 @@ from wire import can_sign_in
 
 PACKAGE = "cisco-axl@1.2.5"
 TELEPHONY_TAGS = {"BLFPresenceGp": "Standard Presence group"}  # the schema demands it
+# The schema has no valid value for an unknown MAC address; the others are parts of choices.
+LEFT_OUT = ("mac", "_value_1", "presentationInfo", "loadInformation")
 started = contextlib.ExitStack()
 
 
@@ -69,13 +71,15 @@ def call(operation, **tags):
     return zeep.helpers.serialize_object(service[operation](**tags)["return"], dict)
 
 
-def all_tags(list_type):
-    """returnedTags with every simple tag that the schema has for a list."""
-    return {
-        name: ""
-        for name, element in client().get_type(f"ns0:{list_type}").elements
-        if not getattr(element.type, "elements", None) or element.type.name == "XFkType"
-    }
+def all_tags(record_type):
+    """returnedTags with every tag of a type, at any depth."""
+
+    def tags_of(kind):
+        if not getattr(kind, "elements", None) or kind.name in ("XFkType", "XVendorConfig"):
+            return ""
+        return {name: tags_of(e.type) for name, e in kind.elements if name not in LEFT_OUT}
+
+    return tags_of(client().get_type(f"ns0:{record_type}"))
 
 
 def listed(name, /, **criteria):
@@ -185,6 +189,12 @@ def entities():
             {"associatedGroups": {"userGroup": [{"name": "Admin-3rd Party API"}]}},
         ),
         (
+            "Line",
+            {"pattern": r"\+4930123", "routePartitionName": "Berlin", "usage": "Device"},
+            {},
+            {"description": "Desk"},
+        ),
+        (
             "PresenceRedundancyGroup",
             {"name": "pair", "description": "First", "server1": "n1", "haEnabled": False},
             {},
@@ -197,14 +207,16 @@ def entities():
 def zeep_manages_every_entity():
     added = []
     for name, tags, unreturned, change in entities():
-        element, key = name[0].lower() + name[1:], "userid" if "userid" in tags else "name"
+        element = name[0].lower() + name[1:]
+        key = {k: tags[k] for k in ("userid", "name", "pattern", "routePartitionName") if k in tags}
         uuid = call(f"add{name}", **{element: {**tags, **unreturned}})
-        got = call(f"get{name}", **{key: tags[key]})[element]
+        got = call(f"get{name}", **key)[element]
         expect(holds(got, {**tags, "uuid": uuid}) and "hidden" not in str(got), name, got)
         expect(call(f"update{name}", uuid=uuid, **change) == uuid)
-        got = call(f"get{name}", uuid=uuid)[element]
+        got = call(f"get{name}", uuid=uuid, returnedTags=all_tags(f"R{name}"))[element]
         expect(holds(got, change), name, got)
-        expect([r["uuid"] for r in listed(name, **{key: tags[key][:2] + "%"})] == [uuid], name)
+        found = listed(name, **{tag: text[:2] + "%" for tag, text in key.items()})
+        expect([r["uuid"] for r in found] == [uuid], name)
         added.append((name, uuid))
     for name, uuid in reversed(added):
         expect(call(f"remove{name}", uuid=uuid) == uuid)
@@ -243,7 +255,7 @@ def zeep_syncs_from_ldap():
             "userSearchBase": slapd.PEOPLE,
             "repeatable": False,
             "intervalValue": 1,
-            "nextExecTime": "",
+            "nextExecTime": "99-01-03 00:00",
             "servers": servers,
             "featureGroupTemplate": "synced",
         },
@@ -269,6 +281,13 @@ def zeep_syncs_from_ldap():
     expect(
         holds(call("getLdapAuthentication")["ldapAuthentication"], {**bind, "ldapPassword": None})
     )
+    query = (
+        "select u.userid, d.name, h.portnumber, h.sslenabled, a.usersearchbase from enduser u, "
+        "directorypluginconfig d, ldapauthenticationhost h, ldapauthentication a "
+        "where u.fkdirectorypluginconfig = d.pkid and a.authenticationenabled"
+    )
+    rows = [[c.text for c in row] for row in call("executeSQLQuery", sql=query)["row"]]
+    expect(rows == [["lena", "real", str(slapd.PORT), "f", slapd.PEOPLE]], rows)
     for password, verdict in ((PASSWORD.format("lena"), True), ("wrong", False)):
         expect(
             holds(
@@ -293,6 +312,15 @@ def zeep_reads_servers_and_parameters():
         )
     )
     expect(call("getProcessNode", name="n2")["processNode"]["cupDomain"] == "im.test")
+    router = {"processNodeName": "n2", "service": "Cisco XCP Router"}
+    service = call("getProcessNodeService", **router)["processNodeService"]
+    expect(holds(service, {**router, "isActive": True}), service)
+    services = listed("ProcessNodeService", processNodeName="n2")
+    expect(service["uuid"] in [s["uuid"] for s in services])
+    expect(holds(listed("PresenceGroup", name="%"), [{"name": "Standard Presence group"}]))
+    (group,) = listed("UserGroup", name="%AXL API%")
+    members = call("getUserGroup", uuid=group["uuid"])["userGroup"]["members"]["member"]
+    expect(holds(members, [{"userId": "axl"}]), members)
     call("addPresenceRedundancyGroup", presenceRedundancyGroup={"name": "single", "server1": "n2"})
     call("assignPresenceUser", userid="paula", server="n2")
     expect(holds(listed("AssignedPresenceUsers", userid="paula"), [{"server": "n2"}]))
@@ -402,6 +430,9 @@ def ils_and_remote_clusters():
         seen = config(hub, clusterId="spoke")
         expect(holds(seen, {"role": "Spoke Cluster", "syncronizationStatus": "Up to Date"}), seen)
         expect(seen["lastContactTime"] and seen["lastDataRecieved"], seen)
+        query = "select clusterid, fullyqualifiedname from remotecluster"
+        (row,) = ask(hub, "executeSQLQuery", sql=query)["return"]["row"]
+        expect([column.text for column in row] == ["spoke", spoke.address], row)
         updated = ask(hub, "doUpdateRemoteCluster", server="hub", clusterId="spoke")
         expect(updated["value"] == "true", updated)
 

@@ -54,6 +54,14 @@ def user_ids(operation="listUser", **tags):
     ]
 
 
+def values(sql):
+    return [[column.text for column in row] for row in axl().executeSQLQuery(sql=sql)]
+
+
+def groups(*names):
+    return {"userGroup": [{"name": name} for name in names]}
+
+
 @case
 def only_application_users_with_a_role():
     node().add_users("mallory")
@@ -75,6 +83,7 @@ def only_application_users_with_a_role():
     expect_fault("read-only", reader.removeUser, userid="mallory")
     expect_fault("read-only", reader.updateAppUser, userid="reader", password="mine")
     expect_fault("read-only", reader.rows, "select * from rosters")
+    expect_fault("read-only", reader.getContactList, userid="mallory")
     axl().removeAppUser(userid="reader")
     expect(expect_fault("", reader.getCCMVersion).status == 401)
     expect(re.search(r"AppUserService/Delete.*AXL user axl", node().log.read_text()), node().tail())
@@ -123,6 +132,90 @@ def bad_values_change_nothing():
     expect(expect_fault("not found", axl().getUser, userid="nobody").code == 5007)
     expect(expect_fault("not found", axl().getUser, uuid="{x}").code == 5007)
     expect_fault("skip", axl().listUser, skip=-1)
+
+
+@case
+def nothing_succeeds_without_its_effect():
+    axl().addUser(user={"userid": "wendy", "pin": "1234", "enableMobility": True})
+    for words, tags in (
+        ("pin is not supported", {"pin": "4321"}),
+        ("Standard CTI Enabled is not", {"associatedGroups": groups("Standard CTI Enabled")}),
+        ("was not found", {"associatedGroups": groups("Standard CCM Super Users")}),
+        ("only one", {"presenceGroupName": "Executives"}),
+        ("disable the user", {"passwordCredentials": {"pwdCredLockedByAdministrator": True}}),
+        ("customUserFields", {"customUserFields": {"customUserField": {"name": "desk"}}}),
+    ):
+        expect_fault(words, axl().updateUser, userid="wendy", **tags)
+    axl().updateUser(userid="wendy", enableMobility=False)
+    axl().updateUser(userid="wendy", associatedGroups=groups("Standard CCM End Users"))
+    section = {"profileName": "Directory Profile", "serviceProfileXml": {"usesUDS": "true"}}
+    profile = {"name": "xml", "serviceProfileInfos": {"serviceProfileInfo": section}}
+    expect_fault("serviceProfileXml", axl().addServiceProfile, serviceProfile=profile)
+    for operation in ("addUserGroup", "listChange", "getSipProfile"):
+        expect(expect_fault("not supported", getattr(axl(), operation)).code == 5002)
+
+
+@case
+def requested_tags_are_present():
+    axl().addUser(user={"userid": "xena", "displayName": "Xena"})
+    tags = {
+        "displayName": "",
+        "associatedDevices": {"device": ""},
+        "primaryExtension": {"pattern": ""},
+        "associatedGroups": {"userGroup": {"name": ""}},
+        "enableCti": "",
+        "presenceGroupName": "",
+        "status": "",
+    }
+    for record in (
+        axl().getUser(userid="xena", returnedTags=tags)[0],
+        axl().listUser(searchCriteria={"userid": "xena"}, returnedTags=tags)[0],
+    ):
+        expect([tag.tag for tag in record] == list(tags))
+        texts = ["Xena", "Standard CCM End Users", "false", "Standard Presence group", "1"]
+        expect(list(record.itertext()) == texts, list(record.itertext()))
+        expect(record.findtext("primaryExtension/pattern") == "")
+        expect(len(record.find("associatedDevices")) == 0)
+
+
+@case
+def user_groups_are_roles():
+    def roles():
+        return ctl_json(node(), "appuser", "show", "cti")["roles"]
+
+    api = "Admin-3rd Party API"
+    both = groups("Standard CTI Enabled", "Standard AXL Read Only API Access")
+    axl().addAppUser(appUser={"userid": "cti", "password": "a-long-one", "associatedGroups": both})
+    expect(roles() == ["axl-read-only"])
+    member = {"member": {"userId": "cti"}}
+    axl().updateUserGroup(name=api, addMembers=member)
+    expect(sorted(roles()) == ["axl-read-only", "presence-api"])
+    expect("cti" in [m.text for m in axl().getUserGroup(name=api).iter("userId")])
+    query = (
+        "select g.name from applicationuser u, applicationuserdirgroupmap m, dirgroup g "
+        "where m.fkapplicationuser = u.pkid and m.fkdirgroup = g.pkid and u.name = 'cti' order by 1"
+    )
+    expect(values(query) == [[api], ["Standard AXL Read Only API Access"]])
+    axl().updateUserGroup(name=api, removeMembers=member)
+    expect(roles() == ["axl-read-only"])
+    expect_fault("read-only", Axl(node(), "cti", "a-long-one").updateUserGroup, name=api,
+                 addMembers=member)  # fmt: skip
+    absent = {"member": {"userId": "absent"}}
+    expect_fault("absent was not found", axl().updateUserGroup, name=api, addMembers=absent)
+    expect_fault("only the members", axl().updateUserGroup, name=api, newName="Mine")
+
+
+@case
+def operations_of_im_and_presence():
+    node().add_users("yuri", "zoe")
+    node().ctl("user", "link", "yuri", "zoe")
+    expect(axl().getCUPVersion().findtext("version").startswith("14."))
+    servers = axl().getClusterInfo().find("ServerInformation/cupservernames")
+    expect([s.text for s in servers] == [n.address for n in cluster().nodes])
+    contacts = axl().getContactList(userid="yuri", contactType="normal")
+    expect([c.findtext("contact") for c in contacts] == [f"zoe@{DOMAIN}"])
+    expect(len(axl().getContactList(userid="yuri", contactType="watcherOnly")) == 0)
+    expect_fault("not found", axl().getContactList, userid="nobody")
 
 
 @case
@@ -184,7 +277,7 @@ def lists_filter_and_page():
         searchCriteria={"userid": "page00"},
         returnedTags={"department": "", "userid": "", "pin": ""},
     )[0]
-    expect([tag.tag for tag in record] == ["userid", "department"])
+    expect([tag.tag for tag in record] == ["userid", "department", "pin"])
 
 
 def announced_home(user):
@@ -208,6 +301,11 @@ def groups_and_assignment():
         }
     )
     expect(ctl_json(node(), "group", "list")["groups"][0]["isHa"])
+    status = axl().getSubClusterHAStatus(subClusterName="pair").find("SubClusterInfo")
+    expect(status.findtext("isHAEnabled") == "true")
+    expect([n.findtext("hostId") for n in status.find("nodes")] == ["n1", "n2"])
+    query = "select name, isprimary, peerhanodeid from enterprisenode order by 1"
+    expect(values(query) == [["n1", "t", "3"], ["n2", "f", "2"]], values(query))
     for server in cluster().nodes:
         axl().assignPresenceUser(userid="paula", server=server.name)
         expect(
@@ -235,10 +333,15 @@ def parameters_are_settings():
         ("ClusterID", "Central", "cluster.id", "Central"),
         ("OAuthWithRefreshLoginFlow", "T", "oauth.enabled", "true"),
         ("OAuthAccessTokenExpiryTimer", "90", "oauth.access_token_lifetime", "90m"),
+        ("oAuthWithRefreshLoginFlow", "0", "oauth.enabled", "false"),
+        ("oauthTokenExpiryTimer", "45", "oauth.access_token_lifetime", "45m"),
+        ("refreshTokenExpiryTimer", "30", "oauth.refresh_token_lifetime", "30d"),
     ):
         axl().updateServiceParameter(name=name, value=value, **where)
         expect(ctl_json(node(), "setting", "get", setting)["value"] == stored, setting)
         expect(axl().getServiceParameter(name=name, **where).findtext("*/value") == value, name)
+    query = "select paramvalue from processconfig where tkservice = 11 order by paramname"
+    expect([r["paramvalue"] for r in axl().rows(query)] == ["Central", "0", "45", "30"])
     expect_fault("", axl().updateServiceParameter, name="OAuthAccessTokenExpiryTimer", value=9999)
     expect_fault("not found", axl().getServiceParameter, name="ClusterID", service="Cisco Tftp")
     axl().updateServiceParameter(name="calls.secret", value="not-to-be-shown")
@@ -288,8 +391,43 @@ def sql_answers_the_queries_of_known_tools():
         ("select '<' as \"a b\"", [{"expression": "<"}]),
     ):
         expect(axl().rows(sql) == rows, sql, axl().rows(sql))
-    for table in ("enterprisesubcluster", "ucservice", "applicationuser"):
-        expect(axl().rows(f"select count(*) from {table}")[0]["count"].isdigit())
+    tables = values("select tabname, ncols from informix.systables where tabid >= 100")
+    expect(len(tables) == 22, tables)
+    for table, width in tables:
+        expect(all(len(row) == int(width) for row in values(f"select * from {table}")), table)
+
+
+@case
+def sql_takes_the_forms_of_informix():
+    axl().addServiceProfile(serviceProfile={"name": "Informix"})
+    for name, tags in (("ifx1", {"imAndPresenceEnable": True, "serviceProfile": "Informix"}),
+                       ("ifx2", {"lastName": "userid"})):  # fmt: skip
+        axl().addUser(user={"userid": name, **tags})
+    ours = "from enduser u where userid matches 'ifx[0-9]'"
+    for sql, rows in (
+        (f"select userid {ours} and enablecups", [["ifx1"]]),
+        (f"select userid {ours} and not u.enablecups and islocaluser = 'T'", [["ifx2"]]),
+        ("select userid from enduser where userid = 'ifx1' and enablecups = 'T'", [["ifx1"]]),
+        (f'select userid Group {ours} and lastname = "userid"', [["ifx2"]]),
+        (f"select unique userid[1,3], status::varchar(2) {ours}", [["ifx", "1"]]),
+        (f"select nvl(fkdirectorypluginconfig, 'local') {ours}", [["local"], ["local"]]),
+        (f"select decode(enablecups, 't', 1, 0) {ours} order by userid", [["1"], ["0"]]),
+        (f"select * from (select first 1 userid {ours} order by 1 desc)", [["ifx2"]]),
+        (
+            "select userid, name from enduser u, outer ucserviceprofile p where name != '' "
+            "and p.pkid = u.fkucserviceprofile and userid like 'ifx%' order by 1",
+            [["ifx1", "Informix"], ["ifx2", None]],
+        ),
+        (
+            "select dbinfo('utc_to_datetime', d.timelastaccessed), g.name from enduser u, "
+            "credential c, credentialdynamic d, enduserdirgroupmap m, dirgroup g where "
+            "c.fkenduser = u.pkid and d.fkcredential = c.pkid and m.fkenduser = u.pkid and "
+            "m.fkdirgroup = g.pkid and c.tkcredential = 3 and u.userid = 'ifx1'",
+            [["1970-01-01 00:00:00", "Standard CCM End Users"]],
+        ),
+        ("select tcalias from tcaliases where isprimary", [[f"conference.{DOMAIN}"]]),
+    ):
+        expect(values(sql) == rows, sql, values(sql))
 
 
 @case
@@ -300,7 +438,8 @@ def sql_is_read_only_and_bounded():
         ("pragma page_size", "only SELECT"),
         ("attach ':memory:' as x", "only SELECT"),
         ("select 1; select 2", "exactly one"),
-        ("select * from device", "no such table"),
+        ("select * from device", "table (device) is not in the database"),
+        ("select pin from enduser", "Column (pin) not found"),
         ("select from", "syntax error"),
         ("select zeroblob(1000000)", "too big"),
         ("select " + "1" * 20000, "longer than"),

@@ -260,6 +260,7 @@ def users_read_their_own_resource():
     user = get("user/ERIN", auth=login_of("erin"))
     expect(user.findtext("userName") == "Erin" and user.findtext("accountType") == "local")
     expect(user.find("homeCluster").get("enableImAndPresence") == "true")
+    expect(user.findtext("remoteDestinationLimit") == "4")
     expect(
         get(f"user/{user.findtext('id')}", auth=login_of("erin")).findtext("email")
         == "erin@mail.test"

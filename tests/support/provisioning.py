@@ -130,5 +130,5 @@ def im_servers(node, user):
         profile.findtext(f"IMandPresence/{rank}/Address")
         for rank in ("Primary", "Backup1", "Backup2")
     ]
-    expect(entry.findtext("imAndPresence/server") == addresses[0], "UDS and the profile differ")
+    expect(entry.findtext("imAndPresence/server", "") == addresses[0], "UDS and the profile differ")
     return [address for address in addresses if address]

@@ -407,6 +407,8 @@ class UpgradeSite(contextlib.ExitStack):
             ils_site.wait_home(other, home, username=name)
             home.ctl("enduser", "remove", name, "--yes")
         expect(im_servers(t1, "fay") == [self.n1.address], "the service profile")
+        line = Axl(t1).getLine(pattern=1001, routePartitionName="PT-Seoul")
+        expect(line.findtext("line/pattern") == "1001", "a line stored without its partition")
         self.n1.insist("telephony", "sync", "t1")
         expect(access_works(self.n1, self.telephony_grants.refresh(t1)), "a new token of t1")
         watcher, fay = signed_in(self.n1, "root"), signed_in(self.n1, "fay")

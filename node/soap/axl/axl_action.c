@@ -14,7 +14,7 @@ static void axl_get_version(struct axl_call *call)
 {
     axl_call_begin(call);
     xml_builder_open(&call->out, "componentVersion");
-    xml_builder_leaf(&call->out, "version", WEB_CONTEXT_API_VERSION ".10000(1)");
+    xml_builder_leaf(&call->out, "version", AXL_CALL_VERSION);
     axl_call_finish(call);
 }
 

@@ -82,6 +82,13 @@ const char *axl_call_uuid(struct arena *arena, const char *uuid)
     return axl_in_braces(arena, uuid, toupper);
 }
 
+const char *axl_call_reference(struct axl_call *call, const struct xml_node *element)
+{
+    const struct span uuid = element ? xml_node_attr(element, "uuid") : SPAN_NONE;
+    const char *name = axl_call_text(element);
+    return name[0] || !uuid.size ? name : axl_call_uuid(call->arena, uuid.ptr);
+}
+
 const char *axl_call_derive_uuid(struct arena *arena, const char *type, const char *name)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
@@ -112,8 +119,8 @@ static void axl_audit(const struct axl_call *call, int status, const char *reaso
 {
     struct audit_trail_event event = {.operation = call->audited_operation,
                                       .caller = call->inquiry.caller,
-                                      .field = call->audited_sql ? "sql" : NULL,
-                                      .value = call->audited_sql,
+                                      .field = call->audited_field,
+                                      .value = call->audited_value,
                                       .message = reason};
     if (!event.operation)
         return;

@@ -10,10 +10,13 @@
 #include "proto/soap/soap_envelope.h"
 
 #define AXL_CALL_NS_PREFIX "http://www.cisco.com/AXL/API/"
+#define AXL_CALL_VERSION   WEB_CONTEXT_API_VERSION ".10000(1)"
 
 /* The axlcode values that existing clients know. */
 enum axl_code {
     AXL_DUPLICATE = -239,
+    AXL_SQL_NO_COLUMN = -217,
+    AXL_SQL_NO_TABLE = -206,
     AXL_SQL_ERROR = -201,
     AXL_FAILED = 5000,
     AXL_PARSE_ERROR = 5001,
@@ -42,7 +45,7 @@ struct axl_call {
     struct axl_walk *walk;            /* of axl_object_walk() */
     struct xml_builder out;
     /* If set, the reply adds an audit record. Calls of the admin API have their own. */
-    const char *audited_operation, *audited_sql;
+    const char *audited_operation, *audited_field, *audited_value;
 
     struct arena reply_arena;
     const ProtobufCMessageDescriptor *reply_type;
@@ -70,6 +73,10 @@ const char *axl_call_require(struct axl_call *call, const char *name);
 /* The request's target: the text of the child `key`, or else its uuid as "{lower case}". NULL
  * after failing the call. */
 const char *axl_call_target(struct axl_call *call, const char *key);
+
+/* The text of a reference, or else its uuid attribute as "{UPPER CASE}"; "" if it has neither
+ * or is NULL. */
+const char *axl_call_reference(struct axl_call *call, const struct xml_node *element);
 
 /* A uuid, with or without braces, as AXL writes it: "{UPPER CASE}". */
 const char *axl_call_uuid(struct arena *arena, const char *uuid);

@@ -50,78 +50,34 @@ bool axl_convert_read_directory(struct axl_input *in, const struct axl_tag *tag,
     return !is_switch || axl_entity_set(in, tag->name, "convert_to_local", "true");
 }
 
-/* ---- Roles ------------------------------------------------------------------------------ */
-
-/* The first row of a role is the one that replies use. */
-static const struct {
-    const char *role, *group;
-} axl_groups[] = {
-    {"axl", "Standard AXL API Access"},
-    {"axl-read-only", "Standard AXL Read Only API Access"},
-    {"presence-api", "Admin-3rd Party API"},
-    {"axl", "Standard CCM Super Users"},
-    {"axl", "Standard TabSync User"},
-};
-enum { AXL_GROUP_COUNT = sizeof(axl_groups) / sizeof(axl_groups[0]) };
-
-static size_t axl_find_group(const char *name)
+bool axl_convert_read_policy(struct axl_input *in, const struct axl_tag *tag,
+                             const struct xml_node *element)
 {
-    size_t i = 0;
-    while (i < AXL_GROUP_COUNT && strcasecmp(axl_groups[i].group, name) != 0 &&
-           strcmp(axl_groups[i].role, name) != 0)
-        i++;
-    return i;
-}
+    static const char *const refused[][2] = {
+        {"pwdCredLockedByAdministrator", "disable the user with presencectl"},
+        {"pwdResetHackCount", "use presencectl login unblock"},
+        {"pwdCredUserCantChange", "users can always change a local password"},
+        {"pwdCredUserMustChange", "passwords do not expire"}};
 
-void axl_convert_write_roles(const struct axl_output *out, const struct axl_tag *tag)
-{
-    struct xml_node *groups = axl_record_add(out->arena, out->record, tag->name, NULL);
-    for (size_t n = 0; n < object_value_count(out->object, tag->field); n++) {
-        const char *role = object_value_text(out->object, tag->field, n, out->arena);
-        const size_t i = axl_find_group(role);
-        struct xml_node *group = axl_record_add(out->arena, groups, "userGroup", NULL);
-        (void)axl_record_add(out->arena, group, "name",
-                             i < AXL_GROUP_COUNT ? axl_groups[i].group : role);
-    }
-}
-
-/* A bit for each known role that matches the group's name or one of its userRoles. */
-static unsigned axl_group_roles(const struct xml_node *group)
-{
-    const struct xml_node *roles = xml_node_child(group, "userRoles", NULL);
-    unsigned bits = 1U << axl_find_group(axl_call_child_text(group, "name"));
-    if (roles)
-        for (const struct xml_node *role = xml_node_child(roles, "userRole", NULL); role;
-             role = xml_node_next(role, "userRole", NULL))
-            bits |= 1U << axl_find_group(axl_call_text(role));
-    return bits & ~(1U << AXL_GROUP_COUNT);
-}
-
-bool axl_convert_read_roles(struct axl_input *in, const struct axl_tag *tag,
-                            const struct xml_node *element)
-{
-    unsigned bits = 0;
-    for (const struct xml_node *group = xml_node_child(element, "userGroup", NULL); group;
-         group = xml_node_next(group, "userGroup", NULL)) {
-        const char *name = axl_call_child_text(group, "name");
-        if (name[0] && axl_group_roles(group) == 0)
-            return axl_call_fail(
-                in->call, AXL_NOT_FOUND,
-                "user group \"%.100s\" was not found; use \"%s\", \"%s\" or \"%s\"", name,
-                axl_groups[0].group, axl_groups[1].group, axl_groups[2].group);
-        bits |= axl_group_roles(group);
-    }
-    for (size_t i = 0; i < AXL_GROUP_COUNT; i++)
-        if (bits & 1U << i)
-            bits = (bits & ~(1U << i)) | 1U << axl_find_group(axl_groups[i].role);
-    for (size_t i = 0; i < AXL_GROUP_COUNT; i++)
-        if (!axl_entity_set(in, tag->name, tag->field,
-                            bits & 1U << i ? axl_groups[i].role : ""))
-            return false;
+    for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
+        if (object_value_boolean(span_text(axl_call_child_text(element, refused[i][0]))) == 1)
+            return axl_call_fail(in->call, AXL_INVALID_VALUE, "%s/%s is not supported: %s",
+                                 tag->name, refused[i][0], refused[i][1]);
+    if (axl_entity_has_value(xml_node_child(element, "pwdCredPolicyName", NULL)))
+        in->dropped = "pwdCredPolicyName";
     return true;
 }
 
 /* ---- The LDAP schedule ------------------------------------------------------------------ */
+
+bool axl_convert_read_time(struct axl_input *in, const struct axl_tag *tag,
+                           const struct xml_node *element)
+{
+    CLEANUP(strbuf_done) struct strbuf time = {0};
+    const char *text = axl_call_text(element);
+    strbuf_printf(&time, "%s%s", text[0] && strcspn(text, "-") == 2 ? "20" : "", text);
+    return axl_entity_set(in, tag->name, tag->field, strbuf_span(&time).ptr);
+}
 
 void axl_convert_write_repeatable(const struct axl_output *out, const struct axl_tag *tag)
 {
@@ -152,27 +108,35 @@ bool axl_convert_read_interval(struct axl_input *in, const struct axl_tag *tag,
 
 /* ---- LDAP servers ----------------------------------------------------------------------- */
 
+struct axl_convert_server axl_convert_server(const void *owner, const char *uri,
+                                             struct arena *arena)
+{
+    const bool is_ldaps = strncasecmp(uri, "ldaps:", 6) == 0;
+    const char *slashes = strstr(uri, "://");
+    const char *host = slashes ? slashes + 3 : uri;
+    const bool is_ipv6 = host[0] == '[';
+    host += is_ipv6;
+    const size_t size = strcspn(host, is_ipv6 ? "]" : ":/");
+    const char *colon = strchr(host + size, ':');
+    const struct span port = colon      ? span_of(colon + 1, strcspn(colon + 1, "/"))
+                             : is_ldaps ? SPAN("636")
+                                        : SPAN("389");
+    return (struct axl_convert_server){arena_text(arena, span_of(host, size)),
+                                       arena_text(arena, port),
+                                       is_ldaps || object_value_is_empty(owner, "plaintext")};
+}
+
 void axl_convert_write_servers(const struct axl_output *out, const struct axl_tag *tag)
 {
     struct arena *arena = out->arena;
     struct xml_node *servers = axl_record_add(arena, out->record, tag->name, NULL);
     for (size_t n = 0; n < object_value_count(out->object, tag->field); n++) {
-        const char *uri = object_value_text(out->object, tag->field, n, arena);
-        const bool is_ldaps = strncasecmp(uri, "ldaps:", 6) == 0;
-        const char *slashes = strstr(uri, "://");
-        const char *host = slashes ? slashes + 3 : uri;
-        const bool is_ipv6 = host[0] == '[';
-        host += is_ipv6;
-        const size_t size = strcspn(host, is_ipv6 ? "]" : ":/");
-        const char *colon = strchr(host + size, ':');
-        const struct span port = colon      ? span_of(colon + 1, strcspn(colon + 1, "/"))
-                                 : is_ldaps ? SPAN("636")
-                                            : SPAN("389");
-        const bool has_tls = is_ldaps || object_value_is_empty(out->object, "plaintext");
+        const struct axl_convert_server parts = axl_convert_server(
+            out->object, object_value_text(out->object, tag->field, n, arena), arena);
         struct xml_node *server = axl_record_add(arena, servers, "server", NULL);
-        (void)axl_record_add(arena, server, "hostName", arena_text(arena, span_of(host, size)));
-        (void)axl_record_add(arena, server, "ldapPortNumber", arena_text(arena, port));
-        (void)axl_record_add(arena, server, "sslEnabled", has_tls ? "true" : "false");
+        (void)axl_record_add(arena, server, "hostName", parts.host);
+        (void)axl_record_add(arena, server, "ldapPortNumber", parts.port);
+        (void)axl_record_add(arena, server, "sslEnabled", parts.has_tls ? "true" : "false");
     }
 }
 
@@ -268,6 +232,12 @@ static bool axl_read_section(struct axl_input *in, const struct xml_node *info)
 {
     const char *name = axl_call_child_text(info, "profileName");
     const struct kinds_telephony_section *s = kinds_telephony_sections;
+    const char *verification = axl_call_child_text(info, "serverCertificateVerification");
+    if (axl_entity_has_value(xml_node_child(info, "serviceProfileXml", NULL)) ||
+        (verification[0] && strcasecmp(verification, "Any") != 0))
+        return axl_call_fail(in->call, AXL_INVALID_VALUE,
+                             "serviceProfileXml and serverCertificateVerification are not "
+                             "supported: a profile holds only its servers");
     while (s->type && strcasecmp(s->axl_name, name) != 0 && strcasecmp(s->type, name) != 0)
         s++;
     if (!s->type && !axl_call_child_text(info, "primary")[0])
@@ -287,7 +257,11 @@ static bool axl_read_section(struct axl_input *in, const struct xml_node *info)
 bool axl_convert_read_sections(struct axl_input *in, const struct axl_tag *tag,
                                const struct xml_node *element)
 {
-    (void)tag;
+    if (axl_entity_has_value(
+            xml_node_child(element, "jabberClientConfigurationProfileInfo", NULL)))
+        return axl_call_fail(in->call, AXL_INVALID_VALUE,
+                             "%s/jabberClientConfigurationProfileInfo is not supported",
+                             tag->name);
     for (const struct xml_node *info = xml_node_child(element, "serviceProfileInfo", NULL);
          info; info = xml_node_next(info, "serviceProfileInfo", NULL))
         if (!axl_read_section(in, info))

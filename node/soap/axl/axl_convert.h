@@ -12,10 +12,13 @@ void axl_convert_write_status(const struct axl_output *out, const struct axl_tag
 bool axl_convert_read_directory(struct axl_input *in, const struct axl_tag *tag,
                                 const struct xml_node *element);
 
-/* An application user's roles as user groups. */
-void axl_convert_write_roles(const struct axl_output *out, const struct axl_tag *tag);
-bool axl_convert_read_roles(struct axl_input *in, const struct axl_tag *tag,
-                            const struct xml_node *element);
+/* passwordCredentials: refuses a lock and the rules for changing a password. */
+bool axl_convert_read_policy(struct axl_input *in, const struct axl_tag *tag,
+                             const struct xml_node *element);
+
+/* nextExecTime, also with a year of two digits. */
+bool axl_convert_read_time(struct axl_input *in, const struct axl_tag *tag,
+                           const struct xml_node *element);
 
 /* repeatable and intervalValue share one field, in which 0 means no repetition. */
 void axl_convert_write_repeatable(const struct axl_output *out, const struct axl_tag *tag);
@@ -24,7 +27,13 @@ bool axl_convert_read_repeatable(struct axl_input *in, const struct axl_tag *tag
 bool axl_convert_read_interval(struct axl_input *in, const struct axl_tag *tag,
                                const struct xml_node *element);
 
-/* LDAP URIs as host name, port and TLS flag. */
+/* LDAP URIs as host name, port and TLS flag. owner: the object that has the URI. */
+struct axl_convert_server {
+    const char *host, *port;
+    bool has_tls;
+};
+struct axl_convert_server axl_convert_server(const void *owner, const char *uri,
+                                             struct arena *arena);
 void axl_convert_write_servers(const struct axl_output *out, const struct axl_tag *tag);
 bool axl_convert_read_servers(struct axl_input *in, const struct axl_tag *tag,
                               const struct xml_node *element);

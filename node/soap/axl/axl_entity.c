@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_entity.h"
 
+#include "node/soap/axl/axl_access.h"
 #include "node/soap/axl/axl_convert.h"
+#include "node/soap/axl/axl_line.h"
 #include "node/soap/axl/axl_phone.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/kinds_ldap.h"
@@ -9,8 +11,11 @@
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/rpc/object/object_value.h"
 
-#define TAG(name_, field_) .name = (name_), .field = (field_)
-#define CONVERT(what)      .write = axl_convert_write_##what, .read = axl_convert_read_##what
+#define TAG(name_, field_)    .name = (name_), .field = (field_)
+#define CONVERT(what)         .write = axl_convert_write_##what, .read = axl_convert_read_##what
+#define PRESENCE_GROUP(name_) .name = (name_), .read = axl_access_read_presence_group
+#define CREDENTIAL_POLICY                                                                      \
+    .name = "passwordCredentials", .is_input_only = true, .read = axl_convert_read_policy
 
 static const struct axl_tag axl_user_tags[] = {
     {TAG("firstName", "first_name")},
@@ -22,11 +27,23 @@ static const struct axl_tag axl_user_tags[] = {
     {TAG("mailid", "mail")},
     {TAG("department", "department")},
     {TAG("manager", "manager")},
+    {.name = "associatedDevices", .is_get_only = true},
+    {.name = "primaryExtension"},
+    {.name = "associatedGroups",
+     .is_get_only = true,
+     .write = axl_access_write_user_groups,
+     .read = axl_access_read_user_groups},
     {TAG("digestCredentials", "sip_password"), .is_get_only = true},
+    {PRESENCE_GROUP("presenceGroupName"), .is_get_only = true},
+    {CREDENTIAL_POLICY},
     {TAG("status", "disabled"), .write = axl_convert_write_status},
     {TAG("homeCluster", "home_cluster")},
     {TAG("imAndPresenceEnable", "im_enabled"), .add_default = "false"},
     {TAG("serviceProfile", "service_profile")},
+    {.name = AXL_LINE_APPEARANCES,
+     .is_get_only = true,
+     .write = axl_line_write_appearances,
+     .read = axl_line_read_appearances},
     {TAG("directoryUri", "directory_uri")},
     {TAG("telephoneNumber", "telephone_number")},
     {TAG("title", "title")},
@@ -46,7 +63,10 @@ static const struct axl_tag axl_user_tags[] = {
 static const struct axl_tag axl_app_user_tags[] = {
     {TAG("userid", "name")},
     {TAG("password", "password"), .is_get_only = true},
-    {TAG("associatedGroups", "roles"), .is_get_only = true, CONVERT(roles)},
+    {CREDENTIAL_POLICY},
+    {PRESENCE_GROUP("presenceGroupName")},
+    {TAG("associatedGroups", "roles"), .is_get_only = true, .write = axl_access_write_roles,
+     .read = axl_access_read_roles},
     {0},
 };
 
@@ -56,6 +76,7 @@ static const struct axl_tag axl_template_tags[] = {
     {TAG("homeCluster", "home_cluster")},
     {TAG("imAndUcPresenceEnable", "im_enabled")},
     {TAG("serviceProfile", "service_profile")},
+    {PRESENCE_GROUP("BLFPresenceGp")},
     {TAG("meetingInformation", "calendar_presence")},
     {0},
 };
@@ -71,7 +92,7 @@ static const struct axl_tag axl_ldap_directory_tags[] = {
     {TAG("repeatable", "sync_interval"), CONVERT(repeatable)},
     {TAG("intervalValue", "sync_interval"), .read = axl_convert_read_interval},
     {TAG("scheduleUnit", "sync_unit"), .choices = axl_schedule_units},
-    {TAG("nextExecTime", "first_sync_time")},
+    {TAG("nextExecTime", "first_sync_time"), .read = axl_convert_read_time},
     {TAG("servers", "servers"), .is_get_only = true, CONVERT(servers)},
     {TAG("middleName", "middle_name"), .is_get_only = true, CONVERT(attribute)},
     {TAG("phoneNumber", "telephone_number"), .is_get_only = true, CONVERT(attribute)},
@@ -136,8 +157,12 @@ static const struct axl_tag axl_service_profile_tags[] = {
 #define MEMBERS .write = axl_phone_write_members, .read = axl_phone_read_members
 
 static const struct axl_tag axl_line_tags[] = {
-    {TAG("pattern", "name")},
+    {TAG("pattern", "number"), .write = axl_line_write_pattern, .read = axl_line_read_key},
+    {TAG("newPattern", "number"), .is_input_only = true, .read = axl_line_read_key},
     {TAG("description", "description")},
+    {TAG("routePartitionName", "partition"), .read = axl_line_read_key},
+    {TAG("newRoutePartitionName", "partition"), .is_input_only = true,
+     .read = axl_line_read_key},
     {TAG("associatedDevices", "devices"), .is_get_only = true, MEMBERS},
     {TAG("associatedUsers", "users"), .is_input_only = true, MEMBERS},
     {0},
@@ -156,45 +181,56 @@ static const struct axl_tag axl_sip_trunk_tags[] = {
 
 const struct axl_entity axl_entity_table[] = {
     {"User", "user", "userid", "newUserid", &kinds_directory_user, axl_user_tags,
-     "emMaxLoginTime pin userLocale associatedDevices primaryExtension associatedPc "
-     "associatedGroups enableCti phoneProfiles defaultProfile "
-     "presenceGroupName subscribeCallingSearchSpaceName enableMobility enableMobileVoiceAccess "
-     "maxDeskPickupWaitTime remoteDestinationLimit passwordCredentials pinCredentials "
-     "enableEmcc "
-     "ctiControlledDeviceProfiles patternPrecedence numericUserId mlppPassword "
-     "customUserFields "
-     "lineAppearanceAssociationForPresences extensionsInfo addExtensionsInfo "
-     "removeExtensionsInfo selfService userProfile nameDialing "
-     "ipccExtension ipccRoutePartition enableUserToHostConferenceNow attendeesAccessCode "
-     "zeroHop "
-     "customerName associatedHeadsets addAssociatedHeadsets removeAssociatedHeadsets"},
+     .ignored = "emMaxLoginTime pin userLocale associatedPc enableCti phoneProfiles "
+                "defaultProfile subscribeCallingSearchSpaceName enableMobility "
+                "enableMobileVoiceAccess maxDeskPickupWaitTime remoteDestinationLimit "
+                "pinCredentials enableEmcc ctiControlledDeviceProfiles patternPrecedence "
+                "numericUserId mlppPassword extensionsInfo addExtensionsInfo "
+                "removeExtensionsInfo selfService userProfile nameDialing ipccExtension "
+                "ipccRoutePartition enableUserToHostConferenceNow attendeesAccessCode zeroHop "
+                "customerName associatedHeadsets addAssociatedHeadsets "
+                "removeAssociatedHeadsets",
+     .saved = axl_line_save_appearances},
     {"AppUser", "appUser", "userid", "newUserid", &kinds_directory_app_user, axl_app_user_tags,
-     "passwordCredentials digestCredentials presenceGroupName acceptPresenceSubscription "
-     "acceptOutOfDialogRefer acceptUnsolicitedNotification allowReplaceHeader "
-     "associatedDevices "
-     "ctiControlledDeviceProfiles"},
+     .ignored = "digestCredentials acceptPresenceSubscription acceptOutOfDialogRefer "
+                "acceptUnsolicitedNotification allowReplaceHeader associatedDevices "
+                "ctiControlledDeviceProfiles"},
     {"FeatureGroupTemplate", "featureGroupTemplate", "name", "newName",
      &kinds_directory_template, axl_template_tags,
-     "enableUserToHostConferenceNow allowCTIControl enableEMCC enableMobility "
-     "enableMobileVoiceAccess maxDeskPickupWait remoteDestinationLimit BLFPresenceGp "
-     "subscribeCallingSearch userLocale userProfile"},
+     .ignored = "enableUserToHostConferenceNow allowCTIControl enableEMCC enableMobility "
+                "enableMobileVoiceAccess maxDeskPickupWait remoteDestinationLimit "
+                "subscribeCallingSearch userLocale userProfile"},
     {"LdapDirectory", "ldapDirectory", "name", "newName", &kinds_ldap_directory,
      axl_ldap_directory_tags,
-     "accessControlGroupInfo addAccessControlGroupInfo removeAccessControlGroupInfo applyMask "
-     "mask applyPoolList addDns"},
+     .ignored = "accessControlGroupInfo addAccessControlGroupInfo "
+                "removeAccessControlGroupInfo applyMask mask applyPoolList addDns"},
     {"LdapFilter", "ldapFilter", "name", "newName", &kinds_ldap_filter, axl_ldap_filter_tags,
-     ""},
+     .ignored = ""},
     {"LdapAuthentication", "ldapAuthentication", NULL, NULL, &kinds_ldap_authentication,
-     axl_ldap_authentication_tags, ""},
-    {"LdapSystem", "ldapSystem", NULL, NULL, &kinds_ldap_system, axl_ldap_system_tags, ""},
+     axl_ldap_authentication_tags, .ignored = ""},
+    {"LdapSystem", "ldapSystem", NULL, NULL, &kinds_ldap_system, axl_ldap_system_tags,
+     .ignored = ""},
     {"UcService", "ucService", "name", "newName", &kinds_telephony_service, axl_uc_service_tags,
-     "ucServiceXml"},
+     .ignored = ""},
     {"ServiceProfile", "serviceProfile", "name", "newName", &kinds_telephony_profile,
-     axl_service_profile_tags, ""},
-    {"Line", "line", "pattern", "newPattern", &kinds_phone_line, axl_line_tags, "*"},
-    {"SipTrunk", "sipTrunk", "name", "newName", &kinds_phone_trunk, axl_sip_trunk_tags, "*"},
+     axl_service_profile_tags, .ignored = ""},
+    {"Line", "line", "pattern", "", &kinds_phone_line, axl_line_tags, .ignored = "*",
+     .is_device = true, .target = axl_line_target, .complete = axl_line_complete},
+    {"SipTrunk", "sipTrunk", "name", "newName", &kinds_phone_trunk, axl_sip_trunk_tags,
+     .ignored = "*", .is_device = true},
     {0},
 };
+
+bool axl_entity_has_value(const struct xml_node *element)
+{
+    if (!element)
+        return false;
+    for (const struct xml_node *child = element->first_child; child; child = child->next)
+        if (child->kind == XML_NODE_TEXT ? strspn(child->text.ptr, " \t\r\n") < child->text.size
+                                         : axl_entity_has_value(child))
+            return true;
+    return xml_node_attr(element, "uuid").size > 0;
+}
 
 bool axl_entity_set(struct axl_input *in, const char *tag, const char *field, const char *text)
 {

@@ -17,10 +17,13 @@ struct axl_input {
     char *fields[AXL_ENTITY_FIELDS_MAX]; /* the fields that the request sets */
     size_t field_count;
     const struct xml_node *parent; /* holds the tags */
+    const char *dropped;           /* a tag for call control that had a value */
+    bool has_effect;               /* beyond `fields` */
 };
 
 /* An object while it is turned into a record. */
 struct axl_output {
+    const struct statedb_view *view;
     struct arena *arena;
     const void *object;
     struct xml_node *record;
@@ -28,9 +31,9 @@ struct axl_output {
 
 struct axl_tag {
     const char *name;           /* NULL ends a table */
-    const char *field;          /* of the message */
-    bool is_get_only;           /* not part of list replies */
-    bool is_input_only;         /* not in Cisco's schema, so no reply has it */
+    const char *field;          /* of the message; NULL without read and write: see `ignored` */
+    bool is_get_only;           /* a list has it only if returnedTags names it */
+    bool is_input_only;         /* any reply has it only if returnedTags names it */
     const char *add_default;    /* where AXL's default differs from the kind's */
     const char *const *choices; /* pairs of AXL's and our spelling, ended by NULL */
     /* For a tag that is not a plain copy of its field; without read it is read-only. read
@@ -47,9 +50,15 @@ struct axl_entity {
     const char *new_key; /* the tag that renames it */
     const struct object_kind *kind;
     const struct axl_tag *tags; /* in the order of the schema */
-    /* Tags of features that this product does not have, separated by spaces. Provisioning tools
-     * send them routinely, so they are accepted and dropped. "*": every other tag. */
+    /* Tags for call control, separated by spaces; "*": every other tag. Provisioning tools send
+     * them routinely, so they are dropped. An update that consists only of them is refused. */
     const char *ignored;
+    bool is_device; /* it also has apply, reset and restart */
+    /* Each may be NULL. target replaces axl_call_target(). complete runs after the tags are
+     * read, and returns false after failing the call. saved ends an add or update. */
+    const char *(*target)(struct axl_call *call);
+    bool (*complete)(struct axl_input *in);
+    axl_call_then_fn saved;
 };
 
 /* Ends with an empty row. */
@@ -58,3 +67,6 @@ extern const struct axl_entity axl_entity_table[];
 /* Marks a field as set by the request and gives it a value, or a further item. Returns false
  * after failing the call. */
 bool axl_entity_set(struct axl_input *in, const char *tag, const char *field, const char *text);
+
+/* Whether a tag holds a text or a uuid, at any depth. Tools send empty tags routinely. */
+bool axl_entity_has_value(const struct xml_node *element);

@@ -10,6 +10,7 @@
 #include "proto/rpc/object/object_value.h"
 
 #define AXL_GROUP_ELEMENT "presenceRedundancyGroup"
+#define AXL_GROUP_STATUS  "getSubClusterHAStatus"
 
 static const char *const axl_server_tags[2] = {"server1", "server2"};
 
@@ -30,7 +31,8 @@ static void axl_ask_groups(struct axl_call *call, axl_call_then_fn then)
 static const Presenced__Admin__V1__Group *
 axl_target_group(struct axl_call *call, const Presenced__Admin__V1__ListGroupsResponse *all)
 {
-    const char *target = axl_call_target(call, "name");
+    const bool is_status = span_is(call->arguments->name, AXL_GROUP_STATUS);
+    const char *target = axl_call_target(call, is_status ? "subClusterName" : "name");
     if (!target)
         return NULL;
     for (size_t i = 0; i < all->n_groups; i++)
@@ -101,6 +103,64 @@ static void axl_read_groups(struct axl_call *call)
 {
     if (axl_server_load(call))
         axl_server_count_users(call, axl_group_users_counted);
+}
+
+/* ---- The state of high availability, in the schema of IM and Presence ------------------- */
+
+static void axl_write_node_status(struct axl_call *call,
+                                  const Presenced__Admin__V1__GroupNode *status, size_t number,
+                                  size_t position)
+{
+    const struct axl_servers *servers = call->state;
+    const struct topology_node *node = &servers->topology.nodes[position];
+    struct xml_builder *out = &call->out;
+
+    xml_builder_open(out, "node");
+    xml_builder_leaf_number(out, "count", number);
+    xml_builder_leaf(out, "uuid", axl_call_derive_uuid(call->arena, "node", node->name));
+    xml_builder_leaf(out, "hostId", node->name);
+    xml_builder_leaf(out, "description", node->address);
+    xml_builder_leaf_number(out, "numUsers", servers->user_counts[position]);
+    xml_builder_leaf_bool(out, "isPublisher", position == 0);
+    xml_builder_leaf(out, "nodeState", status->state);
+    xml_builder_leaf(out, "nodeReason", status->state_reason);
+    xml_builder_close(out);
+}
+
+static void axl_reply_with_status(struct axl_call *call, const void *reply)
+{
+    const Presenced__Admin__V1__Group *group = axl_target_group(call, reply);
+    if (!group)
+        return;
+    const struct axl_servers *servers = call->state;
+    const struct xml_node *record = axl_group_record(call, group);
+    struct xml_builder *out = &call->out;
+
+    axl_call_begin(call);
+    xml_builder_open(out, "SubClusterInfo");
+    xml_builder_leaf(out, "name", group->name);
+    xml_builder_leaf(out, "uuid", axl_group_uuid(call->arena, group->name));
+    xml_builder_leaf(out, "description", axl_call_child_text(record, "description"));
+    xml_builder_leaf(out, "numUsers", axl_call_child_text(record, "numUsers"));
+    xml_builder_leaf_bool(out, "isHAEnabled", group->is_ha);
+    xml_builder_leaf_bool(out, "isHAAvailable", group->n_nodes == 2);
+    xml_builder_open(out, "nodes");
+    for (size_t k = 0; k < group->n_nodes; k++)
+        for (size_t i = 0; i < servers->topology.count; i++)
+            if (strcmp(servers->topology.nodes[i].name, group->nodes[k]->name) == 0)
+                axl_write_node_status(call, group->nodes[k], k + 1, i);
+    axl_call_finish(call);
+}
+
+static void axl_status_users_counted(struct axl_call *call)
+{
+    axl_ask_groups(call, axl_reply_with_status);
+}
+
+static void axl_get_status(struct axl_call *call)
+{
+    if (axl_server_load(call))
+        axl_server_count_users(call, axl_status_users_counted);
 }
 
 /* ---- Changing; call->entity is the group's name ----------------------------------------- */
@@ -233,6 +293,7 @@ const struct axl_operation axl_group_operations[] = {
     {"getPresenceRedundancyGroup", axl_read_groups},
     {"listPresenceRedundancyGroup", axl_read_groups},
     {"updatePresenceRedundancyGroup", axl_update_group},
+    {AXL_GROUP_STATUS, axl_get_status},
     {"removePresenceRedundancyGroup", axl_remove_group},
     {0},
 };

@@ -23,10 +23,11 @@ static const char *axl_ils_role(const char *text, size_t to)
     return text;
 }
 
-static const Presenced__Admin__V1__IlsClusterList *axl_ils_clusters(struct axl_call *call)
+static const Presenced__Admin__V1__IlsClusterList *
+axl_ils_clusters(const struct statedb_view *view, struct arena *arena)
 {
-    const struct ils_network network = ils_store_read(axl_call_view(call), call->arena);
-    return ils_status_list(&network, call->arena);
+    const struct ils_network network = ils_store_read(view, arena);
+    return ils_status_list(&network, arena);
 }
 
 /* ---- The configuration ------------------------------------------------------------------ */
@@ -64,7 +65,8 @@ static void axl_ils_finish_config(struct axl_call *call,
 
 static void axl_ils_get_config(struct axl_call *call)
 {
-    const Presenced__Admin__V1__IlsClusterList *list = axl_ils_clusters(call);
+    const Presenced__Admin__V1__IlsClusterList *list =
+        axl_ils_clusters(axl_call_view(call), call->arena);
     Presenced__Admin__V1__IlsClusterStatus own = PRESENCED__ADMIN__V1__ILS_CLUSTER_STATUS__INIT;
     const char *id = axl_call_child_text(call->arguments, "clusterId");
     struct cluster_settings settings;
@@ -124,30 +126,22 @@ static void axl_ils_update_config(struct axl_call *call)
 
 /* ---- Remote clusters -------------------------------------------------------------------- */
 
-/* Clusters of the ILS network have version 0. */
-struct axl_remotes {
-    Presenced__Admin__V1__RemoteCluster **all;
-    size_t count;
-};
-
-static struct axl_remotes axl_ils_remotes(struct axl_call *call)
+struct axl_ils_remotes axl_ils_remotes(const struct statedb_view *view, struct arena *arena)
 {
-    const Presenced__Admin__V1__IlsClusterList *list = axl_ils_clusters(call);
-    struct axl_remotes added = {0}, remotes = {0};
+    const Presenced__Admin__V1__IlsClusterList *list = axl_ils_clusters(view, arena);
+    struct axl_ils_remotes added = {0}, remotes = {0};
 
-    (void)object_store_all(axl_call_view(call), &kinds_ils_remote, call->arena, &added.all,
-                           &added.count);
-    remotes.all =
-        arena_zeroed(call->arena, (added.count + list->n_clusters + 1) * sizeof(void *));
+    (void)object_store_all(view, &kinds_ils_remote, arena, &added.all, &added.count);
+    remotes.all = arena_zeroed(arena, (added.count + list->n_clusters + 1) * sizeof(void *));
     for (size_t i = 0; i < added.count; i++)
         remotes.all[remotes.count++] = added.all[i];
     for (size_t i = 1; i < list->n_clusters; i++) {
         Presenced__Admin__V1__RemoteCluster *remote =
-            object_value_new(kinds_ils_remote.type, call->arena);
+            object_value_new(kinds_ils_remote.type, arena);
         remote->name = list->clusters[i]->cluster_id;
-        remote->uuid = arena_text(
-            call->arena, span_text(axl_call_derive_uuid(call->arena, "ils", remote->name)));
-        remote->description = arena_text(call->arena, SPAN("Learned through ILS"));
+        remote->uuid =
+            arena_text(arena, span_text(axl_call_derive_uuid(arena, "ils", remote->name)));
+        remote->description = arena_text(arena, SPAN("Learned through ILS"));
         if (list->clusters[i]->n_addresses > 0)
             remote->address = list->clusters[i]->addresses[0];
         remote->uds = true;
@@ -159,7 +153,7 @@ static struct axl_remotes axl_ils_remotes(struct axl_call *call)
 /* NULL after failing the call. */
 static const Presenced__Admin__V1__RemoteCluster *axl_ils_target(struct axl_call *call)
 {
-    const struct axl_remotes remotes = axl_ils_remotes(call);
+    const struct axl_ils_remotes remotes = axl_ils_remotes(axl_call_view(call), call->arena);
     const char *target = axl_call_target(call, "clusterId");
 
     for (size_t i = 0; target && i < remotes.count; i++)
@@ -186,7 +180,7 @@ static struct xml_node *axl_ils_record(struct arena *arena,
 
 static void axl_ils_list_remotes(struct axl_call *call)
 {
-    const struct axl_remotes remotes = axl_ils_remotes(call);
+    const struct axl_ils_remotes remotes = axl_ils_remotes(axl_call_view(call), call->arena);
     struct axl_list *list = axl_record_list_begin(call);
 
     if (!list)

@@ -6,5 +6,14 @@
 #pragma once
 
 #include "node/soap/axl/axl_call.h"
+#include "proto/rpc/object/kinds_ils.h"
+
+/* The configured remote clusters, then those of the ILS network, which have version 0. Any
+ * thread. */
+struct axl_ils_remotes {
+    Presenced__Admin__V1__RemoteCluster **all;
+    size_t count;
+};
+struct axl_ils_remotes axl_ils_remotes(const struct statedb_view *view, struct arena *arena);
 
 extern const struct axl_operation axl_ils_operations[];

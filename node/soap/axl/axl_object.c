@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/object/object_store.h"
 #include "node/soap/axl/axl_record.h"
+#include "node/soap/axl/axl_schema.h"
 #include "node/soap/axl/axl_user_list.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/kinds_directory.h"
@@ -36,6 +37,11 @@ static const char *axl_translate(const struct axl_tag *tag, const char *text, si
 static void axl_write_tag(const struct axl_call *call, const struct axl_output *out,
                           const struct axl_tag *tag)
 {
+    if (!tag->field) {
+        (void)axl_record_add(out->arena, out->record, tag->name,
+                             axl_schema_default(out->record->name, span_text(tag->name)));
+        return;
+    }
     const struct object_field *rules = axl_tag_rules(call->entity, tag);
     const char *text =
         axl_translate(tag, object_value_text(out->object, tag->field, 0, out->arena), 1);
@@ -54,11 +60,12 @@ static struct xml_node *axl_record_of(const struct axl_call *call, const void *o
 {
     const struct axl_entity *entity = call->entity;
     const struct axl_output out = {
-        arena, object,
+        axl_call_view(call), arena, object,
         axl_record_new(arena, entity->element,
                        entity->key ? *object_value_uuid(object) : NULL)};
     for (const struct axl_tag *tag = entity->tags; tag->name; tag++) {
-        if (tag->is_input_only || (is_listed && tag->is_get_only))
+        if ((tag->is_input_only || (is_listed && tag->is_get_only)) &&
+            !axl_record_is_requested(call, tag->name))
             continue;
         if (tag->write)
             tag->write(&out, tag);
@@ -99,15 +106,14 @@ static bool axl_read_plain(struct axl_input *in, const struct axl_tag *tag,
     return axl_entity_set(in, tag->name, tag->field, text);
 }
 
-static bool axl_is_in_words(const char *words, struct span word)
+/* Whether a tag that is not stored has the value that replies give it. */
+static bool axl_is_default(const struct axl_entity *entity, const struct xml_node *element)
 {
-    for (struct span rest = span_text(words); rest.size > 0;) {
-        const size_t size = span_index(rest, ' ');
-        if (span_equal(span_first(rest, size), word))
-            return true;
-        rest = span_from(rest, size + 1);
-    }
-    return false;
+    const char *standard = axl_schema_default(span_text(entity->element), element->name);
+    const int flag = object_value_boolean(span_text(standard));
+    const char *text = axl_call_text(element);
+    return standard[0] && (flag >= 0 ? flag == object_value_boolean(span_text(text))
+                                     : strcasecmp(standard, text) == 0);
 }
 
 static bool axl_read_element(struct axl_input *in, const struct xml_node *element)
@@ -123,15 +129,19 @@ static bool axl_read_element(struct axl_input *in, const struct xml_node *elemen
             return !element->first_child ||
                    axl_entity_set(in, name, "name", axl_call_text(element));
     }
-    for (const struct axl_tag *tag = entity->tags; tag->name; tag++) {
-        if (strcmp(tag->name, name) != 0)
-            continue;
-        if (tag->read)
-            return tag->read(in, tag, element);
+    const struct axl_tag *tag = entity->tags;
+    while (tag->name && strcmp(tag->name, name) != 0)
+        tag++;
+    if (tag->read)
+        return tag->read(in, tag, element);
+    if (tag->field)
         return tag->write || axl_read_plain(in, tag, element);
-    }
-    return !element->first_child || strcmp(entity->ignored, "*") == 0 ||
-           axl_is_in_words(entity->ignored, element->name) ||
+    if (!axl_entity_has_value(element))
+        return true;
+    if (!axl_is_default(entity, element))
+        in->dropped = name;
+    return tag->name || strcmp(entity->ignored, "*") == 0 ||
+           axl_schema_is_in(entity->ignored, element->name) ||
            axl_call_fail(in->call, AXL_INVALID_VALUE, "%s is not a supported tag of %s", name,
                          entity->element);
 }
@@ -152,7 +162,7 @@ static bool axl_read_object(struct axl_call *call, const struct xml_node *parent
          element = xml_node_next(element, NULL, NULL))
         if (!axl_read_element(in, element))
             return false;
-    return true;
+    return !entity->complete || entity->complete(in);
 }
 
 /* ---- The admin API ---------------------------------------------------------------------- */
@@ -233,7 +243,14 @@ void axl_object_walk(struct axl_call *call, const struct object_kind *kind,
 
 static const char *axl_entity_target(struct axl_call *call, const struct axl_entity *entity)
 {
+    if (entity->target)
+        return entity->target(call);
     return entity->key ? axl_call_target(call, entity->key) : OBJECT_SINGLETON_NAME;
+}
+
+static axl_call_then_fn axl_entity_saved(const struct axl_entity *entity)
+{
+    return entity->saved ? entity->saved : axl_object_finish_uuid;
 }
 
 static void axl_add(struct axl_call *call, const struct axl_entity *entity)
@@ -244,7 +261,7 @@ static void axl_add(struct axl_call *call, const struct axl_entity *entity)
         (void)axl_call_fail(call, AXL_INVALID_VALUE, "%s/%s is required", entity->element,
                             entity->key);
     else if (axl_read_object(call, element, &in))
-        axl_object_save(&in, entity->kind, NULL, axl_object_finish_uuid);
+        axl_object_save(&in, entity->kind, NULL, axl_entity_saved(entity));
 }
 
 static void axl_got(struct axl_call *call, const void *object)
@@ -293,10 +310,22 @@ static void axl_update(struct axl_call *call, const struct axl_entity *entity)
     struct axl_input in;
     if (!target || !axl_read_object(call, call->arguments, &in))
         return;
-    if (in.field_count == 0)
-        axl_object_ask(call, entity->kind, "Get", target, axl_object_finish_uuid);
+    if (in.field_count > 0)
+        axl_object_save(&in, entity->kind, target, axl_entity_saved(entity));
+    else if (in.dropped && !in.has_effect)
+        (void)axl_call_fail(call, AXL_INVALID_VALUE,
+                            "%.100s is not supported, and the request changes nothing else",
+                            in.dropped);
     else
-        axl_object_save(&in, entity->kind, target, axl_object_finish_uuid);
+        axl_object_ask(call, entity->kind, "Get", target, axl_entity_saved(entity));
+}
+
+/* A change takes effect when it is stored, so there is nothing left to apply or restart. */
+static void axl_apply(struct axl_call *call, const struct axl_entity *entity)
+{
+    const char *target = axl_entity_target(call, entity);
+    if (target)
+        axl_object_ask(call, entity->kind, "Get", target, axl_object_finish_uuid);
 }
 
 static void axl_remove(struct axl_call *call, const struct axl_entity *entity)
@@ -311,19 +340,18 @@ bool axl_object_run(struct axl_call *call)
     static const struct {
         const char *prefix;
         void (*run)(struct axl_call *call, const struct axl_entity *entity);
-        bool needs_key;
-    } verbs[] = {{"add", axl_add, true},
-                 {"get", axl_get, false},
-                 {"list", axl_list, true},
-                 {"update", axl_update, false},
-                 {"remove", axl_remove, true}};
+        bool needs_key, needs_device;
+    } verbs[] = {{"add", axl_add, true, false},       {"get", axl_get, false, false},
+                 {"list", axl_list, true, false},     {"update", axl_update, false, false},
+                 {"remove", axl_remove, true, false}, {"apply", axl_apply, true, true},
+                 {"reset", axl_apply, true, true},    {"restart", axl_apply, true, true}};
     const struct span name = call->arguments->name;
     for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
         const struct span prefix = span_text(verbs[i].prefix);
         for (const struct axl_entity *e = axl_entity_table; e->name; e++) {
             if (!span_has_prefix(name, prefix) ||
                 !span_is(span_from(name, prefix.size), e->name) ||
-                (verbs[i].needs_key && !e->key))
+                (verbs[i].needs_key && !e->key) || (verbs[i].needs_device && !e->is_device))
                 continue;
             call->entity = e;
             verbs[i].run(call, e);

@@ -5,8 +5,9 @@
 #include <sqlite3.h>
 
 #include "base/util/decimal.h"
+#include "node/soap/axl/axl_schema.h"
 
-enum { AXL_CRITERION_MAX = 256, AXL_CRITERIA_MAX = 16, AXL_RETURNED_TAGS_MAX = 256 };
+enum { AXL_CRITERION_MAX = 256, AXL_CRITERIA_MAX = 16, AXL_RETURNED_TAGS_MAX = 512 };
 
 struct xml_node *axl_record_new(struct arena *arena, const char *name, const char *uuid)
 {
@@ -33,12 +34,44 @@ void axl_record_add_reference(struct arena *arena, struct xml_node *parent, cons
         xml_node_set(arena, child, "uuid", span_text(axl_call_uuid(arena, uuid)));
 }
 
+static void axl_record_write_default(struct xml_builder *out, struct span parent,
+                                     const struct xml_node *tag)
+{
+    const struct xml_node *child = xml_node_child(tag, NULL, NULL);
+    xml_builder_open(out, tag->name.ptr);
+    if (!child) {
+        const char *text = axl_schema_default(parent, tag->name);
+        if (text[0])
+            xml_builder_text(out, span_text(text));
+    }
+    if (child && !axl_schema_is_list(tag->name))
+        for (; child; child = xml_node_next(child, NULL, NULL))
+            axl_record_write_default(out, tag->name, child);
+    xml_builder_close(out);
+}
+
+/* Writes the requested tags from *next up to `until` (NULL: all) that the node does not have. A
+ * client that checks the order of a reply also sends its request in the order of the schema. */
+static void axl_record_write_missing(struct xml_builder *out, const struct xml_node *node,
+                                     const struct xml_node **next, const struct xml_node *until)
+{
+    const struct xml_node *ahead = *next;
+    while (ahead && ahead != until)
+        ahead = xml_node_next(ahead, NULL, NULL);
+    for (; ahead == until && *next != until; *next = xml_node_next(*next, NULL, NULL))
+        if (!xml_node_child(node, (*next)->name.ptr, NULL))
+            axl_record_write_default(out, node->name, *next);
+}
+
 /* wanted: the element of returnedTags that corresponds to node; NULL or empty: all of its
  * tags. */
 static void axl_record_write(struct xml_builder *out, const struct xml_node *node,
                              const struct xml_node *wanted)
 {
-    const bool wants_all = !wanted || !xml_node_child(wanted, NULL, NULL);
+    const struct xml_node *next = wanted ? xml_node_child(wanted, NULL, NULL) : NULL;
+    const bool wants_all = !next;
+    if (next && axl_schema_is_list(node->name))
+        next = NULL;
     xml_builder_open(out, node->name.ptr);
     xml_builder_attr(out, "uuid", xml_node_attr(node, "uuid"));
     for (const struct xml_node *child = node->first_child; child; child = child->next) {
@@ -48,9 +81,12 @@ static void axl_record_write(struct xml_builder *out, const struct xml_node *nod
         }
         const struct xml_node *tag =
             wants_all ? NULL : xml_node_child(wanted, child->name.ptr, NULL);
+        if (tag)
+            axl_record_write_missing(out, node, &next, tag);
         if (wants_all || tag)
             axl_record_write(out, child, tag);
     }
+    axl_record_write_missing(out, node, &next, NULL);
     xml_builder_close(out);
 }
 
@@ -59,8 +95,33 @@ static const struct xml_node *axl_returned_tags(const struct axl_call *call)
     return xml_node_child(call->arguments, "returnedTags", NULL);
 }
 
+bool axl_record_is_requested(const struct axl_call *call, const char *tag)
+{
+    const struct xml_node *tags = axl_returned_tags(call);
+    return tags && xml_node_child(tags, tag, NULL);
+}
+
+static size_t axl_count_tags(const struct xml_node *parent)
+{
+    size_t count = 0;
+    for (const struct xml_node *tag = xml_node_child(parent, NULL, NULL); tag;
+         tag = xml_node_next(tag, NULL, NULL))
+        count += 1 + axl_count_tags(tag);
+    return count;
+}
+
+static bool axl_check_returned_tags(struct axl_call *call)
+{
+    const struct xml_node *tags = axl_returned_tags(call);
+    return !tags || axl_count_tags(tags) <= AXL_RETURNED_TAGS_MAX ||
+           axl_call_fail(call, AXL_INVALID_VALUE, "returnedTags may hold at most %d tags",
+                         AXL_RETURNED_TAGS_MAX);
+}
+
 void axl_record_finish(struct axl_call *call, const struct xml_node *record)
 {
+    if (!axl_check_returned_tags(call))
+        return;
     axl_call_begin(call);
     axl_record_write(&call->out, record, axl_returned_tags(call));
     axl_call_finish(call);
@@ -83,7 +144,6 @@ static bool axl_read_count(struct axl_call *call, const char *name, uint64_t *co
 
 static bool axl_check_list_request(struct axl_call *call)
 {
-    const struct xml_node *tags = axl_returned_tags(call);
     size_t count = 0;
     for (const struct xml_node *c = axl_first_criterion(call); c;
          c = xml_node_next(c, NULL, NULL))
@@ -91,9 +151,7 @@ static bool axl_check_list_request(struct axl_call *call)
             return axl_call_fail(call, AXL_INVALID_VALUE,
                                  "searchCriteria may hold at most %d values of %d bytes",
                                  AXL_CRITERIA_MAX, AXL_CRITERION_MAX);
-    return !tags || xml_node_child_count(tags) <= AXL_RETURNED_TAGS_MAX ||
-           axl_call_fail(call, AXL_INVALID_VALUE, "returnedTags may hold at most %d tags",
-                         AXL_RETURNED_TAGS_MAX);
+    return axl_check_returned_tags(call);
 }
 
 struct axl_list *axl_record_list_begin(struct axl_call *call)
@@ -113,8 +171,11 @@ static bool axl_record_matches(const struct axl_call *call, const struct xml_nod
     for (const struct xml_node *c = axl_first_criterion(call); c;
          c = xml_node_next(c, NULL, NULL)) {
         const char *pattern = axl_call_text(c);
-        if (pattern[0] &&
-            sqlite3_strlike(pattern, axl_call_child_text(record, c->name.ptr), '\\') != 0)
+        const struct xml_node *tag = xml_node_child(record, c->name.ptr, NULL);
+        const char *text = tag ? axl_call_text(tag) : axl_schema_default(record->name, c->name);
+        const bool is_e164 = strncmp(text, "\\+", 2) == 0; /* its backslash is optional */
+        if (pattern[0] && sqlite3_strlike(pattern, text, '\\') != 0 &&
+            (!is_e164 || sqlite3_strlike(pattern, text + 1, '\\') != 0))
             return false;
     }
     return true;

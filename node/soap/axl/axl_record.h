@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Records in AXL replies. A record is an element whose children are all its tags, in the order
- * of the schema. returnedTags, searchCriteria, skip and first are applied here.
+ * of the schema. returnedTags, searchCriteria, skip and first are applied here. A requested
+ * tag that the record lacks gets its default (axl_schema.h).
  *
  * Threads: the services loop. */
 #pragma once
@@ -20,6 +21,9 @@ struct xml_node *axl_record_add(struct arena *arena, struct xml_node *parent, co
 /* Adds a reference to another record; uuid may be NULL. */
 void axl_record_add_reference(struct arena *arena, struct xml_node *parent, const char *tag,
                               const char *name, const char *uuid);
+
+/* Whether returnedTags names this tag. */
+bool axl_record_is_requested(const struct axl_call *call, const char *tag);
 
 /* Ends a get request with the tags that it asks for. */
 void axl_record_finish(struct axl_call *call, const struct xml_node *record);

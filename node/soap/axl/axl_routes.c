@@ -7,11 +7,14 @@
 #include "base/util/mem.h"
 #include "cluster/services/directory/directory_appuser.h"
 #include "node/auth/auth_service.h"
+#include "node/soap/axl/axl_access.h"
 #include "node/soap/axl/axl_action.h"
 #include "node/soap/axl/axl_group.h"
 #include "node/soap/axl/axl_ils.h"
+#include "node/soap/axl/axl_line.h"
 #include "node/soap/axl/axl_object.h"
 #include "node/soap/axl/axl_parameter.h"
+#include "node/soap/axl/axl_presence.h"
 #include "node/soap/axl/axl_server.h"
 #include "node/soap/axl/axl_sql.h"
 #include "node/web/web_audit.h"
@@ -31,7 +34,8 @@ static void axl_dispatch(struct axl_call *call)
 {
     static const struct axl_operation *const tables[] = {
         axl_action_operations, axl_group_operations, axl_parameter_operations,
-        axl_server_operations, axl_sql_operations,   axl_ils_operations};
+        axl_server_operations, axl_sql_operations,   axl_ils_operations,
+        axl_access_operations, axl_line_operations,  axl_presence_operations};
     const struct xml_node *operation = call->arguments;
     if (!span_has_prefix(operation->ns, SPAN(AXL_CALL_NS_PREFIX))) {
         (void)axl_call_fail(call, AXL_UNKNOWN_REQUEST,

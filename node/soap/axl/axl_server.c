@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_server.h"
 
+#include <strings.h>
+
 #include "base/util/decimal.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "node/soap/axl/axl_object.h"
@@ -52,10 +55,7 @@ static const struct topology_node *axl_find_node(struct axl_call *call, const ch
 const struct topology_node *axl_server_resolve(struct axl_call *call,
                                                const struct xml_node *tag)
 {
-    const struct span uuid = xml_node_attr(tag, "uuid");
-    const char *name = axl_call_text(tag);
-    return axl_find_node(call,
-                         name[0] || !uuid.size ? name : axl_call_uuid(call->arena, uuid.ptr));
+    return axl_find_node(call, axl_call_reference(call, tag));
 }
 
 void axl_server_add_reference(struct arena *arena, struct xml_node *record, const char *tag,
@@ -285,7 +285,92 @@ static void axl_list_unassigned_servers(struct axl_call *call)
     axl_finish_server_list(call);
 }
 
+/* ---- Services --------------------------------------------------------------------------- */
+
+/* One process does the work of these services of Cisco's. Returns NULL after the last. */
+static struct xml_node *axl_service_record(struct axl_call *call,
+                                           const struct topology_node *node,
+                                           const struct cluster_settings *settings, size_t n)
+{
+    enum { ON_TELEPHONY = 3 }; /* the first ones */
+    const struct {
+        const char *name;
+        bool is_active;
+    } services[] = {
+        {"Cisco AXL Web Service", true},
+        {"Cisco User Data Services", true},
+        {"Cisco DirSync", true},
+        {"Cisco Client Profile Agent", true},
+        {"Cisco Presence Engine", true},
+        {"Cisco XCP Router", true},
+        {"Cisco XCP Connection Manager", true},
+        {"Cisco XCP Authentication Service", true},
+        {"Cisco XCP Text Conference Manager", settings->has_rooms},
+        {"Cisco XCP Message Archiver", settings->has_archive},
+        {"Cisco XCP XMPP Federation Connection Manager", settings->federation.is_enabled},
+    };
+    struct arena *arena = call->arena;
+
+    if (n >= (axl_is_central(call) ? sizeof(services) / sizeof(services[0]) : ON_TELEPHONY))
+        return NULL;
+    struct xml_node *record = axl_record_new(
+        arena, "processNodeService", axl_call_derive_uuid(arena, services[n].name, node->name));
+    axl_server_add_reference(arena, record, "processNodeName", node);
+    (void)axl_record_add(arena, record, "service", services[n].name);
+    (void)axl_record_add(arena, record, "isActive",
+                         services[n].is_active && !node->is_down ? "true" : "false");
+    return record;
+}
+
+static void axl_list_services(struct axl_call *call)
+{
+    const struct axl_servers *servers = axl_begin_server_list(call);
+    const struct xml_node *record = NULL;
+    struct cluster_settings settings;
+    if (!servers)
+        return;
+    (void)cluster_settings_load(&settings, axl_call_view(call));
+    for (size_t i = 0; i < servers->topology.count; i++)
+        for (size_t n = 0;
+             (record = axl_service_record(call, &servers->topology.nodes[i], &settings, n));
+             n++)
+            (void)axl_record_list_add(servers->list, record);
+    axl_finish_server_list(call);
+}
+
+static void axl_get_service(struct axl_call *call)
+{
+    const char *target = axl_call_target(call, "service");
+    const struct axl_servers *servers = target ? axl_server_load(call) : NULL;
+    const struct xml_node *record = NULL;
+    struct cluster_settings settings;
+    if (!servers)
+        return;
+    const struct topology_node *only = NULL;
+    if (target[0] != '{') {
+        only =
+            axl_server_resolve(call, xml_node_child(call->arguments, "processNodeName", NULL));
+        if (!only)
+            return;
+    }
+    (void)cluster_settings_load(&settings, axl_call_view(call));
+    for (size_t i = 0; i < servers->topology.count; i++) {
+        const struct topology_node *node = &servers->topology.nodes[i];
+        for (size_t n = 0; (record = axl_service_record(call, node, &settings, n)); n++)
+            if (only ? node == only &&
+                           strcasecmp(target, axl_call_child_text(record, "service")) == 0
+                     : strcasecmp(target, xml_node_attr(record, "uuid").ptr) == 0) {
+                axl_record_finish(call, record);
+                return;
+            }
+    }
+    (void)axl_call_fail(call, AXL_NOT_FOUND, "Item not valid: the service %.100s was not found",
+                        target);
+}
+
 const struct axl_operation axl_server_operations[] = {
+    {"listProcessNodeService", axl_list_services},
+    {"getProcessNodeService", axl_get_service},
     {"listProcessNode", axl_list_process_nodes},
     {"getProcessNode", axl_get_process_node},
     {"assignPresenceUser", axl_assign_user},

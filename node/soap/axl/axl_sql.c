@@ -8,12 +8,13 @@
 
 #include "base/event/pool.h"
 #include "base/sys/monoclock.h"
-#include "base/util/decimal.h"
 #include "base/util/hashmap.h"
 #include "cluster/services/config/node_config.h"
 #include "node/soap/axl/axl_record.h"
+#include "node/soap/axl/axl_sql_functions.h"
 #include "node/soap/axl/axl_sql_guard.h"
 #include "node/soap/axl/axl_sql_lookup.h"
+#include "proto/soap/informix.h"
 
 enum {
     SQL_TEXT_MAX = 16 << 10,  /* bytes of a query */
@@ -32,49 +33,13 @@ struct sql_query {
     struct pool_job job; /* must be first */
     struct axl_call *call;
     struct axl_sql_source source;
-    const char *text;
-    uint64_t skip, first;
+    const char *text, *translated;
     struct xml_builder rows;
     uint32_t tables; /* a bit for each table that the query reads */
     uint64_t ticks, matched, written;
+    enum axl_code code;
     char error[256];
 };
-
-/* ---- Informix's SKIP and FIRST ---------------------------------------------------------- */
-
-/* The rest of text after a leading `word`, or NULL if it starts with another word. */
-static const char *sql_after_word(const char *text, const char *word)
-{
-    static const char spaces[] = " \t\r\n";
-    const size_t size = strlen(word);
-    text += strspn(text, spaces);
-    if (strncasecmp(text, word, size) != 0 || strspn(text + size, spaces) == 0)
-        return NULL;
-    return text + size + strspn(text + size, spaces);
-}
-
-static const char *sql_take_count(const char *text, const char *word, uint64_t *count)
-{
-    const char *digits = sql_after_word(text, word);
-    const size_t size = digits ? strspn(digits, "0123456789") : 0;
-    return size > 0 && decimal_u64(span_of(digits, size), count) == 0 ? digits + size : text;
-}
-
-static void sql_take_paging(struct sql_query *q, const char *text)
-{
-    const char *rest = sql_after_word(text, "select");
-    q->text = text;
-    q->first = UINT64_MAX;
-    if (!rest)
-        return;
-    rest = sql_take_count(rest, "skip", &q->skip);
-    rest = sql_take_count(rest, "first", &q->first);
-    rest = sql_take_count(rest, "limit", &q->first);
-    const size_t size = strlen(rest) + sizeof("SELECT ");
-    char *plain = arena_zeroed(q->call->arena, size);
-    (void)snprintf(plain, size, "SELECT %s", rest);
-    q->text = plain;
-}
 
 /* ---- Execution, on the pool ------------------------------------------------------------- */
 
@@ -94,7 +59,8 @@ static int sql_authorize(void *arg, int action, const char *table, const char *c
             continue;
         if (axl_sql_tables[i].role > RPC_ROLE_AUDITOR) {
             q->call->audited_operation = "AXL/executeSQLQuery";
-            q->call->audited_sql = q->text;
+            q->call->audited_field = "sql";
+            q->call->audited_value = q->text;
         }
         if (q->call->inquiry.caller.role < axl_sql_tables[i].role) {
             (void)snprintf(q->error, sizeof(q->error),
@@ -128,17 +94,12 @@ static const char *sql_element_name(const char *column, struct arena *arena)
 static int sql_write_rows(struct sql_query *q, sqlite3_stmt *statement)
 {
     struct xml_builder *out = &q->rows;
-    uint64_t skip = q->skip;
     const char *names[SQL_COLUMNS_MAX];
     const int count = sqlite3_column_count(statement);
     int rc = SQLITE_DONE;
     for (int i = 0; i < count; i++)
         names[i] = sql_element_name(sqlite3_column_name(statement, i), q->call->arena);
-    while (q->matched < q->first && (rc = sqlite3_step(statement)) == SQLITE_ROW) {
-        if (skip > 0) {
-            skip--;
-            continue;
-        }
+    while ((rc = sqlite3_step(statement)) == SQLITE_ROW) {
         q->matched++;
         if (out->out.size > AXL_RECORD_REPLY_MAX)
             continue;
@@ -148,13 +109,12 @@ static int sql_write_rows(struct sql_query *q, sqlite3_stmt *statement)
             xml_builder_leaf(out, names[i], (const char *)sqlite3_column_text(statement, i));
         xml_builder_close(out);
     }
-    return rc == SQLITE_DONE || rc == SQLITE_ROW ? SQLITE_OK : rc;
+    return rc == SQLITE_DONE ? SQLITE_OK : rc;
 }
 
 static int sql_prepare(struct sql_query *q, sqlite3 *db, sqlite3_stmt **ret_statement)
 {
     const char *tail = "";
-    (void)sqlite3_db_config(db, SQLITE_DBCONFIG_DQS_DML, 1, NULL);
     (void)sqlite3_db_config(db, SQLITE_DBCONFIG_DEFENSIVE, 1, NULL);
     (void)sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_FTS3_TOKENIZER, 0, NULL);
     (void)sqlite3_db_config(db, SQLITE_DBCONFIG_ENABLE_LOAD_EXTENSION, 0, NULL);
@@ -168,10 +128,12 @@ static int sql_prepare(struct sql_query *q, sqlite3 *db, sqlite3_stmt **ret_stat
         rc = axl_sql_lookup_create(db, &q->source);
     if (rc == SQLITE_OK)
         rc = axl_sql_guard_install(db, q->source.deadline_ms);
+    if (rc == SQLITE_OK)
+        rc = axl_sql_functions_install(db);
     if (rc != SQLITE_OK)
         return rc;
     (void)sqlite3_set_authorizer(db, sql_authorize, q);
-    rc = sqlite3_prepare_v2(db, q->text, -1, ret_statement, &tail);
+    rc = sqlite3_prepare_v2(db, q->translated, -1, ret_statement, &tail);
     if (rc != SQLITE_OK)
         return rc;
     (void)sqlite3_set_authorizer(db, NULL, NULL);
@@ -192,6 +154,25 @@ static int sql_fill(struct sql_query *q, sqlite3 *db)
     return rc;
 }
 
+/* An unknown table or column gets the code and the words of Informix. */
+static void sql_explain(struct sql_query *q, const char *message)
+{
+    static const char table[] = "no such table: ", column[] = "no such column: ";
+    if (strncmp(message, table, strlen(table)) == 0) {
+        q->code = AXL_SQL_NO_TABLE;
+        (void)snprintf(q->error, sizeof(q->error),
+                       "The specified table (%.128s) is not in the database.",
+                       message + strlen(table));
+    } else if (strncmp(message, column, strlen(column)) == 0) {
+        q->code = AXL_SQL_NO_COLUMN;
+        (void)snprintf(q->error, sizeof(q->error),
+                       "Column (%.128s) not found in any table in the query.",
+                       message + strlen(column));
+    } else {
+        (void)snprintf(q->error, sizeof(q->error), "%s", message);
+    }
+}
+
 /* Returns false if the query must run again, with a copy of a further table. */
 static bool sql_run(struct sql_query *q)
 {
@@ -209,8 +190,7 @@ static bool sql_run(struct sql_query *q)
         rc = sql_write_rows(q, statement);
     }
     if (rc != SQLITE_OK && !q->error[0] && q->source.copied == copied)
-        (void)snprintf(q->error, sizeof(q->error), "%s",
-                       rc == SQLITE_INTERRUPT ? "the query exceeds the limit on work or time"
+        sql_explain(q, rc == SQLITE_INTERRUPT ? "the query exceeds the limit on work or time"
                        : rc == SQLITE_NOMEM   ? "the query exceeds the limit on memory"
                        : rc == SQLITE_ERROR   ? sqlite3_errmsg(db)
                                               : sqlite3_errstr(rc));
@@ -223,6 +203,13 @@ static void sql_work(struct pool_job *job)
 {
     struct sql_query *q = (struct sql_query *)job;
     const uint64_t end_ms = monoclock_ms() + SQL_RUN_MS;
+    const struct informix_schema schema = {axl_sql_tables_has_column, axl_sql_tables_is_flag};
+    const char *error = NULL;
+    q->translated = informix_translate(q->text, &schema, q->call->arena, &error);
+    if (error) {
+        sql_explain(q, error);
+        return;
+    }
     if (end_ms < q->source.deadline_ms)
         q->source.deadline_ms = end_ms;
     while (!sql_run(q)) {
@@ -242,7 +229,7 @@ static void sql_worked(struct message *message, void *owner)
     const struct sql_query *q = (struct sql_query *)message;
     (void)owner;
     if (q->error[0])
-        (void)axl_call_fail(q->call, AXL_SQL_ERROR, "%s", q->error);
+        (void)axl_call_fail(q->call, q->code, "%s", q->error);
     else if (q->call->out.out.size > AXL_RECORD_REPLY_MAX)
         axl_record_fail_too_large(q->call, q->matched, q->written);
     else
@@ -274,7 +261,8 @@ static void sql_execute_query(struct axl_call *call)
     q->source.view = axl_call_view(call);
     q->source.is_central = call->context->node->kind == NODE_CONFIG_CENTRAL;
     q->source.deadline_ms = monoclock_ms() + SQL_DEADLINE_MS;
-    sql_take_paging(q, text);
+    q->text = text;
+    q->code = AXL_SQL_ERROR;
     axl_call_begin(call);
     if (pool_submit_for(call->sql_pool, &q->job,
                         hashmap_hash(span_text(call->inquiry.caller.name))) < 0)

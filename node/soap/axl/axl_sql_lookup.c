@@ -24,15 +24,6 @@ struct lookup_cursor {
     size_t at;
 };
 
-/* The definition of the nth column: "status INT". */
-static struct span lookup_column(const struct axl_sql_table *table, int n)
-{
-    struct span rest = span_text(table->columns);
-    for (; n > 0; n--)
-        rest = span_from(rest, span_index(rest, ',') + 2);
-    return span_first(rest, span_index(rest, ','));
-}
-
 static bool lookup_is_integer(struct span column)
 {
     return span_is(span_from(column, span_index(column, ' ')), " INT");
@@ -40,7 +31,7 @@ static bool lookup_is_integer(struct span column)
 
 static uint32_t lookup_fields(const struct axl_sql_table *table, int n)
 {
-    const struct span column = lookup_column(table, n);
+    const struct span column = axl_sql_tables_column(table, n);
     for (const struct axl_sql_key *key = table->keys; n >= 0 && key->column; key++)
         if (span_is(span_first(column, span_index(column, ' ')), key->column))
             return key->fields;
@@ -80,7 +71,7 @@ static bool lookup_condition(const struct axl_sql_table *table, int plan, sqlite
     const uint32_t fields = lookup_fields(table, plan / 2 - 1);
     const bool is_like = plan % 2;
 
-    if (!is_like && lookup_is_integer(lookup_column(table, plan / 2 - 1))
+    if (!is_like && lookup_is_integer(axl_sql_tables_column(table, plan / 2 - 1))
             ? sqlite3_value_numeric_type(value) != SQLITE_INTEGER
             : sqlite3_value_type(value) != SQLITE_TEXT)
         return false;
@@ -141,7 +132,7 @@ static int lookup_value(sqlite3_vtab_cursor *base, sqlite3_context *context, int
     const struct lookup_table *t = (struct lookup_table *)base->pVtab;
     const char *text = c->rows.values[c->at + (size_t)n];
 
-    if (text && lookup_is_integer(lookup_column(t->table, n)))
+    if (text && lookup_is_integer(axl_sql_tables_column(t->table, n)))
         sqlite3_result_int64(context, strtoll(text, NULL, 10));
     else
         sqlite3_result_text(context, text, -1, SQLITE_TRANSIENT);

@@ -1,142 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/axl/axl_sql_tables.h"
 
-#include <stdlib.h>
+#include <strings.h>
 
-#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "base/util/decimal.h"
-#include "base/util/mem.h"
 #include "cluster/services/directory/directory_terms.h"
 #include "cluster/services/directory/directory_user.h"
-#include "cluster/services/directory/topology.h"
-#include "node/soap/axl/axl_call.h"
+#include "node/soap/axl/axl_access.h"
+#include "node/soap/axl/axl_sql_system.h"
+#include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/kinds_telephony.h"
-#include "proto/rpc/object/object_value.h"
-#include "replication/read/read.h"
-#include "replication/read/read_group.h"
-
-struct axl_sql_loader {
-    const struct axl_sql_source *source;
-    sqlite3_stmt *insert; /* for a copy; or: */
-    struct axl_sql_rows *rows;
-    const struct span *users;
-    size_t user_count;
-    int rc; /* of SQLite */
-    struct arena arena, row_arena;
-    struct topology topology;
-    struct placement placement;
-    const char *user; /* the user whose roster is being read */
-    read_roster_fn add_item;
-};
-
-/* Inserts a row of strings, one per column; NULL is SQL's NULL. Returns whether to continue. */
-#define SQL_ROW(loader, ...)                                                                   \
-    sql_insert((loader), (const char *const[]){__VA_ARGS__},                                   \
-               sizeof((const char *const[]){__VA_ARGS__}) / sizeof(char *))
-
-static int sql_keep(struct axl_sql_rows *rows, const char *const *values, size_t count)
-{
-    if (rows->count + count > rows->max)
-        return SQLITE_FULL;
-    if (rows->count + count > rows->capacity) {
-        rows->capacity = 2 * (rows->count + count);
-        rows->values = mem_resized(rows->values, rows->capacity, sizeof(*rows->values));
-    }
-    rows->width = count;
-    for (size_t i = 0; i < count; i++)
-        rows->values[rows->count++] =
-            values[i] ? arena_text(&rows->arena, span_text(values[i])) : NULL;
-    return SQLITE_OK;
-}
-
-static int sql_copy(sqlite3_stmt *insert, const char *const *values, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        (void)sqlite3_bind_text(insert, (int)i + 1, values[i], -1, SQLITE_STATIC);
-    (void)sqlite3_step(insert);
-    return sqlite3_reset(insert);
-}
-
-static bool sql_insert(struct axl_sql_loader *l, const char *const *values, size_t count)
-{
-    const int rc =
-        l->rows ? sql_keep(l->rows, values, count) : sql_copy(l->insert, values, count);
-    arena_reset(&l->row_arena);
-    if (l->rc == SQLITE_OK)
-        l->rc = monoclock_ms() > l->source->deadline_ms ? SQLITE_INTERRUPT : rc;
-    return l->rc == SQLITE_OK;
-}
-
-static const char *sql_flag(bool value)
-{
-    return value ? "t" : "f";
-}
-
-static const char *sql_number(struct axl_sql_loader *l, uint64_t value)
-{
-    return decimal_text(&l->row_arena, value).ptr;
-}
-
-static const char *sql_derived_number(struct axl_sql_loader *l, const char *owner,
-                                      struct span name)
-{
-    return sql_number(l, directory_terms_row_number(owner, name));
-}
 
 static const char *sql_user_number(struct axl_sql_loader *l, const char *address)
 {
-    return sql_derived_number(l, "user", span_text(address));
-}
-
-static const char *sql_derived_key(struct axl_sql_loader *l, const char *type, const char *name)
-{
-    return name[0] ? axl_call_derive_uuid(&l->row_arena, type, name) : NULL;
-}
-
-static const char *sql_foreign_key(struct axl_sql_loader *l, const struct object_kind *kind,
-                                   const char *name)
-{
-    void *object = NULL;
-    if (!name[0] ||
-        object_store_read(l->source->view, kind, span_text(name), &l->row_arena, &object) != 1)
-        return NULL;
-    return *object_value_uuid(object);
-}
-
-/* EnterpriseWideData is node 1. */
-static const char *sql_node_number(struct axl_sql_loader *l, const struct topology_node *node)
-{
-    return node ? sql_number(l, (uint64_t)(node - l->topology.nodes) + 2) : NULL;
-}
-
-/* ---- Nodes and groups ------------------------------------------------------------------- */
-
-static int sql_load_nodes(struct axl_sql_loader *l)
-{
-    (void)SQL_ROW(l, sql_derived_key(l, "node", "EnterpriseWideData"), "EnterpriseWideData", "",
-                  "t", "", "t", "1", "1", "", NULL, "1", "0", NULL);
-    for (size_t i = 0; i < l->topology.count; i++) {
-        const struct topology_node *node = &l->topology.nodes[i];
-        (void)SQL_ROW(l, sql_derived_key(l, "node", node->name), node->name, "", "f",
-                      node->address, sql_flag(!node->is_down), sql_node_number(l, node),
-                      i == 0 ? "0" : "1", "", NULL, l->source->is_central ? "2" : "1", "0",
-                      sql_derived_key(l, "group", node->group));
-    }
-    return 0;
-}
-
-static bool sql_add_group(const Store__GroupRow *row, void *arg)
-{
-    struct axl_sql_loader *l = arg;
-    return SQL_ROW(l, sql_derived_key(l, "group", row->name),
-                   sql_derived_number(l, "group", span_text(row->name)), row->name,
-                   sql_flag(row->is_ha));
-}
-
-static int sql_load_groups(struct axl_sql_loader *l)
-{
-    return read_group_table(l->source->view, sql_add_group, l);
+    return axl_sql_row_derived_number(l, "user", span_text(address));
 }
 
 /* ---- Users and their contacts ----------------------------------------------------------- */
@@ -165,12 +42,14 @@ static bool sql_add_user(const void *object, void *arg)
             &l->topology,
             placement_find_assigned(&l->placement, span_text(u->address), u->presence_server)
                 .home);
-    return SQL_ROW(l, u->uuid, u->name, sql_user_number(l, u->address), u->address,
-                   u->directory_uri, u->mail, u->first_name, u->middle_name, u->last_name,
-                   u->display_name, u->title, u->department, u->manager, u->telephone_number,
-                   u->mobile_number, u->home_number, u->pager_number, u->disabled ? "2" : "1",
-                   sql_flag(u->home_cluster), sql_flag(u->im_enabled), sql_node_number(l, home),
-                   sql_foreign_key(l, &kinds_telephony_profile, u->service_profile));
+    return AXL_SQL_ROW(
+        l, u->uuid, u->name, sql_user_number(l, u->address), u->address, u->directory_uri,
+        u->mail, u->first_name, u->middle_name, u->last_name, u->display_name, u->title,
+        u->department, u->manager, u->telephone_number, u->mobile_number, u->home_number,
+        u->pager_number, u->disabled ? "2" : "1", axl_sql_row_flag(u->home_cluster),
+        axl_sql_row_flag(u->im_enabled), axl_sql_row_node_number(l, home),
+        axl_sql_row_foreign_key(l, &kinds_telephony_profile, u->service_profile),
+        axl_sql_row_foreign_key(l, &kinds_ldap_directory, u->ldap_directory), "1");
 }
 
 static int sql_load_users(struct axl_sql_loader *l)
@@ -178,22 +57,66 @@ static int sql_load_users(struct axl_sql_loader *l)
     return sql_each_user(l, sql_add_user);
 }
 
+static bool sql_add_membership(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *u = object;
+    return AXL_SQL_ROW(
+        arg, axl_sql_row_derived_key(arg, u->uuid, AXL_ACCESS_END_USERS), u->uuid,
+        axl_sql_row_derived_key(arg, AXL_ACCESS_UUID_TYPE, AXL_ACCESS_END_USERS));
+}
+
+static int sql_load_memberships(struct axl_sql_loader *l)
+{
+    return sql_each_user(l, sql_add_membership);
+}
+
+/* A user has one credential, the password, under the user's own key. */
+static bool sql_add_credential(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *u = object;
+    return AXL_SQL_ROW(arg, u->uuid, u->uuid, NULL, "3");
+}
+
+static int sql_load_credentials(struct axl_sql_loader *l)
+{
+    return sql_each_user(l, sql_add_credential);
+}
+
+static bool sql_add_last_access(const void *object, void *arg)
+{
+    struct axl_sql_loader *l = arg;
+    const Presenced__Admin__V1__EndUser *u = object;
+    Store__UserRow *account = NULL;
+    if (read_user(l->source->view, span_text(u->address), &account) < 0)
+        l->rc = SQLITE_IOERR;
+    const uint64_t seconds = account ? account->last_seen_us / 1000000 : 0;
+    if (account)
+        store__user_row__free_unpacked(account, NULL);
+    return AXL_SQL_ROW(l, u->uuid, u->uuid, axl_sql_row_number(l, seconds));
+}
+
+static int sql_load_last_access(struct axl_sql_loader *l)
+{
+    return sql_each_user(l, sql_add_last_access);
+}
+
 static bool sql_add_contact(struct span contact, const Store__RosterRow *row, void *arg)
 {
     struct axl_sql_loader *l = arg;
     if (!row->is_listed)
         return true;
-    return SQL_ROW(l, sql_derived_number(l, l->user, contact), sql_user_number(l, l->user),
-                   arena_text(&l->row_arena, contact), row->name,
-                   sql_number(l, (row->is_to ? 1U : 0U) + (row->is_from ? 2U : 0U)));
+    return AXL_SQL_ROW(
+        l, axl_sql_row_derived_number(l, l->user, contact), sql_user_number(l, l->user),
+        arena_text(&l->row_arena, contact), row->name,
+        axl_sql_row_number(l, (row->is_to ? 1U : 0U) + (row->is_from ? 2U : 0U)));
 }
 
 static bool sql_add_contact_groups(struct span contact, const Store__RosterRow *row, void *arg)
 {
     struct axl_sql_loader *l = arg;
     for (size_t i = 0; row->is_listed && i < row->n_groups; i++)
-        (void)SQL_ROW(l, sql_derived_number(l, l->user, contact), sql_user_number(l, l->user),
-                      row->groups[i]);
+        (void)AXL_SQL_ROW(l, axl_sql_row_derived_number(l, l->user, contact),
+                          sql_user_number(l, l->user), row->groups[i]);
     return l->rc == SQLITE_OK;
 }
 
@@ -219,42 +142,86 @@ static int sql_load_contact_groups(struct axl_sql_loader *l)
     return sql_each_user(l, sql_add_roster);
 }
 
-/* ---- Configuration objects -------------------------------------------------------------- */
+/* ---- The catalog ------------------------------------------------------------------------ */
 
-static bool sql_add_profile(const void *object, void *arg)
+enum { SQL_FIRST_TABLE_ID = 100 }; /* lower ones are those of Informix's own tables */
+
+/* Values are 't' and 'f', and Informix takes either case. */
+#define FLAG " COLLATE NOCASE"
+
+struct span axl_sql_tables_column(const struct axl_sql_table *table, int n)
 {
-    const Presenced__Admin__V1__ServiceProfile *p = object;
-    return SQL_ROW(arg, p->uuid, p->name, p->description, sql_flag(p->is_default));
+    struct span rest = span_text(table->columns);
+    for (; n > 0; n--)
+        rest = span_from(rest, span_index(rest, ',') + 2);
+    return span_first(rest, span_index(rest, ','));
 }
 
-static int sql_load_profiles(struct axl_sql_loader *l)
+/* The column's type, with a leading space; SPAN_NONE if the table has no such column. */
+static struct span sql_column_type(const struct axl_sql_table *table, struct span name)
 {
-    return object_store_list(l->source->view, &kinds_telephony_profile, SPAN(""), SPAN(""),
-                             sql_add_profile, l);
+    for (struct span rest = span_text(table->columns); rest.size > 0;) {
+        const struct span column = span_first(rest, span_index(rest, ','));
+        if (span_index(column, ' ') == name.size &&
+            strncasecmp(column.ptr, name.ptr, name.size) == 0)
+            return span_of(column.ptr + name.size, column.size - name.size);
+        rest = span_from(rest, column.size + 2);
+    }
+    return SPAN_NONE;
 }
 
-static bool sql_add_service(const void *object, void *arg)
+bool axl_sql_tables_has_column(struct span table, struct span column)
 {
-    const Presenced__Admin__V1__UcService *s = object;
-    return SQL_ROW(arg, s->uuid, s->name, s->description, s->host, sql_number(arg, s->port));
+    for (const struct axl_sql_table *t = axl_sql_tables; t->name; t++)
+        if (strlen(t->name) == table.size && strncasecmp(t->name, table.ptr, table.size) == 0)
+            return !span_is_none(sql_column_type(t, column));
+    return false;
 }
 
-static int sql_load_services(struct axl_sql_loader *l)
+bool axl_sql_tables_is_flag(struct span column)
 {
-    return object_store_list(l->source->view, &kinds_telephony_service, SPAN(""), SPAN(""),
-                             sql_add_service, l);
+    for (const struct axl_sql_table *t = axl_sql_tables; t->name; t++)
+        if (span_is(sql_column_type(t, column), FLAG))
+            return true;
+    return false;
 }
 
-static bool sql_add_app_user(const void *object, void *arg)
+static const char *sql_table_id(struct axl_sql_loader *l, const struct axl_sql_table *t)
 {
-    const Presenced__Admin__V1__AppUser *user = object;
-    return SQL_ROW(arg, user->uuid, user->name);
+    const size_t first = strncmp(t->name, "sys", 3) == 0 ? 1 : SQL_FIRST_TABLE_ID;
+    return axl_sql_row_number(l, first + (size_t)(t - axl_sql_tables));
 }
 
-static int sql_load_app_users(struct axl_sql_loader *l)
+static int sql_load_tables(struct axl_sql_loader *l)
 {
-    return object_store_list(l->source->view, &kinds_directory_app_user, SPAN(""), SPAN(""),
-                             sql_add_app_user, l);
+    for (const struct axl_sql_table *t = axl_sql_tables; t->name; t++) {
+        int count = 0;
+        while (axl_sql_tables_column(t, count).size > 0)
+            count++;
+        (void)AXL_SQL_ROW(l, t->name, "informix", sql_table_id(l, t),
+                          axl_sql_row_number(l, (uint64_t)count), "T");
+    }
+    return 0;
+}
+
+static int sql_load_columns(struct axl_sql_loader *l)
+{
+    for (const struct axl_sql_table *t = axl_sql_tables; t->name; t++) {
+        for (int n = 0; axl_sql_tables_column(t, n).size > 0; n++) {
+            const struct span column = axl_sql_tables_column(t, n);
+            (void)AXL_SQL_ROW(
+                l, arena_text(&l->row_arena, span_first(column, span_index(column, ' '))),
+                sql_table_id(l, t), axl_sql_row_number(l, (uint64_t)n + 1));
+        }
+    }
+    return 0;
+}
+
+/* For a table of things that cannot exist in this product. */
+static int sql_load_nothing(struct axl_sql_loader *l)
+{
+    (void)l;
+    return 0;
 }
 
 static const struct axl_sql_key sql_user_keys[] = {
@@ -279,28 +246,66 @@ static const struct axl_sql_key sql_roster_keys[] = {{"user_id", DIRECTORY_TERMS
 
 const struct axl_sql_table axl_sql_tables[] = {
     {"processnode",
-     "pkid, name, mac, systemnode, description, isactive, nodeid INT, tknodeusage INT, "
-     "ipv6name, "
-     "fklbmhubgroup, tkprocessnoderole INT, tkssomode INT, fkenterprisesubcluster",
-     RPC_ROLE_VIEWER, sql_load_nodes, NULL},
-    {"enterprisesubcluster", "pkid, id INT, name, haenabled", RPC_ROLE_VIEWER, sql_load_groups,
-     NULL},
+     "pkid, name, mac, systemnode" FLAG ", description, isactive" FLAG ", nodeid INT, "
+     "tknodeusage INT, ipv6name, fklbmhubgroup, tkprocessnoderole INT, "
+     "tkssomode INT, fkenterprisesubcluster",
+     RPC_ROLE_VIEWER, axl_sql_system_load_nodes, NULL},
+    {"enterprisesubcluster", "pkid, id INT, name, haenabled" FLAG, RPC_ROLE_VIEWER,
+     axl_sql_system_load_groups, NULL},
+    {"enterprisenode",
+     "pkid, id INT, name, subclusterid INT, isprimary" FLAG ", peerhanodeid INT, "
+     "tkhaserverstate INT",
+     RPC_ROLE_VIEWER, axl_sql_system_load_presence_nodes, NULL},
+    {"processconfig", "pkid, paramname, paramvalue TEXT, tkservice INT, fkprocessnode",
+     RPC_ROLE_VIEWER, axl_sql_system_load_parameters, NULL},
+    {"remotecluster", "pkid, clusterid, description, fullyqualifiedname, version",
+     RPC_ROLE_VIEWER, axl_sql_system_load_remote_clusters, NULL},
+    {"tcaliases",
+     "pkid, tcalias, isprimary" FLAG ", fkprocessnode, peerclusterid, "
+     "originalfkprocessnode",
+     RPC_ROLE_VIEWER, axl_sql_system_load_room_domains, NULL},
+    {"xmpps2snodes", "pkid, cp_id", RPC_ROLE_VIEWER, sql_load_nothing, NULL},
     {"enduser",
-     "pkid, userid TEXT, xcp_user_id INT, imaddress, directoryuri, mailid, firstname, "
-     "middlename, "
-     "lastname, displayname, title, department, manager, telephonenumber TEXT, mobile TEXT, "
-     "homephone TEXT, pager TEXT, status INT, islocaluser, enablecups, primarynodeid INT, "
-     "fkucserviceprofile",
+     "pkid, userid TEXT, xcp_user_id INT, imaddress, directoryuri, mailid, "
+     "firstname, middlename, lastname, displayname, title, department, "
+     "manager, telephonenumber TEXT, mobile TEXT, homephone TEXT, pager "
+     "TEXT, status INT, islocaluser" FLAG ", enablecups" FLAG ", primarynodeid INT, "
+     "fkucserviceprofile, fkdirectorypluginconfig, tkuserprofile INT",
      RPC_ROLE_VIEWER, sql_load_users, sql_user_keys},
+    {"credential", "pkid, fkenduser, fkapplicationuser, tkcredential INT", RPC_ROLE_VIEWER,
+     sql_load_credentials, NULL},
+    {"credentialdynamic", "pkid, fkcredential, timelastaccessed INT", RPC_ROLE_VIEWER,
+     sql_load_last_access, NULL},
     {"rosters", "roster_id INT, user_id INT, contact_jid, nickname, state INT",
      RPC_ROLE_HELPDESK, sql_load_contacts, sql_roster_keys},
     {"groups", "roster_id INT, user_id INT, group_name", RPC_ROLE_HELPDESK,
      sql_load_contact_groups, sql_roster_keys},
-    {"ucserviceprofile", "pkid, name, description, isdefault", RPC_ROLE_VIEWER,
-     sql_load_profiles, NULL},
+    {"nonpresencecontacts", "pkid, fkenduser", RPC_ROLE_VIEWER, sql_load_nothing, NULL},
+    {"ucserviceprofile", "pkid, name, description, isdefault" FLAG, RPC_ROLE_VIEWER,
+     axl_sql_system_load_profiles, NULL},
     {"ucservice", "pkid, name, description, hostnameorip, port INT", RPC_ROLE_VIEWER,
-     sql_load_services, NULL},
-    {"applicationuser", "pkid, name", RPC_ROLE_VIEWER, sql_load_app_users, NULL},
+     axl_sql_system_load_services, NULL},
+    {"applicationuser", "pkid, name", RPC_ROLE_VIEWER, axl_sql_system_load_app_users, NULL},
+    {"dirgroup", "pkid, name, isstandard" FLAG, RPC_ROLE_VIEWER,
+     axl_sql_system_load_user_groups, NULL},
+    {"enduserdirgroupmap", "pkid, fkenduser, fkdirgroup", RPC_ROLE_VIEWER, sql_load_memberships,
+     NULL},
+    {"applicationuserdirgroupmap", "pkid, fkapplicationuser, fkdirgroup", RPC_ROLE_VIEWER,
+     axl_sql_system_load_app_user_groups, NULL},
+    {"directorypluginconfig",
+     "pkid, name, ldapdn, ldapsynchronizationbase, fkldapfilter, "
+     "fkfeaturegrouptemplate",
+     RPC_ROLE_VIEWER, axl_sql_system_load_directories, NULL},
+    {"ldapauthentication",
+     "pkid, authenticationenabled" FLAG ", distinguishedname, usersearchbase", RPC_ROLE_VIEWER,
+     axl_sql_system_load_authentication, NULL},
+    {"ldapauthenticationhost",
+     "pkid, tkldapprotocol INT, hostname, priority INT, sslenabled" FLAG ", "
+     "portnumber INT",
+     RPC_ROLE_VIEWER, axl_sql_system_load_authentication_hosts, NULL},
+    {"systables", "tabname, owner, tabid INT, ncols INT, tabtype", RPC_ROLE_VIEWER,
+     sql_load_tables, NULL},
+    {"syscolumns", "colname, tabid INT, colno INT", RPC_ROLE_VIEWER, sql_load_columns, NULL},
     {0},
 };
 

@@ -20,15 +20,22 @@ struct axl_sql_key {
 };
 
 struct axl_sql_table {
-    const char *name; /* NULL ends the list */
-    const char *columns;
-    enum rpc_role role; /* needed to read it */
+    const char *name;    /* NULL ends the list */
+    const char *columns; /* their definitions, separated by ", " */
+    enum rpc_role role;  /* needed to read it */
     int (*load)(struct axl_sql_loader *loader);
     const struct axl_sql_key *keys; /* NULL: always copied */
 };
 
 /* At most 32. */
 extern const struct axl_sql_table axl_sql_tables[];
+
+/* The definition of the nth column, "status INT"; empty after the last. */
+struct span axl_sql_tables_column(const struct axl_sql_table *table, int n);
+
+/* For struct informix_schema. */
+bool axl_sql_tables_has_column(struct span table, struct span column);
+bool axl_sql_tables_is_flag(struct span column);
 
 struct axl_sql_source {
     const struct statedb_view *view;

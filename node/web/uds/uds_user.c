@@ -111,8 +111,10 @@ static void uds_reply_with_user(struct uds_call *call,
     uds_call_begin(call, "user");
     uds_call_write_user(&call->out, user);
     uds_write_account(call, user);
+    xml_builder_leaf_number(&call->out, "remoteDestinationLimit", 4); /* Cisco's default */
     xml_builder_open(&call->out, "imAndPresence");
-    xml_builder_leaf(&call->out, "server", servers.count > 0 ? servers.at[0].host : "");
+    if (servers.count > 0)
+        xml_builder_leaf(&call->out, "server", servers.at[0].host);
     xml_builder_close(&call->out);
     xml_builder_open(&call->out, "serviceProfile");
     if ((profile || servers.count > 0) &&

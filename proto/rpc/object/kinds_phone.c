@@ -133,6 +133,10 @@ const struct object_kind kinds_phone_trunk = {
 static const struct object_field line_fields[] = {
     {"number", "The directory number; by default NAME.",
      .flags = OBJECT_COLUMN | OBJECT_INDEXED, .max = 50},
+    {"partition", "The route partition; a number is unique within it.", .max = 50},
+    {"partition_known",
+     "False for a line of an earlier release: AXL finds it in any partition.",
+     .flags = OBJECT_READ_ONLY},
     {"devices", "A device with this line: its name or its MAC address.",
      .flags = OBJECT_COLUMN | OBJECT_INDEXED, .max = 50, .count_max = 32, .option = "device"},
     {"users", "A user whose presence shows this line.", .flags = OBJECT_COLUMN | OBJECT_INDEXED,

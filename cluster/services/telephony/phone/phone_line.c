@@ -58,10 +58,16 @@ struct phone_line_list phone_line_by_user(const struct statedb_view *view, struc
     return line_search_by(view, "users", address, arena);
 }
 
+struct phone_line_list phone_line_by_number(const struct statedb_view *view, struct span number,
+                                            struct arena *arena)
+{
+    return line_search_by(view, "number", number, arena);
+}
+
 struct phone_line_list phone_line_by_number_or_device(const struct statedb_view *view,
                                                       struct span name, struct arena *arena)
 {
-    const struct phone_line_list list = line_search_by(view, "number", name, arena);
+    const struct phone_line_list list = phone_line_by_number(view, name, arena);
     if (list.count > 0)
         return list;
     return line_search_by(view, "devices", span_text(phone_line_device(name, arena)), arena);
@@ -80,10 +86,11 @@ static bool line_check_number(struct object_edit *edit, const Presenced__Admin__
                                  "unlike \"%.100s\"",
                                  line->number);
     const struct phone_line_list same =
-        line_search_by(edit->view, "number", span_text(line->number), edit->arena);
+        phone_line_by_number(edit->view, span_text(line->number), edit->arena);
     for (size_t i = 0; i < same.count; i++)
         if (strcmp(same.at[i]->uuid, line->uuid) != 0 &&
             strcasecmp(same.at[i]->name, line->name) != 0 &&
+            strcasecmp(same.at[i]->partition, line->partition) == 0 &&
             strcasecmp(same.at[i]->gateway, line->gateway) == 0)
             return object_value_fail(&edit->error, RPC_STATUS_ALREADY_EXISTS,
                                      "to share a line, give it several devices",
@@ -132,6 +139,9 @@ bool phone_line_stage(struct object_edit *edit)
     }
     if (!line->number[0])
         line->number = line->name;
+    line->number += strncmp(line->number, "\\+", 2) == 0; /* Unified CM's notation of E.164 */
+    if (!edit->former || line->partition[0])
+        line->partition_known = true;
     for (size_t i = 0; i < line->n_devices; i++)
         line->devices[i] = phone_line_device(span_text(line->devices[i]), edit->arena);
     return line_check_number(edit, line) && line_resolve_users(edit, line) &&

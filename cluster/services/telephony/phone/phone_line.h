@@ -17,6 +17,10 @@ struct phone_line_list {
 struct phone_line_list phone_line_by_user(const struct statedb_view *view, struct span address,
                                           struct arena *arena);
 
+/* The lines of all partitions and gateways that have this directory number. */
+struct phone_line_list phone_line_by_number(const struct statedb_view *view, struct span number,
+                                            struct arena *arena);
+
 /* By directory number, or else by the name or MAC address of a device. */
 struct phone_line_list phone_line_by_number_or_device(const struct statedb_view *view,
                                                       struct span name, struct arena *arena);
