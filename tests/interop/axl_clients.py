@@ -25,8 +25,8 @@ from wire import can_sign_in
 
 PACKAGE = "cisco-axl@1.2.5"
 TELEPHONY_TAGS = {"BLFPresenceGp": "Standard Presence group"}  # the schema demands it
-# The schema has no valid value for an unknown MAC address; the others are parts of choices.
-LEFT_OUT = ("mac", "_value_1", "presentationInfo", "loadInformation")
+# Tags that zeep cannot send empty, and mac, for which the schema has no value that means "none".
+LEFT_OUT = ("ucServiceXml", "serviceProfileXml", "_value_1", "presentationInfo", "mac")
 started = contextlib.ExitStack()
 
 
@@ -75,7 +75,7 @@ def all_tags(record_type):
     """returnedTags with every tag of a type, at any depth."""
 
     def tags_of(kind):
-        if not getattr(kind, "elements", None) or kind.name in ("XFkType", "XVendorConfig"):
+        if not getattr(kind, "elements", None) or kind.name in ("XFkType", "XLoadInformation"):
             return ""
         return {name: tags_of(e.type) for name, e in kind.elements if name not in LEFT_OUT}
 

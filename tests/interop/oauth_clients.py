@@ -193,7 +193,8 @@ def zeep_configuration_and_logout():
     system = {p.name: p._value_1 for p in soap("get-system-config")}
     expect(system["Presence.Primary.Address"] == node().address, system)
     everything = soap("get-all-config")
-    expect(everything["get-im-domains-resp"].domain == soap("get-im-domains") == [DOMAIN])
+    for domains in (everything["get-im-domains-resp"].domain, soap("get-im-domains")):
+        expect([(d.name, d._value_1) for d in domains] == [(DOMAIN, DOMAIN)], domains)
     password = soap("get-onetime-password").success.password
     expect(tokens.attempt(node(), tokens.vtg(password, f"alice@{DOMAIN}")) == "success")
     expect(soap("logout")["ret-code"] == 0)
@@ -209,7 +210,7 @@ def zeep_reads_status_and_public_properties():
     soap, wire = Soap("alice"), signed_in(node(), "alice")
     (server,) = soap("get-cluster-info")
     expect(server.Name == node().address and server.isPub and server.Realm[0].isActive, server)
-    (user,) = soap("get-user-login-info", users={"user": [{"id": "alice"}]}).user
+    (user,) = soap("get-user-login-info", users={"user": [{"id": "alice"}]})
     expect("xmpp" in [client.type for client in user.info], user)
     wire.leave()
     for operation, arguments, options in (

@@ -160,6 +160,7 @@ static const struct axl_tag axl_line_tags[] = {
     {TAG("pattern", "number"), .write = axl_line_write_pattern, .read = axl_line_read_key},
     {TAG("newPattern", "number"), .is_input_only = true, .read = axl_line_read_key},
     {TAG("description", "description")},
+    {.name = "usage"},
     {TAG("routePartitionName", "partition"), .read = axl_line_read_key},
     {TAG("newRoutePartitionName", "partition"), .is_input_only = true,
      .read = axl_line_read_key},

@@ -96,7 +96,8 @@ const struct epas_type epas_operations_types[] = {
     {"Property", TEXT_WITH(ATTRIBUTE("name", STRING) ATTRIBUTE("is-public", "xs:boolean"))},
     {"PropertyResults", SEQUENCE(MANY("property", "epas:PropertyResult"))},
     {"PropertyResult", ATTRIBUTE("name", STRING) ATTRIBUTE("status-code", "xs:int")},
-    {"Domains", SEQUENCE(MANY("domain", STRING))},
+    {"Domains", SEQUENCE(MANY("domain", "epas:Domain"))},
+    {"Domain", TEXT_WITH(ATTRIBUTE("name", STRING))},
     {"Groups", SEQUENCE(MANY("group", "epas:Group"))},
     {"Group", SEQUENCE(MANY("persona-id", "epas:Persona")) ATTRIBUTE("name", STRING)},
     {"Persona", TEXT_WITH(ATTRIBUTE("domain", STRING) ATTRIBUTE("nickname", STRING)
