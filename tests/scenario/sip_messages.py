@@ -42,6 +42,18 @@ def text_of(request):
     return request.body if isinstance(request.body, str) else request.body.decode()
 
 
+def register_and_wait(agent, wire):
+    """The 200 precedes the start of delivery. Until then a message counts as delayed: it gets a
+    Date, and its refusal is reported as text."""
+    agent.register()
+
+    def arrives_without_delay():
+        wire.message(jid(agent), "ready?")
+        return not agent.receive("MESSAGE")["Date"]
+
+    wait_for("a message without a Date", arrives_without_delay)
+
+
 @case
 def a_former_address_forwards():
     agent = pair()[0]
@@ -145,7 +157,7 @@ def a_message_from_the_admin_api_arrives():
 def refusals_reach_the_sender():
     agent, wire, other = pair()
     agent.status_for = lambda request: 403 if text_of(request) == "no" else 200
-    agent.register()
+    register_and_wait(agent, wire)
     wire.message(jid(agent), "no")
     wire.message(jid(agent), "next")
     agent.receive("MESSAGE", lambda request: text_of(request) == "next")
