@@ -10,6 +10,8 @@
 #include "cluster/services/directory/directory_user.h"
 #include "proto/auth/address.h"
 #include "replication/read/read.h"
+#include "replication/read/read_address.h"
+#include "replication/read/read_node.h"
 #include "replication/read/routing.h"
 
 /* Of non-presence contacts that have no address. RFC 6761 reserves the top-level domain. */
@@ -43,7 +45,8 @@ struct contacts_step {
 enum contacts_reach {
     CONTACTS_LOCAL,
     CONTACTS_ABSENT, /* an address of this cluster without an account so far */
-    CONTACTS_REMOTE, /* a peer cluster, a federated server or a component */
+    CONTACTS_PEER,
+    CONTACTS_REMOTE, /* a federated server or a component */
     CONTACTS_UNREACHABLE,
 };
 
@@ -52,6 +55,7 @@ struct contacts_item {
     char *groups[CONTACTS_GROUPS_MAX];
     bool is_listed, is_subscribed, is_asked;
     bool is_from_first_attempt;
+    bool is_settled; /* a migration found it with a name or group, so its user has it already */
 };
 
 /* The bare JID for an ID and a domain, or NULL. The ID is the JID's local part, or else the
@@ -107,6 +111,8 @@ static struct contacts_item *contacts_load(struct job_run *run, struct contacts_
     item->is_subscribed = row->is_to;
     item->is_asked = row->is_pending_out;
     item->is_from_first_attempt = run->is_repeat && job_run_wrote(run, row->index);
+    item->is_settled = run->job->checkpoint->is_migration && !item->is_from_first_attempt &&
+                       (row->name[0] || row->n_groups > 0);
     store__roster_row__free_unpacked(row, NULL);
     return item;
 }
@@ -137,6 +143,15 @@ static void contacts_send(struct job_run *run, struct job_item line, Store__Rost
     job_run_send(run, line, &command);
 }
 
+static bool contacts_may_ask(const struct contacts_item *item, enum contacts_reach reach)
+{
+    /* The former request may date from before the contact had an account. Without one, a user's
+     * contact may have ended the subscription. */
+    if (reach == CONTACTS_LOCAL)
+        return item->is_asked || !item->is_settled;
+    return reach == CONTACTS_PEER || (reach != CONTACTS_UNREACHABLE && !item->is_asked);
+}
+
 static void contacts_add(struct job_run *run, struct job_item line, struct contacts_item *item,
                          char *const *cells, enum contacts_reach reach)
 {
@@ -145,12 +160,11 @@ static void contacts_add(struct job_run *run, struct job_item line, struct conta
     const bool has_vcard = cells[CONTACTS_INFO][0] != '\0';
     const bool adds_group =
         group[0] && bulk_rows_column(set->groups, set->n_groups, group) == set->n_groups;
-    const bool renames =
-        nickname[0] && strcmp(nickname, set->name) != 0 && !(has_vcard && set->name[0]);
+    const bool renames = nickname[0] && strcmp(nickname, set->name) != 0 &&
+                         !((has_vcard || item->is_settled) && set->name[0]);
     const bool wants_presence = !has_vcard && !item->is_subscribed &&
                                 strcmp(cells[CONTACTS_STATE], BULK_CONTACTS_UNSUBSCRIBED) != 0;
-    const bool subscribes = wants_presence && reach != CONTACTS_UNREACHABLE &&
-                            (reach == CONTACTS_LOCAL || !item->is_asked);
+    const bool subscribes = wants_presence && contacts_may_ask(item, reach);
     if (item->is_listed && !adds_group && !renames && !subscribes) {
         ++*(item->is_from_first_attempt ? &run->job->created : &run->job->unchanged);
         return;
@@ -162,9 +176,10 @@ static void contacts_add(struct job_run *run, struct job_item line, struct conta
     }
     const struct job_item about = {line.line, set->contact, NULL};
     if (subscribes && reach == CONTACTS_ABSENT && !run->job->dry_run)
-        job_run_report(run, about, "warning",
-                       "the contact has no account yet; the subscription begins when it is "
-                       "created");
+        job_run_report(run, about, "warning", "the contact has no account yet; %s",
+                       read_node_has_level(run->view, 2)
+                           ? "the subscription begins when it is created"
+                           : "repeat the import when it is created");
     if (wants_presence && reach == CONTACTS_UNREACHABLE && !item->is_listed)
         job_run_report(run, about, "warning",
                        "no subscription request can be sent; enable federation and repeat the "
@@ -183,7 +198,7 @@ contacts_reach_of(struct job_run *run, const struct contacts_step *step, const c
 {
     const struct span own = span_text(step->domain), address = span_text(contact);
     if (routing_peer(run->view, own, address))
-        return CONTACTS_REMOTE;
+        return CONTACTS_PEER;
     const int routing = routing_of(run->view, own, address);
     if (routing == ROUTING_OURS && strchr(contact, '@'))
         return CONTACTS_ABSENT;
@@ -198,6 +213,12 @@ static bool contacts_is_text(const char *text)
             return false;
     return strlen(text) <= CONTACTS_TEXT_MAX && !strstr(text, "\xef\xbf\xbe") &&
            !strstr(text, "\xef\xbf\xbf");
+}
+
+static bool contacts_has_left(struct job_run *run, const char *address)
+{
+    return address && run->job->checkpoint->is_migration &&
+           read_address_had_other_holder(run->view, span_text(address), &run->scratch) == 1;
 }
 
 static void contacts_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
@@ -223,7 +244,9 @@ static void contacts_row(struct job_run *run, const Presenced__Admin__V1__JobChu
     if (cells[CONTACTS_INFO][0] && id[0] && !domain[0] && !strchr(id, '@'))
         domain = CONTACTS_NO_DOMAIN;
     char *contact = contacts_resolve(run, id, domain, &is_contact_user);
-    if (!is_user)
+    if (contacts_has_left(run, user) || contacts_has_left(run, contact))
+        job_run_report(run, line, "skip", READ_ADDRESS_OTHER_HOLDER);
+    else if (!is_user)
         job_run_report(run, line, "error", "there is no user %s", user ? user : line.subject);
     else if (!contact)
         job_run_report(run, line, "error", "the contact \"%s\" is not a user or an IM address",

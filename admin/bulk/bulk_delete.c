@@ -56,7 +56,7 @@ static void delete_step(struct job_run *run)
 }
 
 const struct job_type bulk_delete_type = {
-    .name = "delete-users", .has_dry_run = true, .step = delete_step};
+    .name = "delete-users", .has_dry_run = true, .level = 2, .step = delete_step};
 
 static bool delete_is_column(const char *name)
 {

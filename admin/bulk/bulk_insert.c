@@ -11,13 +11,16 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/password_hash.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_password.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/object/object_rpc.h"
+#include "proto/auth/address.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_message.h"
+#include "replication/read/read_address.h"
 
 /* ---- The job -------------------------------------------------------------------------- */
 
@@ -103,6 +106,20 @@ static const struct password_hash *insert_password(const Presenced__Admin__V1__B
     return password;
 }
 
+/* Whether the address that a new user would get belonged to a user who was removed or renamed.
+ */
+static bool insert_has_left(struct job_run *run, const Presenced__Admin__V1__EndUser *user)
+{
+    const char *text =
+        user->address[0]
+            ? user->address
+            : directory_address_derive(run->view, user, directory_address_uses_uri(run->view),
+                                       NULL, &run->scratch);
+    struct address address;
+    return text && address_parse_in(span_text(text), &run->scratch, &address) == 0 &&
+           read_address_had_other_holder(run->view, address_bare(&address), &run->scratch) == 1;
+}
+
 static void insert_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
                        const Presenced__Admin__V1__BulkRow *row, void *arg)
 {
@@ -125,6 +142,8 @@ static void insert_row(struct job_run *run, const Presenced__Admin__V1__JobChunk
         run->job->unchanged++;
     else if (!insert_fill_user(run, chunk, row, true, user, &error))
         job_run_report(run, item, "error", "%s", error.text);
+    else if (run->job->checkpoint->is_migration && insert_has_left(run, user))
+        job_run_report(run, item, "skip", READ_ADDRESS_OTHER_HOLDER);
     else
         (void)job_run_edit_account(run, item, NULL, user, insert_password(row, &run->scratch));
 }
@@ -173,7 +192,7 @@ static void insert_update_step(struct job_run *run)
 }
 
 const struct job_type bulk_insert_update_type = {
-    .name = "update-listed-users", .has_dry_run = true, .step = insert_update_step};
+    .name = "update-listed-users", .has_dry_run = true, .level = 2, .step = insert_update_step};
 
 /* ---- The upload ----------------------------------------------------------------------- */
 

@@ -93,6 +93,7 @@ static Presenced__Admin__V1__Job *rows_new_job(struct rpc_call *call,
         job_store_new(type->name, ask->subject, call->caller.name, &call->arena);
     job->dry_run = ask->dry_run;
     job->checkpoint->skip_existing = ask->skip_existing;
+    job->checkpoint->is_migration = ask->is_migration;
     job->checkpoint->keep_empty = ask->keep_empty;
     job->ignored_columns = ask->ignored_columns;
     job->n_ignored_columns = ask->n_ignored_columns;
@@ -126,8 +127,10 @@ void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "%s has no dry run", type->name);
         return;
     }
-    /* An older leader would ignore these options. */
-    if ((ask->dry_run || ask->skip_existing) && !read_node_has_level(job_api_view(call), 2)) {
+    /* An older leader would ignore such a job, or these options. */
+    if ((type->level == 2 || ask->dry_run || ask->skip_existing || ask->is_migration ||
+         bulk_rows_column(ask->columns, ask->n_columns, "info") < ask->n_columns) &&
+        !read_node_has_level(job_api_view(call), 2)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "finish the upgrade",
                       "this job needs release 0.3.0 or later on every node");
         return;

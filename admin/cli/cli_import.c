@@ -86,7 +86,7 @@ static void import_table(struct cli_import_report *r, const char *file)
         {"USER ID", CLI_TABLE_FILE_USER, .is_required = true},
         {"PASSWORD", CLI_TABLE_FILE_PASSWORD, .is_required = true, .is_verbatim = true},
     };
-    static const struct table_layout layout = {columns, 2, 2, false};
+    static const struct table_layout layout = {columns, 2, 2, false, false};
     CLEANUP(mem_release) struct import_state *s = mem_zeroed(1, sizeof(*s));
     CLEANUP(table_reader_done) struct table_reader table;
     s->report = r;

@@ -2,6 +2,7 @@
 #include "admin/users/admin_migration.h"
 
 #include "admin/core/admin_hooks.h"
+#include "base/event/loop.h"
 #include "base/sys/monoclock.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
@@ -14,6 +15,7 @@
 enum {
     MIGRATION_ITEMS_MAX = 5000,
     MIGRATION_WINDOW = 512, /* commands in flight; they enter the log in order */
+    MIGRATION_TURN = 250,   /* items without a command, after which other calls get a turn */
 };
 
 struct migration_call {
@@ -22,7 +24,8 @@ struct migration_call {
     struct admin_migration state;
     Presenced__Admin__V1__MigrationResults answer;
     size_t item_count, pending;
-    bool is_proposing;
+    struct wheel_timer pause;
+    bool is_proposing, is_paused;
     int rc;
 };
 
@@ -92,11 +95,19 @@ static void migration_propose_next(struct migration_call *m)
 
 static void migration_continue(struct migration_call *m)
 {
+    struct loop *loop = services_context_of(m->call)->loop;
+
     m->is_proposing = true;
-    while (m->rc == 0 && m->answer.n_results < m->item_count && m->pending < MIGRATION_WINDOW)
+    for (size_t idle = 0; m->rc == 0 && !m->is_paused && m->answer.n_results < m->item_count &&
+                          m->pending < MIGRATION_WINDOW;) {
         migration_propose_next(m);
+        idle += m->state.command_count == 0 || m->state.is_dry_run;
+        m->is_paused = idle == MIGRATION_TURN;
+        if (m->is_paused)
+            wheel_set(loop_wheel(loop), &m->pause, loop_now_ms(loop));
+    }
     m->is_proposing = false;
-    if (m->pending > 0)
+    if (m->pending > 0 || m->is_paused)
         return;
     xml_document_parser_free(m->state.parser);
     hashmap_done(&m->state.seen);
@@ -104,6 +115,14 @@ static void migration_continue(struct migration_call *m)
         (void)services_propose_succeeded(m->call, m->rc, NULL);
     else
         rpc_call_finish(m->call, &m->answer.base);
+}
+
+static void migration_resume(struct wheel_timer *timer, void *arg)
+{
+    struct migration_call *m = arg;
+    (void)timer;
+    m->is_paused = false;
+    migration_continue(m);
 }
 
 static void migration_import(struct rpc_call *call, const ProtobufCMessage *request)
@@ -139,7 +158,8 @@ static void migration_import(struct rpc_call *call, const ProtobufCMessage *requ
                                            .is_dry_run = batch->is_dry_run,
                                            .parser = xml_document_parser_new()},
                                  .answer = PRESENCED__ADMIN__V1__MIGRATION_RESULTS__INIT,
-                                 .item_count = count};
+                                 .item_count = count,
+                                 .pause = {.expired = migration_resume, .arg = m}};
     m->answer.results = arena_zeroed(&call->arena, count * sizeof(void *));
     migration_continue(m);
 }

@@ -340,6 +340,12 @@ static int table_take_row(struct table_reader *t)
         strbuf_printf(&t->error, "the line has one cell instead of %zu", t->field_count);
         return ERR_INVALID;
     }
+    for (size_t i = t->csv.field_count; t->layout->needs_every_cell && i < t->field_count; i++)
+        if (t->column_of[i] >= 0) {
+            strbuf_printf(&t->error, "the line ends before its %s cell",
+                          t->layout->columns[t->column_of[i]].name);
+            return ERR_INVALID;
+        }
     for (size_t i = 0; i < t->layout->column_count; i++)
         t->cells[i] = SPAN("");
     for (size_t i = 0; i < width; i++)

@@ -25,8 +25,9 @@ struct table_layout {
     const struct table_column *columns;
     size_t column_count;
     size_t
-        positional_count; /* leading columns of a file without a header; 0: header required */
-    bool has_vcards;      /* see struct csv_reader */
+        positional_count;  /* leading columns of a file without a header; 0: header required */
+    bool has_vcards;       /* see struct csv_reader */
+    bool needs_every_cell; /* a short line is an error, because an empty cell has a meaning */
 };
 
 struct table_reader {

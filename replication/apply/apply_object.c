@@ -7,6 +7,7 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_rename.h"
+#include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_users.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_object.h"
@@ -253,6 +254,7 @@ static void object_rename_account(struct apply *a, const Store__ObjectOp *op)
     apply_users_take_address(a, to);
     apply_rename_account(a, from, to, op->rename->forward_s);
     apply_object_user_created(a, to);
+    apply_roster_user_created(a, to);
 }
 
 static Store__Result__Outcome object_apply_op(struct apply *a, const Store__ObjectOp *op,

@@ -27,6 +27,7 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "subject", 2},
     {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "archive", 2},
     {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "config_index", 2},
+    {STORE__COMMAND__BODY_ROOM_CHANGE, &store__room_change__descriptor, "is_imported", 2},
     {STORE__COMMAND__BODY_COMPLIANCE_TRIM, &store__command__descriptor, "compliance_trim", 2},
     {STORE__COMMAND__BODY_COMPLIANCE_DOWNLOAD, &store__command__descriptor,
      "compliance_download", 2},

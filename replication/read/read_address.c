@@ -144,3 +144,18 @@ int read_address_known_as(const struct statedb_view *view, struct span address,
     history_add(ret_periods, address, after, HISTORY_OPEN);
     return rc < 0 ? rc : 0;
 }
+
+int read_address_had_other_holder(const struct statedb_view *view, struct span address,
+                                  struct arena *arena)
+{
+    Store__AddressRow *row = NULL;
+    const int rc = read_address(view, address, arena, &row);
+
+    for (size_t i = 0; i < row->n_former; i++)
+        if (row->former[i]->is_removed)
+            return 1;
+    for (size_t i = 0; i < row->n_renamed; i++)
+        if (!span_is(address, row->renamed[i]->address))
+            return 1;
+    return rc < 0 ? rc : 0;
+}

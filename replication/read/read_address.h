@@ -30,6 +30,13 @@ void read_address_last_rename_key(struct strbuf *key, uint32_t group);
 int read_address(const struct statedb_view *view, struct span address, struct arena *arena,
                  Store__AddressRow **ret_row);
 
+#define READ_ADDRESS_OTHER_HOLDER "a user with this address was removed or renamed here"
+
+/* Whether an earlier holder of the address was renamed, or removed and not erased. Returns 1
+ * or 0. */
+int read_address_had_other_holder(const struct statedb_view *view, struct span address,
+                                  struct arena *arena);
+
 /* Replaces a bare or full JID, as it was at a log index, with the same person's JID now.
  * Returns 1 if that is another one, or 0. */
 int read_address_now(const struct statedb_view *view, uint64_t index, struct arena *arena,

@@ -25,7 +25,8 @@ static void fuzz_table(struct span in, size_t positional_count)
         {"PASSWORD", NULL, .is_verbatim = true},
         {.name = "TITLE"},
     };
-    const struct table_layout layout = {columns, 3, positional_count, in.size % 3 == 0};
+    const struct table_layout layout = {columns, 3, positional_count, in.size % 3 == 0,
+                                        in.size % 5 == 0};
     struct table_reader t;
     size_t line = 0;
     const bool is_open = table_reader_open(&t, &layout, in, NULL) == 0;

@@ -221,7 +221,7 @@ async def rooms_keep_their_options_members_and_history():
             expect(error.condition == condition, error.condition)
     for client in (alice, carol, dave):
         await client.leave()
-    expect(bookmarks("bob") == {NEW: ("Opérations", True, [("nick", "Bob")])}, bookmarks("bob"))
+    expect(bookmarks("bob") == {NEW: ("Opérations", False, [("nick", "Bob")])}, bookmarks("bob"))
     expect(not bookmarks("carol"), "an outcast has a bookmark")
 
 
@@ -270,6 +270,44 @@ async def older_history_is_refused_until_the_archive_is_rebuilt():
     server().ctl("user", "import", saved, "--merge")
     expect(await chats("fay") == [(10, gus, "older"), (20, fay, "newer")])
     expect(await chats("gus") == [(10, gus, "older")])
+
+
+@case
+async def a_repetition_does_not_undo_what_was_done_here():
+    server().add_users("jo", "kim", "lee")
+    jo, kim, lee = map(bare, ("jo", "kim", "lee"))
+    old, new = (f"kept@{domain}" for domain in (cisco.ROOM_SERVICE, f"conference.{DOMAIN}"))
+    files = (
+        write_dump("tc_rooms-2.txt", cisco.room_row(old, jo, "", membersonly=1)),
+        write_dump("tc_users-2.txt", *(cisco.member_row(old, u, "owner") for u in (jo, kim))),
+        write_dump("jm-2.txt", cisco.chat_row(at(1), (jo, lee), "private", "p1")),
+    )
+    migrate(*files)
+    expect(bookmarks("kim")[new][1], "the bookmark does not join")
+    other_direction = cisco.chat_row(at(1, ".001"), (jo, lee), "private", "p1", "O")
+    expect(counts(migrate(write_dump("jm-3.txt", other_direction)), "present") == {"messages": 1})
+    server().ctl("room", "affiliate", new, kim, "none")
+    server().ctl("user", "remove", "lee", "--yes")
+    server().add_users("lee")
+    expect(not counts(migrate(*files), "imported"))
+    expect(await chats("lee") == [], "the new holder of the address got the former one's chats")
+    server().ctl("room", "remove", new, "--yes")
+    expect(not counts(migrate(*files), "imported"))
+
+    namesake = write_dump("tc_rooms-3.txt", cisco.room_row("kept@pchat.example.com", jo, ""))
+    report = migrate(namesake, write_dump("tc_users-3.txt"))
+    notes = " ".join(note["reason"] for note in report["notes"])
+    expect("the new address is kept-" in notes and "has no rows" in notes, report)
+    expect(counts(report, "imported") == {"rooms": 1}, report)
+
+
+@case
+async def text_that_is_only_in_the_stanza_is_kept():
+    server().add_users("max")
+    row = list(cisco.chat_row(at(1), ("x@y.example", bare("max")), "inside"))
+    row[row.index("inside")] = ""
+    migrate(write_dump("jm-4.txt", row))
+    expect(await chats("max") == [(1, "x@y.example", "inside")])
 
 
 @case

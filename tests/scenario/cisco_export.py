@@ -21,7 +21,7 @@ from cases import case, expect
 from clusterwork import OK, REFUSED, USAGE, says
 from jobs import contacts, document, ended, report, user
 from server import DOMAIN, Server
-from wire import can_sign_in
+from wire import can_sign_in, signed_in
 
 ENCRYPTED = "0123456789abcdef" * 4
 USERS = (
@@ -168,6 +168,25 @@ def an_export_and_its_contacts_migrate_in_waves():
 
 
 @case
+def a_repetition_does_not_undo_what_was_done_here():
+    node().add_users("rob", "sue")
+    files = (
+        file("USER ID,LAST NAME\nrob,R\nsue,S\ntom,T\n", "enduser-3.csv"),
+        file("".join(f"rob,{DOMAIN},{c},{DOMAIN},,Team\n" for c in ("sue", "tom")), "lists.csv"),
+    )
+    expect(counted(migrate(*files), "imported") == {"users": 1, "contacts": 2})
+    wire = signed_in(node(), "sue")
+    wire.send(f"<presence type='unsubscribed' to='rob@{DOMAIN}'/>")
+    cases.wait_for("the end of it", lambda: contacts(node(), "rob")["sue"][0] == "none")
+    wire.leave()
+    node().ctl("user", "remove", "tom", "--yes")
+    result = migrate(*files)
+    expect(not counted(result, "imported") and not result["refused"], result)
+    expect(counted(result, "skipped") == {"users": 1, "contacts": 1}, result)
+    expect(contacts(node(), "rob") == {"sue": ("none", "", ["Team"])}, contacts(node(), "rob"))
+
+
+@case
 def bad_rows_of_an_export_name_their_file_and_line():
     members = {
         "ucservice.csv": "NAME,SERVICE TYPE,HOST NAME/IP ADDRESS,PORT\nx,CTI,a.test,http\n",
@@ -231,6 +250,7 @@ def users_are_exported_updated_and_deleted_by_file():
     expect(can_sign_in(node(), "f1", "new-password-1"))
     ended(document(node(), "bulk", "update", change), updated=1, unchanged=1, failed=1)
     expect(not user(node(), "f1")["title"] and user(node(), "f1")["department"] == "F")
+    says(run("bulk", "update", file(header + "f1,F\n")), REFUSED, "ends before its TITLE cell")
     moved = file(f"USER ID,IM ADDRESS\nf1,other@{DOMAIN}\n")
     says(run("bulk", "update", moved), REFUSED, "table.csv:2: error: f1", "bulk rename")
 

@@ -139,9 +139,13 @@ static bool upload_open_as(struct cli_upload *u, const struct cli_upload_table *
     u->table = table;
     for (size_t i = 0; i < table->column_count; i++)
         u->headers[i] = table->columns[i].header;
-    u->layout = (struct table_layout){u->headers, table->column_count,
-                                      table->is_positional ? table->column_count : 0,
-                                      table == &upload_vcards};
+    u->layout = (struct table_layout){
+        .columns = u->headers,
+        .column_count = table->column_count,
+        .positional_count = table->is_positional ? table->column_count : 0,
+        .has_vcards = table == &upload_vcards,
+        .needs_every_cell =
+            table == &cli_upload_updates && !cli_command_flag(u->command, "keep-empty")};
     return cli_table_stream_open(&u->stream, file, &u->layout, encoding);
 }
 
@@ -206,6 +210,7 @@ static void upload_describe(struct cli_upload *u)
     request->dry_run = cli_command_flag(u->command, "dry-run") != NULL;
     request->keep_empty = cli_command_flag(u->command, "keep-empty") != NULL;
     request->skip_existing = u->is_migration || cli_command_flag(u->command, "skip-existing");
+    request->is_migration = u->is_migration;
     request->subject = arena_text(&u->arena, span_text(basename(u->file_name)));
     utf8_repair(request->subject);
     request->feature_group_template = arena_text(&u->arena, span_text(group ? group : ""));

@@ -286,21 +286,11 @@ static void dump_map_positions(struct dump_file *f, const struct dump_layout *la
     f->next_line = f->position.line;
 }
 
-void dump_file_open(struct dump_file *f, struct migration *m, const char *path)
+/* Finds the format and the columns, and stops before the first row of data. */
+static void dump_read_head(struct dump_file *f, const struct dump_layout *layout)
 {
-    const enum dump_table table = dump_file_table(path);
-    const struct dump_layout *layout = &dump_layouts[table];
-    struct stat status;
+    struct migration *m = f->m;
 
-    *f = (struct dump_file){.table = table, .kind = layout->kind, .at = {path, 0}, .m = m};
-    f->fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (f->fd < 0 || fstat(f->fd, &status) != 0) {
-        migration_fail(m, f->at, strerror(errno));
-        return;
-    }
-    f->size = (uint64_t)status.st_size;
-    f->next_line = 1;
-    migration_count(m, f->kind, 0, 0);
     if (!dump_fill(f, DUMP_READ_SIZE))
         return;
     const struct span start = strbuf_span(&f->buffer), head = span_first(start, 64);
@@ -325,6 +315,28 @@ void dump_file_open(struct dump_file *f, struct migration *m, const char *path)
             dump_map_positions(f, layout);
         return;
     }
+}
+
+void dump_file_open(struct dump_file *f, struct migration *m, const char *path)
+{
+    const enum dump_table table = dump_file_table(path);
+    const struct dump_layout *layout = &dump_layouts[table];
+    struct stat status;
+
+    *f = (struct dump_file){.table = table, .kind = layout->kind, .at = {path, 0}, .m = m};
+    f->fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (f->fd < 0 || fstat(f->fd, &status) != 0) {
+        migration_fail(m, f->at, strerror(errno));
+        return;
+    }
+    f->size = (uint64_t)status.st_size;
+    f->next_line = 1;
+    migration_count(m, f->kind, 0, 0);
+    dump_read_head(f, layout);
+    f->is_empty = f->next_offset >= f->size;
+    if (f->is_empty && m->exit_code == CLI_EXIT_OK)
+        migration_warn(m, f->kind, (struct migration_place){path, 0}, "",
+                       "the dump has no rows");
 }
 
 void dump_file_close(struct dump_file *f)

@@ -46,6 +46,7 @@ struct dump_file {
     enum dump_table table;
     const char *kind; /* of its rows, for the report */
     uint64_t size;    /* bytes */
+    bool is_empty;    /* it has no rows */
     /* The current row. Values are valid UTF-8, NUL-terminated, and last until the next read. */
     struct migration_place at;
     struct dump_position position;

@@ -37,6 +37,8 @@ static void parts_take_line(const Presenced__Admin__V1__Job *job,
         migration_refuse(m, import->kind, at, line->subject, line->message);
     else if (strcmp(line->kind, "warning") == 0)
         migration_warn(m, import->kind, at, line->subject, line->message);
+    else if (strcmp(line->kind, "skip") == 0)
+        migration_skip(m, import->kind, at, line->subject, line->message);
     else if (strcmp(line->kind, "create") == 0)
         (void)hashmap_set(&m->planned_users, span_text(line->message), m);
 }

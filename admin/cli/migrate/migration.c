@@ -62,7 +62,9 @@ void migration_begin(struct migration *m, struct cli_command *command)
     const int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     m->report = fd < 0 ? NULL : fdopen(fd, "w");
     if (!m->report)
-        migration_fail(m, (struct migration_place){path, 0}, strerror(errno));
+        migration_fail(m, (struct migration_place){path, 0},
+                       errno == EEXIST ? "the file exists; give --report a new name"
+                                       : strerror(errno));
 }
 
 static void migration_add(struct migration *m, const char *kind, const char *column, size_t n)

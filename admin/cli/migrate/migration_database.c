@@ -51,12 +51,9 @@ static void database_add_member(struct migration_history *h, const struct dump_f
     member.room = database_value(f, DUMP_TO);
     member.user = database_value(f, DUMP_FROM);
     member.affiliation = database_value(f, DUMP_AFFILIATION);
-    if (span_is(f->values[DUMP_AFFILIATION], "none") && !span_is(role, "visitor") &&
-        !span_is(role, "participant") && !span_is(role, "moderator")) {
-        migration_skip(h->m, f->kind, f->at, member.user,
-                       "the user has no affiliation and is not in the room");
-        return;
-    }
+    member.has_left = span_is(f->values[DUMP_AFFILIATION], "none") &&
+                      !span_is(role, "visitor") && !span_is(role, "participant") &&
+                      !span_is(role, "moderator");
     if (slash)
         member.nick = slash + 1;
     member.reason = database_value(f, DUMP_REASON);
@@ -69,7 +66,8 @@ static void database_read_table(struct migration_history *h, enum dump_table tab
 {
     bool has_members = false;
     for (size_t i = 0; i < h->file_count; i++)
-        has_members = has_members || h->files[i].table == DUMP_MEMBERS;
+        has_members =
+            has_members || (h->files[i].table == DUMP_MEMBERS && !h->files[i].is_empty);
     for (size_t i = 0; i < h->file_count; i++) {
         struct dump_file *f = &h->files[i];
         while (f->table == table && h->m->exit_code == CLI_EXIT_OK && dump_file_next(f)) {

@@ -136,7 +136,7 @@ static bool history_read(const struct migration_history *h, const struct dump_fi
     message->recipient = history_text(f->values[DUMP_TO]);
     message->stanza = history_text(f->values[DUMP_STANZA]);
     message->text = history_text(f->values[DUMP_BODY]);
-    if (f->table != DUMP_ARCHIVE)
+    if (f->table != DUMP_ARCHIVE || (!row->body.size && strstr(message->stanza, "<body")))
         history_read_stanza(row, f);
     if (row->refused || row->skipped)
         return false;

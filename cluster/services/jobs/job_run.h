@@ -30,6 +30,7 @@ struct job_type {
     bool is_concurrent; /* otherwise such jobs run one at a time, in order of submission */
     bool is_read_only;  /* runs beside all others, at most JOB_RUN_READ_ONLY_MAX at a time */
     bool has_dry_run;   /* of a job that reads a table */
+    uint32_t level;     /* the command level of the release that added such a job */
     /* Stages a bounded amount of work and advances job->checkpoint, or ends the job. */
     void (*step)(struct job_run *run);
     void (*close)(void *state); /* releases run->state; may be NULL */

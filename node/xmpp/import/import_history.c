@@ -12,6 +12,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/read/read.h"
 #include "replication/read/read_account.h"
+#include "replication/read/read_address.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
 
@@ -24,7 +25,7 @@ enum {
 
 /* An archive as it was before the call wrote to it. */
 struct history_archive {
-    bool exists, is_off;
+    bool exists, is_off, had_other_holder;
     uint64_t end_us;     /* of its last message */
     uint64_t expired_us; /* retention deletes older messages */
 };
@@ -32,6 +33,7 @@ struct history_archive {
 /* What a message means for one archive. For the two of a conversation, the later value wins. */
 enum history_verdict {
     HISTORY_NO_OWNER,
+    HISTORY_OTHER_HOLDER,
     HISTORY_OFF,
     HISTORY_EXPIRED,
     HISTORY_PRESENT,
@@ -78,8 +80,12 @@ static const struct history_archive *history_archive_of(struct import_migration 
     struct history_archive *archive = arena_zeroed(m->in.arena, sizeof(*archive));
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
     const int rc = history_read_policy(m, owner, is_room, &policy);
-    if (rc < 0 || (rc == 1 && read_archive_end(m->in.view, owner, &archive->end_us) < 0))
+    const int other =
+        is_room ? 0 : read_address_had_other_holder(m->in.view, owner, m->in.arena);
+    if (rc < 0 || other < 0 ||
+        (rc == 1 && read_archive_end(m->in.view, owner, &archive->end_us) < 0))
         return NULL;
+    archive->had_other_holder = other == 1;
     const bool is_standard = policy.kind == STORE__ARCHIVE_POLICY__KIND__STANDARD;
     const uint64_t days = is_standard ? m->call->archive_days
                           : policy.kind == STORE__ARCHIVE_POLICY__KIND__DAYS ? policy.days
@@ -175,16 +181,18 @@ static enum history_verdict history_judge(struct history_message *h, struct span
 
     if (!archive)
         return HISTORY_UNREADABLE;
+    if (archive->had_other_holder)
+        return HISTORY_OTHER_HOLDER;
     if (!archive->exists && !is_planned)
         return HISTORY_NO_OWNER;
     if (archive->is_off || us < archive->expired_us)
         return archive->is_off ? HISTORY_OFF : HISTORY_EXPIRED;
-    if (us > archive->end_us)
+    if (us > archive->end_us + (h->put->id[0] ? HISTORY_CLOCKS_US : 0))
         return HISTORY_WANTED;
     const int rc = history_take_copy(h, owner, with);
     if (rc != 0)
         return rc < 0 ? HISTORY_UNREADABLE : HISTORY_PRESENT;
-    return us == archive->end_us ? HISTORY_WANTED : HISTORY_TOO_OLD;
+    return us >= archive->end_us ? HISTORY_WANTED : HISTORY_TOO_OLD;
 }
 
 /* ---- Messages --------------------------------------------------------------------------- */
@@ -195,6 +203,8 @@ static void history_report(struct import_migration *m, enum history_verdict verd
     CLEANUP(strbuf_done) struct strbuf reason = {0};
     if (verdict == HISTORY_NO_OWNER) {
         import_migration_skip(m, "neither party is a user here");
+    } else if (verdict == HISTORY_OTHER_HOLDER) {
+        import_migration_skip(m, READ_ADDRESS_OTHER_HOLDER);
     } else if (verdict == HISTORY_OFF) {
         import_migration_skip(m, "the archive is turned off");
     } else if (verdict == HISTORY_EXPIRED) {
@@ -232,6 +242,8 @@ static void history_add_chat(struct history_message *h,
         history_store(h, SPAN(APPLY_MESSAGE_PAST_OF_BOTH));
     else if (verdicts[0] == HISTORY_WANTED || verdicts[1] == HISTORY_WANTED)
         history_store(h, parties[verdicts[1] == HISTORY_WANTED]);
+    if (verdicts[decisive] == HISTORY_WANTED && verdicts[1 - decisive] == HISTORY_OTHER_HOLDER)
+        import_migration_warn(h->m, "left out for one party: " READ_ADDRESS_OTHER_HOLDER);
     if (count == 2 && verdicts[decisive] >= HISTORY_PRESENT &&
         verdicts[1 - decisive] == HISTORY_NO_OWNER &&
         directory_domain_is_served(h->m->in.view, address_domain_of(parties[1 - decisive])))

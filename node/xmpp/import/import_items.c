@@ -164,11 +164,13 @@ void import_items_move_bookmark(struct xep0227_import *in, struct span former, s
     void **moved = import_output_slot(in, "moved", former);
     if (*moved)
         return;
-    *moved = in->arena;
     const struct xml_node *old =
         span_equal(former, room)
             ? NULL
             : pep_batch_stored(in->view, span_text(in->user), node, former, in->arena);
+    if (!old && !otherwise)
+        return;
+    *moved = in->arena;
     import_publish(in, node, room, old ? old : otherwise, true);
     if (!old)
         return;

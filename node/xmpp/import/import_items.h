@@ -14,6 +14,7 @@ void import_items_nodes(struct xep0227_import *in, const struct xml_node *elemen
 void import_items_published(struct xep0227_import *in, const struct xml_node *element);
 
 /* Gives the user a bookmark of a room, unless there is one. A bookmark of the room's former
- * address is moved; without one, the item is `otherwise`. Needs in->view. */
+ * address is moved; without one, the item is `otherwise`, which may be NULL.
+ * Needs in->view. */
 void import_items_move_bookmark(struct xep0227_import *in, struct span former, struct span room,
                                 const struct xml_node *otherwise);

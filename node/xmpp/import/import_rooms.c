@@ -14,6 +14,7 @@
 #include "proto/xmpp/ext/bookmarks.h"
 #include "replication/apply/chat/apply_room.h"
 #include "replication/read/read.h"
+#include "replication/read/read_address.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_room.h"
 
@@ -41,7 +42,7 @@ static bool room_has_digest(const Store__RoomRow *row, const uint8_t *digest)
 static bool room_note_last_message(const struct read_archive_row *row, void *arg)
 {
     struct import_room *room = arg;
-    room->is_in_use = !row->message->is_past;
+    room->is_in_use |= !row->message->is_past;
     return false;
 }
 
@@ -54,16 +55,18 @@ static int room_try_address(struct import_migration *m, struct import_room *room
     bool is_complete = false;
 
     int rc = read_room(m->in.view, address, &row);
+    if (rc == 0)
+        rc = read_room_tombstone(m->in.view, address, &row);
     if (room_has_digest(row, digest)) {
         room->address = arena_text(m->in.arena, address);
-        room->exists = true;
+        room->is_removed = row->tombstone != NULL;
+        room->exists = !room->is_removed;
+        room->is_in_use = !row->is_as_imported;
         room->has_subject = row->subject != NULL;
         rc = read_archive(m->in.view, address, &last, room_note_last_message, room,
                           &is_complete);
     } else if (rc == 0 && !room->address && !*import_output_slot(&m->in, "taken", address)) {
         room->address = arena_text(m->in.arena, address);
-        rc = read_room_tombstone(m->in.view, address, &row);
-        room->is_removed = rc == 1;
     }
     store__room_row__free_unpacked(row, NULL);
     return rc;
@@ -83,7 +86,7 @@ static struct import_room *room_look_up(struct import_migration *m, const char *
     int rc = 0;
 
     room->former = former;
-    for (int i = 0; i < 2 && !*slot && !room->exists && rc >= 0; i++) {
+    for (int i = 0; i < 2 && !*slot && !room->exists && !room->is_removed && rc >= 0; i++) {
         CLEANUP(strbuf_done) struct strbuf address = {0};
         room_digest(former, digest);
         strbuf_add(&address, span_of(former, strcspn(former, "@")));
@@ -98,9 +101,9 @@ static struct import_room *room_look_up(struct import_migration *m, const char *
         return NULL;
     }
     *slot = room;
-    if (room->exists || !room->is_removed)
+    if (!room->is_removed)
         return room;
-    import_migration_skip(m, "a room of this name was removed from this cluster");
+    import_migration_skip(m, "the room was migrated, and then removed here");
     return NULL;
 }
 
@@ -123,6 +126,7 @@ static Store__RoomChange *room_add_change(struct import_migration *m,
     Store__RoomChange *change = arena_zeroed(m->in.arena, sizeof(*change));
     store__room_change__init(change);
     change->room = room->address;
+    change->is_imported = true;
     import_output_add(&m->in, STORE__COMMAND__BODY_ROOM_CHANGE)->room_change = change;
     return change;
 }
@@ -224,8 +228,9 @@ static void room_add_bookmark(struct import_migration *m, const struct import_ro
     }
     if (read_room(m->in.view, span_text(room->address), &row) == 1 && row->config->name[0])
         xml_node_set_copy(arena, bookmark, "name", span_text(row->config->name));
+    if (!row || !row->config->password[0]) /* a member need not know the password */
+        xml_node_set(arena, bookmark, "autojoin", SPAN("true"));
     store__room_row__free_unpacked(row, NULL);
-    xml_node_set(arena, bookmark, "autojoin", SPAN("true"));
     if (item->nick[0])
         (void)xml_node_add_leaf(arena, bookmark, "nick", span_text(item->nick));
     m->in.user = user;
@@ -266,6 +271,18 @@ void import_rooms_add_member(struct import_migration *m,
     const struct import_room *room = import_rooms_find(m, item->room, item->is_room_planned);
     if (!room)
         return;
+    if (read_address_had_other_holder(m->in.view, span_text(user), m->in.arena) != 0) {
+        import_migration_skip(m, READ_ADDRESS_OTHER_HOLDER);
+        return;
+    }
+    if (item->has_left) {
+        m->in.user = user;
+        import_items_move_bookmark(&m->in, span_text(room->former), span_text(room->address),
+                                   NULL);
+        if (m->in.count == 0)
+            import_migration_skip(m, "the user has no affiliation and is not in the room");
+        return;
+    }
     Store__RoomAffiliation affiliation = (Store__RoomAffiliation)word;
     if (!room_has_member(m, room, user, &affiliation) &&
         affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_NONE) {

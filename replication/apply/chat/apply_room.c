@@ -546,6 +546,8 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         room_destroy(a, &ch);
         return;
     }
+    ch.room.row->is_as_imported =
+        c->is_imported && (c->is_created || ch.room.row->is_as_imported);
     for (size_t i = 0; i < c->n_steps; i++)
         room_step(a, &ch, c->steps[i]);
     apply_roomteam_set(a, &ch.room, c);

@@ -152,17 +152,18 @@ size_t apply_roomrow_tombstone_count(struct apply *a)
 }
 
 /* Peers see it as a hidden room, so that their users' joins come here. */
-static void roomrow_put_tombstone(struct apply *a, struct span name,
-                                  Store__RoomTombstone *tombstone)
+static void roomrow_put_tombstone(struct apply *a, const struct apply_roomrow *room)
 {
+    const struct span name = room->name;
     Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
     Store__RoomRow row = STORE__ROOM_ROW__INIT;
 
     config.is_hidden = true;
     row.config = &config;
-    row.tombstone = tombstone;
+    row.tombstone = room->row->tombstone;
+    row.secret = room->row->secret; /* a repeated migration recognizes its room by it */
     apply_roomrow_put(a, &(struct apply_roomrow){name, &row});
-    roomrow_expiry_key(&a->key, a->group, tombstone->until_us);
+    roomrow_expiry_key(&a->key, a->group, row.tombstone->until_us);
     strbuf_add(&a->key, name);
     apply_put_bytes(a, KEYSPACE_ROOMS, SPAN(""));
     apply_homes_room_changed(a, name, &row);
@@ -205,7 +206,7 @@ void apply_roomrow_delete(struct apply *a, const struct apply_roomrow *room)
     apply_put_number(a, KEYSPACE_CLUSTER, count > 0 ? count - 1 : 0);
     roomrow_sweep(a, room->name, a->index);
     if (room->row->tombstone)
-        roomrow_put_tombstone(a, room->name, room->row->tombstone);
+        roomrow_put_tombstone(a, room);
     else if (!room->row->host_peer)
         apply_homes_room_changed(a, room->name, NULL);
 }

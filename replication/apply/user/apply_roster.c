@@ -394,25 +394,28 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
     }
     roster_side_save(a, &mine);
     roster_side_save(a, &theirs);
-    if (is_ask && !is_there && mine.row.is_pending_out && apply_has_level(a, 2))
-        apply_waiting_set(a, from, to, c->is_approved);
+    if (is_ask && !is_there && mine.row.is_pending_out && c->is_approved && !a->session &&
+        apply_has_level(a, 2))
+        apply_waiting_set(a, from, to, c->items_max ? c->items_max : ROSTER_ITEMS_MAX);
 }
 
 void apply_roster_user_created(struct apply *a, struct span user)
 {
-    const struct apply_list list = apply_waiting_take(a, user);
+    struct apply_waiting *list = NULL;
+    const size_t count = apply_waiting_take(a, user, &list);
 
-    for (size_t i = 0; i < list.count; i++) {
-        const struct span other = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
+    for (size_t i = 0; i < count; i++) {
+        const struct span other = list[i].user;
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
         struct roster_side asker = roster_side_load(a, other, user);
         struct roster_side created = roster_side_load(a, user, other);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's block list */
         if (!asker.row.is_pending_out || apply_is_blocked(a, other, user))
             continue;
-        roster_approve(a, &created, 0);
-        (void)roster_deliver(a, &asker, &created, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
-                             (ProtobufCBinaryData){0});
+        roster_approve(a, &created, list[i].items_max);
+        if (!roster_deliver(a, &asker, &created, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
+                            (ProtobufCBinaryData){0}))
+            continue;
         roster_side_save(a, &asker);
         roster_side_save(a, &created);
     }
@@ -577,7 +580,7 @@ void apply_roster_rename_own(struct apply *a, struct span from, struct span to)
                                 .contact = keyspace_text_at(list.rows[i].key, 1),
                                 .before = *row,
                                 .row = *row};
-        const bool is_waiting = row->is_pending_out && apply_waiting_is(a, from, s.contact);
+        const uint32_t mark = row->is_pending_out ? apply_waiting_get(a, from, s.contact) : 0;
         roster_mention(a, &s, false);
         apply_delete_key(a, KEYSPACE_ROSTER, list.rows[i].key);
         s.user = to;
@@ -591,6 +594,6 @@ void apply_roster_rename_own(struct apply *a, struct span from, struct span to)
             continue;
         keyspace_pair(&a->key, a->group, to, s.contact);
         apply_put(a, KEYSPACE_ROSTER, &s.row.base);
-        apply_waiting_set(a, to, s.contact, is_waiting);
+        apply_waiting_set(a, to, s.contact, mark);
     }
 }

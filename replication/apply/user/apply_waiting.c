@@ -1,36 +1,45 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_waiting.h"
 
-#define WAITING_MARK "w"
-
-void apply_waiting_set(struct apply *a, struct span user, struct span contact, bool is_waiting)
+static uint32_t waiting_limit(struct span value)
 {
-    keyspace_mention(&a->key, a->group, contact, KEYSPACE_MENTION_ROSTER, user);
-    apply_put_bytes(a, KEYSPACE_MENTIONS, is_waiting ? SPAN(WAITING_MARK) : SPAN(""));
+    return value.size == sizeof(uint64_t) ? (uint32_t)keyspace_tail_u64(value, value.size) : 0;
 }
 
-bool apply_waiting_is(struct apply *a, struct span user, struct span contact)
+void apply_waiting_set(struct apply *a, struct span user, struct span contact,
+                       uint32_t items_max)
+{
+    keyspace_mention(&a->key, a->group, contact, KEYSPACE_MENTION_ROSTER, user);
+    if (items_max)
+        apply_put_number(a, KEYSPACE_MENTIONS, items_max);
+    else
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+}
+
+uint32_t apply_waiting_get(struct apply *a, struct span user, struct span contact)
 {
     keyspace_mention(&a->key, a->group, contact, KEYSPACE_MENTION_ROSTER, user);
     const struct apply_list list = apply_list_prefix(a, KEYSPACE_MENTIONS, 1);
-    return list.count == 1 && span_is(list.rows[0].value, WAITING_MARK);
+    return list.count == 1 ? waiting_limit(list.rows[0].value) : 0;
 }
 
-struct apply_list apply_waiting_take(struct apply *a, struct span contact)
+size_t apply_waiting_take(struct apply *a, struct span contact, struct apply_waiting **ret_list)
 {
+    size_t count = 0;
+
     if (!apply_has_level(a, 2))
-        return (struct apply_list){0};
+        return 0;
     keyspace_text(&a->key, a->group, contact);
     strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
     const struct apply_list all = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
-    struct apply_list marked = {.rows = all.rows};
-
+    *ret_list = arena_zeroed(a->arena, (all.count + 1) * sizeof(**ret_list));
     for (size_t i = 0; i < all.count; i++) {
-        if (!span_is(all.rows[i].value, WAITING_MARK))
+        const struct apply_waiting one = {span_from(keyspace_text_at(all.rows[i].key, 1), 1),
+                                          waiting_limit(all.rows[i].value)};
+        if (!one.items_max)
             continue;
-        apply_waiting_set(a, span_from(keyspace_text_at(all.rows[i].key, 1), 1), contact,
-                          false);
-        marked.rows[marked.count++] = all.rows[i];
+        apply_waiting_set(a, one.user, contact, 0);
+        (*ret_list)[count++] = one;
     }
-    return marked;
+    return count;
 }

@@ -81,10 +81,16 @@ export async function uploadCsv(id: string, file: File, progress: (sent: number,
   const columns = fields.filter(Boolean);
   const clean = (field: string, cell = "") =>
     field.endsWith("password") ? cell : cell.trim().replace(/^'(?=[=+\-@])/, "");
+  // An empty cell would clear the field.
+  const isShort = (cells: string[]) =>
+    id === "BulkService_UpdateListedUsers" && !options.keepEmpty && fields.slice(cells.length).some(Boolean);
+  const faultOf = (cells: string[]) =>
+    cells.slice(fields.length).some(Boolean) ? "more cells than columns"
+      : isShort(cells) ? "fewer cells than columns" : undefined;
   const convert = ({ line, cells, error }: Row): Row => ({
     line,
     cells: fields.flatMap((field, i) => (field ? [clean(field, cells[i])] : [])),
-    error: error ?? (cells.slice(fields.length).some(Boolean) ? "more cells than columns" : undefined),
+    error: error ?? faultOf(cells),
   });
   const first = { subject: file.name, ...options,
                   ignoredColumns: hasHeader ? header.filter((cell, i) => cell && !fields[i]).slice(0, 512) : [] };

@@ -8,7 +8,7 @@ static const struct table_column columns[] = {
     {"USER ID", "user|user name|sAMAccountName", .is_required = true},
     {"PASSWORD", NULL, .is_required = true, .is_verbatim = true},
 };
-static const struct table_layout layout = {columns, 2, 2, true};
+static const struct table_layout layout = {columns, 2, 2, true, false};
 
 #define BYTES(literal)                                                                         \
     {                                                                                          \

@@ -412,6 +412,7 @@ static void ask_absent(struct store *s, const char *from, bool is_approved)
     c.kind = STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK;
     c.is_approved = is_approved;
     c.is_denial_omitted = true;
+    c.items_max = 1;
     assert_int_equal(store_apply(s, STORE_COMMAND(SUBSCRIBE, subscribe, &c)).outcome, DONE);
 }
 
@@ -423,6 +424,7 @@ static void an_approved_request_waits_for_the_account(void **state)
     store_populate(&s);
     (void)store_upgrade(&s);
     ask_absent(&s, STORE_ALICE, true);
+    ask_absent(&s, STORE_ALICE, false); /* as her client may */
     ask_absent(&s, STORE_BOB, false);
     ask_absent(&s, STORE_CAROL, true);
     (void)store_subscribe(&s, STORE_CAROL, late, CANCEL);
@@ -437,6 +439,22 @@ static void an_approved_request_waits_for_the_account(void **state)
     store_close(&s);
 }
 
+static void waiting_requests_respect_the_limit_after_a_rename(void **state)
+{
+    static const char late[] = "late@demo.example";
+    struct store s;
+    (void)state;
+    store_populate(&s);
+    (void)store_upgrade(&s);
+    ask_absent(&s, STORE_ALICE, true);
+    ask_absent(&s, STORE_BOB, true);
+
+    assert_int_equal(store_rename(&s, STORE_CAROL, late).outcome, DONE);
+    assert_int_equal(roster_state(&s, late, STORE_ALICE), ROSTERTABLE_FROM);
+    assert_int_equal(roster_state(&s, late, STORE_BOB), ROSTERTABLE_NONE_IN);
+    store_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -446,6 +464,7 @@ int main(void)
         cmocka_unit_test(preapproval_answers_at_once),
         cmocka_unit_test(domain_may_grant_all),
         cmocka_unit_test(an_approved_request_waits_for_the_account),
+        cmocka_unit_test(waiting_requests_respect_the_limit_after_a_rename),
         cmocka_unit_test(blocked_and_absent_look_alike),
         cmocka_unit_test(block_leaves_nothing_half_open),
         cmocka_unit_test(refuses_with_a_word_and_changes_nothing),
