@@ -19,11 +19,12 @@ from cases import case, expect
 from provisioning import SOAP_NS, Telephony, add_app_user, ctl_json
 from server import DOMAIN, Server, free_address, make_certificate
 
+HOMED = ("gus", "hal", "twin")
 started = contextlib.ExitStack()
 
 
 class Careless(http.server.BaseHTTPRequestHandler):
-    """The home of gus and hal. It answers any token for any user, as our own UDS never does."""
+    """The home of gus, hal and twin. It answers any token for any user, as our own UDS never does."""
 
     def answer(self, status, body):
         self.send_response(status)
@@ -35,7 +36,7 @@ class Careless(http.server.BaseHTTPRequestHandler):
         request = self.rfile.read(int(self.headers["content-length"])).decode()
         asked = re.findall(r"<userid>(\w+)<", request)
         users = "".join(
-            f"<user><userid>{name}</userid><homeCluster>{str(name in ('gus', 'hal')).lower()}"
+            f"<user><userid>{name}</userid><homeCluster>{str(name in HOMED).lower()}"
             "</homeCluster></user>"
             for name in asked or ("gus", "hal")
         )
@@ -65,8 +66,8 @@ def site():
     """A central node, the home of erin and frank, and a careless cluster."""
     node = started.enter_context(contextlib.closing(Server())).start()
     home = started.enter_context(contextlib.closing(Telephony(pki=node.pki))).start()
-    node.add_users("erin", "frank", "gus", "hal", "local")
-    home.add_users("erin", "frank")
+    node.add_users("erin", "frank", "gus", "hal", "local", "twin")
+    home.add_users("erin", "frank", "twin")
     add_app_user(home, "axl", "axl-read-only")
     tokens.enable(home)
     address = free_address()
@@ -102,6 +103,7 @@ def only_the_home_cluster_gets_the_token():
     expect(epas.one_time_password(node, key))
     for user, given in (("frank", token), ("local", token), ("", token), ("erin", token[:-9])):
         expect(attempt(user, given) == "not-authorized", user)
+    expect(attempt("twin", token_of("twin")) == "not-authorized", "two clusters claim the ID")
     expect(not other.tokens, other.tokens)
     expect("home cluster refuses the token" in node.log.read_text())
 

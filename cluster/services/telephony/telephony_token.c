@@ -37,6 +37,8 @@ struct token_run {
     struct telephony_token_request *request; /* NULL once it is answered */
     struct arena arena;
     const telephony_cluster *home;
+    const telephony_cluster *claimant; /* has the user's ID at home, without a directory URI */
+    unsigned claim_count;
     unsigned call_count; /* that are not answered yet */
     bool has_failure;    /* a cluster could not be asked */
 };
@@ -73,11 +75,19 @@ static void token_answer(struct token_run *run, enum telephony_token_verdict ver
     loop_reply(request->home, &request->done);
 }
 
-/* Ends a call, or the start. After the last one, no cluster has claimed the user. */
+static void token_present_at_home(struct token_run *run, const telephony_cluster *home);
+
+/* Ends a call, or the start. */
 static void token_release(struct token_run *run)
 {
+    /* Two clusters may have different people with one ID, so all must have answered. */
+    if (run->call_count == 1 && !run->home && run->claim_count == 1 && !run->has_failure)
+        token_present_at_home(run, run->claimant);
     if (--run->call_count > 0)
         return;
+    if (run->request && !run->home && run->claim_count > 1)
+        token_answer(run, TELEPHONY_TOKEN_INVALID,
+                     "Several telephony clusters are the home of this user ID");
     if (run->request && run->has_failure)
         token_answer(run, TELEPHONY_TOKEN_UNAVAILABLE,
                      "The user's home cluster does not answer");
@@ -193,20 +203,36 @@ static void token_other_answered(const struct webclient_response *response, void
     if (response->outcome == WEBCLIENT_ANSWERED && response->status == 200)
         token_answer(run, TELEPHONY_TOKEN_INVALID,
                      "The token also gives access to other users, so it identifies nobody");
+    else if (response->outcome == WEBCLIENT_ANSWERED && response->status == 404)
+        token_note_failure(run, run->home, "UDS does not find a user whom AXL lists");
     else if (token_has_decision(run, response))
         token_accept(run);
     token_release(run);
 }
 
+/* If possible one who is active and at home there, since UDS may hide the others from all. */
+static const struct xml_node *token_other_user(const struct token_run *run,
+                                               const struct xml_node *list)
+{
+    const struct xml_node *other = NULL;
+
+    for (const struct xml_node *user = xml_node_child(list, NULL, NULL); user;
+         user = xml_node_next(user, NULL, NULL)) {
+        if (strcasecmp(telephony_remote_text(user, "userid"), run->request->user_id.data) == 0)
+            continue;
+        other = user;
+        if (strcmp(telephony_remote_text(user, "homeCluster"), "false") != 0 &&
+            strcmp(telephony_remote_text(user, "status"), "2") != 0)
+            break;
+    }
+    return other;
+}
+
 static void token_others_listed(const struct telephony_remote_reply *reply, void *arg)
 {
     struct token_run *run = arg;
-    const struct xml_node *other =
-        reply->result ? xml_node_child(reply->result, NULL, NULL) : NULL;
+    const struct xml_node *other = reply->result ? token_other_user(run, reply->result) : NULL;
 
-    if (other &&
-        strcasecmp(telephony_remote_text(other, "userid"), run->request->user_id.data) == 0)
-        other = xml_node_next(other, NULL, NULL);
     if (reply->status != TELEPHONY_REMOTE_OK)
         token_note_failure(run, run->home, reply->reason);
     else if (other)
@@ -235,9 +261,16 @@ static void token_own_answered(const struct webclient_response *response, void *
     else
         token_ask_axl(run, run->home, "listUser",
                       "<searchCriteria><userid>%</userid></searchCriteria><returnedTags>"
-                      "<userid/></returnedTags><skip>0</skip><first>2</first>",
+                      "<userid/><homeCluster/><status/></returnedTags><skip>0</skip>"
+                      "<first>50</first>",
                       token_others_listed, run);
     token_release(run);
+}
+
+static void token_present_at_home(struct token_run *run, const telephony_cluster *home)
+{
+    run->home = home;
+    token_present(run, run->request->user_id.data, token_own_answered);
 }
 
 static void token_home_answered(const struct telephony_remote_reply *reply, void *arg)
@@ -254,8 +287,10 @@ static void token_home_answered(const struct telephony_remote_reply *reply, void
     } else if (user && !run->home &&
                strcmp(telephony_remote_text(user, "homeCluster"), "true") == 0 &&
                token_is_same_user(run, user, "userid")) {
-        run->home = lookup->cluster;
-        token_present(run, run->request->user_id.data, token_own_answered);
+        run->claimant = lookup->cluster;
+        run->claim_count++;
+        if (telephony_remote_text(user, "directoryUri")[0])
+            token_present_at_home(run, lookup->cluster);
     }
     token_release(run);
 }
