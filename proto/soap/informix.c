@@ -10,7 +10,10 @@
 
 #define CLAUSE_ENDS "group order having union intersect except limit ;"
 
-enum { INFORMIX_OUTER_MAX = 16 };
+enum {
+    INFORMIX_OUTER_MAX = 16,
+    INFORMIX_TEXT_MAX = 4 << 20, /* bytes of intermediate texts */
+};
 
 enum token_kind { TOKEN_END, TOKEN_WORD, TOKEN_STRING, TOKEN_SIGN };
 
@@ -29,6 +32,7 @@ struct query {
     size_t end;
     const struct informix_schema *schema;
     struct arena *arena;
+    size_t text_size;
     const char *error;
 };
 
@@ -52,7 +56,12 @@ static bool is_one_of(const struct token *t, const char *words)
 static const char *joined(struct query *q, const char *a, const char *b, const char *c)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
+    if (q->text_size > INFORMIX_TEXT_MAX) {
+        q->error = "the query is too complex";
+        return "";
+    }
     strbuf_printf(&text, "%s%s%s", a, b, c);
+    q->text_size += text.size;
     return arena_text(q->arena, strbuf_span(&text));
 }
 
@@ -213,6 +222,23 @@ static bool is_number(const struct token *t)
     return t->kind == TOKEN_WORD && decimal_u64(t->text, &number) == 0;
 }
 
+/* Whether the name that ends at token i is a whole condition. */
+static bool is_condition(const struct query *q, size_t i)
+{
+    size_t before = operand_start(q, i) - 1, after = i + 1;
+
+    while (is_one_of(&q->at[before], "(") && q->at[before].partner == after) {
+        before--;
+        after++;
+    }
+    while (is_one_of(&q->at[before], "("))
+        before--;
+    return is_one_of(&q->at[before], "where and or not on when having") &&
+           (after == q->end ||
+            is_one_of(&q->at[after], "and or then ) , where join left right inner full "
+                                     "cross " CLAUSE_ENDS));
+}
+
 /* Returns the last token of the type. */
 static size_t rewrite_cast(struct query *q, size_t i)
 {
@@ -223,12 +249,16 @@ static size_t rewrite_cast(struct query *q, size_t i)
         wrap(q, i, last, "CAST(", " AS INTEGER)");
     else if (is_one_of(type, "decimal dec numeric float smallfloat real"))
         wrap(q, i, last, "CAST(", " AS REAL)");
-    else if (!is_one_of(type, "char character nchar varchar nvarchar lvarchar boolean"))
+    else if (is_one_of(type, "boolean"))
+        wrap(q, i, last, "(", " COLLATE NOCASE)");
+    else if (!is_one_of(type, "char character nchar varchar nvarchar lvarchar"))
         q->error = "a value can be cast only to a number, a text or a boolean";
     else if (last > i + 1 && is_number(type + 2))
         wrap(q, i, last, "substr(", joined(q, ", 1, ", type[2].out, ")"));
     else
         wrap(q, i, last, "CAST(", " AS TEXT)");
+    if (is_one_of(type, "boolean") && is_condition(q, last))
+        q->at[last].out = joined(q, q->at[last].out, " = 't'", "");
     return q->error ? i : last;
 }
 
@@ -245,23 +275,6 @@ static size_t rewrite_substring(struct query *q, size_t i)
     const size_t close = (size_t)(last + 1 - q->at);
     wrap(q, i, close, "substr(", joined(q, joined(q, ", ", first->out, ", "), length, ")"));
     return close;
-}
-
-/* Whether the name that ends at token i is a whole condition. */
-static bool is_condition(const struct query *q, size_t i)
-{
-    size_t before = operand_start(q, i) - 1, after = i + 1;
-
-    while (is_one_of(&q->at[before], "(") && q->at[before].partner == after) {
-        before--;
-        after++;
-    }
-    while (is_one_of(&q->at[before], "("))
-        before--;
-    return is_one_of(&q->at[before], "where and or not on when having") &&
-           (after == q->end ||
-            is_one_of(&q->at[after], "and or then ) , where join left right inner full "
-                                     "cross " CLAUSE_ENDS));
 }
 
 static void drop_owner(struct token *t)
@@ -353,9 +366,10 @@ static bool names_table(const struct query *q, size_t from, size_t to,
     return false;
 }
 
-/* The end of the first term of a conjunction. */
-static size_t term_end(const struct query *q, size_t i, size_t end)
+/* The end of the first term of a conjunction, which may be inside a parenthesis. */
+static size_t term_end(const struct query *q, size_t i, size_t limit)
 {
+    const size_t close = find(q, i, ""), end = close < limit ? close : limit;
     size_t cases = 0, ranges = 0, found = end;
 
     for (; i < end; i = step(q, i)) {
@@ -380,12 +394,13 @@ static size_t term_end(const struct query *q, size_t i, size_t end)
 static void move_terms(struct query *q, size_t i, size_t end, const struct outer_table *outers,
                        size_t count)
 {
-    while (i < end && is_one_of(&q->at[i], "(") && q->at[i].partner == end - 1) {
-        i++;
-        end--;
-    }
-    while (i < end) {
+    while (i < end && !q->error) {
         const size_t stop = term_end(q, i, end);
+        if (q->at[i].partner == stop - 1 && is_one_of(&q->at[i], "(") &&
+            !is_one_of(&q->at[i + 1], "select")) {
+            i++; /* its terms are terms of the whole */
+            continue;
+        }
         size_t n = count;
         while (n > 0 && !names_table(q, i, stop, &outers[n - 1]))
             n--;
@@ -394,7 +409,9 @@ static void move_terms(struct query *q, size_t i, size_t end, const struct outer
             last->out = joined(q, last->out, joined(q, " AND (", take(q, i, stop), ")"), "");
             q->at[i].out = " 1 ";
         }
-        i = stop + 1;
+        for (i = stop; i < end && is_one_of(&q->at[i], ")");)
+            i++;
+        i++; /* AND */
     }
 }
 

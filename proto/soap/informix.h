@@ -10,7 +10,8 @@
  *     informix.table; an alias such as Group       table; a quoted name
  *
  * Anything else is copied, so SQLite reports it. The result is not trusted more than the query.
- * Time and memory grow with the square of the query's size at worst. Pure; threads: any. */
+ * Time grows with the square of the query's size at worst; memory has a limit.
+ * Pure; threads: any. */
 #pragma once
 
 #include "base/util/arena.h"

@@ -83,6 +83,8 @@ def only_application_users_with_a_role():
     expect_fault("read-only", reader.removeUser, userid="mallory")
     expect_fault("read-only", reader.updateAppUser, userid="reader", password="mine")
     expect_fault("read-only", reader.rows, "select * from rosters")
+    hidden = "select n from (select 1 n, 2 user_id) join rosters using (user_id)"
+    expect_fault("read-only", reader.rows, hidden)
     expect_fault("read-only", reader.getContactList, userid="mallory")
     axl().removeAppUser(userid="reader")
     expect(expect_fault("", reader.getCCMVersion).status == 401)
@@ -136,11 +138,13 @@ def bad_values_change_nothing():
 
 @case
 def nothing_succeeds_without_its_effect():
-    axl().addUser(user={"userid": "wendy", "pin": "1234", "enableMobility": True})
+    dropped = {"pin": "1234", "enableMobility": True, "associatedGroups": groups("Jabber Users")}
+    axl().addUser(user={"userid": "wendy", **dropped})
     for words, tags in (
         ("pin is not supported", {"pin": "4321"}),
         ("Standard CTI Enabled is not", {"associatedGroups": groups("Standard CTI Enabled")}),
         ("was not found", {"associatedGroups": groups("Standard CCM Super Users")}),
+        ("DoesNotExpire", {"passwordCredentials": {"pwdCredDoesNotExpire": False}}),
         ("only one", {"presenceGroupName": "Executives"}),
         ("disable the user", {"passwordCredentials": {"pwdCredLockedByAdministrator": True}}),
         ("customUserFields", {"customUserFields": {"customUserField": {"name": "desk"}}}),
@@ -203,6 +207,9 @@ def user_groups_are_roles():
     absent = {"member": {"userId": "absent"}}
     expect_fault("absent was not found", axl().updateUserGroup, name=api, addMembers=absent)
     expect_fault("only the members", axl().updateUserGroup, name=api, newName="Mine")
+    expect_fault("members is empty", axl().updateUserGroup, name=api, members="")
+    alias = "Standard CCM Super Users"
+    expect_fault("remove them there", axl().updateUserGroup, name=alias, members=member)
 
 
 @case
@@ -401,7 +408,7 @@ def sql_answers_the_queries_of_known_tools():
 def sql_takes_the_forms_of_informix():
     axl().addServiceProfile(serviceProfile={"name": "Informix"})
     for name, tags in (("ifx1", {"imAndPresenceEnable": True, "serviceProfile": "Informix"}),
-                       ("ifx2", {"lastName": "userid"})):  # fmt: skip
+                       ("ifx2", {"lastName": "userid", "department": "100"})):  # fmt: skip
         axl().addUser(user={"userid": name, **tags})
     ours = "from enduser u where userid matches 'ifx[0-9]'"
     for sql, rows in (
@@ -424,6 +431,15 @@ def sql_takes_the_forms_of_informix():
             "c.fkenduser = u.pkid and d.fkcredential = c.pkid and m.fkenduser = u.pkid and "
             "m.fkdirgroup = g.pkid and c.tkcredential = 3 and u.userid = 'ifx1'",
             [["1970-01-01 00:00:00", "Standard CCM End Users"]],
+        ),
+        ("select userid from enduser join credential using (pkid) where userid = 'ifx1'",
+         [["ifx1"]]),
+        (f"select decode(enablecups, 'T', 1) {ours} and enablecups::boolean", [["1"]]),
+        (f"select userid {ours} and department = 100", [["ifx2"]]),
+        (
+            "select userid from enduser u, outer ucserviceprofile p where "
+            "(u.fkucserviceprofile = p.pkid and u.userid = 'ifx2') and u.status = 1",
+            [["ifx2"]],
         ),
         ("select tcalias from tcaliases where isprimary", [[f"conference.{DOMAIN}"]]),
     ):

@@ -55,6 +55,12 @@ static bool access_is_dropped(const char *name, bool is_application)
     return false;
 }
 
+static bool access_is_privileged(const char *name)
+{
+    return axl_access_find(name) ||
+           (access_is_dropped(name, true) && !access_is_dropped(name, false));
+}
+
 /* ---- The tags of users ------------------------------------------------------------------ */
 
 static void access_add_group(const struct axl_output *out, struct xml_node *groups,
@@ -122,7 +128,7 @@ bool axl_access_read_user_groups(struct axl_input *in, const struct axl_tag *tag
         const char *name = axl_call_child_text(group, "name");
         if (strcasecmp(name, AXL_ACCESS_END_USERS) == 0)
             in->has_effect = true;
-        else if (access_is_dropped(name, false))
+        else if (name[0] && !access_is_privileged(name))
             in->dropped = name;
         else if (name[0])
             return axl_call_fail(in->call, AXL_NOT_FOUND,
@@ -343,7 +349,15 @@ static bool access_check_update(struct axl_call *call, const struct axl_access_g
             return axl_call_fail(call, AXL_INVALID_VALUE,
                                  "%s: every end user is a member of " AXL_ACCESS_END_USERS,
                                  tag->name.ptr);
+        if (axl_access_find(group->role) != group)
+            return axl_call_fail(call, AXL_INVALID_VALUE,
+                                 "%s: this group has the members of %s; remove them there",
+                                 tag->name.ptr, axl_access_find(group->role)->name);
     }
+    const struct xml_node *members = xml_node_child(call->arguments, "members", NULL);
+    if (members && !axl_entity_has_value(members))
+        return axl_call_fail(call, AXL_INVALID_VALUE,
+                             "members is empty; name the users in removeMembers instead");
     return true;
 }
 

@@ -65,6 +65,9 @@ bool axl_convert_read_policy(struct axl_input *in, const struct axl_tag *tag,
                                  tag->name, refused[i][0], refused[i][1]);
     if (axl_entity_has_value(xml_node_child(element, "pwdCredPolicyName", NULL)))
         in->dropped = "pwdCredPolicyName";
+    if (object_value_boolean(span_text(axl_call_child_text(element, "pwdCredDoesNotExpire"))) ==
+        0)
+        in->dropped = "pwdCredDoesNotExpire";
     return true;
 }
 

@@ -72,6 +72,28 @@ static int sql_authorize(void *arg, int action, const char *table, const char *c
     return SQLITE_OK;
 }
 
+static bool sql_has_word(const char *text, const char *word)
+{
+    for (const char *at = text; (at = strcasestr(at, word)); at++)
+        if ((at == text || !isalpha((unsigned char)at[-1])) &&
+            !isalpha((unsigned char)at[strlen(word)]))
+            return true;
+    return false;
+}
+
+/* SQLite does not call the authorizer for a table of which only the columns of USING or NATURAL
+ * are read. So such a query counts as reading every table that it names. */
+static int sql_authorize_joins(struct sql_query *q)
+{
+    if (!sql_has_word(q->translated, "using") && !sql_has_word(q->translated, "natural"))
+        return SQLITE_OK;
+    for (const struct axl_sql_table *t = axl_sql_tables; t->name; t++)
+        if (sql_has_word(q->translated, t->name) &&
+            sql_authorize(q, SQLITE_READ, t->name, NULL, NULL, NULL) != SQLITE_OK)
+            return SQLITE_AUTH;
+    return SQLITE_OK;
+}
+
 static int sql_tick(void *arg)
 {
     struct sql_query *q = arg;
@@ -130,6 +152,8 @@ static int sql_prepare(struct sql_query *q, sqlite3 *db, sqlite3_stmt **ret_stat
         rc = axl_sql_guard_install(db, q->source.deadline_ms);
     if (rc == SQLITE_OK)
         rc = axl_sql_functions_install(db);
+    if (rc == SQLITE_OK)
+        rc = sql_authorize_joins(q);
     if (rc != SQLITE_OK)
         return rc;
     (void)sqlite3_set_authorizer(db, sql_authorize, q);

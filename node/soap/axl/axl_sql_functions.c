@@ -16,6 +16,12 @@ static void function_nvl(sqlite3_context *context, int count, sqlite3_value **va
     sqlite3_result_value(context, values[sqlite3_value_type(values[0]) == SQLITE_NULL]);
 }
 
+static bool function_is_same(const char *value, const char *other)
+{
+    const bool is_flag = strcmp(value, "t") == 0 || strcmp(value, "f") == 0;
+    return (is_flag ? sqlite3_stricmp(value, other) : strcmp(value, other)) == 0;
+}
+
 /* DECODE(value, when, then, ..., [else]). Here NULL equals NULL, and 1 equals '1'. */
 static void function_decode(sqlite3_context *context, int count, sqlite3_value **values)
 {
@@ -27,7 +33,7 @@ static void function_decode(sqlite3_context *context, int count, sqlite3_value *
     }
     for (const char *value = function_text(values[0]); i + 1 < count; i += 2) {
         const char *when = function_text(values[i]);
-        if (value && when ? strcmp(value, when) == 0 : value == when) {
+        if (value && when ? function_is_same(value, when) : value == when) {
             sqlite3_result_value(context, values[i + 1]);
             return;
         }

@@ -246,19 +246,20 @@ static const struct axl_sql_key sql_roster_keys[] = {{"user_id", DIRECTORY_TERMS
 
 const struct axl_sql_table axl_sql_tables[] = {
     {"processnode",
-     "pkid, name, mac, systemnode" FLAG ", description, isactive" FLAG ", nodeid INT, "
+     "pkid, name TEXT, mac, systemnode" FLAG ", description TEXT, isactive" FLAG
+     ", nodeid INT, "
      "tknodeusage INT, ipv6name, fklbmhubgroup, tkprocessnoderole INT, "
      "tkssomode INT, fkenterprisesubcluster",
      RPC_ROLE_VIEWER, axl_sql_system_load_nodes, NULL},
-    {"enterprisesubcluster", "pkid, id INT, name, haenabled" FLAG, RPC_ROLE_VIEWER,
+    {"enterprisesubcluster", "pkid, id INT, name TEXT, haenabled" FLAG, RPC_ROLE_VIEWER,
      axl_sql_system_load_groups, NULL},
     {"enterprisenode",
-     "pkid, id INT, name, subclusterid INT, isprimary" FLAG ", peerhanodeid INT, "
+     "pkid, id INT, name TEXT, subclusterid INT, isprimary" FLAG ", peerhanodeid INT, "
      "tkhaserverstate INT",
      RPC_ROLE_VIEWER, axl_sql_system_load_presence_nodes, NULL},
     {"processconfig", "pkid, paramname, paramvalue TEXT, tkservice INT, fkprocessnode",
      RPC_ROLE_VIEWER, axl_sql_system_load_parameters, NULL},
-    {"remotecluster", "pkid, clusterid, description, fullyqualifiedname, version",
+    {"remotecluster", "pkid, clusterid TEXT, description TEXT, fullyqualifiedname, version",
      RPC_ROLE_VIEWER, axl_sql_system_load_remote_clusters, NULL},
     {"tcaliases",
      "pkid, tcalias, isprimary" FLAG ", fkprocessnode, peerclusterid, "
@@ -267,8 +268,9 @@ const struct axl_sql_table axl_sql_tables[] = {
     {"xmpps2snodes", "pkid, cp_id", RPC_ROLE_VIEWER, sql_load_nothing, NULL},
     {"enduser",
      "pkid, userid TEXT, xcp_user_id INT, imaddress, directoryuri, mailid, "
-     "firstname, middlename, lastname, displayname, title, department, "
-     "manager, telephonenumber TEXT, mobile TEXT, homephone TEXT, pager "
+     "firstname TEXT, middlename TEXT, lastname TEXT, displayname TEXT, title TEXT, department "
+     "TEXT, "
+     "manager TEXT, telephonenumber TEXT, mobile TEXT, homephone TEXT, pager "
      "TEXT, status INT, islocaluser" FLAG ", enablecups" FLAG ", primarynodeid INT, "
      "fkucserviceprofile, fkdirectorypluginconfig, tkuserprofile INT",
      RPC_ROLE_VIEWER, sql_load_users, sql_user_keys},
@@ -276,24 +278,25 @@ const struct axl_sql_table axl_sql_tables[] = {
      sql_load_credentials, NULL},
     {"credentialdynamic", "pkid, fkcredential, timelastaccessed INT", RPC_ROLE_VIEWER,
      sql_load_last_access, NULL},
-    {"rosters", "roster_id INT, user_id INT, contact_jid, nickname, state INT",
+    {"rosters", "roster_id INT, user_id INT, contact_jid, nickname TEXT, state INT",
      RPC_ROLE_HELPDESK, sql_load_contacts, sql_roster_keys},
-    {"groups", "roster_id INT, user_id INT, group_name", RPC_ROLE_HELPDESK,
+    {"groups", "roster_id INT, user_id INT, group_name TEXT", RPC_ROLE_HELPDESK,
      sql_load_contact_groups, sql_roster_keys},
     {"nonpresencecontacts", "pkid, fkenduser", RPC_ROLE_VIEWER, sql_load_nothing, NULL},
-    {"ucserviceprofile", "pkid, name, description, isdefault" FLAG, RPC_ROLE_VIEWER,
+    {"ucserviceprofile", "pkid, name TEXT, description TEXT, isdefault" FLAG, RPC_ROLE_VIEWER,
      axl_sql_system_load_profiles, NULL},
-    {"ucservice", "pkid, name, description, hostnameorip, port INT", RPC_ROLE_VIEWER,
+    {"ucservice", "pkid, name TEXT, description TEXT, hostnameorip, port INT", RPC_ROLE_VIEWER,
      axl_sql_system_load_services, NULL},
-    {"applicationuser", "pkid, name", RPC_ROLE_VIEWER, axl_sql_system_load_app_users, NULL},
-    {"dirgroup", "pkid, name, isstandard" FLAG, RPC_ROLE_VIEWER,
+    {"applicationuser", "pkid, name TEXT", RPC_ROLE_VIEWER, axl_sql_system_load_app_users,
+     NULL},
+    {"dirgroup", "pkid, name TEXT, isstandard" FLAG, RPC_ROLE_VIEWER,
      axl_sql_system_load_user_groups, NULL},
     {"enduserdirgroupmap", "pkid, fkenduser, fkdirgroup", RPC_ROLE_VIEWER, sql_load_memberships,
      NULL},
     {"applicationuserdirgroupmap", "pkid, fkapplicationuser, fkdirgroup", RPC_ROLE_VIEWER,
      axl_sql_system_load_app_user_groups, NULL},
     {"directorypluginconfig",
-     "pkid, name, ldapdn, ldapsynchronizationbase, fkldapfilter, "
+     "pkid, name TEXT, ldapdn, ldapsynchronizationbase, fkldapfilter, "
      "fkfeaturegrouptemplate",
      RPC_ROLE_VIEWER, axl_sql_system_load_directories, NULL},
     {"ldapauthentication",

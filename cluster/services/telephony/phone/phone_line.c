@@ -90,12 +90,14 @@ static bool line_check_number(struct object_edit *edit, const Presenced__Admin__
     for (size_t i = 0; i < same.count; i++)
         if (strcmp(same.at[i]->uuid, line->uuid) != 0 &&
             strcasecmp(same.at[i]->name, line->name) != 0 &&
-            strcasecmp(same.at[i]->partition, line->partition) == 0 &&
+            (strcasecmp(same.at[i]->partition, line->partition) == 0 ||
+             (!edit->former && !same.at[i]->partition_known)) &&
             strcasecmp(same.at[i]->gateway, line->gateway) == 0)
-            return object_value_fail(&edit->error, RPC_STATUS_ALREADY_EXISTS,
-                                     "to share a line, give it several devices",
-                                     "line %.150s already has the number %s", same.at[i]->name,
-                                     line->number);
+            return object_value_fail(
+                &edit->error, RPC_STATUS_ALREADY_EXISTS,
+                same.at[i]->partition_known ? "to share a line, give it several devices"
+                                            : "give that line its partition first",
+                "line %.150s already has the number %s", same.at[i]->name, line->number);
     return true;
 }
 

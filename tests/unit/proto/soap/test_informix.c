@@ -2,6 +2,7 @@
 #include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
 #include "proto/soap/informix.h"
 
 static bool has_column(struct span table, struct span column)
@@ -51,6 +52,11 @@ static void queries_are_translated(void **state)
          "where 1 and a.n between 1 and 2 and 1"},
         {"select 1 from a, outer (b) where a.k = b.k or a.n = 1 order by 1",
          "select 1 from a LEFT JOIN b ON 1 AND (a.k = b.k or a.n = 1) where 1 order by 1"},
+        {"select 1 from a, outer b where ((a.k = b.k and a.n = 1) and (a.m = 2 or b.m = 3)) "
+         "and 4",
+         "select 1 from a LEFT JOIN b ON 1 AND (a.k = b.k) AND (a.m = 2 or b.m = 3) "
+         "where ((1 and a.n = 1) and (1)) and 4"},
+        {"where a.x::boolean and 1", "where (a.x COLLATE NOCASE) = 't' and 1"},
         {"select 1 from a left outer join b on k", "select 1 from a left outer join b on k"},
     };
     CLEANUP(arena_done) struct arena arena = {0};
@@ -87,11 +93,26 @@ static void errors_name_their_cause(void **state)
     }
 }
 
+static void memory_is_limited(void **state)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf query = {0};
+    const char *error = NULL;
+    (void)state;
+
+    strbuf_add_text(&query, "select a");
+    for (size_t i = 0; i < 5000; i++)
+        strbuf_add_text(&query, "[1]");
+    assert_null(informix_translate(query.data, &schema, &arena, &error));
+    assert_string_equal(error, "the query is too complex");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(queries_are_translated),
         cmocka_unit_test(errors_name_their_cause),
+        cmocka_unit_test(memory_is_limited),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
