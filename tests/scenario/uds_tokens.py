@@ -24,7 +24,7 @@ started = contextlib.ExitStack()
 
 
 class Careless(http.server.BaseHTTPRequestHandler):
-    """The home of gus, hal and twin. It answers any token for any user, as our own UDS never does."""
+    """The home of HOMED. It answers any token for any user, as our own UDS never does."""
 
     def answer(self, status, body):
         self.send_response(status)

@@ -288,10 +288,10 @@ def lint(is_whole, prefix=()):
     """clang-tidy on every C file of the dev build; its path analyzer takes most of the time."""
     log = LOGS / "lint.log"
     log.unlink(missing_ok=True)
-    command = [*prefix, "run-clang-tidy", "-quiet", "-p", "build/dev", "-j", str(CORES),
-               *([] if is_whole else ["-checks=-clang-analyzer-*"]),
-               re.escape(str(ROOT)) + "/(base|proto|replication|cluster|admin|node|tests)/"]
-    code = run(command, log, SCRIPT_LONG_LIMIT_S * (3 if prefix else 1))
+    whole = ["run-clang-tidy", "-quiet", "-p", "build/dev", "-j", str(CORES),
+             re.escape(str(ROOT)) + "/(base|proto|replication|cluster|admin|node|tests)/"]
+    quick = [sys.executable, "-B", "tests/support/lint_units.py", "build/dev"]
+    code = run([*prefix, *(whole if is_whole else quick)], log, SCRIPT_LONG_LIMIT_S * (3 if prefix else 1))
     return Result("tidy.lint", "failed" if code else "passed", "", log, "./tests/run tidy lint")
 
 

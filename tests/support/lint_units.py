@@ -1,0 +1,93 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs clang-tidy without its path analyzer on every C file of a build.
+
+    lint_units.py BUILD
+
+Most of the time goes into the headers, so the files of a folder are checked as one translation
+unit. Files that define the same name go into different units. If a unit has a finding, its
+files are checked one by one, and only that result counts.
+"""
+
+import collections
+import json
+import os
+import pathlib
+import re
+import shlex
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+FOLDERS = ("base", "proto", "replication", "cluster", "admin", "node", "tests")
+CHECKS = "-clang-analyzer-*"
+DEFINITIONS = (
+    r"^static [^=(;{]*?(\w+)\s*[(\[=;,]",
+    r"^(?:static )?(?:const )?(?:struct|union|enum) (\w+) \{",
+    r"^#define (\w+)",
+    r"^(?:typedef .*|\}) \*?(\w+)(?:\[\w*\])*(?: =|;)",
+)
+ENTRIES = ("main", "LLVMFuzzerTestOneInput")  # renamed in a unit
+UNIT_FLAGS = ("-Wno-strict-prototypes", "-Wno-shadow")  # both would come from the joining
+
+
+def defined_names(path):
+    text = path.read_text()
+    names = {name for pattern in DEFINITIONS for name in re.findall(pattern, text, re.M)}
+    for body in re.findall(r"^enum[^{(;]*\{(.*?)\}", text, re.M | re.S):
+        names.update(re.findall(r"\b[A-Z]\w*(?=\s*(?:[=,]|/\*|$))", body))
+    return names
+
+
+def units_of(build):
+    """Lists of (file, flags), for files with the same folder and flags."""
+    groups = collections.defaultdict(list)
+    for entry in json.loads((build / "compile_commands.json").read_text()):
+        path = pathlib.Path(entry["file"])
+        if not any(path.is_relative_to(ROOT / folder) for folder in FOLDERS):
+            continue
+        flags = shlex.split(entry["command"])[1:]
+        flags = tuple(flags[: flags.index("-o")])
+        names, units = defined_names(path), groups[path.parent, flags]
+        unit = next((unit for unit in units if not unit[1] & names), None)
+        if not unit:
+            units.append(unit := ([], set()))
+        unit[0].append(path)
+        unit[1].update(names)
+    return [(files, flags) for (_, flags), units in groups.items() for files, _ in units]
+
+
+def tidy(build, path, flags, *options):
+    """The findings; empty if there are none."""
+    command = ["clang-tidy", "-quiet", f"-checks={CHECKS}", *options, path, "--", *flags]
+    done = subprocess.run(command, cwd=build, capture_output=True, text=True, check=False)
+    return f"{path}:\n{done.stdout}{done.stderr}" if done.returncode else ""
+
+
+def check(build, number, files, flags):
+    if len(files) > 1:
+        lines = []
+        for n, path in enumerate(files):
+            lines += [f"#undef {name}\n#define {name} {name.lower()}_{n}" for name in ENTRIES]
+            lines += [f"int {name.lower()}_{n}();" for name in ENTRIES]
+            lines.append(f'#include "{path}"')
+        unit = build / "lint" / f"{number}.c"
+        unit.write_text("/* NOLINTBEGIN */\n" + "\n".join(lines) + "\n/* NOLINTEND */\n")
+        if not tidy(build, unit, flags + UNIT_FLAGS, f"--config-file={ROOT / '.clang-tidy'}"):
+            return ""
+        print(f"checking the files of {unit} one by one", flush=True)
+    return "".join(tidy(build, path, flags) for path in files)
+
+
+def main():
+    build = pathlib.Path(sys.argv[1]).resolve()
+    (build / "lint").mkdir(exist_ok=True)
+    units = units_of(build)
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        findings = "".join(pool.map(lambda n: check(build, n, *units[n]), range(len(units))))
+    print(findings or f"no findings in {sum(len(files) for files, _ in units)} files")
+    return 1 if findings or not units else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
