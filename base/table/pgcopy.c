@@ -15,7 +15,7 @@ static bool pgcopy_contains(struct span bytes, struct span part)
 struct pgcopy_format pgcopy_detect(struct span start)
 {
     size_t at = 0;
-    while (at < start.size && !memchr(",;|\t", start.ptr[at], 4))
+    while (at < start.size && span_index(SPAN(",;|\t"), start.ptr[at]) == 4)
         at++;
     if (at < start.size && start.ptr[at] != '\t')
         return (struct pgcopy_format){true, start.ptr[at]};

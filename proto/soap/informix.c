@@ -173,16 +173,16 @@ static void read_tokens(struct query *q, const char *text)
 }
 
 /* The next token on the same level of parentheses. */
-static size_t step(const struct query *q, size_t i)
+static size_t next_on_level(const struct query *q, size_t i)
 {
     return (q->at[i].partner > i ? q->at[i].partner : i) + 1;
 }
 
 /* The first of the words from i on, or else the end of this level of parentheses. */
-static size_t find(const struct query *q, size_t i, const char *words)
+static size_t find_word(const struct query *q, size_t i, const char *words)
 {
     while (i < q->end && !is_one_of(&q->at[i], ")") && !is_one_of(&q->at[i], words))
-        i = step(q, i);
+        i = next_on_level(q, i);
     return i;
 }
 
@@ -357,7 +357,7 @@ static bool names_table(const struct query *q, size_t from, size_t to,
     for (size_t i = from; i < to; i++) {
         const struct token *t = &q->at[i];
         if (is_one_of(t, "select"))
-            i = find(q, i, ""); /* a subquery has names of its own */
+            i = find_word(q, i, ""); /* a subquery has names of its own */
         else if (t->kind == TOKEN_WORD && !is_one_of(t - 1, ".") &&
                  (is_one_of(t + 1, ".") ? same_name(t->text, outer->alias)
                                         : q->schema->has_column(outer->table, t->text)))
@@ -369,10 +369,10 @@ static bool names_table(const struct query *q, size_t from, size_t to,
 /* The end of the first term of a conjunction, which may be inside a parenthesis. */
 static size_t term_end(const struct query *q, size_t i, size_t limit)
 {
-    const size_t close = find(q, i, ""), end = close < limit ? close : limit;
+    const size_t close = find_word(q, i, ""), end = close < limit ? close : limit;
     size_t cases = 0, ranges = 0, found = end;
 
-    for (; i < end; i = step(q, i)) {
+    for (; i < end; i = next_on_level(q, i)) {
         const struct token *t = &q->at[i];
         cases += is_one_of(t, "case");
         cases -= cases > 0 && is_one_of(t, "end");
@@ -418,10 +418,10 @@ static void move_terms(struct query *q, size_t i, size_t end, const struct outer
 static void rewrite_outer(struct query *q, size_t select)
 {
     struct outer_table outers[INFORMIX_OUTER_MAX];
-    size_t count = 0, i = find(q, select, "from " CLAUSE_ENDS);
+    size_t count = 0, i = find_word(q, select, "from " CLAUSE_ENDS);
 
     while (is_one_of(&q->at[i], "from ,") && !q->error) {
-        const size_t next = find(q, i + 1, ", where " CLAUSE_ENDS);
+        const size_t next = find_word(q, i + 1, ", where " CLAUSE_ENDS);
         if (is_one_of(&q->at[i + 1], "outer")) {
             if (count == INFORMIX_OUTER_MAX || !is_one_of(&q->at[i], ","))
                 q->error = "OUTER must follow another table, at most 16 times";
@@ -431,7 +431,7 @@ static void rewrite_outer(struct query *q, size_t select)
         i = next;
     }
     if (count > 0 && !q->error && is_one_of(&q->at[i], "where"))
-        move_terms(q, i + 1, find(q, i, CLAUSE_ENDS), outers, count);
+        move_terms(q, i + 1, find_word(q, i, CLAUSE_ENDS), outers, count);
 }
 
 /* ---- SKIP and FIRST --------------------------------------------------------------------- */
@@ -451,7 +451,7 @@ static void rewrite_paging(struct query *q, size_t select)
     size_t i = select + 1;
     const char *skip = take_count(q, &i, "skip");
     const char *first = take_count(q, &i, "first limit");
-    struct token *end = &q->at[find(q, select, ";")];
+    struct token *end = &q->at[find_word(q, select, ";")];
 
     if (!skip && !first)
         return;

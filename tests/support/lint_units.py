@@ -28,7 +28,7 @@ DEFINITIONS = (
     r"^(?:typedef .*|\}) \*?(\w+)(?:\[\w*\])*(?: =|;)",
 )
 ENTRIES = ("main", "LLVMFuzzerTestOneInput")  # renamed in a unit
-UNIT_FLAGS = ("-Wno-strict-prototypes", "-Wno-shadow")  # both would come from the joining
+UNIT_FLAGS = ("-Wno-missing-prototypes", "-Wno-shadow")  # both would come from the joining
 
 
 def defined_names(path):
@@ -69,7 +69,6 @@ def check(build, number, files, flags):
         lines = []
         for n, path in enumerate(files):
             lines += [f"#undef {name}\n#define {name} {name.lower()}_{n}" for name in ENTRIES]
-            lines += [f"int {name.lower()}_{n}();" for name in ENTRIES]
             lines.append(f'#include "{path}"')
         unit = build / "lint" / f"{number}.c"
         unit.write_text("/* NOLINTBEGIN */\n" + "\n".join(lines) + "\n/* NOLINTEND */\n")

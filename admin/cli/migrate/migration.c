@@ -94,7 +94,7 @@ static json_t *migration_string(const char *text)
     if (string)
         return string;
     for (const char *c = text; *c; c++)
-        strbuf_add_byte(&ascii, *c & 0x80 ? '?' : *c);
+        strbuf_add_byte(&ascii, (char)(*c & 0x80 ? '?' : *c));
     return json_string(ascii.data);
 }
 
