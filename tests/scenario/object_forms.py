@@ -271,8 +271,9 @@ def both_states(s):
         ("tlscontext", {"name": "a"}, {"peer_subjects": a, **note}),
         (
             "line",
-            {"name": "1"},
-            {"number": "2", "devices": "SEP1", "users": f"ann@{DOMAIN}", "gateway": "a", **note},
+            {"name": "1", "partition": "a"},
+            {"number": "2", "devices": "SEP1", "users": f"ann@{DOMAIN}", "gateway": "a", **note}
+            | {"partition": "b"},
         ),
         (
             "idp",
