@@ -132,7 +132,7 @@ const struct object_kind kinds_phone_trunk = {
 
 static const struct object_field line_fields[] = {
     {"number", "The directory number; by default NAME.",
-     .flags = OBJECT_COLUMN | OBJECT_INDEXED, .max = 50},
+     .flags = OBJECT_COLUMN | OBJECT_INDEXED, .max = 50, .section = "Line"},
     {"partition", "The route partition; a number is unique within it.", .max = 50},
     {"partition_known",
      "False for a line of an earlier release: AXL finds it in any partition.",
@@ -143,9 +143,10 @@ static const struct object_field line_fields[] = {
      .max = 1023, .option = "user"},
     {"gateway", "On a central cluster: the presence gateway that has this line.",
      .refers = KINDS_PHONE_GATEWAY},
-    {"state", "The call state.", .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
+    {"state", "The call state.", .flags = OBJECT_READ_ONLY | OBJECT_COLUMN,
+     .section = "Status"},
     {"dnd", "Whether Do Not Disturb is set.", .flags = OBJECT_READ_ONLY | OBJECT_COLUMN},
-    {"description", "A note for administrators.", .flags = OBJECT_COLUMN},
+    {"description", "A note for administrators.", .flags = OBJECT_COLUMN, .section = "Line"},
 };
 
 const struct object_kind kinds_phone_line = {
