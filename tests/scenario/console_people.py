@@ -166,10 +166,11 @@ def a_throttled_user_is_unblocked():
         page.enter(FINDER, "tom")
         page.see(".verdict.bad", "Throttled")
         act(page, "main", "Unblock")
-        page.see(".verdict.good", "Can log in")
+        page.see(".verdict.warn", "Can log in")  # the last login has failed
         expect(can_sign_in(node(1), "tom", PASSWORD.format("tom")), "tom is still refused")
         page.press(header("Login"), "Refresh")
         page.see(f"{section('Login')} td", "Logged in")
+        page.see(".verdict.good", "Can log in")
 
 
 @case
