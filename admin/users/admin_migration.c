@@ -4,11 +4,13 @@
 #include "admin/core/admin_hooks.h"
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
+#include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "proto/xml/xml_document.h"
+#include "replication/read/read_archive_ends.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
@@ -16,10 +18,20 @@ enum {
     MIGRATION_ITEMS_MAX = 5000,
     MIGRATION_WINDOW = 512, /* commands in flight; they enter the log in order */
     MIGRATION_TURN = 250,   /* items without a command, after which other calls get a turn */
+    MIGRATION_IDLE_MS = 10000,
+};
+
+struct migration_module {
+    struct services_context *services;
+    struct read_archive_ends ends;
+    struct wheel_timer idle;
+    size_t call_count;
+    bool is_closed;
 };
 
 struct migration_call {
     struct rpc_call *call;
+    struct migration_module *module;
     const Presenced__Admin__V1__MigrationBatch *batch;
     struct admin_migration state;
     Presenced__Admin__V1__MigrationResults answer;
@@ -53,6 +65,14 @@ static const char *migration_reason(const Store__Result *result)
     if (strcmp(result->reason, "too-many-members") == 0)
         return "a room has at most 10,000 affiliations";
     return result->reason[0] ? result->reason : "the user or room was changed at the same time";
+}
+
+static void migration_forget(struct wheel_timer *timer, void *arg)
+{
+    struct migration_module *module = arg;
+    (void)timer;
+    if (module->call_count == 0)
+        read_archive_ends_done(&module->ends);
 }
 
 static void migration_continue(struct migration_call *m);
@@ -111,6 +131,9 @@ static void migration_continue(struct migration_call *m)
         return;
     xml_document_parser_free(m->state.parser);
     hashmap_done(&m->state.seen);
+    m->module->call_count--;
+    if (!m->module->is_closed)
+        wheel_set(loop_wheel(loop), &m->module->idle, loop_now_ms(loop) + MIGRATION_IDLE_MS);
     if (m->rc < 0)
         (void)services_propose_succeeded(m->call, m->rc, NULL);
     else
@@ -128,7 +151,8 @@ static void migration_resume(struct wheel_timer *timer, void *arg)
 static void migration_import(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Presenced__Admin__V1__MigrationBatch *batch = (const void *)request;
-    const struct services_context *services = services_context_of(call);
+    struct services_context *services = services_context_of(call);
+    struct migration_module *module = services_module_state(services, &admin_migration_module);
     const size_t count = batch->n_rooms + batch->n_members + batch->n_messages;
     struct cluster_settings settings;
 
@@ -146,9 +170,15 @@ static void migration_import(struct rpc_call *call, const ProtobufCMessage *requ
                       "importing rooms and history needs the new version on every node");
         return;
     }
+    if (read_archive_ends_update(&module->ends, view) < 0) {
+        rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the store cannot be read");
+        return;
+    }
+    module->call_count++;
     (void)cluster_settings_load(&settings, view);
     struct migration_call *m = arena_zeroed(&call->arena, sizeof(*m));
     *m = (struct migration_call){.call = call,
+                                 .module = module,
                                  .batch = batch,
                                  .state = {.arena = &call->arena,
                                            .domain = domain,
@@ -156,6 +186,7 @@ static void migration_import(struct rpc_call *call, const ProtobufCMessage *requ
                                            .has_archive = settings.has_archive,
                                            .archive_days = settings.archive_days,
                                            .is_dry_run = batch->is_dry_run,
+                                           .ends = &module->ends,
                                            .parser = xml_document_parser_new()},
                                  .answer = PRESENCED__ADMIN__V1__MIGRATION_RESULTS__INIT,
                                  .item_count = count,
@@ -169,4 +200,27 @@ static const struct rpc_method migration_methods[] = {
                     migration_import),
 };
 
-const struct services_module admin_migration_module = {SERVICES_METHODS(migration_methods)};
+static void *migration_module_open(struct services_context *services)
+{
+    struct migration_module *module = mem_zeroed(1, sizeof(*module));
+    module->services = services;
+    module->idle = (struct wheel_timer){.expired = migration_forget, .arg = module};
+    return module;
+}
+
+static void migration_module_close(void *state)
+{
+    struct migration_module *module = state;
+    wheel_cancel(loop_wheel(module->services->loop), &module->idle);
+    module->is_closed = true;
+}
+
+static void migration_module_free(void *state)
+{
+    read_archive_ends_done(&((struct migration_module *)state)->ends);
+    free(state);
+}
+
+const struct services_module admin_migration_module = {
+    SERVICES_METHODS(migration_methods), .open = migration_module_open,
+    .close = migration_module_close, .free = migration_module_free};

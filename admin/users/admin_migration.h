@@ -10,6 +10,7 @@
 #include "presenced/admin/v1/migration.pb-c.h"
 #include "presenced/store/v1/store.pb-c.h"
 
+struct read_archive_ends;
 struct statedb_view;
 struct xml_document_parser;
 
@@ -22,6 +23,7 @@ struct admin_migration {
     bool has_archive; /* the settings archive.enabled and archive.days */
     uint32_t archive_days;
     bool is_dry_run;
+    struct read_archive_ends *ends; /* kept from call to call */
 
     /* For the hook; they last as long as the call. */
     struct xml_document_parser *parser;

@@ -14,6 +14,7 @@
 #include "replication/read/read_account.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_archive_ends.h"
 #include "replication/read/read_room.h"
 
 #define HISTORY_DAY_US UINT64_C(86400000000)
@@ -80,10 +81,13 @@ static const struct history_archive *history_archive_of(struct import_migration 
     struct history_archive *archive = arena_zeroed(m->in.arena, sizeof(*archive));
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
     const int rc = history_read_policy(m, owner, is_room, &policy);
+    const uint64_t us = m->call->last_us; /* of this message; the later ones are not older */
+    const uint64_t from_us = us > HISTORY_CLOCKS_US ? us - HISTORY_CLOCKS_US : 0;
     const int other =
         is_room ? 0 : read_address_had_other_holder(m->in.view, owner, m->in.arena);
     if (rc < 0 || other < 0 ||
-        (rc == 1 && read_archive_end(m->in.view, owner, &archive->end_us) < 0))
+        (rc == 1 && read_archive_ends_get(m->call->ends, m->in.view, owner, from_us,
+                                          &archive->end_us) < 0))
         return NULL;
     archive->had_other_holder = other == 1;
     const bool is_standard = policy.kind == STORE__ARCHIVE_POLICY__KIND__STANDARD;
