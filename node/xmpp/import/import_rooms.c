@@ -39,20 +39,11 @@ static bool room_has_digest(const Store__RoomRow *row, const uint8_t *digest)
            memcmp(row->secret.data + ROOM_RANDOM_SIZE, digest, ROOM_DIGEST_SIZE) == 0;
 }
 
-static bool room_note_last_message(const struct read_archive_row *row, void *arg)
-{
-    struct import_room *room = arg;
-    room->is_in_use |= !row->message->is_past;
-    return false;
-}
-
 /* Takes the address if the room is there, or if it is the first free one. */
 static int room_try_address(struct import_migration *m, struct import_room *room,
                             const uint8_t *digest, struct span address)
 {
-    const struct read_archive_query last = {.with = SPAN_NONE, .max = 1, .is_backwards = true};
     Store__RoomRow *row = NULL;
-    bool is_complete = false;
 
     int rc = read_room(m->in.view, address, &row);
     if (rc == 0)
@@ -61,10 +52,8 @@ static int room_try_address(struct import_migration *m, struct import_room *room
         room->address = arena_text(m->in.arena, address);
         room->is_removed = row->tombstone != NULL;
         room->exists = !room->is_removed;
-        room->is_in_use = !row->is_as_imported;
+        room->is_changed = !row->is_as_imported;
         room->has_subject = row->subject != NULL;
-        rc = read_archive(m->in.view, address, &last, room_note_last_message, room,
-                          &is_complete);
     } else if (rc == 0 && !room->address && !*import_output_slot(&m->in, "taken", address)) {
         room->address = arena_text(m->in.arena, address);
     }
@@ -250,6 +239,23 @@ static bool room_has_member(struct import_migration *m, const struct import_room
     return true;
 }
 
+static bool room_note_last_message(const struct read_archive_row *row, void *arg)
+{
+    *(bool *)arg = !row->message->is_past;
+    return false;
+}
+
+static bool room_is_in_use(const struct import_migration *m, const struct import_room *room)
+{
+    const struct read_archive_query last = {.with = SPAN_NONE, .max = 1, .is_backwards = true};
+    bool is_written = false, is_complete = false;
+
+    return room->is_changed ||
+           read_archive(m->in.view, span_text(room->address), &last, room_note_last_message,
+                        &is_written, &is_complete) < 0 ||
+           is_written;
+}
+
 void import_rooms_add_member(struct import_migration *m,
                              const Presenced__Admin__V1__MigratedMember *item)
 {
@@ -286,7 +292,7 @@ void import_rooms_add_member(struct import_migration *m,
     Store__RoomAffiliation affiliation = (Store__RoomAffiliation)word;
     if (!room_has_member(m, room, user, &affiliation) &&
         affiliation != STORE__ROOM_AFFILIATION__AFFILIATION_NONE) {
-        if (room->is_in_use) { /* its owners may have removed the user since */
+        if (room_is_in_use(m, room)) { /* its owners may have removed the user since */
             import_migration_skip(m, "the room is in use here, so its members are not changed");
             return;
         }

@@ -14,7 +14,7 @@ struct import_room {
     char *address; /* in this cluster */
     bool exists;   /* or will when the call's earlier commands are applied */
     bool is_removed, has_subject;
-    bool is_in_use; /* it was changed, or written in, in this cluster */
+    bool is_changed; /* by somebody other than a migration */
 };
 
 void import_rooms_add(struct import_migration *m,
