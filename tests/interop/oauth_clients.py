@@ -230,9 +230,9 @@ def zeep_reads_status_and_public_properties():
     expect(soap.codes("set-privacy-policy", **{"default-policy": "allowed"}) == [3])
 
     Soap("bob")("set-user-config", property=[
-        {"name": "desk", "_value_1": "4.12", "is-public": True}, {"name": "own", "_value_1": "x"}])
+        {"name": "room", "_value_1": "4.12", "is-public": True}, {"name": "own", "_value_1": "x"}])
     (bob,) = soap("search-profile", persona=[{"id": "bob"}]).persona
-    expect([(p.name, p._value_1) for p in bob.property] == [("desk", "4.12")], bob)
+    expect([(p.name, p._value_1) for p in bob.property] == [("room", "4.12")], bob)
     for name, value in (("allow", "a.test b.test"), ("deny", "c.test"), ("enabled", "true")):
         node().ctl("setting", "set", f"federation.{name}", value)
     blocked = soap("get-federated-domains", **{"auth-policy": "blocked"})

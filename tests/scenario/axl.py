@@ -147,7 +147,7 @@ def nothing_succeeds_without_its_effect():
         ("DoesNotExpire", {"passwordCredentials": {"pwdCredDoesNotExpire": False}}),
         ("only one", {"presenceGroupName": "Executives"}),
         ("disable the user", {"passwordCredentials": {"pwdCredLockedByAdministrator": True}}),
-        ("customUserFields", {"customUserFields": {"customUserField": {"name": "desk"}}}),
+        ("customUserFields", {"customUserFields": {"customUserField": {"name": "site"}}}),
     ):
         expect_fault(words, axl().updateUser, userid="wendy", **tags)
     axl().updateUser(userid="wendy", enableMobility=False)

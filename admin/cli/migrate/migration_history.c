@@ -53,7 +53,8 @@ static struct span history_stanza_id(struct span stanza)
     return SPAN("");
 }
 
-/* tc_messages has only the stanza. Its sender is an occupant's address or a real one. */
+/* Takes the text from the stanza. tc_messages has no other column for it, nor for the sender,
+ * which is an occupant's address or a real one. */
 static void history_read_stanza(struct history_row *row, const struct dump_file *f)
 {
     struct xml_node *stanza = NULL;

@@ -5,7 +5,7 @@
 
 #include "base/util/span.h"
 
-/* The one presence group. Who sees whom is decided by subscriptions. */
+/* The only presence group. Subscriptions authorize access to presence. */
 #define AXL_SCHEMA_PRESENCE_GROUP "Standard Presence group"
 
 /* words: separated by spaces. */
