@@ -22,12 +22,15 @@
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
-enum { ROTATION_POLL_MS = 100, ROTATION_UUID_BYTES = 16, ROTATION_NEW_KEYS = 2 };
+enum { ROTATION_POLL_MS = 100, ROTATION_RETRY_MAX_MS = 5000 };
+enum { ROTATION_UUID_BYTES = 16, ROTATION_NEW_KEYS = 2 };
 
 /* State for creating a cluster's first keys. */
 struct rotation_first {
     struct services_context *services;
     struct wheel_timer timer;
+    struct rotation_job *generated; /* keys that are not stored yet, or NULL */
+    uint64_t pause_ms;              /* until the next poll; doubles with each attempt */
     bool is_closing;
 };
 
@@ -108,7 +111,14 @@ static void first_poll_later(struct rotation_first *first)
 {
     if (!first->is_closing)
         wheel_set(loop_wheel(first->services->loop), &first->timer,
-                  loop_now_ms(first->services->loop) + ROTATION_POLL_MS);
+                  loop_now_ms(first->services->loop) + first->pause_ms);
+}
+
+static void first_drop_keys(struct rotation_first *first)
+{
+    if (first->generated)
+        rotation_job_free(&first->generated->job.done);
+    first->generated = NULL;
 }
 
 static void first_answered(int rc, const Store__Result *result, void *arg)
@@ -118,20 +128,32 @@ static void first_answered(int rc, const Store__Result *result, void *arg)
     first_poll_later(arg);
 }
 
+/* The keys are kept for the next attempt, because generating them takes far longer. */
+static void first_store(struct rotation_first *first)
+{
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    if (rotation_stage_new(first->generated, OAUTH_KEY_ROLES, &batch)) {
+        services_propose_for(first->services, object_batch_command(&batch), first_answered,
+                             first);
+    } else {
+        first_drop_keys(first);
+        first_poll_later(first);
+    }
+}
+
 static void first_generated(struct message *message, void *owner)
 {
     struct rotation_job *job = (struct rotation_job *)message;
-    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    struct rotation_first *first = job->first;
     (void)owner;
-    if (!job->first->is_closing &&
-        oauth_keys_count(replica_view(job->services->replica), SPAN("")) == 0 &&
-        rotation_stage_new(job, OAUTH_KEY_ROLES, &batch))
-        services_propose_for(job->services, object_batch_command(&batch), first_answered,
-                             job->first);
+    first->generated = job;
+    if (first->is_closing)
+        first_drop_keys(first);
+    else if (oauth_keys_count(replica_view(first->services->replica), SPAN("")) == 0)
+        first_store(first);
     else
-        first_poll_later(job->first);
-    services_context_release(job->services);
-    rotation_job_free(message);
+        first_poll_later(first);
+    services_context_release(first->services);
 }
 
 /* Polls until the store has keys; they are never all removed again. */
@@ -143,11 +165,21 @@ static void first_poll(struct wheel_timer *timer, void *arg)
     struct replica_status status;
     (void)timer;
     const int count = oauth_keys_count(view, SPAN(""));
-    if (count > 0)
+    if (count > 0) {
+        first_drop_keys(first);
         return;
+    }
     replica_status(first->services->replica, &status);
-    if (count == 0 && status.is_leader && status.is_ready && object_store_is_writable(view) &&
-        rotation_submit(&job, first_generated))
+    if (count < 0 || !status.is_leader || !status.is_ready || !object_store_is_writable(view)) {
+        first->pause_ms = ROTATION_POLL_MS;
+        first_poll_later(first);
+        return;
+    }
+    first->pause_ms = 2 * first->pause_ms < ROTATION_RETRY_MAX_MS ? 2 * first->pause_ms
+                                                                  : ROTATION_RETRY_MAX_MS;
+    if (first->generated)
+        first_store(first);
+    else if (rotation_submit(&job, first_generated))
         services_context_hold(first->services);
     else
         first_poll_later(first);
@@ -158,6 +190,7 @@ void *oauth_rotation_open(struct services_context *services)
     struct rotation_first *first = mem_zeroed(1, sizeof(*first));
     *first = (struct rotation_first){.services = services,
                                      .timer = {.expired = first_poll, .arg = first},
+                                     .pause_ms = ROTATION_POLL_MS,
                                      .is_closing = services->node->role == NODE_CONFIG_WITNESS};
     first_poll_later(first);
     return first;
@@ -167,6 +200,7 @@ void oauth_rotation_close(void *state)
 {
     struct rotation_first *first = state;
     first->is_closing = true;
+    first_drop_keys(first);
     wheel_cancel(loop_wheel(first->services->loop), &first->timer);
 }
 

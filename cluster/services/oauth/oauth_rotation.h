@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Creates this cluster's token keys: the first ones automatically on the leader, later ones on
- * request. Keys are generated on the pool.
+ * request. Keys are generated on the pool. If the first ones cannot be stored, the same keys
+ * are proposed again with exponential backoff.
  *
  * Threads: the admin loop. */
 #pragma once
