@@ -69,6 +69,15 @@ def in_each_build(*arguments):
 
 
 @case
+def reconnect_with_ticket_and_token():
+    how = ("--tickets", "on", "--fast", "on", "--sm", "on", "--carbons", "on")
+    for report in in_each_build("signin", "--users", 4, "--count", 12, *how):
+        expect(report["tls_resumed"] == report["fast_logins"] == 8, report)
+    for report in in_each_build("churn", "--users", 10, "--rate", 20, *how):
+        expect(report["tls_resumed"] == report["fast_logins"] > 0, report)
+
+
+@case
 def sign_in_by_scram_and_plain():
     for report in in_each_build("signin", "--users", USERS, "--inflight", 16, "--sm", "on"):
         expect(report["operations"] == report["sessions"] == USERS, report)
@@ -88,6 +97,7 @@ def idle():
 @case
 def chat():
     in_each_build("chat", "--users", 10, "--window", 4, "--sm", "on")
+    in_each_build("chat", "--users", 10, "--total", 3)
     in_each_build("chat", "--users", 10, "--rate", 300, "--to", "full", "--hint", "no-store")
     in_each_build("chat", "--users", 2, "--bytes", 60000)
 

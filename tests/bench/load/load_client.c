@@ -76,6 +76,8 @@ static void client_found(struct load_line *line, int kind, struct span bytes)
     } else if (c->is_managed && span_is(name, "a")) {
         client_acked(c, bytes);
         return;
+    } else if (c->stage == LOAD_CLIENT_ONLINE && span_is(name, "stream:features")) {
+        return; /* they follow a SASL2 success */
     }
     if (c->stage == LOAD_CLIENT_ONLINE)
         c->crowd->stanza(c, name, bytes);
@@ -96,6 +98,7 @@ int load_client_crowd_init(struct load_client_crowd *crowd, const struct load_op
                                  options->users < MANY, &client_events);
     if (rc < 0)
         return rc;
+    crowd->hub.has_tickets = options->has_tickets;
     /* One group, so that neither the system's nor a server's preference changes the cost. */
     if (SSL_CTX_set1_groups_list(crowd->hub.tls, options->tls_group) != 1) {
         (void)fprintf(stderr, "xmpp_load: --tls-group %s: unknown group\n", options->tls_group);
@@ -130,6 +133,7 @@ void load_client_done(struct load_client *client)
     strbuf_done(&client->proof);
     free(client->jid);
     free(client->token);
+    free(client->fast_token);
     free(client->resume_id);
 }
 

@@ -5,6 +5,7 @@
  *   connecting -> [hello -> proceeding] -> shaking -> greeted -> proving -> proven
  *     -> binding -> [enabling] -> online          or, with something to resume,
  *     -> resuming -> online, or binding when the server has forgotten
+ *   with --fast: proving -> online
  *   any -> gone: closed by us, by the server, or refused (rc says which)
  *
  * Acknowledges as XEP-0198 asks: every <r/> is answered, and <r/> is sent by count and by
@@ -42,7 +43,8 @@ struct load_client_crowd {
     const struct load_options *options;
     struct load_hub hub;
     struct load_keys keys;
-    uint32_t run; /* random: tells this run's messages and nonces from another's */
+    uint32_t run;        /* random: tells this run's messages and nonces from another's */
+    uint32_t fast_count; /* logins with a FAST token */
     void (*online)(struct load_client *client);
     void (*gone)(struct load_client *client, int rc);
     void (*stanza)(struct load_client *client, struct span name, struct span stanza);
@@ -59,6 +61,7 @@ struct load_client {
     char *jid;                         /* full, of the last bind */
     struct strbuf proof;               /* while proving: the signature we expect */
     char *token;                       /* NULL: logs in with the password */
+    char *fast_token;                  /* NULL: the server has issued none */
     char *resume_id;                   /* NULL: nothing to resume */
     uint32_t received;                 /* stanzas since <enabled/>: our h */
     uint32_t unasked;                  /* stanzas sent since our last <r/> */

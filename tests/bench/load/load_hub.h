@@ -24,9 +24,11 @@ struct load_hub_events {
 struct load_hub {
     int epoll;
     SSL_CTX *tls;
-    X509 *known;        /* the leaf whose chain was checked */
-    const char *domain; /* borrowed */
-    const char *group;  /* negotiated in the last TLS handshake; NULL before the first */
+    X509 *known;            /* the leaf whose chain was checked */
+    const char *domain;     /* borrowed */
+    const char *group;      /* negotiated in the last TLS handshake; NULL before the first */
+    bool has_tickets;       /* lines resume their last TLS session */
+    uint32_t resumed_count; /* handshakes that did */
     struct scratchbio *scratch;
     const struct load_hub_events *events;
     struct load_line **lines, **dirty;

@@ -27,11 +27,23 @@ static void line_trim(struct strbuf *b)
         strbuf_clear(b);
 }
 
+static void line_keep_ticket(struct load_line *line)
+{
+    if (!line->hub->has_tickets || !line->is_secured ||
+        !SSL_SESSION_is_resumable(SSL_get_session(line->ssl)))
+        return;
+    SSL_SESSION_free(line->ticket);
+    line->ticket = SSL_get1_session(line->ssl);
+    /* Otherwise SSL_free() invalidates the session of a broken connection. */
+    SSL_set_shutdown(line->ssl, SSL_SENT_SHUTDOWN | SSL_RECEIVED_SHUTDOWN);
+}
+
 void load_line_close(struct load_line *line)
 {
     if (line->fd < 0)
         return;
     (void)close(line->fd);
+    line_keep_ticket(line);
     SSL_free(line->ssl);
     strbuf_clear(&line->out);
     strbuf_clear(&line->wire);
@@ -46,6 +58,7 @@ void load_line_close(struct load_line *line)
 void load_line_done(struct load_line *line)
 {
     load_line_close(line);
+    SSL_SESSION_free(line->ticket);
     strbuf_done(&line->out);
     strbuf_done(&line->wire);
     strbuf_done(&line->rest);
@@ -222,6 +235,7 @@ static bool line_shake(struct load_line *line)
     if (rc != 1)
         return false;
     line->is_secured = true;
+    line->hub->resumed_count += SSL_session_reused(line->ssl) == 1;
     line->hub->group = SSL_group_to_name(line->ssl, (int)SSL_get_negotiated_group(line->ssl));
     line->hub->events->secured(line);
     return line->epoch == epoch;
@@ -230,6 +244,8 @@ static bool line_shake(struct load_line *line)
 void load_line_secure(struct load_line *line)
 {
     line->ssl = load_hub_ssl(line->hub);
+    if (line->ticket)
+        (void)SSL_set_session(line->ssl, line->ticket);
     line->hub->scratch->input = SPAN_NONE;
     (void)line_shake(line);
 }

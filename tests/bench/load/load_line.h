@@ -16,9 +16,10 @@ struct load_line {
     uint32_t number; /* in the hub */
     uint32_t epoch;  /* one more after each close */
     SSL *ssl;
-    struct strbuf out;  /* plain, not given to TLS yet */
-    struct strbuf wire; /* encrypted, not taken by the kernel yet */
-    struct strbuf rest; /* of an unfinished stanza */
+    SSL_SESSION *ticket; /* for the next handshake; NULL: none */
+    struct strbuf out;   /* plain, not given to TLS yet */
+    struct strbuf wire;  /* encrypted, not taken by the kernel yet */
+    struct strbuf rest;  /* of an unfinished stanza */
     struct load_scan scan;
     bool is_connected, is_secured, is_dirty, wants_out;
 };

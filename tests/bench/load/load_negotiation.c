@@ -7,6 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "tests/bench/load/load_sasl2.h"
 
 enum { NONCE_SIZE = 40 };
 
@@ -33,7 +34,7 @@ static void negotiation_refused(struct load_client *c, struct span element)
 static void negotiation_online(struct load_client *c)
 {
     c->stage = LOAD_CLIENT_ONLINE;
-    if (!c->is_resumed && c->crowd->options->has_carbons)
+    if (!c->is_resumed && c->crowd->options->has_carbons && !c->crowd->options->has_fast)
         load_client_send(c, "<iq type='set' id='carbons'><enable xmlns='urn:xmpp:carbons:2'/>"
                             "</iq>");
     if (c->crowd->options->has_csi)
@@ -91,12 +92,15 @@ static void negotiation_prove(struct load_client *c, struct span name, struct sp
     CLEANUP(strbuf_done) struct strbuf first = {0};
     char nonce[NONCE_SIZE];
     if (!span_is(name, "stream:features") ||
-        span_is_none(load_scan_inner(element, "mechanism"))) {
+        span_is_none(load_scan_inner(element, o->has_fast ? "fast" : "mechanism"))) {
         negotiation_refused(c, element);
         return;
     }
     const char *mechanism = "SCRAM-SHA-256";
-    if (c->token) {
+    if (c->fast_token) {
+        mechanism = LOAD_SASL2_MECHANISM;
+        load_sasl2_prove(c, &first);
+    } else if (c->token) {
         mechanism = "OAUTHBEARER"; /* RFC 7628, 3.1 */
         strbuf_printf(&first, "n,,\001auth=Bearer %s\001\001", c->token);
     } else if (o->is_plain) {
@@ -106,13 +110,17 @@ static void negotiation_prove(struct load_client *c, struct span name, struct sp
         strbuf_printf(&first, "n,,n=u%u,r=%.*s", c->account,
                       SPAN_ARG(negotiation_nonce(c, nonce)));
     }
+    strbuf_clear(&c->proof);
+    c->stage = LOAD_CLIENT_PROVING;
+    if (o->has_fast) {
+        load_sasl2_authenticate(c, mechanism, strbuf_span(&first));
+        return;
+    }
     struct strbuf *out = load_client_out(c);
     strbuf_printf(out, "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='%s'>",
                   mechanism);
     base64_encode(out, strbuf_span(&first));
     strbuf_add_text(out, "</auth>");
-    strbuf_clear(&c->proof);
-    c->stage = LOAD_CLIENT_PROVING;
 }
 
 static int negotiation_respond(struct load_client *c, struct span element)
@@ -129,7 +137,9 @@ static int negotiation_respond(struct load_client *c, struct span element)
     if (rc < 0)
         return rc;
     struct strbuf *out = load_client_out(c);
-    strbuf_add_text(out, "<response xmlns='urn:ietf:params:xml:ns:xmpp-sasl'>");
+    strbuf_printf(out, "<response xmlns='%s'>",
+                  c->crowd->options->has_fast ? LOAD_SASL2_NS
+                                              : "urn:ietf:params:xml:ns:xmpp-sasl");
     base64_encode(out, strbuf_span(&final));
     strbuf_add_text(out, "</response>");
     return 0;
@@ -139,23 +149,16 @@ static int negotiation_respond(struct load_client *c, struct span element)
 static bool negotiation_is_proven(const struct load_client *c, struct span element)
 {
     CLEANUP(strbuf_done) struct strbuf shown = {0};
-    if (c->token || c->crowd->options->is_plain)
+    if (!c->fast_token && (c->token || c->crowd->options->is_plain))
         return true;
-    if (c->proof.size == 0 || base64_decode(&shown, load_scan_text(element)) != 0)
+    if (c->crowd->options->has_fast)
+        element = load_scan_inner(element, "additional-data");
+    if (base64_decode(&shown, load_scan_text(element)) != 0)
         return false;
-    return span_has_prefix(strbuf_span(&shown), SPAN("v=")) &&
+    if (c->fast_token)
+        return load_sasl2_is_proven(c, strbuf_span(&shown));
+    return c->proof.size > 0 && span_has_prefix(strbuf_span(&shown), SPAN("v=")) &&
            span_equal(span_from(strbuf_span(&shown), 2), strbuf_span(&c->proof));
-}
-
-static void negotiation_proving(struct load_client *c, struct span name, struct span element)
-{
-    if (span_is(name, "success") && negotiation_is_proven(c, element)) {
-        strbuf_done(&c->proof);
-        negotiation_open(c, LOAD_CLIENT_PROVEN);
-        return;
-    }
-    if (!span_is(name, "challenge") || c->proof.size > 0 || negotiation_respond(c, element) < 0)
-        negotiation_refused(c, element);
 }
 
 static void negotiation_bind(struct load_client *c)
@@ -227,6 +230,54 @@ static void negotiation_resuming(struct load_client *c, struct span name, struct
                            &c->sent); /* nothing goes again */
     c->is_counting = c->is_managed = c->is_resumed = true;
     negotiation_online(c);
+}
+
+/* A SASL2 success also holds the outcome of the resumption or the bind. */
+static void negotiation_succeeded(struct load_client *c, struct span element)
+{
+    const struct span token = load_scan_attribute(load_scan_inner(element, "token"), "token");
+    const struct span resumed = load_scan_inner(element, "resumed");
+    const struct span enabled = load_scan_inner(element, "enabled");
+    const struct span jid =
+        load_scan_text(load_scan_inner(element, "authorization-identifier"));
+    c->crowd->fast_count += c->fast_token != NULL;
+    if (token.size > 0) {
+        free(c->fast_token);
+        c->fast_token = mem_text(token.ptr, token.size);
+    }
+    if (!span_is_none(resumed)) {
+        negotiation_resuming(c, SPAN("resumed"), resumed);
+        return;
+    }
+    if (jid.size == 0 || span_is_none(load_scan_inner(element, "bound")) ||
+        (c->crowd->options->has_sm && span_is_none(enabled))) {
+        negotiation_refused(c, element);
+        return;
+    }
+    free(c->jid);
+    c->jid = mem_text(jid.ptr, jid.size);
+    if (c->crowd->options->has_sm)
+        negotiation_enabling(c, SPAN("enabled"), enabled);
+    else
+        negotiation_online(c);
+}
+
+static void negotiation_proving(struct load_client *c, struct span name, struct span element)
+{
+    if (span_is(name, "success") && negotiation_is_proven(c, element)) {
+        strbuf_done(&c->proof);
+        if (c->crowd->options->has_fast)
+            negotiation_succeeded(c, element);
+        else
+            negotiation_open(c, LOAD_CLIENT_PROVEN);
+        return;
+    }
+    if (span_is(name, "challenge") && c->proof.size == 0 &&
+        negotiation_respond(c, element) == 0)
+        return;
+    free(c->fast_token); /* the next login uses the password */
+    c->fast_token = NULL;
+    negotiation_refused(c, element);
 }
 
 typedef void (*negotiation_fn)(struct load_client *c, struct span name, struct span element);

@@ -41,6 +41,7 @@ static const struct option_row rows[] = {
     NUMBER("port", port, "5222", 1, 65535, "its port"),
     CHOICE("tls", is_direct, "starttls", "how TLS begins", "starttls", "direct"),
     TEXT("tls-group", tls_group, "X25519", "the only key exchange group that is offered"),
+    CHOICE("tickets", has_tickets, "off", "reconnects resume the TLS session", "off", "on"),
     TEXT("ca", ca, NULL, "PEM file that the server's certificate is held against"),
     TEXT("domain", domain, "localhost", "the XMPP domain"),
     TEXT("second-domain", second_domain, NULL, "that of the odd accounts, for federation"),
@@ -49,6 +50,7 @@ static const struct option_row rows[] = {
     TEXT("password", password, "bench", "of every account"),
     CHOICE("mechanism", is_plain, "SCRAM-SHA-256", "SASL, never -PLUS", "SCRAM-SHA-256",
            "PLAIN"),
+    CHOICE("fast", has_fast, "off", "SASL2, Bind 2; reconnects use a FAST token", "off", "on"),
     TEXT("keys", keys_file, NULL, "cache of SCRAM keys, read and written"),
     TEXT("tokens", tokens_file, NULL, "SASL OAUTHBEARER; the first line is u0's access token"),
     CHOICE("sm", has_sm, "off", "XEP-0198; acks: not resumable", "off", "on", "acks"),
@@ -70,6 +72,7 @@ static const struct option_row rows[] = {
     CHOICE("roster", has_roster, "off", "signin: also roster and presence", "off", "on"),
     TEXT("status", status, NULL, "refuge: counts the contacts that show this status text"),
     NUMBER("window", window, "0", 0, 100000, "closed loop: outstanding for each sender"),
+    NUMBER("total", total, "0", 0, 100000, "closed loop: outstanding over all senders"),
     NUMBER("rate", rate, "0", 0, 10000000, "open loop: operations a second over all"),
     CHOICE("to", is_to_full, "bare", "chat: the address written to", "bare", "full"),
     NUMBER("resources", resources, "20", 1, 1000, "fanout: of u<first>"),
@@ -190,8 +193,8 @@ int load_options_parse(int argc, char **argv, struct load_options *ret_options, 
         (void)fprintf(trouble, "xmpp_load: --address %s: not addresses\n", o.address);
         return 2;
     }
-    if (o.window && o.rate) {
-        (void)fputs("xmpp_load: --window (closed loop) or --rate (open), not both\n", trouble);
+    if ((o.window > 0) + (o.total > 0) + (o.rate > 0) > 1) {
+        (void)fputs("xmpp_load: only one of --window, --total and --rate\n", trouble);
         return 2;
     }
     *ret_options = o;

@@ -21,9 +21,10 @@ struct load_options {
     const char *homes, *second_domain, *tls_group, *tokens_file, *status, *text_file;
     uint32_t port, first, users, inflight, sm_every, bytes;
     uint32_t is_direct, is_plain, has_sm, has_csi, has_carbons, hint;
+    uint32_t has_tickets, has_fast;
     uint32_t seconds_ms, warmup_ms, limit_ms, hold_ms; /* given in seconds */
     uint32_t count, is_dropping, has_roster;           /* signin, refuge */
-    uint32_t window, rate, is_to_full;                 /* chat, presence, churn */
+    uint32_t window, total, rate, is_to_full;          /* chat, presence, churn */
     uint32_t resources, senders, group, message_rate;
     uint32_t messages, page, pages, is_filling; /* queue, archive */
     uint32_t has_receipts;                      /* office */

@@ -32,14 +32,6 @@ static void pace_send(struct load_world *w, struct load_pace *p, uint32_t sender
     p->send(w, sender, due_us);
 }
 
-void load_pace_delivered(struct load_world *w, struct load_pace *p, uint32_t sender)
-{
-    p->pending[sender]--;
-    if (p->rate == 0 && p->is_sending &&
-        p->pending[sender] <= (uint64_t)(p->window - 1) * w->fan)
-        pace_send(w, p, sender, load_hub_clock_us());
-}
-
 static uint64_t pace_due(const struct load_pace *p)
 {
     return p->start_us + (p->rate ? p->sent * 1000000 / p->rate : 0);
@@ -55,6 +47,23 @@ static uint32_t pace_next_sender(const struct load_pace *p)
     return group * p->group_size + (position / group_count + group) % p->group_size;
 }
 
+static void pace_send_next(struct load_world *w, struct load_pace *p, uint64_t due_us)
+{
+    pace_send(w, p, pace_next_sender(p), due_us);
+    p->sent++;
+}
+
+void load_pace_delivered(struct load_world *w, struct load_pace *p, uint32_t sender)
+{
+    p->pending[sender]--;
+    if (p->rate > 0 || !p->is_sending)
+        return;
+    if (w->options->total == 0 && p->pending[sender] <= (uint64_t)(p->window - 1) * w->fan)
+        pace_send(w, p, sender, load_hub_clock_us());
+    else if (w->options->total > 0 && p->pending[sender] % w->fan == 0)
+        pace_send_next(w, p, load_hub_clock_us());
+}
+
 /* Turns until that moment; in the open loop it sends what has become due. */
 static int pace_until(struct load_world *w, struct load_pace *p, uint64_t until_us)
 {
@@ -63,8 +72,8 @@ static int pace_until(struct load_world *w, struct load_pace *p, uint64_t until_
         uint64_t wake_us = until_us;
         if (p->rate > 0) {
             const uint64_t now_us = load_hub_clock_us();
-            for (; pace_due(p) <= now_us && pace_due(p) < until_us; p->sent++)
-                pace_send(w, p, pace_next_sender(p), pace_due(p));
+            while (pace_due(p) <= now_us && pace_due(p) < until_us)
+                pace_send_next(w, p, pace_due(p));
             wake_us = pace_due(p) < until_us ? pace_due(p) : until_us;
         }
         const int rc = load_world_turn(w, wake_us);
@@ -79,7 +88,9 @@ int load_pace_measure(struct load_world *w, struct load_pace *p)
     const struct load_options *o = w->options;
     p->is_sending = true;
     p->start_us = w->crowd.hub.now_us = load_hub_clock_us();
-    for (uint32_t i = 0; i < p->sender_count && p->rate == 0; i++)
+    for (uint32_t i = 0; i < o->total; i++)
+        pace_send_next(w, p, load_hub_clock_us());
+    for (uint32_t i = 0; i < p->sender_count && p->rate == 0 && o->total == 0; i++)
         for (uint32_t k = 0; k < p->window; k++)
             pace_send(w, p, i, load_hub_clock_us());
     int rc = pace_until(w, p, p->start_us + o->warmup_ms * 1000ULL);

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Pace: how senders send while it is measured. Closed loop: --window of each are under way,
- * a new one goes when all receivers have the oldest. Open loop: --rate a second over all, in
- * turn, each due at its moment however late the sender is. */
+ * a new one goes when all receivers have the oldest; or --total are under way, and the senders
+ * take turns. Open loop: --rate a second over all, in turn, each due at its moment however late
+ * the sender is. */
 #pragma once
 
 #include "tests/bench/load/load_world.h"

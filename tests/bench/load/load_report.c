@@ -122,6 +122,8 @@ int load_report_print(struct load_world *w, int rc, FILE *out)
     report_set(report, "reordered", (double)w->tally.reordered);
     report_set(report, "strange", (double)w->strange);
     report_set(report, "keys_derived", w->crowd.keys.derived);
+    report_set(report, "tls_resumed", w->crowd.hub.resumed_count);
+    report_set(report, "fast_logins", w->crowd.fast_count);
     (void)json_object_update(report, w->extra);
     (void)json_dumpf(report, out, JSON_REAL_PRECISION(12));
     (void)fputc('\n', out);

@@ -87,6 +87,7 @@ static const char *const wrong[][6] = {
     {"chat", "--watch", "-1", NULL},
     {"chat", "--watch", "99999999999", NULL},
     {"chat", "--window", "1", "--rate", "1", NULL},
+    {"chat", "--window", "1", "--total", "1", NULL},
     {"chat", "--address", "", NULL},
     {"chat", "--address", "127.0.0.1,", NULL},
     {"chat", "--address", "1000.1000.1000.1", NULL},
