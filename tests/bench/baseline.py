@@ -13,21 +13,25 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 from bench_report import number
 from figures import Target
-from released import FIRST
+from released import PREVIOUS
 from xmpp import OUT
 
 SIDES = ("baseline", "current", "tenth")
 GROWTH_MAX = 1.3
-# name, title, unit, part of a side, field, factor to the unit, target against FIRST as a divisor
+# name, title, unit, part of a side, field, factor to the unit, highest ratio to PREVIOUS or None
 ROWS = (
-    ("presence", "CPU per presence delivery", "us", "presence", "cpu_us", 1, 4),
-    ("steady", "CPU per message at 200 a second", "us", "chat_open", "cpu_us", 1, 3),
-    ("closed", "CPU per message, closed loop", "us", "chat", "cpu_us", 1, 2),
-    ("login", "CPU per login with roster and presence", "ms", "crowd", "signin_cpu_us", 0.001, 2),
-    ("back", "The clients of a killed node are back after", "s", "crowd", "max_ms", 0.001, 3),
-    ("others", "Other users' p99 meanwhile", "ms", "crowd", "storm_p99_ms", 1, 10),
-    ("bystanders", "The same in a generator without reconnecting clients", "ms", "crowd",
-     "bystander_p99_ms", 1, 10))
+    ("presence", "CPU per presence delivery", "us", "presence", "cpu_us", 1, None),
+    ("steady", "CPU per message at 200 a second", "us", "chat_open", "cpu_us", 1, None),
+    ("closed", "CPU per message, closed loop", "us", "chat", "cpu_us", 1, None),
+    ("login", "CPU per login with roster and presence", "ms", "crowd", "signin_cpu_us", 0.001,
+     None),
+    ("back", "The clients of a killed node are back after", "s", "crowd", "max_ms", 0.001, 1),
+    ("storm_cpu", "CPU of the nodes meanwhile", "s", "crowd", "storm_cpu_s", 1, None),
+    ("others_p50", "Other users' p50 meanwhile", "ms", "crowd", "bystander_p50_ms", 1, 1),
+    ("others_p99", "Other users' p99 meanwhile", "ms", "crowd", "bystander_p99_ms", 1, 0.3),
+    ("mixed_p99", "The same in the generators that also reconnect clients", "ms", "crowd",
+     "storm_p99_ms", 1, None),
+    ("steal", "Steal time meanwhile", "%", "crowd", "steal_percent", 1, None))
 
 
 def path(clients, side, release):
@@ -62,12 +66,12 @@ def not_resumed(sides, side):
 
 
 def targets(sides, release):
-    """Only the first release has targets for the ratios."""
+    """Only the previous release has targets for the ratios."""
     def target(name, text, unit, measured, limit):
         return Target(f"scale_{name}", text, unit, lambda _: measured, limit)
     return (*(target(name, f"{title}, against {release}", "x",
-                     ratio(sides, "baseline", part, field), 1 / divisor)
-              for name, title, _, part, field, _, divisor in ROWS if release == FIRST),
+                     ratio(sides, "baseline", part, field), limit)
+              for name, title, _, part, field, _, limit in ROWS if limit and release == PREVIOUS),
             target("growth", "CPU per presence delivery, against a tenth of the clients", "x",
                    ratio(sides, "tenth", "presence", "cpu_us"), GROWTH_MAX),
             target("resumed", "clients that did not resume", "", not_resumed(sides, "current"), 0))
@@ -82,9 +86,10 @@ def markdown(sides, release):
         found = value(sides, side, part, field)
         return number(None) if found is None else f"{number(found * factor)} {unit}"
     lines = [("", release, "now", "ratio", "target", "met"), ("---",) * 6]
-    for _, title, unit, part, field, factor, divisor in ROWS:
+    for _, title, unit, part, field, factor, limit in ROWS:
         measured = ratio(sides, "baseline", part, field)
-        goal = (f"≤ 1/{divisor}", verdict(measured, 1 / divisor)) if release == FIRST else ("", "")
+        goal = ((f"≤ {limit}", verdict(measured, limit)) if limit and release == PREVIOUS
+                else ("", ""))
         lines.append((title, *(cell(side, unit, part, field, factor) for side in SIDES[:2]),
                       number(measured), *goal))
     lost = [not_resumed(sides, side) for side in SIDES[:2]]
@@ -96,6 +101,8 @@ def markdown(sides, release):
                   f"≤ {GROWTH_MAX}", verdict(growth, GROWTH_MAX)))
     names = {"baseline": release, "current": "now", "tenth": "a tenth"}
     runs = "; ".join(f"{names[side]}: {parts['crowd']['clients']:,} clients, TLS group "
-                     f"{parts['presence']['tls_group']}, {parts['date']}"
+                     f"{parts['presence']['tls_group']}, {parts['crowd'].get('tls_resumed', 0):,} TLS "
+                     f"resumptions, {parts['crowd'].get('fast_logins', 0):,} FAST logins, "
+                     f"{parts['date']}"
                      for side, parts in sides.items())
     return "\n".join(f"| {' | '.join(line)} |" for line in lines) + f"\n\nRuns: {runs}."

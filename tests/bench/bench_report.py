@@ -110,6 +110,8 @@ def machine_text(machine, places=""):
                       for key in ("load_before", "load_after"))
     places = places or (f"servers on core {machine['server_core']}, load on core "
                         f"{machine['load_core']}")
+    if "steal_percent" in machine:
+        load += f", steal time {machine['steal_percent']:.1f} %"
     if machine.get("tls_groups"):
         places += f". Clients negotiated the TLS group {', '.join(machine['tls_groups'])}"
     return (f"Measured {machine['date']} on {machine['cores']} cores of {machine['cpu']}, "

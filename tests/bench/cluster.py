@@ -4,13 +4,15 @@
 
     cluster.py [PART...] [--clients N] [--rounds N] [--quick] [--accounts FOLDER]
                [--baseline [FOLDER]] [--release COMMIT] [--sides SIDE,..] [--tls-group NAME]
-               [--build F] [--folder F] [--list]
+               [--rows ROW,..] [--seconds N] [--reconnect HOW] [--build F] [--folder F] [--list]
 
 PART: latency (an idle cluster), marks (what resumable streams cost), ejabberd (three nodes of
-each), six (the same loads on six nodes), scale (many clients, and a node that is killed). TAP on
-standard output, tables in build/bench/cluster.md, all figures in build/bench/cluster.json.
+each), six (the same loads on six nodes), scale (many clients, and a node that is killed), and only
+by name releases (--rows beside earlier releases and ejabberd). TAP on standard output, tables
+in build/bench/cluster.md, all figures in build/bench/cluster.json.
 """
 import argparse
+import contextlib
 import json
 import os
 import shutil
@@ -23,9 +25,10 @@ from pathlib import Path
 
 import baseline
 import machine
+import ratios
 import versus
 from cluster_report import TARGETS, TITLE, markdown
-from crowd import ACTIVE, NODES, WORK, Crowd, parts
+from crowd import ACTIVE, NODES, RECONNECTS, WORK, Crowd, parts
 from ejabberd_cluster import EjabberdCluster
 from figures import Figures
 from load_run import GROUPS, Load
@@ -36,6 +39,7 @@ from xmpp import OUT, ended, line, say, tap, version
 
 CHAT_USERS = 200
 PARTS = ("latency", "marks", "ejabberd", "six", "scale")
+PEER_ROUNDS = 2  # at most, for ejabberd in `releases`
 
 
 class Room:
@@ -48,7 +52,7 @@ class Room:
 class Bench:
     def __init__(self, arguments, folder):
         self.arguments, self.folder = arguments, folder
-        self.seconds = 1 if arguments.quick else 5
+        self.seconds = arguments.seconds or (1 if arguments.quick else 4)
         self.rounds = arguments.rounds or (1 if arguments.quick else 3)
         self.figures = Figures()
         self.figures.crowd, self.sides = None, {}
@@ -62,10 +66,12 @@ class Bench:
         say(f"{count} nodes, {users} accounts")
         return Nodes(count, self.make_load, users, **options)
 
-    def released(self):
-        given = self.arguments.baseline
-        return (released_build(self.arguments.release, is_optimized=True) if given is True
-                else Path(given))
+    def released(self, commit=None):
+        """A release's programs, which are optimized unless they are compared with a dev build."""
+        commit, given = commit or self.arguments.release, self.arguments.baseline
+        if isinstance(given, str) and commit == self.arguments.release:
+            return Path(given)
+        return released_build(commit, is_optimized=Path(self.arguments.build).name != "dev")
 
     def accounts(self, clients):
         """(count, folder) of the accounts for that many clients, made if they are missing."""
@@ -109,7 +115,7 @@ class Bench:
         nodes = self.nodes(versus.NODES, users, has_rosters=True)
         self.compare("presenced", nodes, nodes.load, users)
         place = Place(self.folder, users, Path(self.arguments.build))
-        for storage in versus.STORAGES:
+        for storage in self.arguments.storages:
             say(f"{versus.NODES} ejabberd nodes on {storage}")
             peer = EjabberdCluster(place, storage, versus.NODES)
             self.compare(peer.name, peer, Load(place, machine.CORES), users)
@@ -130,6 +136,47 @@ class Bench:
         finally:
             cluster.close()
 
+    def measure_rows(self, rows, clusters, rounds):
+        """clusters: {server: (cluster, load)}. They take turns within each round."""
+        for name, row in rows.items():
+            for _ in range(rounds):
+                for server, (cluster, load) in clusters.items():
+                    if not row.has(server.partition("-")[0]):
+                        continue
+                    machine.wait_quiet(3, 0.15)
+                    options = {"seconds": self.seconds, **row.load(self.arguments.quick)}
+                    try:
+                        result = load.run(cluster, row.scenario, options)
+                    except machine.Failed as why:
+                        result = {"failed_to_run": str(why)[:300]}
+                    self.figures.add(name, ratios.KEY, server, result)
+                    say(f"{name} {server}: {result.get('failed_to_run') or line(result)}")
+
+    def beside_releases(self, count):
+        """The rows for that many nodes. The idle session's memory is that of a fresh node."""
+        rows = {name: row for name, row in ratios.ROWS.items()
+                if row.nodes == count and name in self.arguments.rows}
+        users = ratios.QUICK_USERS if self.arguments.quick else ratios.ACCOUNTS[count]
+        builds = {server: server != "presenced" and self.released(server)
+                  for server in ("presenced", *reversed(RELEASES))
+                  if any(row.has(server) for row in rows.values())}
+        with contextlib.ExitStack() as stack:
+            clusters = {}
+            for server, build in builds.items():
+                nodes = self.nodes(count, users, has_rosters=True, build=build)
+                stack.callback(nodes.close)
+                stack.callback(nodes.kill)
+                clusters[server] = nodes, nodes.load
+            self.measure_rows(rows, clusters, 1 if "idle" in rows else self.rounds)
+        if not any(row.has(ratios.EJABBERD) for row in rows.values()):
+            return
+        for storage in self.arguments.storages:
+            say(f"{count} ejabberd nodes on {storage}")
+            place = Place(self.folder, users, Path(self.arguments.build))
+            with contextlib.closing(EjabberdCluster(place, storage, count)) as peer:
+                self.measure_rows(rows, {peer.name: (peer, Load(place, machine.CORES))},
+                                  min(self.rounds, PEER_ROUNDS))
+
     def side(self, side):
         """One crowd on a new cluster; see baseline.py for the sides."""
         clients = self.arguments.clients // (10 if side == "tenth" else 1)
@@ -139,7 +186,8 @@ class Bench:
         nodes = self.nodes(NODES, users, has_rosters=True, kept=kept,
                            build=side == "baseline" and self.released())
         try:
-            crowd, worked = Crowd(nodes, clients, self.seconds, side == "current").run(
+            crowd, worked = Crowd(nodes, clients, self.seconds, side == "current",
+                                  RECONNECTS[self.arguments.reconnect]).run(
                 is_presence_only=side == "tenth")
         finally:
             nodes.close()
@@ -160,6 +208,8 @@ class Bench:
         for wanted, stage in (({"latency", "marks"}, lambda: self.three(chosen)),
                               ({"ejabberd"}, self.beside_ejabberd),
                               ({"six"}, self.six),
+                              *(({"releases"}, lambda count=count: self.beside_releases(count))
+                                for count in (3, 6, 1)),
                               *(({"scale"}, lambda side=side: self.side(side))
                                 for side in self.arguments.sides)):
             if not wanted & chosen:
@@ -177,9 +227,15 @@ class Bench:
 def parse():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("part", nargs="*", choices=[*PARTS, []])
+    parser.add_argument("part", nargs="*", choices=[*PARTS, "releases", []])
     parser.add_argument("--clients", type=int, default=0, help="30000, or 600 with --quick")
     parser.add_argument("--rounds", type=int, default=0)
+    parser.add_argument("--seconds", type=int, default=0, help="of a measurement: 4")
+    parser.add_argument("--rows", default=",".join(ratios.ROWS), help="of releases: %(default)s")
+    parser.add_argument("--storages", default=",".join(versus.STORAGES),
+                        help="of ejabberd: %(default)s, or none")
+    parser.add_argument("--reconnect", choices=RECONNECTS, default="fast",
+                        help="how the clients of scale do: %(default)s")
     parser.add_argument("--accounts", help="keeps accounts and rosters there for the next run")
     parser.add_argument("--baseline", nargs="?", const=True, metavar="FOLDER",
                         help="compares scale with a release, built from the history or in FOLDER")
@@ -199,18 +255,24 @@ def parse():
     arguments.sides = [side for side in sides if side != "none"]
     if not set(arguments.sides) <= set(known):
         parser.error("--sides takes none, current and, with --baseline, baseline and tenth")
+    for option, known in (("rows", ratios.ROWS), ("storages", versus.STORAGES)):
+        names = [name for name in getattr(arguments, option).split(",") if name != "none"]
+        if not set(names) <= set(known):
+            parser.error(f"--{option} takes {', '.join(known)}")
+        setattr(arguments, option, names)
     return arguments
 
 
 def main():
     arguments = parse()
     if arguments.list:
-        print("\n".join(PARTS))
+        print("\n".join((*PARTS, "releases")))
         return 0
-    signal.signal(signal.SIGTERM, ended)
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, ended)
     machine.take_files()
     Load.tls_group = arguments.tls_group
-    begun = time.monotonic()
+    begun, steal = time.monotonic(), machine.Steal()
     os.environ["PRESENCED_BUILD"] = arguments.build
     folder = Path(tempfile.mkdtemp(prefix="bench-", dir=arguments.folder))
     tempfile.tempdir = str(folder)  # the nodes' data, too
@@ -222,7 +284,7 @@ def main():
     finally:
         shutil.rmtree(folder, ignore_errors=True)
     about.update(load_after=os.getloadavg(), took_s=time.monotonic() - begun,
-                 tls_groups=sorted(GROUPS))
+                 tls_groups=sorted(GROUPS), steal_percent=steal.percent())
     text = markdown(bench.figures, about, arguments.quick, bench.sides, arguments.release)
     OUT.mkdir(parents=True, exist_ok=True)
     (OUT / "cluster.md").write_text(f"# {TITLE}\n\n{text}")

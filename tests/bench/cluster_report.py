@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The report of a cluster's run, in Markdown, and its targets."""
 import baseline
+import ratios
 import versus
 from bench_report import machine_text, number, spread, target_table
 from figures import Target, own
@@ -37,7 +38,7 @@ TARGETS = (
            crowd("max_ms", 0.001), BACK_S),
     Target("away", "clients that did not come back", "", crowd("away"), 0),
     Target("lost", "messages lost or doubled meanwhile", "", crowd("faults"), 0),
-    *versus.TARGETS)
+    *versus.TARGETS, *ratios.TARGETS)
 
 
 def table(figures, keys):
@@ -86,7 +87,10 @@ def markdown(figures, machine, is_quick, sides, release):
     parts = [machine_text(machine, "nodes and load share all cores")]
     if is_quick:
         parts.append("A quick look: too short for its figures to be a basis of anything.")
-    parts += ["### Targets", target_table(figures, TARGETS)]
+    parts += ["### Targets",
+              target_table(figures, [t for t in TARGETS if t.measured(figures) is not None])]
+    if any(row == ratios.KEY for _, row in figures.rows):
+        parts += ["### Beside the releases", ratios.markdown(figures)]
     if sides:
         parts += [f"### Against {release}", baseline.markdown(sides, release)]
     if ("one", "3") in figures.rows or ("chat", "on") in figures.rows:

@@ -11,7 +11,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from flood import settled_kb
-from machine import Failed, wait_quiet, wait_until
+from machine import Failed, Steal, wait_quiet, wait_until
 from nodes import GROUP
 from xmpp import line, say
 
@@ -24,6 +24,9 @@ BYSTANDER_RATE = 50
 STAY_S = 1500
 WORK = {"presence": ("presence", {"group": GROUP, "window": 1}),
         "chat_open": ("chat", {"rate": RATE}), "chat": ("chat", {"window": 1})}
+
+# How clients reconnect: with a full handshake and SCRAM, with a TLS ticket, or also with FAST.
+RECONNECTS = {"full": {}, "tickets": {"tickets": "on"}, "fast": {"tickets": "on", "fast": "on"}}
 
 
 def whole(count):
@@ -143,9 +146,11 @@ class Crowd:
         time.sleep(KILL_AFTER_S)
         self.figures["has_led"] = self.nodes.leader() is self.victim
         self.victim.kill()
+        cpu = self.nodes.cpu_us()
         wait_until("the clients are back", lambda: all(
             holder.done() or "back" in phase.read_text()
             for holder, phase in zip(self.holders[1:], phases[1:])), limit_s=STAY_S)
+        self.figures["storm_cpu_s"] = (self.nodes.cpu_us() - cpu) / 1e6
         time.sleep(CALM_S)
         self.go.unlink()
         return [holder.result() for holder in self.holders]
@@ -158,7 +163,8 @@ class Crowd:
                 return self.figures, self.work(["presence"])
             worked = self.work()
             bystanders = self.start_bystanders()
-            self.figures.update(summary(self.kill(phases)[1:]))
+            steal = Steal()
+            self.figures.update(summary(self.kill(phases)[1:]), steal_percent=steal.percent())
             seen = bystanders.result()
             self.figures.update(bystander_p50_ms=seen["calm_p50_ms"],
                                 bystander_p99_ms=seen["calm_p99_ms"])
@@ -177,7 +183,7 @@ def summary(seen):
     """One result of those of all generators: sums of counts, the worst of times."""
     total = {key: sum(one.get(key, 0) for one in seen)
              for key in ("resumed", "anew", "away", "tries", "failed", "lost", "doubled",
-                         "reordered", "messages", "storm_messages")}
+                         "reordered", "messages", "storm_messages", "tls_resumed", "fast_logins")}
     for key in ("p50_ms", "p99_ms", "max_ms", "storm_p50_ms", "storm_p99_ms", "storm_max_ms",
                 "calm_p50_ms", "calm_p99_ms"):
         total[key] = max(one.get(key, 0) for one in seen)

@@ -5,7 +5,7 @@ import subprocess
 
 from accounts import DOMAIN, PASSWORD, keys_file
 from figures import FAULTS
-from machine import LOAD_CORE, Failed, pinned
+from machine import LOAD_CORE, Failed, Steal, pinned
 from under_test import PORT
 
 GRACE_S = 20  # beyond its own limit
@@ -39,6 +39,7 @@ class Load:
     def run(self, server, scenario, options, limit_s=120):
         """One measurement; returns its figures. Losses are figures too (`code` 1)."""
         command = self.command(server, scenario, options, limit_s)
+        steal = Steal()
         process = subprocess.Popen(pinned(command, self.cores), stdin=subprocess.DEVNULL,
                                    stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.running.add(process)
@@ -51,7 +52,7 @@ class Load:
                 process.kill()
                 process.wait()
             self.running.discard(process)
-        return read(scenario, process.returncode, out, err)
+        return {**read(scenario, process.returncode, out, err), "steal_percent": steal.percent()}
 
     def stop(self):
         """Ends the runs that other threads are waiting for."""

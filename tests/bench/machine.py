@@ -173,6 +173,22 @@ def busy_share(seconds):
     return (two[0] - one[0]) / max(1, two[1] - one[1])
 
 
+class Steal:
+    """The share of the cores' time that a virtual machine's host has taken since this was made."""
+
+    def __init__(self):
+        self.begun = self.ticks()
+
+    @staticmethod
+    def ticks():
+        with open("/proc/stat") as file:
+            return list(map(int, file.readline().split()[1:9]))
+
+    def percent(self):
+        passed = [now - then for now, then in zip(self.ticks(), self.begun)]
+        return 100 * passed[7] / max(1, sum(passed))
+
+
 def wait_quiet(limit_s=10, share=0.05):
     """A pause until both cores have nearly nothing to do; returns whether they had."""
     deadline = time.monotonic() + limit_s

@@ -129,7 +129,7 @@ def line(result):
     """The figures that say most, in one line."""
     words = [f"{key} {bench_report.number(result[key])}" for key in
              ("rate", "cpu_us", "p50_ms", "p99_ms", "pss_per_session_kb", "drain_rate",
-              "load_cpu_us") if isinstance(result.get(key), (int, float))]
+              "load_cpu_us", "steal_percent") if isinstance(result.get(key), (int, float))]
     words += [f"{result[key]} {key}" for key in FAULTS if result.get(key)]
     return ", ".join(words)
 
