@@ -129,7 +129,6 @@ static void finish_run(struct replicator *r, struct proposalqueue *done)
         replicator_submit_moved(r);
     replicator_answer_all(r, done, 0);
     r->io.applied(r->run.applied, r->io.arg);
-    replicator_group_observe(r, &r->run.news);
     r->run.news.is_chat_only = false;
     r->run.news.entry_count = 0;
     replicator_submit_look_up(r);

@@ -27,15 +27,12 @@ struct replicator_unwritten {
 };
 
 /* replicator_group.c */
-enum { REPLICATOR_GROUP_SENDERS = 4 };
-
 struct replicator_group {
     struct strbuf bytes;  /* accepted proposals that are not in the log yet */
     struct span *entries; /* their sizes; pointers are set on append */
     size_t count, capacity;
-    uint64_t term, due_ms, appended_ms;
-    uint64_t senders[REPLICATOR_GROUP_SENDERS]; /* hashes of the most recent senders */
-    uint64_t window_ms, message_count, busy_until_ms;
+    uint64_t term;
+    uint64_t due_ms; /* they wait no longer for a running commit */
 };
 
 struct replicator {
@@ -132,8 +129,6 @@ void replicator_submit_look_up(struct replicator *r);
 void replicator_group_add(struct replicator *r, struct span entry);
 /* Appends the added entries when they are due. */
 void replicator_group_turn(struct replicator *r);
-/* Call after applying a batch. */
-void replicator_group_observe(struct replicator *r, const struct commit_news *news);
 uint64_t replicator_group_wake_ms(const struct replicator *r);
 void replicator_group_done(struct replicator *r);
 

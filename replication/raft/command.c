@@ -195,14 +195,3 @@ int command_parse(struct span entry, struct arena *arena, struct command_header 
     *ret_command = command;
     return 0;
 }
-
-Store__Command__BodyCase command_body_case(struct span entry)
-{
-    if (entry.size < COMMAND_HEADER_SIZE + 2)
-        return STORE__COMMAND__BODY__NOT_SET;
-    /* A protobuf tag: a varint, here of one or two bytes, with the wire type in its low bits.
-     */
-    const uint8_t *tag = (const uint8_t *)entry.ptr + COMMAND_HEADER_SIZE;
-    const unsigned value = tag[0] & 0x80U ? (tag[0] & 0x7fU) | (unsigned)tag[1] << 7 : tag[0];
-    return (Store__Command__BodyCase)(value >> 3);
-}

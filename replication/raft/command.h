@@ -63,7 +63,3 @@ int command_parse_header(struct span entry, struct command_header *ret_header);
  * ERR_PROTOCOL if it is malformed. */
 int command_parse(struct span entry, struct arena *arena, struct command_header *ret_header,
                   Store__Command **ret_command);
-
-/* The command's kind, read from its first bytes without validation; NOT_SET if it is too
- * short. */
-Store__Command__BodyCase command_body_case(struct span entry);

@@ -83,11 +83,6 @@ struct loop *im_worker_loop(const struct im_worker *w)
     return w->loop;
 }
 
-bool im_worker_is_clustered(const struct im_worker *w)
-{
-    return w->peer_count > 0;
-}
-
 struct im *im_worker_im(const struct im_worker *w)
 {
     return w->im;

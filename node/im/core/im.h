@@ -88,7 +88,6 @@ int im_new(const struct im_config *config, struct im **ret_im);
 struct im_worker *im_worker_of(struct im *im, struct span user);
 struct loop *im_loop_of(struct im *im, struct span user);
 struct loop *im_worker_loop(const struct im_worker *w);
-bool im_worker_is_clustered(const struct im_worker *w); /* another node is reachable */
 struct im *im_worker_im(const struct im_worker *w);
 /* The current settings. Call on the worker's thread. */
 const struct im_settings *im_worker_settings(const struct im_worker *w);

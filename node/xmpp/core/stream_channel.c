@@ -16,12 +16,7 @@ struct stream_channel {
     /* This and the following fields: upper loop only. */
     const struct stream_channel_upper *upper;
     void *upper_arg;
-    struct stream_channel_item *batch; /* coalesced writes; NULL: none */
-    struct wheel_timer batch_end;
-    uint64_t coalesce_until_ms;
 };
-
-enum { STREAM_CHANNEL_BATCH_MAX = 16384 }; /* bytes: one TLS record */
 
 enum stream_channel_word {
     STREAM_CHANNEL_BIND,
@@ -186,18 +181,9 @@ void stream_channel_gone(struct stream_channel *channel, bool is_orderly)
     stream_channel_notify_upper(channel, STREAM_CHANNEL_GONE, is_orderly, 0, SPAN_NONE);
 }
 
-static void stream_channel_send_batch(struct stream_channel *channel)
-{
-    if (!channel->batch)
-        return;
-    wheel_cancel(loop_wheel(channel->upper_loop), &channel->batch_end);
-    loop_reply(channel->lower_loop, &STEAL(channel->batch)->message);
-}
-
 void stream_channel_answer(struct stream_channel *channel,
                            const struct stream_channel_answer *answer)
 {
-    stream_channel_send_batch(channel);
     CLEANUP(strbuf_done) struct strbuf texts = {0};
     strbuf_add(&texts, answer->address);
     strbuf_add(&texts, answer->enabled);
@@ -215,51 +201,7 @@ static void stream_channel_notify_lower(struct stream_channel *channel,
     struct stream_channel_item *item = stream_channel_item_new(channel, word, bytes);
     item->flag = flag;
     item->seq = seq;
-    stream_channel_send_batch(channel);
     loop_reply(channel->lower_loop, &item->message);
-}
-
-static void stream_channel_batch_due(struct wheel_timer *timer, void *arg)
-{
-    (void)timer;
-    struct stream_channel *channel = arg;
-    channel->coalesce_until_ms += STREAM_CHANNEL_COALESCE_MS;
-    stream_channel_send_batch(channel);
-}
-
-void stream_channel_write_coalesced(struct stream_channel *channel, uint64_t seq,
-                                    struct span bytes)
-{
-    const uint64_t now_ms = loop_now_ms(channel->upper_loop);
-    struct stream_channel_item *batch = channel->batch;
-    if (!batch && now_ms >= channel->coalesce_until_ms) {
-        /* Deadlines are aligned, so that one wake-up serves all channels. */
-        channel->coalesce_until_ms =
-            now_ms - now_ms % STREAM_CHANNEL_COALESCE_MS + STREAM_CHANNEL_COALESCE_MS;
-        stream_channel_write(channel, seq, bytes);
-        return;
-    }
-    if (batch) {
-        batch = mem_resized(batch, sizeof(*batch) + batch->size + bytes.size, 1);
-        memcpy(batch->bytes + batch->size, bytes.ptr, bytes.size);
-        batch->size += bytes.size;
-    } else {
-        batch = stream_channel_item_new(channel, STREAM_CHANNEL_WRITE, bytes);
-        channel->batch_end =
-            (struct wheel_timer){.expired = stream_channel_batch_due, .arg = channel};
-        wheel_set(loop_wheel(channel->upper_loop), &channel->batch_end,
-                  channel->coalesce_until_ms);
-    }
-    if (seq)
-        batch->seq = seq;
-    channel->batch = batch;
-    if (batch->size >= STREAM_CHANNEL_BATCH_MAX)
-        stream_channel_send_batch(channel);
-}
-
-bool stream_channel_is_coalescing(const struct stream_channel *channel)
-{
-    return channel->batch != NULL;
 }
 
 void stream_channel_write(struct stream_channel *channel, uint64_t seq, struct span bytes)

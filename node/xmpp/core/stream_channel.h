@@ -24,8 +24,6 @@ struct stream_channel; /* opaque */
 struct loop;
 struct xml_node;
 
-enum { STREAM_CHANNEL_COALESCE_MS = 50 };
-
 enum stream_channel_answer_kind {
     STREAM_CHANNEL_BOUND,
     STREAM_CHANNEL_BIND_REFUSED,
@@ -107,12 +105,6 @@ void stream_channel_join(struct stream_channel *channel,
 void stream_channel_answer(struct stream_channel *channel,
                            const struct stream_channel_answer *answer);
 void stream_channel_write(struct stream_channel *channel, uint64_t seq, struct span bytes);
-/* The same for bytes that may be delayed. The first such write is sent at once. Writes that
- * follow it closely are sent together within STREAM_CHANNEL_COALESCE_MS, or before any other
- * call takes effect. */
-void stream_channel_write_coalesced(struct stream_channel *channel, uint64_t seq,
-                                    struct span bytes);
-bool stream_channel_is_coalescing(const struct stream_channel *channel); /* bytes are waiting */
 void stream_channel_pause(struct stream_channel *channel, bool is_paused);
 void stream_channel_shut(struct stream_channel *channel, struct span last);
 void stream_channel_release(struct stream_channel *channel);

@@ -183,12 +183,7 @@ static void xmpp_session_write(void *arg, uint64_t seq, struct span wire)
 {
     struct xmpp_session *f = arg;
     /* With stream management, TCP acknowledgements are not tracked. */
-    const uint64_t tcp_seq = f->flow.is_on ? 0 : seq;
-    /* In a cluster, presence arrives in many small batches, and each would cost a packet. */
-    if (im_worker_is_clustered(f->worker) && span_has_prefix(wire, SPAN("<presence")))
-        stream_channel_write_coalesced(f->channel, tcp_seq, wire);
-    else
-        stream_channel_write(f->channel, tcp_seq, wire);
+    stream_channel_write(f->channel, f->flow.is_on ? 0 : seq, wire);
     xmpp_sm_wrote(f);
 }
 

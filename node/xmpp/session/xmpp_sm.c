@@ -83,10 +83,7 @@ static void flow_ask(struct xmpp_session *f)
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
     sm_stanza_request(&out);
-    if (stream_channel_is_coalescing(f->channel))
-        stream_channel_write_coalesced(f->channel, 0, strbuf_span(&out));
-    else
-        stream_channel_write(f->channel, 0, strbuf_span(&out));
+    stream_channel_write(f->channel, 0, strbuf_span(&out));
     f->flow.is_asked = true;
     flow_set(f, &f->flow.ask, im_worker_settings(f->worker)->answer_ms);
 }

@@ -150,57 +150,44 @@ static void propose_marks(struct node *n, struct call *call)
     propose_command(n, call, &command);
 }
 
-/* A message every millisecond, from that many senders in turn. They are refused, as nobody
- * exists. Returns how many were not answered within their millisecond. */
-static int chat(struct world *w, int sender_count)
-{
-    struct call calls[2 * CALLS] = {{.order = 0}};
-    int late_count = 0;
-    for (int i = 0; i < 2 * CALLS; i++) {
-        char from[32];
-        Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
-        Store__Command command = STORE__COMMAND__INIT;
-        (void)snprintf(from, sizeof(from), "u%d@example.com/r", i % sender_count);
-        put.from = put.to = from;
-        command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
-        command.message_put = &put;
-        propose_command(&w->nodes[1], &calls[i], &command);
-        world_pass(w, 1);
-        late_count += calls[i].proposal.rc == OPEN;
-        assert_true(i < 4 || calls[i - 4].proposal.rc == 0);
-    }
-    world_pass(w, 4);
-    release(calls, COUNT_OF(calls));
-    return late_count;
-}
-
-static void entries_wait_only_while_many_users_chat(void **state)
+static void nothing_waits_when_the_log_is_committed(void **state)
 {
     (void)state;
     struct world *w = world_new(3);
-    struct call mark = {.order = 0};
+    for (int i = 0; i < CALLS; i++) {
+        struct call mark = {.order = 0};
+        commit_one(w, &w->nodes[i % 3], 1);
+        propose_marks(&w->nodes[i % 3], &mark);
+        world_pass(w, 1);
+        assert_int_equal(mark.proposal.rc, 0);
+        release(&mark, 1);
+    }
+    world_free(w);
+}
 
-    assert_int_equal(chat(w, 2), 0);
-    propose_marks(&w->nodes[1], &mark);
-    world_pass(w, 1);
-    assert_int_equal(mark.proposal.rc, 0);
+static void entries_wait_for_a_running_commit_but_not_for_long(void **state)
+{
+    (void)state;
+    struct world *w = world_new(3);
+    struct node *leader = leader_of(w);
+    struct call calls[3] = {{.order = 0}};
+    const uint64_t last = last_of(leader);
 
-    assert_true(chat(w, CALLS) >= CALLS / 2);
-    propose_marks(&w->nodes[1], &mark);
-    world_pass(w, 3);
-    assert_int_equal(mark.proposal.rc, OPEN);
-    commit_one(w, &w->nodes[2], 1);
-    assert_int_equal(mark.proposal.rc, 0);
-
-    propose_marks(&w->nodes[1], &mark);
-    world_pass(w, 12); /* nothing else comes */
-    assert_int_equal(mark.proposal.rc, 0);
-
-    world_pass(w, 300);
-    propose_marks(&w->nodes[1], &mark);
-    world_pass(w, 1);
-    assert_int_equal(mark.proposal.rc, 0);
-    release(&mark, 1);
+    for (size_t i = 0; i < 3; i++)
+        w->nodes[i].is_cut_off = &w->nodes[i] != leader;
+    for (size_t i = 0; i < COUNT_OF(calls); i++) {
+        propose(leader, &calls[i]);
+        world_pass(w, 1);
+        assert_int_equal(last_of(leader), last + 1);
+    }
+    world_pass(w, 10);
+    assert_int_equal(last_of(leader), last + COUNT_OF(calls));
+    for (size_t i = 0; i < 3; i++)
+        w->nodes[i].is_cut_off = false;
+    world_pass(w, 1000);
+    for (size_t i = 0; i < COUNT_OF(calls); i++)
+        assert_int_equal(calls[i].proposal.rc, 0);
+    release(calls, COUNT_OF(calls));
     world_free(w);
 }
 
@@ -239,7 +226,8 @@ int main(void)
         cmocka_unit_test(a_crash_loses_deferred_entries_only_locally),
         cmocka_unit_test(closing_writes_the_deferred_entries),
         cmocka_unit_test(a_follower_that_cannot_apply_stops_taking_entries),
-        cmocka_unit_test(entries_wait_only_while_many_users_chat),
+        cmocka_unit_test(nothing_waits_when_the_log_is_committed),
+        cmocka_unit_test(entries_wait_for_a_running_commit_but_not_for_long),
         cmocka_unit_test(a_patient_proposal_goes_with_the_next),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -234,64 +234,11 @@ static void a_line_that_never_went_up(void **state)
     loop_free(loop);
 }
 
-/* ---- Coalescing ---------------------------------------------------------------------------
- */
-
-struct coalescing {
-    struct message begin; /* first */
-    struct loop *loop;
-    struct stream_channel *channel;
-    struct strbuf writes; /* each as "bytes:seq " */
-};
-
-static void coalescing_written(void *arg, uint64_t seq, struct span bytes)
-{
-    struct coalescing *c = arg;
-    strbuf_printf(&c->writes, "%.*s:%d ", SPAN_ARG(bytes), (int)seq);
-    if (span_is(bytes, "ef"))
-        stream_channel_release(c->channel);
-}
-
-static void coalescing_released(void *arg)
-{
-    loop_stop(((struct coalescing *)arg)->loop);
-}
-
-static void coalescing_begins(struct message *message, void *owner)
-{
-    (void)owner;
-    struct stream_channel *channel = ((struct coalescing *)message)->channel;
-    stream_channel_write_coalesced(channel, 1, SPAN("a"));
-    assert_false(stream_channel_is_coalescing(channel));
-    stream_channel_write_coalesced(channel, 2, SPAN("b"));
-    stream_channel_write_coalesced(channel, 0, SPAN("c"));
-    stream_channel_write(channel, 3, SPAN("D"));
-    stream_channel_write_coalesced(channel, 4, SPAN("e"));
-    stream_channel_write_coalesced(channel, 5, SPAN("f"));
-    assert_true(stream_channel_is_coalescing(channel));
-}
-
-static void coalesced_writes_keep_their_order(void **state)
-{
-    (void)state;
-    static const struct stream_channel_lower lower = {.write = coalescing_written,
-                                                      .released = coalescing_released};
-    struct coalescing c = {.begin.deliver = coalescing_begins};
-    assert_int_equal(loop_new("lower", LINE_MAILBOX, &c.loop), 0);
-    c.channel = stream_channel_new(c.loop, &lower, &c, c.loop);
-    assert_int_equal(loop_post(c.loop, &c.begin), 0);
-    loop_run(c.loop);
-    loop_free(c.loop);
-    assert_string_equal(c.writes.data, "a:1 bc:2 D:3 ef:5 ");
-    strbuf_done(&c.writes);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(between_two_threads),
         cmocka_unit_test(on_one_loop),
-        cmocka_unit_test(coalesced_writes_keep_their_order),
         cmocka_unit_test(a_line_that_never_went_up),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
