@@ -34,6 +34,10 @@ static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_UPLOAD_GRANT, &store__upload_grant__descriptor, "file", 2},
     {STORE__COMMAND__BODY_MESSAGE_PUT, &store__message_put__descriptor, "is_transient", 2},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__peer_limits__descriptor, "is_transient", 2},
+    {STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE, &store__command__descriptor,
+     "contact_group_change", 2},
+    {STORE__COMMAND__BODY_ROSTER_SET, &store__roster_set__descriptor, "contact_group", 2},
+    {STORE__COMMAND__BODY_ROSTER_REMOVE, &store__roster_remove__descriptor, "contact_group", 2},
 };
 
 const struct command_level_table command_level_rules = {

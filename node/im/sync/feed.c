@@ -210,6 +210,7 @@ static void feed_user_row(struct user *u, uint64_t index, const Store__FeedRow *
     case STORE__FEED_ROW__KIND__NODE:
     case STORE__FEED_ROW__KIND__ITEM:
     case STORE__FEED_ROW__KIND__AUTHORITY:
+    case STORE__FEED_ROW__KIND__CONTACT_GROUP:
     case STORE__FEED_ROW__KIND__ANNOUNCEMENT:
     case STORE__FEED_ROW__KIND__ROOM_MESSAGE:
     case STORE__FEED_ROW__KIND__ROOM_OCCUPANT:
