@@ -44,7 +44,7 @@ MUTANTS = {
                  "old_number", "pushed_feed", "early_service", "blind_claim",
                  "late_epoch"),
     "sender": ("no_end", "no_prev", "no_dedupe", "last_put", "ack_on_receipt", "ack_from_memory",
-               "shown_again"),
+               "one_mirror", "shown_again"),
     "sender_with_new_words": ("unfenced_put",),
     "early": ("no_end", "acked_copy", "unnamed_copy", "put_in_flight"),
 }

@@ -17,6 +17,7 @@ byte wording[STANZAS + 1]; /* of each message that is there: the epoch in which 
 
 /* Owners */
 bool is_known;          /* the change of presence, elsewhere than at its owner */
+byte mirrored;          /* a safe count that every other node has */
 byte flying[OWNERS + 1]; /* effects on their way, a bit for each stanza */
 
 /* The client */
@@ -60,7 +61,7 @@ byte said[STANZAS + 1]; /* its wording of each, as above */
 #ifdef LAST_PUT
 #define SAFE_WITH(n) (n)
 #else
-#define SAFE_WITH(n) (safe == (n) - 1 -> (n) : safe)
+#define SAFE_WITH(n) (safe == (n) - 1 || mirrored == (n) - 1 -> (n) : safe)
 #endif
 
 #if defined(ACK_ON_RECEIPT)
@@ -68,7 +69,14 @@ byte said[STANZAS + 1]; /* its wording of each, as above */
 #elif defined(ACK_FROM_MEMORY)
 #define CAN_ACK (acked < count && IS_DONE(acked + 1))
 #else
-#define CAN_ACK (acked < safe)
+#define CAN_ACK (acked < safe || acked < mirrored)
+#endif
+
+/* What the claim of the next owner carries. */
+#ifdef ONE_MIRROR
+#define CLAIMED_SAFE 0 /* another node acknowledged the count, but not this one */
+#else
+#define CLAIMED_SAFE mirrored
 #endif
 
 /* ---- What happens ---------------------------------------------------------------------- */
@@ -126,6 +134,7 @@ end:
         :: IS_CLAIM_GOOD(claim) ->
             next_epoch();
             connect();
+            safe = (CLAIMED_SAFE > safe -> CLAIMED_SAFE : safe);
             assert(safe >= acked); /* else the server takes back what it said */
             acked = safe;
             count = safe
@@ -155,6 +164,12 @@ end:
     ARRIVES(3)
     /* Progress: what has taken place since the last message. */
     :: d_step { lives[me] && me == epoch && safe < count && IS_DONE(safe + 1) -> safe++ }
+    /* The same without the log, if only presence follows the count there. */
+    :: d_step {
+        lives[me] && at == me && count >= PRESENCE && safe + 1 == PRESENCE && is_known &&
+        durable <= safe && mirrored < PRESENCE ->
+        mirrored = PRESENCE
+    }
     od
 }
 
