@@ -25,11 +25,13 @@ DEPTH_MAX = 100000
 # What must hold everywhere: name, file, what is defined.
 RULES = (
     ("receiver", "receiver", "TROUBLES=2"),
+    ("receiver_reserving", "receiver", "TROUBLES=2 RESERVATIONS=1"),
     ("sender", "sender", "TROUBLES=2"),
     ("sender_with_new_words", "sender", "TROUBLES=2 PRESENCE=0 NEW_WORDS"),
     ("early", "early", ""),
 )
 RULES_LONG = (
+    ("receiver_2_reservations", "receiver", "TROUBLES=2 RESERVATIONS=2"),
     ("receiver_3_troubles", "receiver", "TROUBLES=3"),
     ("receiver_4_troubles", "receiver", "TROUBLES=4"),
     ("receiver_3_messages", "receiver", "TROUBLES=3 MESSAGES=3"),
@@ -43,6 +45,8 @@ MUTANTS = {
     "receiver": ("no_end", "no_mark", "eager_bytes", "unfenced_mark", "loose_number", "any_mark",
                  "old_number", "pushed_feed", "early_service", "blind_claim",
                  "late_epoch"),
+    "receiver_reserving": ("dropped_reservation", "kept_reservation", "late_reservation",
+                           "unfenced_reservation"),
     "sender": ("no_end", "no_prev", "no_dedupe", "last_put", "ack_on_receipt", "ack_from_memory",
                "one_mirror", "shown_again"),
     "sender_with_new_words": ("unfenced_put",),

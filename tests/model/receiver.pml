@@ -9,10 +9,14 @@
 #ifndef OTHERS
 #define OTHERS 1 /* stanzas to the client that no mark tells of, such as presence */
 #endif
+#ifndef RESERVATIONS
+#define RESERVATIONS 0 /* numbers reserved for messages that are not in the log; up to 2 */
+#endif
 
 /* The applier */
 byte messages;       /* in the log */
 byte mark[MESSAGES]; /* which stanza of the client's each was; 0: not known */
+byte cancelled;      /* a bit for each stanza number whose reservation was cancelled */
 byte position;       /* messages up to here have arrived */
 
 /* Owners */
@@ -20,6 +24,13 @@ mtype = { on_its_way, applied };
 byte sent[OWNERS + 1];   /* stanzas, as the client counts them */
 byte next[OWNERS + 1];   /* messages that it is done with */
 mtype asked[OWNERS + 1]; /* the mark of the next message, as stanza sent + 1 */
+byte reserved[OWNERS + 1];    /* the reservation that holds stanza sent + 1, from 1 on */
+mtype cancelling[OWNERS + 1]; /* its cancellation */
+
+/* Senders: what an owner has answered, until the message is in the log. */
+byte reservations;
+byte reserved_epoch[RESERVATIONS + 1], reserved_stanza[RESERVATIONS + 1];
+byte reserved_for[RESERVATIONS + 1]; /* then that message, from 1 on */
 
 /* The client */
 chan wire = [MESSAGES + OTHERS] of { byte }; /* to it: a message's number from 1 on, 0: another */
@@ -28,7 +39,7 @@ byte seen;                                   /* messages it has */
 byte late_h;                                 /* that late_claim tells */
 byte others = OTHERS;                        /* still to be sent to it */
 
-hidden byte i, stanza, last_mark;
+hidden byte i, stanza, last_mark, is_free;
 
 /* ---- Rules that a mutant breaks -------------------------------------------------------- */
 
@@ -41,7 +52,19 @@ hidden byte i, stanza, last_mark;
 #ifdef LOOSE_NUMBER
 #define IS_NUMBER_FREE true
 #else
-#define IS_NUMBER_FREE (asked[me] == 0)
+#define IS_NUMBER_FREE (asked[me] == 0 && reserved[me] == 0)
+#endif
+
+#ifdef UNFENCED_RESERVATION
+#define IS_RESERVATION_GOOD(r) true
+#else
+#define IS_RESERVATION_GOOD(r) (reserved_epoch[r] == epoch)
+#endif
+
+#ifdef LATE_RESERVATION
+#define IS_CANCELLED(number) false
+#else
+#define IS_CANCELLED(number) (cancelled & (1 << (number)))
 #endif
 
 #ifdef ANY_MARK
@@ -80,19 +103,45 @@ inline write_message() {
 
 /* The owner is gone, but for a mark that is on its way. */
 inline forget() {
+    reserved[me] = 0;
     if
-    :: asked[me] == on_its_way
+    :: asked[me] == on_its_way || cancelling[me] == on_its_way
     :: else ->
+        cancelling[me] = 0;
         asked[me] = 0;
         sent[me] = 0;
         next[me] = 0
     fi
 }
 
+/* A message enters the log with the mark of a reservation. */
+inline put_reserved(r) {
+    is_free = IS_RESERVATION_GOOD(r) && !IS_CANCELLED(reserved_stanza[r]);
+    for (i : 0 .. MESSAGES - 1) {
+        is_free = is_free && mark[i] != reserved_stanza[r]
+    };
+    mark[messages] = (is_free -> reserved_stanza[r] : 0);
+    messages++;
+    reserved_for[r] = messages;
+    reserved_epoch[r] = 0;
+    reserved_stanza[r] = 0
+}
+
+inline take_cancellation(number) {
+    cancelled = cancelled | (1 << (number));
+#ifndef KEPT_RESERVATION
+    for (i : 0 .. MESSAGES - 1) {
+        mark[i] = (mark[i] == (number) -> 0 : mark[i])
+    };
+#endif
+    skip
+}
+
 /* The client's h tells which marks have arrived. The others are void: those messages go again,
  * with new numbers. */
 inline take_claim(client_h) {
     last_mark = 0;
+    cancelled = 0;
     i = 0;
     do
     :: i < MESSAGES ->
@@ -177,7 +226,7 @@ end:
 
     /* A message waits: its number is reserved, and a mark of it proposed. */
     :: d_step {
-        lives[me] && asked[me] == 0 && next[me] < messages ->
+        lives[me] && asked[me] == 0 && reserved[me] == 0 && next[me] < messages ->
 #if defined(NO_MARK)
         write_message()
 #elif defined(EAGER_BYTES)
@@ -209,6 +258,46 @@ end:
     /* The mark is in the log: now the bytes may go. */
     :: d_step { asked[me] == applied -> asked[me] = 0; write_message() }
 
+    /* A sender asks for the next number. The owner may lag behind the log. */
+    :: d_step {
+        lives[me] && asked[me] == 0 && reserved[me] == 0 && reservations < RESERVATIONS ->
+        reservations++;
+        reserved[me] = reservations;
+        reserved_epoch[reservations] = me;
+        reserved_stanza[reservations] = sent[me] + 1
+    }
+    /* That message is the next one. If its mark is in the log with it, the bytes may go. */
+    :: d_step {
+        reserved[me] > 0 && cancelling[me] == 0 && reserved_for[reserved[me]] == next[me] + 1 ->
+        reserved[me] = 0;
+        if
+        :: mark[next[me]] == sent[me] + 1 -> write_message()
+        :: else
+        fi
+    }
+    /* Another stanza needs the number. */
+    :: d_step {
+        reserved[me] > 0 && cancelling[me] == 0 ->
+#ifdef DROPPED_RESERVATION
+        reserved[me] = 0
+#else
+        cancelling[me] = on_its_way
+#endif
+    }
+    :: d_step {
+        cancelling[me] == on_its_way ->
+        if
+        :: me == epoch -> take_cancellation(sent[me] + 1); cancelling[me] = applied
+        :: else -> lives[me] = false
+        fi;
+        if
+        :: lives[me]
+        :: else -> cancelling[me] = 0; forget()
+        fi
+    }
+    :: d_step { cancelling[me] == on_its_way && !lives[me] -> cancelling[me] = 0; forget() }
+    :: d_step { cancelling[me] == applied -> cancelling[me] = 0; reserved[me] = 0 }
+
     :: d_step { others > 0 && lives[me] && at == me && IS_NUMBER_FREE -> others--; write(0) }
 #ifdef PUSHED_FEED
     /* A snapshot brings the messages, but no event for each. */
@@ -222,6 +311,12 @@ active proctype senders()
 end:
     do
     :: d_step { messages < MESSAGES -> messages++ }
+#if RESERVATIONS > 0
+    :: d_step { messages < MESSAGES && reserved_epoch[1] > 0 -> put_reserved(1) }
+#endif
+#if RESERVATIONS > 1
+    :: d_step { messages < MESSAGES && reserved_epoch[2] > 0 -> put_reserved(2) }
+#endif
     od
 }
 
