@@ -402,6 +402,8 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
     case LIVE__NOTE__BODY_RECORD:
         hub_link_receive_record(w, from, note->record);
         break;
+    case LIVE__NOTE__BODY_RESERVE:
+    case LIVE__NOTE__BODY_RESERVED:
     case LIVE__NOTE__BODY__NOT_SET:
     case _LIVE__NOTE__BODY__CASE_IS_INT_SIZE:
         break;
