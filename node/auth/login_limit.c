@@ -7,8 +7,10 @@ enum { TOKEN = 1000 };
 
 void login_limit_init(struct login_limit *p, uint64_t now_ms)
 {
-    *p = (struct login_limit){
-        .rate = LOGIN_LIMIT_RATE, .filled_ms = now_ms, .looked_ms = now_ms};
+    *p = (struct login_limit){.rate = LOGIN_LIMIT_RATE,
+                              .filled_ms = now_ms,
+                              .looked_ms = now_ms,
+                              .measured_ms = now_ms};
     p->tokens = p->rate * LOGIN_LIMIT_BURST_MS;
 }
 
@@ -19,13 +21,19 @@ bool login_limit_is_idle(const struct login_limit *p)
 
 /* ---- Tokens ----------------------------------------------------------------------------- */
 
+static bool login_limit_is_delayed(const struct login_limit *p)
+{
+    return p->delay_us > LOGIN_LIMIT_DELAY_FREE_US;
+}
+
 static bool login_limit_take(struct login_limit *p, uint64_t now_ms)
 {
+    const uint64_t rate = login_limit_is_delayed(p) ? LOGIN_LIMIT_RATE_DELAYED : p->rate;
     const uint64_t tokens_max =
-        p->rate * LOGIN_LIMIT_BURST_MS > TOKEN ? p->rate * LOGIN_LIMIT_BURST_MS : TOKEN;
+        rate * LOGIN_LIMIT_BURST_MS > TOKEN ? rate * LOGIN_LIMIT_BURST_MS : TOKEN;
     const uint64_t passed_ms = now_ms - p->filled_ms;
     p->filled_ms = now_ms;
-    p->tokens += (passed_ms < 1000 ? passed_ms : 1000) * p->rate;
+    p->tokens += (passed_ms < 1000 ? passed_ms : 1000) * rate;
     if (p->tokens > tokens_max)
         p->tokens = tokens_max;
     if (p->tokens < TOKEN)
@@ -35,27 +43,46 @@ static bool login_limit_take(struct login_limit *p, uint64_t now_ms)
     return true;
 }
 
-void login_limit_measure(struct login_limit *p, uint64_t turn_us, size_t job_count,
+static void login_limit_add_delay(struct login_limit *p, const struct login_limit_load *load,
+                                  uint64_t now_ms)
+{
+    const uint64_t budget_us = (now_ms - p->measured_ms) * 10 * LOGIN_LIMIT_DELAY;
+    const uint64_t delay_us =
+        load->session_count < LOGIN_LIMIT_SESSIONS ? 0 : p->delay_us + load->delayed_us;
+    p->measured_ms = now_ms;
+    p->delay_us = delay_us > budget_us ? delay_us - budget_us : 0;
+    if (p->delay_us > LOGIN_LIMIT_DELAY_MAX_US)
+        p->delay_us = LOGIN_LIMIT_DELAY_MAX_US;
+    p->was_delayed = p->was_delayed || login_limit_is_delayed(p);
+}
+
+void login_limit_measure(struct login_limit *p, const struct login_limit_load *load,
                          uint64_t now_ms)
 {
     const uint64_t passed_ms = now_ms - p->looked_ms;
-    p->worked_us += turn_us;
-    p->is_strained =
-        p->is_strained || turn_us > LOGIN_LIMIT_TURN_US || job_count > LOGIN_LIMIT_JOBS;
+    login_limit_add_delay(p, load, now_ms);
+    p->worked_us += load->worked_us;
+    p->is_strained = p->is_strained || load->worked_us > LOGIN_LIMIT_TURN_US ||
+                     load->job_count > LOGIN_LIMIT_JOBS;
     if (passed_ms < LOGIN_LIMIT_LOOK_MS)
         return;
     p->is_strained = p->is_strained || p->worked_us > passed_ms * 10 * LOGIN_LIMIT_BUSY;
+    /* A rate far above the achieved one would release a burst whenever there is budget again.
+     */
+    p->is_strained =
+        p->is_strained || (p->was_delayed && p->rate * passed_ms > p->taken * 1500);
     if (p->is_strained && p->taken > 0) /* otherwise logins did not cause the load */
         p->rate -= p->rate / 4;
     else if (!p->is_strained && p->has_waited)
         p->rate += p->rate / 8;
-    if (p->rate < LOGIN_LIMIT_RATE_MIN)
-        p->rate = LOGIN_LIMIT_RATE_MIN;
+    const uint64_t rate_min = p->was_delayed ? LOGIN_LIMIT_RATE_DELAYED : LOGIN_LIMIT_RATE_MIN;
+    if (p->rate < rate_min)
+        p->rate = rate_min;
     if (p->rate > LOGIN_LIMIT_RATE_MAX)
         p->rate = LOGIN_LIMIT_RATE_MAX;
     p->looked_ms = now_ms;
     p->taken = p->worked_us = 0;
-    p->is_strained = false;
+    p->is_strained = p->was_delayed = false;
     p->has_waited = !login_limit_is_idle(p);
 }
 

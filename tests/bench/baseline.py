@@ -101,8 +101,9 @@ def markdown(sides, release):
                   f"≤ {GROWTH_MAX}", verdict(growth, GROWTH_MAX)))
     names = {"baseline": release, "current": "now", "tenth": "a tenth"}
     runs = "; ".join(f"{names[side]}: {parts['crowd']['clients']:,} clients, TLS group "
-                     f"{parts['presence']['tls_group']}, {parts['crowd'].get('tls_resumed', 0):,} TLS "
-                     f"resumptions, {parts['crowd'].get('fast_logins', 0):,} FAST logins, "
+                     f"{parts['presence']['tls_group']}, "
+                     f"{parts['crowd'].get('tls_resumed', 0):,} TLS resumptions, "
+                     f"{parts['crowd'].get('fast_logins', 0):,} FAST logins, "
                      f"{parts['date']}"
                      for side, parts in sides.items())
     return "\n".join(f"| {' | '.join(line)} |" for line in lines) + f"\n\nRuns: {runs}."

@@ -41,9 +41,21 @@ static void turn_go(struct c2s *c, enum login_limit_step step)
 
 static void turn_set_timer(struct c2s_service *s)
 {
-    s->turns.worked_us = loop_worked_us();
     wheel_set(loop_wheel(s->config.loop), &s->turns.timer,
               loop_now_ms(s->config.loop) + TURN_TICK_MS);
+}
+
+static void turn_measure(struct c2s_service *s)
+{
+    struct c2s_turns *t = &s->turns;
+    const uint64_t worked_us = loop_worked_us();
+    const struct login_limit_load load = {
+        .worked_us = worked_us - t->worked_us,
+        .delayed_us = run_queue_waited_us(&t->run_queue),
+        .job_count = s->config.pool ? pool_waiting_count(s->config.pool) : 0,
+        .session_count = s->count - t->batch.coming_count};
+    t->worked_us = worked_us;
+    login_limit_measure(&t->pacing, &load, loop_now_ms(s->config.loop));
 }
 
 static void turn_ticked(struct wheel_timer *timer, void *arg)
@@ -53,8 +65,7 @@ static void turn_ticked(struct wheel_timer *timer, void *arg)
     struct login_limit_place *place = NULL;
     const uint64_t now_ms = loop_now_ms(s->config.loop);
     (void)timer;
-    login_limit_measure(&t->pacing, loop_worked_us() - t->worked_us,
-                        s->config.pool ? pool_waiting_count(s->config.pool) : 0, now_ms);
+    turn_measure(s);
     while ((place = login_limit_next(&t->pacing, now_ms)) != NULL) {
         struct c2s *c = (struct c2s *)((char *)place - offsetof(struct c2s, place));
         t->busy_ms = now_ms;
@@ -63,6 +74,8 @@ static void turn_ticked(struct wheel_timer *timer, void *arg)
     }
     if (!login_limit_is_idle(&t->pacing) || now_ms - t->busy_ms < TURN_WATCH_MS)
         turn_set_timer(s);
+    else
+        run_queue_done(&t->run_queue);
 }
 
 static void turn_batch_ended(struct wheel_timer *timer, void *arg)
@@ -86,6 +99,7 @@ void c2s_login_queue_close(struct c2s_service *s)
 {
     wheel_cancel(loop_wheel(s->config.loop), &s->turns.timer);
     wheel_cancel(loop_wheel(s->config.loop), &s->turns.batch_end);
+    run_queue_done(&s->turns.run_queue);
 }
 
 /* ---- Per connection ---------------------------------------------------------------------- */
@@ -103,8 +117,10 @@ void c2s_login_queue_take(struct c2s *c, enum login_limit_step step)
     const uint64_t now_ms = loop_now_ms(s->config.loop);
     s->turns.busy_ms = now_ms;
     turn_set_coming(c, true);
-    if (!wheel_is_set(&s->turns.timer))
+    if (!wheel_is_set(&s->turns.timer)) {
+        s->turns.worked_us = loop_worked_us();
         turn_set_timer(s);
+    }
     if (login_limit_join(&s->turns.pacing, &c->place, step, turn_address(c), now_ms))
         turn_go(c, step);
     else

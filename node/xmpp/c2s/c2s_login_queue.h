@@ -9,6 +9,7 @@
 #include <stdbool.h>
 
 #include "base/event/loop.h"
+#include "base/sys/run_queue.h"
 #include "node/auth/login_batch.h"
 #include "node/auth/login_limit.h"
 #include "proto/xmpp/stream/xmpp_stream.h"
@@ -19,8 +20,9 @@ struct c2s_service;
 struct c2s_turns {
     struct login_limit pacing;
     struct wheel_timer timer;
-    uint64_t worked_us; /* thread CPU time when the timer was set */
-    uint64_t busy_ms;   /* when a connection last took a step */
+    struct run_queue run_queue; /* open while the timer runs */
+    uint64_t worked_us;         /* thread CPU time at the last measurement */
+    uint64_t busy_ms;           /* when a connection last took a step */
     struct login_batch batch;
     struct wheel_timer batch_end;
 };

@@ -14,7 +14,9 @@ static size_t let_in(struct login_limit *p, uint64_t *now_ms, uint64_t for_ms, u
 {
     size_t count = 0;
     for (const uint64_t end_ms = *now_ms + for_ms; *now_ms < end_ms; *now_ms += 5) {
-        login_limit_measure(p, turn_us, job_count, *now_ms);
+        login_limit_measure(
+            p, &(struct login_limit_load){.worked_us = turn_us, .job_count = job_count},
+            *now_ms);
         while (login_limit_next(p, *now_ms))
             count++;
     }
@@ -103,6 +105,74 @@ static void the_rate_follows_the_loop(void **state)
     }
 }
 
+/* A machine that completes `capacity` logins a second. The worker waits for a core while other
+ * programs run, and while the machine has a backlog of logins. */
+struct machine {
+    const char *name;
+    size_t session_count;
+    uint64_t capacity, others_percent;
+    uint64_t rate_min, rate_max, backlog_max_ms; /* expected */
+};
+
+static void simulate_storm(const struct machine *m)
+{
+    enum { TICK_US = 5000, TICKS = 2000, SECONDS = 10, COUNT = 10000 };
+    static struct login_limit_place places[COUNT];
+    struct login_limit p;
+    uint64_t backlog_us = 0, backlog_max_us = 0, count = 0;
+    memset(places, 0, sizeof(places));
+    login_limit_init(&p, 0);
+    for (size_t i = 0; i < COUNT; i++)
+        (void)login_limit_join(&p, &places[i], LOGIN_LIMIT_HANDSHAKE, A, 0);
+    for (uint64_t now_ms = 5; now_ms <= TICKS * 5UL; now_ms += 5) {
+        backlog_us -= backlog_us < TICK_US ? backlog_us : TICK_US;
+        const struct login_limit_load load = {
+            .delayed_us =
+                backlog_us > TICK_US ? TICK_US * 9 / 10 : TICK_US * m->others_percent / 100,
+            .session_count = m->session_count};
+        login_limit_measure(&p, &load, now_ms);
+        for (; login_limit_next(&p, now_ms); count++)
+            backlog_us += 1000000 / m->capacity;
+        backlog_max_us = backlog_us > backlog_max_us ? backlog_us : backlog_max_us;
+    }
+    if (count / SECONDS < m->rate_min || count / SECONDS > m->rate_max ||
+        backlog_max_us / 1000 > m->backlog_max_ms)
+        fail_msg("%s: %u a second, a backlog of %u ms", m->name, (unsigned)(count / SECONDS),
+                 (unsigned)(backlog_max_us / 1000));
+}
+
+static void the_rate_follows_the_machine(void **state)
+{
+    static const struct machine rows[] = {
+        {"logins saturate it", LOGIN_LIMIT_SESSIONS, 200, 0, 140, 200, 50},
+        {"it has time to spare", LOGIN_LIMIT_SESSIONS, 1000000, 10, 990, 1000, 50},
+        {"other programs saturate it", LOGIN_LIMIT_SESSIONS, 1000000, 90,
+         LOGIN_LIMIT_RATE_DELAYED - 1, LOGIN_LIMIT_RATE_DELAYED + 1, 50},
+        {"the same with few sessions", LOGIN_LIMIT_SESSIONS - 1, 1000000, 90, 990, 1000, 50},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+        simulate_storm(&rows[i]);
+}
+
+static void a_stall_is_soon_forgotten(void **state)
+{
+    struct login_limit_load load = {.delayed_us = 9000000,
+                                    .session_count = LOGIN_LIMIT_SESSIONS};
+    struct login_limit_place places[4] = {0};
+    struct login_limit p;
+    (void)state;
+    login_limit_init(&p, 0);
+    login_limit_measure(&p, &load, 10000);
+    assert_true(login_limit_join(&p, &places[0], LOGIN_LIMIT_HANDSHAKE, A, 10000));
+    assert_false(login_limit_join(&p, &places[1], LOGIN_LIMIT_HANDSHAKE, A, 10000));
+    login_limit_leave(&p, &places[1]);
+    load.delayed_us = 0;
+    login_limit_measure(&p, &load, 10300);
+    for (size_t i = 0; i < 4; i++)
+        assert_true(login_limit_join(&p, &places[i], LOGIN_LIMIT_HANDSHAKE, A, 10300));
+}
+
 static void who_would_wait_for_long_is_known(void **state)
 {
     static struct login_limit_place places[10000];
@@ -125,6 +195,8 @@ int main(void)
         cmocka_unit_test(every_address_has_its_turn),
         cmocka_unit_test(who_has_come_far_goes_first),
         cmocka_unit_test(the_rate_follows_the_loop),
+        cmocka_unit_test(the_rate_follows_the_machine),
+        cmocka_unit_test(a_stall_is_soon_forgotten),
         cmocka_unit_test(who_would_wait_for_long_is_known),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
