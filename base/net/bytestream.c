@@ -87,8 +87,7 @@ static void stream_finish(struct bytestream *b, int rc)
 /* The rc for closed() after an error. It is 0 only if all output was sent. */
 static int stream_end_rc(const struct bytestream *b, int trouble)
 {
-    const bool is_as_begun = b->is_ending && (b->is_lingering || b->rc != 0);
-    return is_as_begun ? b->rc : trouble;
+    return b->is_ending && (b->is_lingering || b->rc != 0) ? b->rc : trouble;
 }
 
 static void stream_deadline_passed(struct wheel_timer *t, void *arg)
@@ -256,7 +255,8 @@ static bool stream_takes_input(const struct bytestream *b)
 
 static void stream_decrypt(struct bytestream *b, struct scratchbio *scratch)
 {
-    while (stream_takes_input(b)) {
+    /* A read that finds nothing would still allocate and free a record buffer. */
+    while (stream_takes_input(b) && (scratch->input.size > 0 || SSL_has_pending(b->ssl))) {
         ERR_clear_error();
         const int size = SSL_read(b->ssl, scratch->plain, sizeof(scratch->plain));
         if (size > 0) {
