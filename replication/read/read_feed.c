@@ -3,6 +3,7 @@
 
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "replication/read/read.h"
 #include "replication/read/routing.h"
@@ -49,6 +50,7 @@ static int feed_source_open(struct feed_source *source, const struct statedb_vie
 
 struct feed_merge {
     const struct statedb_view *view;
+    read_feed_wants_fn wants;
     read_feed_fn each;
     void *arg;
     struct span user; /* SPAN_NONE: all users */
@@ -183,11 +185,39 @@ static int feed_stored(struct feed_merge *m, uint64_t index, const Store__Messag
     return 0;
 }
 
+/* Reads only the addresses of a packed MessageRow. A room's message is wanted, and so is a row
+ * with anything unexpected, which protobuf-c then judges. */
+static bool feed_is_wanted(const struct feed_merge *m, uint64_t index, struct span packed)
+{
+    enum { FIELD_FROM = 1, FIELD_TO = 2, FIELD_ROOM = 15 };
+    struct span addresses[FIELD_TO + 1] = {SPAN(""), SPAN(""), SPAN("")};
+    struct cursor c = cursor_of(packed.ptr, packed.size);
+
+    while (cursor_left(&c) > 0) {
+        const uint64_t tag = cursor_varint(&c), field = tag >> 3, number = cursor_varint(&c);
+        const bool has_bytes = (tag & 7) == PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED;
+        const uint8_t *bytes = has_bytes ? cursor_take(&c, number) : NULL;
+        if (c.is_short || field == FIELD_ROOM ||
+            (!has_bytes && (tag & 7) != PROTOBUF_C_WIRE_TYPE_VARINT))
+            return true;
+        if (bytes && field <= FIELD_TO) {
+            const struct span address = span_of(bytes, number);
+            addresses[field] = span_first(address, span_index(address, '/'));
+        }
+    }
+    return m->wants(index, addresses[FIELD_FROM], addresses[FIELD_TO], m->arg);
+}
+
 static int feed_entry(struct feed_merge *m, uint64_t index)
 {
     struct feed_source *messages = &m->sources[FEED_MESSAGES];
     const Store__MessageRow *message = NULL;
 
+    if (m->wants && m->sources[FEED_ROWS].index != index &&
+        !feed_is_wanted(m, index, messages->value)) {
+        feed_source_next(messages);
+        return 0;
+    }
     arena_reset(&m->arena);
     if (messages->index == index) {
         message = feed_unpack(m, &store__message_row__descriptor, messages->value);
@@ -222,8 +252,15 @@ static int feed_end(struct feed_merge *m, int rc, uint64_t after)
 
 int read_feed(const struct statedb_view *view, uint64_t after, read_feed_fn each, void *arg)
 {
+    return read_feed_wanted(view, after, NULL, each, arg);
+}
+
+int read_feed_wanted(const struct statedb_view *view, uint64_t after, read_feed_wants_fn wants,
+                     read_feed_fn each, void *arg)
+{
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct feed_merge m = {.view = view, .each = each, .arg = arg, .user = SPAN_NONE};
+    struct feed_merge m = {
+        .view = view, .wants = wants, .each = each, .arg = arg, .user = SPAN_NONE};
     uint64_t index = after + 1;
 
     if (index == 0)

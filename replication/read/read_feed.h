@@ -28,6 +28,14 @@ typedef bool (*read_feed_fn)(uint64_t index, const Store__FeedRow *row,
  * is installed: the rows that the other node retained after it are returned. */
 int read_feed(const struct statedb_view *view, uint64_t after, read_feed_fn each, void *arg);
 
+/* Whether a consumer needs the MESSAGE and SENT rows of a message between these bare JIDs. */
+typedef bool (*read_feed_wants_fn)(uint64_t index, struct span from, struct span to, void *arg);
+
+/* Like read_feed(), but a one-to-one message that is not wanted is skipped without being
+ * decoded. wants may be NULL. */
+int read_feed_wanted(const struct statedb_view *view, uint64_t after, read_feed_wants_fn wants,
+                     read_feed_fn each, void *arg);
+
 /* Only the MESSAGE and SENT rows of one user, or the ROOM_MESSAGE rows of a room. Returns as
  * above. */
 int read_feed_of(const struct statedb_view *view, struct span user, uint64_t after,

@@ -44,7 +44,7 @@ add_executable(sim_services ${service_sources} tests/sim/sim_node.c tests/sim/si
 target_compile_options(sim_services PRIVATE ${our_warnings})
 target_link_libraries(sim_services PRIVATE sim node)
 target_link_options(sim_services PRIVATE LINKER:--as-needed)
-foreach(call applier_apply apply_message_delivered sendmarks_add read_feed live_session_is_older
+foreach(call applier_apply apply_message_delivered sendmarks_add read_feed_wanted live_session_is_older
         live_send_all_sessions order_barrier_holds)
     target_link_options(sim_services PRIVATE LINKER:--wrap=${call})
 endforeach()

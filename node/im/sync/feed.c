@@ -258,11 +258,9 @@ static void feed_room(struct feed_walk *walk, uint64_t index, const Store__FeedR
         occupancy_deliver_message(room, message, feed_walk_packet(walk, index, message));
 }
 
-static bool feed_row(uint64_t index, const Store__FeedRow *row,
-                     const Store__MessageRow *message, void *arg)
+/* Counts a row of the entry at index. Returns false if the walk ends before that entry. */
+static bool feed_walk_advance(struct feed_walk *walk, uint64_t index)
 {
-    struct feed_walk *walk = arg;
-    struct im_worker *w = walk->worker;
     if (index > walk->limit)
         return false;
     if (index != walk->last) {
@@ -271,10 +269,36 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
             walk->is_cut = true;
             return false;
         }
-        w->feed.position = index - 1;
+        walk->worker->feed.position = index - 1;
         walk->last = index;
     }
     walk->count++;
+    return true;
+}
+
+static bool feed_has_sessions(struct im_worker *w, struct span name)
+{
+    const struct user *u = user_find(w, name);
+    return u && u->sessions;
+}
+
+/* Whether feed_row() would do anything with a one-to-one message, or would end the walk. */
+static bool feed_wants(uint64_t index, struct span from, struct span to, void *arg)
+{
+    struct feed_walk *walk = arg;
+    struct im_worker *w = walk->worker;
+    return feed_has_sessions(w, to) || feed_has_sessions(w, from) ||
+           (w->unreached.is_leading && im_worker_of(w->im, to) == w) ||
+           hashmap_find(&w->gates, routing_domain(to)) || !feed_walk_advance(walk, index);
+}
+
+static bool feed_row(uint64_t index, const Store__FeedRow *row,
+                     const Store__MessageRow *message, void *arg)
+{
+    struct feed_walk *walk = arg;
+    struct im_worker *w = walk->worker;
+    if (!feed_walk_advance(walk, index))
+        return false;
     push_trigger_row(&w->unreached, index, row, message);
     if (row->kind == STORE__FEED_ROW__KIND__SETTING) {
         feed_load_settings(w);
@@ -364,7 +388,8 @@ static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
         return true;
     w->feed.is_following = true;
     struct feed_walk walk = {.worker = w, .limit = limit, .is_bounded = is_bounded};
-    const int rc = read_feed(im_view(w->im), w->feed.position, feed_row, &walk);
+    const int rc =
+        read_feed_wanted(im_view(w->im), w->feed.position, feed_wants, feed_row, &walk);
     packet_unref(walk.packet);
     if (rc == 1) {
         if (walk.last > w->feed.position)

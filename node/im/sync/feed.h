@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Change feed reader. Each worker follows the store's change feed at its own position. Wakeups
  * are only hints: rows are read by index, so a lost wakeup or a full mailbox skips nothing.
- * Rows that concern no user online here are ignored, and chat between such users does not wake
- * the worker at once (commit_watch.h).
+ * Rows that concern no user of the worker are ignored. Chat between other users is not decoded,
+ * and does not wake the worker at once (commit_watch.h).
  *
  * Before advancing to an index, the worker delivers the messages already posted to its loop. A
  * transient stanza sent before a message was proposed therefore arrives first. */

@@ -180,17 +180,17 @@ void __wrap_sendmarks_add(struct sendmarks *m, const struct session *s, uint64_t
         outbound_queue_marked((struct outbound_queue *)(uintptr_t)&s->outbound, seq);
 }
 
-int __real_read_feed(const struct statedb_view *view, uint64_t after, read_feed_fn each,
-                     void *arg);
-int __wrap_read_feed(const struct statedb_view *view, uint64_t after, read_feed_fn each,
-                     void *arg);
-int __wrap_read_feed(const struct statedb_view *view, uint64_t after, read_feed_fn each,
-                     void *arg)
+int __real_read_feed_wanted(const struct statedb_view *view, uint64_t after,
+                            read_feed_wants_fn wants, read_feed_fn each, void *arg);
+int __wrap_read_feed_wanted(const struct statedb_view *view, uint64_t after,
+                            read_feed_wants_fn wants, read_feed_fn each, void *arg);
+int __wrap_read_feed_wanted(const struct statedb_view *view, uint64_t after,
+                            read_feed_wants_fn wants, read_feed_fn each, void *arg)
 {
     const uint64_t applied = statedb_index(view->db);
     if (alive == SERVICE_MUTANT_LOST_FEED && applied > after + FEED_JUMP)
         after = applied - FEED_JUMP;
-    return __real_read_feed(view, after, each, arg);
+    return __real_read_feed_wanted(view, after, wants, each, arg);
 }
 
 bool __real_live_session_is_older(const struct live_session *l, uint64_t epoch,

@@ -221,6 +221,40 @@ static void callback_ends_a_walk(void **state)
     store_close(&s);
 }
 
+static bool wants_mail_of_bob(uint64_t index, struct span from, struct span to, void *arg)
+{
+    (void)index, (void)arg;
+    assert_true(span_is(from, STORE_ALICE) != span_is(to, STORE_ALICE));
+    return span_is(to, STORE_BOB);
+}
+
+static void unwanted_messages_are_skipped(void **state)
+{
+    (void)state;
+    struct store s;
+    struct strbuf out = {0}, key = {0};
+    store_populate(&s);
+    (void)store_message(&s, (struct store_message){.from = STORE_BOB "/b", .to = STORE_ALICE});
+    (void)store_message(&s, (struct store_message){.from = STORE_ALICE, .to = STORE_BOB "/b"});
+    (void)store_message(&s, (struct store_message){.from = STORE_BOB, .to = STORE_ALICE "/a"});
+    Store__RoomMessage room = STORE__ROOM_MESSAGE__INIT;
+    Store__MessageRow row = STORE__MESSAGE_ROW__INIT;
+    row.from = store_text(&s, STORE_BOB);
+    row.to = store_text(&s, STORE_ALICE);
+    row.room = &room;
+    keyspace_number(&key, KEYSPACE_GROUP, s.index + 1);
+    put_row(&s, KEYSPACE_MESSAGES, &key, &row.base);
+    assert_int_equal(read_feed_wanted(store_view(&s), 4, wants_mail_of_bob, feed_line, &out),
+                     0);
+    assert_non_null(strstr(out.data, "6 message:bob"));
+    assert_non_null(strstr(out.data, ", 8 "));
+    assert_null(strstr(out.data, "5 "));
+    assert_null(strstr(out.data, "7 "));
+    strbuf_done(&out);
+    strbuf_done(&key);
+    store_close(&s);
+}
+
 static void broken_rows_are_an_error(void **state)
 {
     (void)state;
@@ -239,6 +273,9 @@ static void broken_rows_are_an_error(void **state)
         statedb_put(batch, KEYSPACE_FEED_OF, strbuf_span(&key), SPAN(""));
         assert_int_equal(statedb_batch_commit(batch, ++s.index, 1), 0);
         assert_int_equal(read_feed(store_view(&s), 4, stop_at_once, &calls), ERR_CORRUPT);
+        assert_int_equal(
+            read_feed_wanted(store_view(&s), 4, wants_mail_of_bob, stop_at_once, &calls),
+            ERR_CORRUPT);
         assert_int_equal(read_feed_of(store_view(&s), SPAN(STORE_BOB), 4, stop_at_once, &calls),
                          families[i] == KEYSPACE_MESSAGES ? ERR_CORRUPT : 0);
         assert_int_equal(calls, 0);
@@ -256,6 +293,7 @@ int main(void)
         cmocka_unit_test(bounce_shows_to_its_sender_alone),
         cmocka_unit_test(rows_of_an_earlier_build_double_nothing),
         cmocka_unit_test(callback_ends_a_walk),
+        cmocka_unit_test(unwanted_messages_are_skipped),
         cmocka_unit_test(broken_rows_are_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
