@@ -40,18 +40,11 @@ static void user_clear_map(struct hashmap *map)
 
 static void user_set_contact(struct user *u, struct span contact, const Store__RosterRow *row)
 {
-    if (!row || (!row->is_to && !row->is_from && !row->is_pending_out)) {
-        free(hashmap_remove(&u->roster, contact));
-        return;
-    }
-    struct user_contact *c = hashmap_find(&u->roster, contact);
-    if (!c) {
-        c = mem_zeroed(1, sizeof(*c));
-        hashmap_set(&u->roster, contact, c);
-    }
-    c->is_to = row->is_to;
-    c->is_from = row->is_from;
-    c->is_asked = row->is_pending_out;
+    struct user_contact c = {0};
+    if (row)
+        c = (struct user_contact){
+            .is_to = row->is_to, .is_from = row->is_from, .is_asked = row->is_pending_out};
+    contact_table_set(&u->roster, contact, c);
 }
 
 static bool user_load_contact(struct span contact, const Store__RosterRow *row, void *arg)
@@ -97,7 +90,7 @@ int user_refresh(struct user *u)
     free(STEAL(u->subscribers));
     if (!u->is_loaded)
         return 0;
-    user_clear_map(&u->roster);
+    contact_table_done(&u->roster);
     const int rc = read_roster(im_view(u->worker->im), user_name(u), user_load_contact, u);
     return rc < 0 ? rc : user_refresh_blocks(u);
 }
@@ -115,7 +108,7 @@ static int user_load(struct user *u)
 
 static void user_unload(struct user *u)
 {
-    user_clear_map(&u->roster);
+    contact_table_done(&u->roster);
     user_clear_map(&u->blocks);
     u->is_loaded = false;
 }
@@ -172,23 +165,23 @@ static void user_load_for_turn(struct user *u)
 struct user_contact user_contact(struct user *u, struct span contact)
 {
     user_load_for_turn(u);
-    const struct user_contact *c = hashmap_find(&u->roster, contact);
-    return c ? *c : (struct user_contact){0};
+    return contact_table_find(&u->roster, contact);
 }
 
 void user_each_contact(struct user *u, user_contact_fn each, void *arg)
 {
     struct span contact;
-    void *value = NULL;
     user_load_for_turn(u);
-    for (size_t position = 0; hashmap_next(&u->roster, &position, &contact, &value);)
-        each(contact, *(const struct user_contact *)value, arg);
+    for (size_t i = 0; i < u->roster.count; i++) {
+        const struct user_contact c = contact_table_at(&u->roster, i, &contact);
+        each(contact, c, arg);
+    }
 }
 
 size_t user_contact_count(struct user *u)
 {
     user_load_for_turn(u);
-    return hashmap_count(&u->roster);
+    return u->roster.count;
 }
 
 /* Returns NULL if the caller must use the roster instead. */
@@ -209,10 +202,9 @@ void user_each_subscriber(struct user *u, subscribers_fn each, void *arg)
         return;
     }
     struct span contact;
-    void *value = NULL;
     user_load_for_turn(u);
-    for (size_t position = 0; hashmap_next(&u->roster, &position, &contact, &value);)
-        if (((const struct user_contact *)value)->is_from)
+    for (size_t i = 0; i < u->roster.count; i++)
+        if (contact_table_at(&u->roster, i, &contact).is_from)
             each(contact, arg);
 }
 
@@ -346,7 +338,7 @@ static void user_forget_remote(struct user *u)
 
 void user_free(struct user *u)
 {
-    user_clear_map(&u->roster);
+    contact_table_done(&u->roster);
     user_clear_map(&u->blocks);
     user_clear_map(&u->rows);
     user_forget_remote(u);

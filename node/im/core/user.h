@@ -17,6 +17,7 @@
 #include "base/event/mailbox.h"
 #include "base/util/hashmap.h"
 #include "base/util/span.h"
+#include "node/im/core/contact_table.h"
 #include "node/im/core/subscribers.h"
 #include "presenced/store/v1/store.pb-c.h"
 
@@ -25,12 +26,6 @@ struct im_worker;
 struct live_session;
 struct session;
 struct session_request;
-
-struct user_contact {
-    bool is_to;    /* the user is subscribed to the contact */
-    bool is_from;  /* the contact is subscribed to the user */
-    bool is_asked; /* the user's subscribe request is pending */
-};
 
 /* An inbox row that was handed to sessions. */
 struct user_row {
@@ -45,10 +40,10 @@ struct user {
     size_t session_count;
     struct live_session *live_sessions; /* records of all its sessions in the cluster */
     struct live_session *published;     /* the resource that shows its publications, or NULL */
-    struct hashmap roster;              /* contact to struct user_contact */
-    struct hashmap blocks;              /* set of blocked JIDs */
-    struct subscribers *subscribers;    /* while the roster is not loaded; may be NULL */
-    struct hashmap rows;                /* index, 8 bytes, to struct user_row */
+    struct contact_table roster;
+    struct hashmap blocks;           /* set of blocked JIDs */
+    struct subscribers *subscribers; /* while the roster is not loaded; may be NULL */
+    struct hashmap rows;             /* index, 8 bytes, to struct user_row */
     struct hashmap seen_remote; /* remote full JIDs that local clients see: remote_presence.h */
     struct session_request *requests; /* binds and resumes in progress */
     size_t pending;                   /* outstanding answers that need this struct */
