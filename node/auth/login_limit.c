@@ -21,7 +21,7 @@ bool login_limit_is_idle(const struct login_limit *p)
 
 /* ---- Tokens ----------------------------------------------------------------------------- */
 
-static bool login_limit_is_delayed(const struct login_limit *p)
+bool login_limit_is_delayed(const struct login_limit *p)
 {
     return p->delay_us > LOGIN_LIMIT_DELAY_FREE_US;
 }
@@ -47,8 +47,8 @@ static void login_limit_add_delay(struct login_limit *p, const struct login_limi
                                   uint64_t now_ms)
 {
     const uint64_t budget_us = (now_ms - p->measured_ms) * 10 * LOGIN_LIMIT_DELAY;
-    const uint64_t delay_us =
-        load->session_count < LOGIN_LIMIT_SESSIONS ? 0 : p->delay_us + load->delayed_us;
+    const bool has_budget = load->has_chat && load->session_count >= LOGIN_LIMIT_SESSIONS;
+    const uint64_t delay_us = has_budget ? p->delay_us + load->delayed_us : 0;
     p->measured_ms = now_ms;
     p->delay_us = delay_us > budget_us ? delay_us - budget_us : 0;
     if (p->delay_us > LOGIN_LIMIT_DELAY_MAX_US)

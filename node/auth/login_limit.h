@@ -5,10 +5,9 @@
  * long or password jobs queue for the pool. It needs no configuration.
  *
  * A busy machine delays each thread on a message's path, although no single one is busy. So a
- * worker with many established sessions also has a budget for the time that it waits for a
- * core. While that is spent, tokens arrive only at a minimal rate. A worker with few sessions
- * ignores the budget: few users would gain, and other programs' load would only slow its
- * logins.
+ * worker also has a budget for the time that it waits for a core. While that is spent, tokens
+ * arrive only at a minimal rate. The budget is ignored if the worker has few sessions or none
+ * is chatting: hardly anybody would gain, and other programs' load would only slow the logins.
  *
  * Without a token a connection waits. Later steps have priority over earlier ones, and within a
  * step IP addresses are served round-robin. FAST token logins need no password check and never
@@ -77,6 +76,7 @@ struct login_limit_load {
     uint64_t delayed_us;  /* run-queue delay */
     size_t job_count;     /* queued pool jobs */
     size_t session_count; /* connections that have completed their login */
+    bool has_chat;        /* one of them has recently sent a message */
 };
 
 void login_limit_init(struct login_limit *p, uint64_t now_ms);
@@ -102,5 +102,8 @@ bool login_limit_is_full(const struct login_limit *p);
 /* Reports the worker's load. Call about once per loop iteration during logins. */
 void login_limit_measure(struct login_limit *p, const struct login_limit_load *load,
                          uint64_t now_ms);
+
+/* Whether the budget for run-queue delay is spent. */
+bool login_limit_is_delayed(const struct login_limit *p);
 
 bool login_limit_is_idle(const struct login_limit *p); /* the queues are empty */

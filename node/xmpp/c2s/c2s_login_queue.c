@@ -13,6 +13,8 @@
 
 enum {
     TURN_TICK_MS = 5,
+    TURN_TICK_DELAYED_MS = 20, /* on a busy machine, each wake-up adds run-queue delay */
+    TURN_CHAT_MS = 3000,       /* how long a message counts as recent */
     /* Keep measuring this long after a step, whose CPU cost may come later. */
     TURN_WATCH_MS = 500,
 };
@@ -41,8 +43,9 @@ static void turn_go(struct c2s *c, enum login_limit_step step)
 
 static void turn_set_timer(struct c2s_service *s)
 {
+    const bool is_delayed = login_limit_is_delayed(&s->turns.pacing);
     wheel_set(loop_wheel(s->config.loop), &s->turns.timer,
-              loop_now_ms(s->config.loop) + TURN_TICK_MS);
+              loop_now_ms(s->config.loop) + (is_delayed ? TURN_TICK_DELAYED_MS : TURN_TICK_MS));
 }
 
 static void turn_measure(struct c2s_service *s)
@@ -53,7 +56,8 @@ static void turn_measure(struct c2s_service *s)
         .worked_us = worked_us - t->worked_us,
         .delayed_us = run_queue_waited_us(&t->run_queue),
         .job_count = s->config.pool ? pool_waiting_count(s->config.pool) : 0,
-        .session_count = s->count - t->batch.coming_count};
+        .session_count = s->count - t->batch.coming_count,
+        .has_chat = loop_now_ms(s->config.loop) - t->chat_ms < TURN_CHAT_MS};
     t->worked_us = worked_us;
     login_limit_measure(&t->pacing, &load, loop_now_ms(s->config.loop));
 }

@@ -23,6 +23,7 @@ struct c2s_turns {
     struct run_queue run_queue; /* open while the timer runs */
     uint64_t worked_us;         /* thread CPU time at the last measurement */
     uint64_t busy_ms;           /* when a connection last took a step */
+    uint64_t chat_ms;           /* when a client last sent a message */
     struct login_batch batch;
     struct wheel_timer batch_end;
 };

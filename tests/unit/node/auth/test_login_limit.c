@@ -112,6 +112,7 @@ struct machine {
     size_t session_count;
     uint64_t capacity, others_percent;
     uint64_t rate_min, rate_max, backlog_max_ms; /* expected */
+    bool has_chat;
 };
 
 static void simulate_storm(const struct machine *m)
@@ -129,7 +130,8 @@ static void simulate_storm(const struct machine *m)
         const struct login_limit_load load = {
             .delayed_us =
                 backlog_us > TICK_US ? TICK_US * 9 / 10 : TICK_US * m->others_percent / 100,
-            .session_count = m->session_count};
+            .session_count = m->session_count,
+            .has_chat = m->has_chat};
         login_limit_measure(&p, &load, now_ms);
         for (; login_limit_next(&p, now_ms); count++)
             backlog_us += 1000000 / m->capacity;
@@ -144,11 +146,14 @@ static void simulate_storm(const struct machine *m)
 static void the_rate_follows_the_machine(void **state)
 {
     static const struct machine rows[] = {
-        {"logins saturate it", LOGIN_LIMIT_SESSIONS, 200, 0, 140, 200, 50},
-        {"it has time to spare", LOGIN_LIMIT_SESSIONS, 1000000, 10, 990, 1000, 50},
+        {"logins saturate it", LOGIN_LIMIT_SESSIONS, 200, 0, 140, 200, 50, true},
+        {"it has time to spare", LOGIN_LIMIT_SESSIONS, 1000000, 10, 990, 1000, 50, true},
         {"other programs saturate it", LOGIN_LIMIT_SESSIONS, 1000000, 90,
-         LOGIN_LIMIT_RATE_DELAYED - 1, LOGIN_LIMIT_RATE_DELAYED + 1, 50},
-        {"the same with few sessions", LOGIN_LIMIT_SESSIONS - 1, 1000000, 90, 990, 1000, 50},
+         LOGIN_LIMIT_RATE_DELAYED - 1, LOGIN_LIMIT_RATE_DELAYED + 1, 50, true},
+        {"the same while nobody chats", LOGIN_LIMIT_SESSIONS, 1000000, 90, 990, 1000, 50,
+         false},
+        {"the same with few sessions", LOGIN_LIMIT_SESSIONS - 1, 1000000, 90, 990, 1000, 50,
+         true},
     };
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
@@ -157,8 +162,8 @@ static void the_rate_follows_the_machine(void **state)
 
 static void a_stall_is_soon_forgotten(void **state)
 {
-    struct login_limit_load load = {.delayed_us = 9000000,
-                                    .session_count = LOGIN_LIMIT_SESSIONS};
+    struct login_limit_load load = {
+        .delayed_us = 9000000, .session_count = LOGIN_LIMIT_SESSIONS, .has_chat = true};
     struct login_limit_place places[4] = {0};
     struct login_limit p;
     (void)state;
