@@ -50,6 +50,7 @@
 #include "cluster/services/backup/backup_module.h"
 #include "cluster/services/backup/upload_repair.h"
 #include "cluster/services/backup/upload_restore.h"
+#include "cluster/services/directory/directory_group_rpc.h"
 #include "cluster/services/directory/directory_module.h"
 #include "cluster/services/directory/directory_team_rpc.h"
 #include "cluster/services/directory/directory_user_rpc.h"
@@ -70,6 +71,7 @@
 #include "cluster/services/telephony/telephony_token.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "presenced/admin/v1/backup.pb-c.h"
+#include "presenced/admin/v1/contact_group.pb-c.h"
 #include "presenced/admin/v1/probe.pb-c.h"
 #include "presenced/admin/v1/team.pb-c.h"
 
@@ -161,6 +163,12 @@ static const struct rpc_method methods[] = {
            admin_roster_link),
     METHOD("RosterService", "List", list_roster_request, list_roster_response, HELPDESK,
            admin_roster_list),
+    METHOD("ContactGroupService", "List", list_contact_groups_request,
+           list_contact_groups_response, VIEWER, directory_group_rpc_list),
+    METHOD("ContactGroupService", "Assign", assign_contact_group_request, contact_group,
+           OPERATOR, directory_group_rpc_assign),
+    METHOD("ContactGroupService", "Remove", remove_contact_group_request, contact_group, ADMIN,
+           directory_group_rpc_remove),
     METHOD("TeamService", "Change", change_team_request, team, ADMIN,
            directory_team_rpc_change),
     METHOD("TeamService", "List", list_teams_request, list_teams_response, VIEWER,

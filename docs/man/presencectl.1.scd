@@ -181,6 +181,16 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 	List the teams, show one's members, or remove one. Its users and rooms stay, but users who
 	were members of a room only through the team lose that. *--search* filters either list.
 
+*contact-group list* [--search _TEXT_] [--user _USER_]
+	List the LDAP groups that can be in contact lists, or those in one user's list.
+
+*contact-group assign* _GROUP_ _USER_, *contact-group unassign* _GROUP_ _USER_
+	Add a group to a user's contact list, or take it out. *--directory* chooses among groups
+	with the same name.
+
+*contact-group remove* _GROUP_ [--yes]
+	Remove a group from all contact lists. A sync creates it again if the directory has it.
+
 *session list* [_USER_]
 	List the sessions.
 

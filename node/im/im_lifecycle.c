@@ -15,6 +15,7 @@
 #include "node/im/remote/remote_presence.h"
 #include "node/im/session/session_teardown.h"
 #include "node/im/sync/feed.h"
+#include "node/im/sync/group_push.h"
 #include "node/im/sync/session_mirror.h"
 
 int im_lifecycle_open_worker(struct im *im, unsigned index)
@@ -22,6 +23,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     struct im_worker *w = im->workers[index];
     const unsigned count = w->im->config.worker_count;
     temporary_presence_open(w);
+    group_push_open(w);
     feed_load_settings(w);
     drain_open(&w->drain, w);
     feed_load_nodes(w);
@@ -69,6 +71,7 @@ static void im_worker_closed(struct message *m, void *owner)
     }
     w->is_open = false;
     wheel_cancel(loop_wheel(w->loop), &w->outbox_timer);
+    group_backlog_close(w);
     actor_msg_flush(w);
     session_mirror_done(w);
     w->evicting = NULL;

@@ -27,7 +27,9 @@
 #include "replication/apply/peer/apply_peer.h"
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_block.h"
+#include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_token.h"
@@ -246,6 +248,14 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     return NULL;
 }
 
+static void applier_dispatch_contact_group(struct apply *a, const Store__ContactGroupChange *c)
+{
+    if (c->migrated_user[0])
+        apply_member_rows_migrate(a, span_text(c->migrated_user));
+    else
+        apply_contact_group_change(a, c);
+}
+
 static void applier_dispatch_directory(struct apply *a, const Store__Command *c)
 {
     if (c->body_case == STORE__COMMAND__BODY_USER_PUT)
@@ -256,6 +266,8 @@ static void applier_dispatch_directory(struct apply *a, const Store__Command *c)
         apply_account_user(a, c->user_note);
     else if (c->body_case == STORE__COMMAND__BODY_TEAM_CHANGE)
         apply_roomteam_change_team(a, c->team_change);
+    else if (c->body_case == STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE)
+        applier_dispatch_contact_group(a, c->contact_group_change);
     else
         apply_users_import(a, c->user_import);
 }
@@ -382,6 +394,7 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_USER_IMPORT:
     case STORE__COMMAND__BODY_USER_NOTE:
     case STORE__COMMAND__BODY_TEAM_CHANGE:
+    case STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE:
         applier_dispatch_directory(a, c);
         return;
     case STORE__COMMAND__BODY_ANNOUNCE:

@@ -27,6 +27,13 @@ static void apply_fail(struct apply *a, int rc)
         a->rc = rc;
 }
 
+int apply_checked(struct apply *a, int rc)
+{
+    if (rc < 0)
+        apply_fail(a, rc);
+    return rc;
+}
+
 void *apply_unpack(struct apply *a, const ProtobufCMessageDescriptor *type, struct span bytes)
 {
     ProtobufCAllocator allocator = {apply_allocate, apply_deallocate, a->arena};

@@ -104,6 +104,9 @@ void apply_feed_of(struct apply *a, struct span user, uint64_t index, bool is_se
 /* Removes that index row, if any, when the message is deleted. */
 void apply_feed_of_remove(struct apply *a, struct span user, uint64_t index, bool is_sent);
 
+/* Returns the result of a read_*() function, and stores an error in `rc`. */
+int apply_checked(struct apply *a, int rc);
+
 /* Sets the outcome REFUSED with a stable reason code (static string). */
 void apply_refuse(struct apply *a, const char *reason);
 void apply_outcome(struct apply *a, Store__Result__Outcome outcome);

@@ -104,7 +104,6 @@ struct read_caller {
     union {
         read_setting_fn setting;
         read_user_fn user;
-        read_roster_fn roster;
         read_block_fn block;
         read_session_fn session;
         read_mark_fn mark;
@@ -247,33 +246,7 @@ int read_users(const struct statedb_view *view, struct span after, size_t max,
                      read_user_found, &c);
 }
 
-/* ---- Roster, blocks, preferences -------------------------------------------------------- */
-
-static int read_roster_found(struct span key, ProtobufCMessage *row, void *arg)
-{
-    const struct read_caller *c = arg;
-    return c->each.roster(keyspace_text_at(key, 1), (Store__RosterRow *)row, c->arg);
-}
-
-int read_roster(const struct statedb_view *view, struct span user, read_roster_fn each,
-                void *arg)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-    struct read_caller c = {.each.roster = each, .arg = arg};
-
-    keyspace_text(&key, KEYSPACE_GROUP, user);
-    return read_walk(view, KEYSPACE_ROSTER, &key, key.size, &store__roster_row__descriptor,
-                     read_roster_found, &c);
-}
-
-int read_roster_item(const struct statedb_view *view, struct span user, struct span contact,
-                     Store__RosterRow **ret_row)
-{
-    CLEANUP(strbuf_done) struct strbuf key = {0};
-
-    keyspace_pair(&key, KEYSPACE_GROUP, user, contact);
-    return read_row(view, KEYSPACE_ROSTER, &key, &store__roster_row__descriptor, ret_row);
-}
+/* ---- Blocks and preferences ------------------------------------------------------------- */
 
 static int read_block_found(struct span key, ProtobufCMessage *row, void *arg)
 {

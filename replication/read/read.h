@@ -14,6 +14,7 @@
 
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
+#include "replication/read/read_roster.h"
 
 struct statedb_view;
 
@@ -26,7 +27,7 @@ int read_setting(const struct statedb_view *view, const char *name,
 typedef bool (*read_setting_fn)(struct span name, const Store__SettingRow *row, void *arg);
 int read_settings(const struct statedb_view *view, read_setting_fn each, void *arg);
 
-/* inbox_count, roster_count and last_seen_us are filled in. */
+/* inbox_count, last_seen_us and roster_count (of stored items) are filled in. */
 int read_user(const struct statedb_view *view, struct span user, Store__UserRow **ret_row);
 /* Whether the user's credentials changed, or were revoked, after they were checked.
  * login_index: the applied index before that check; 0: there was no check. */
@@ -37,13 +38,6 @@ bool read_is_login_outdated(const struct statedb_view *view, struct span user,
 typedef bool (*read_user_fn)(struct span user, const Store__UserRow *row, void *arg);
 int read_users(const struct statedb_view *view, struct span after, size_t max,
                read_user_fn each, void *arg);
-
-/* All roster rows, including hidden ones: check is_listed and is_pending_in. */
-typedef bool (*read_roster_fn)(struct span contact, const Store__RosterRow *row, void *arg);
-int read_roster(const struct statedb_view *view, struct span user, read_roster_fn each,
-                void *arg);
-int read_roster_item(const struct statedb_view *view, struct span user, struct span contact,
-                     Store__RosterRow **ret_row);
 
 typedef bool (*read_block_fn)(struct span address, const Store__BlockRow *row, void *arg);
 int read_blocks(const struct statedb_view *view, struct span user, read_block_fn each,

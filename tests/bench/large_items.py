@@ -39,6 +39,8 @@ from wire import CLIENT, Wire, signed_in
 PARTS = ("group", "contacts", "archive", "convert")
 LIMIT_S = 1500
 FILL_BATCH = 200
+SHARED_MAX = 1000  # members; release 0.2.0 skips a larger group
+ROSTER_QUERY = "{jabber:iq:roster}query"
 PARTNERS = [f"partner{n}" for n in range(10)]  # of the user with the large archive
 ARCHIVED, POPULAR, FIRST_MEMBER = "u0", "u1", 2
 
@@ -145,14 +147,22 @@ class Site(Nodes):
         node = self.nodes[0]
         name = node.ctl(*arguments, "--no-wait").stdout.strip()
         while (job := document(node, "job", "show", name))["state"] in ("queued", "running"):
-            time.sleep(0.25)
+            time.sleep(0.1)
         expect(job["state"] == "succeeded" and not job.get("failed") and not job.get("warnings"),
                str(job)[:1000])
 
 
+def await_pushes(wire, count):
+    for _ in range(count):
+        wire.until(lambda e: e.get("type") == "set" and e.find(ROSTER_QUERY) is not None, LIMIT_S)
+
+
 def part_group(site):
+    """Each time ends when a connected member has all its roster pushes. A group above SHARED_MAX
+    is in no contact list until that member adds it."""
     size = site.sizes.members
-    online = min(site.sizes.online, size - 1)
+    is_shared = size <= SHARED_MAX
+    online = min(site.sizes.online, size - 2)
     names = [f"u{FIRST_MEMBER + n}" for n in range(size + 1)]
     slapd = Slapd([person(name) for name in names], site.nodes[0].pki).start()
     try:
@@ -160,18 +170,31 @@ def part_group(site):
                       base=SUFFIX)
         site.job("ldap", "sync", "staff")
         with site.online(online):
+            member = Wire(site.nodes[2], is_direct=True, limit_s=60)
+            member.login(names[size - 2], PASSWORD)
+            member.bind()
+            member.ask("<query xmlns='jabber:iq:roster'/>")
             slapd.add(group("Everyone", *names[:size]))
             with site.measured(f"create a shared group of {size}, {online} online"):
                 site.job("ldap", "sync", "staff")
+                await_pushes(member, size - 1 if is_shared else 0)
+            if not is_shared:
+                with site.measured("a member adds the group"):
+                    site.nodes[0].ctl("contact-group", "assign", "Everyone", names[size - 2])
+                    await_pushes(member, size - 1)
+                site.nodes[1].ctl("contact-group", "assign", "Everyone", names[size - 1])
             with site.measured("a member logs in"):
-                site.log_in(names[size - 1], size - 1, online).leave()
+                site.log_in(names[size - 1], size - 1, online if is_shared else 0).leave()
             slapd.replace(f"cn=Everyone,{GROUPS}",
                           member=[person_dn(name) for name in [*names[:size - 1], names[size]]])
             with site.measured("replace one member"):
                 site.job("ldap", "sync", "staff")
+                await_pushes(member, 2)
             slapd.delete(f"cn=Everyone,{GROUPS}")
             with site.measured("delete the group"):
                 site.job("ldap", "sync", "staff")
+                await_pushes(member, size - 1)
+            member.leave()
             site.log_in(names[size], 0, 0).leave()
     finally:
         slapd.close()

@@ -230,7 +230,7 @@ static bool fuzz_count_listed(struct span contact, const Store__RosterRow *row, 
 {
     (void)contact;
     *(uint32_t *)arg += (uint32_t)row->is_listed;
-    if (!row->is_listed && !row->is_pending_in)
+    if (!row->is_listed && !row->is_pending_in && !row->name[0])
         abort(); /* a row that says nothing */
     return true;
 }
@@ -261,7 +261,7 @@ static void fuzz_check(const char *name)
     uint32_t listed = 0;
 
     if (read_inbox(store_view(&store), user, 0, fuzz_has_message, &inbox) < 0 ||
-        read_roster(store_view(&store), user, fuzz_count_listed, &listed) < 0 ||
+        read_roster_stored(store_view(&store), user, fuzz_count_listed, &listed) < 0 ||
         read_roster(store_view(&store), user, fuzz_is_symmetric, (void *)(uintptr_t)name) < 0)
         abort();
     if (read_user(store_view(&store), user, &row) != 1)

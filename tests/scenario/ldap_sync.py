@@ -272,13 +272,13 @@ def groups_become_teams_and_contact_groups():
     node().ctl("ldap", "update", unit.name, "--shared-contact-groups")
     unit.sync()
     expect(contacts(node(), "ann") == {"ben": ("both", "", ["Blue", "Red"]),
-                                       "cat": ("both", "", ["Blue", "Contacts"])},
+                                       "cat": ("both", "", ["Blue"])},
            contacts(node(), "ann"))
     slapd().delete(blue)
     slapd().replace(red, member=[unit.dn("ben"), unit.dn("dan")])
     unit.sync()
     expect([teams(n) for n in ("ann", "dan", "guest")] == [["Manual"], ["Red"], ["Red"]])
-    expect(contacts(node(), "ann") == {"cat": ("both", "", ["Contacts"])}, contacts(node(), "ann"))
+    expect(contacts(node(), "ann") == {"cat": ("both", "", [])}, contacts(node(), "ann"))
     expect(contacts(node(), "ben") == {"dan": ("both", "", ["Red"])}, contacts(node(), "ben"))
 
 

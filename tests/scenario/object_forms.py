@@ -233,6 +233,8 @@ def both_states(s):
                 "group_search_base": PEOPLE,
                 "group_filter": "a",
                 "shared_contact_groups": True,
+                "enterprise_groups": True,
+                "group_presence_max": 100,
             },
         ),
         (

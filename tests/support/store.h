@@ -547,6 +547,7 @@ static inline bool store_feed_word(uint64_t index, const Store__FeedRow *row,
     (void)index, (void)message;
     const char *word = row->kind == STORE__FEED_ROW__KIND__ITEM           ? "item"
                        : row->kind == STORE__FEED_ROW__KIND__ANNOUNCEMENT ? "announced"
+                       : row->contact_group                               ? "group"
                                                                           : words[row->kind];
     strbuf_printf(arg, "%s%s:%.*s", ((struct strbuf *)arg)->size ? " " : "", word, size,
                   row->user);

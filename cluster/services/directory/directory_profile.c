@@ -47,7 +47,6 @@ bool directory_profile_may_see(const struct statedb_view *view, struct span owne
 {
     const enum cluster_settings_visibility visibility = directory_profile_visibility(view);
     const struct span user = span_first(reader, span_index(reader, '/'));
-    Store__RosterRow *row = NULL;
 
     if (visibility == CLUSTER_SETTINGS_VISIBILITY_OFF)
         return false;
@@ -56,8 +55,7 @@ bool directory_profile_may_see(const struct statedb_view *view, struct span owne
     if (!profile_is_colleague(view, user) || read_is_blocked(view, owner, reader) != 0)
         return false;
     /* NOLINTNEXTLINE(readability-suspicious-call-argument): the owner's roster */
-    const bool is_contact = read_roster_item(view, owner, user, &row) == 1 && row->is_from;
-    store__roster_row__free_unpacked(row, NULL);
+    const bool is_contact = read_roster_is_subscriber(view, owner, user);
     /* Like a search, this does not find a disabled user. */
     return is_contact || (visibility == CLUSTER_SETTINGS_VISIBILITY_COLLEAGUES &&
                           profile_has_account(view, owner, true));

@@ -59,7 +59,7 @@ static Presenced__Admin__V1__User *user_make(struct rpc_call *call, struct span 
     user->user = arena_text(arena, name);
     user->is_disabled = row->is_disabled;
     user->created_us = row->created_us;
-    user->contacts = row->roster_count;
+    (void)read_roster_count(view, name, row, &user->contacts);
     user->waiting_messages = row->inbox_count;
     user->role = arena_text(arena, span_text(row->role));
     user->last_seen_us = row->last_seen_us;

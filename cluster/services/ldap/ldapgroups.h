@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The phase of a sync that fills teams and shared contact groups.
+/* The phase of a sync that fills teams. Until ldapcontacts.h takes over, it also stores the
+ * members of shared groups in each other's rosters.
  *
  * Only the directory's own users are changed, and only in teams and contact groups whose names
  * the directory has or had. A user who has left the directory keeps the teams, because they

@@ -87,6 +87,9 @@ bool ldaprules_stage_directory(struct object_edit *edit)
     if (d->shared_contact_groups && !d->sync_groups)
         return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, "--sync-groups",
                                  "shared_contact_groups needs sync_groups");
+    if (d->enterprise_groups && !d->sync_groups)
+        return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, "--sync-groups",
+                                 "enterprise_groups needs sync_groups");
     if (d->sync_interval && !d->first_sync_time[0])
         d->first_sync_time =
             ldapschedule_write_time(wallclock_us() + ldapschedule_interval_us(d), edit->arena);

@@ -5,6 +5,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
+#include "cluster/services/ldap/ldapcontacts.h"
 #include "cluster/services/ldap/ldapgroups.h"
 #include "cluster/services/ldap/ldapphotos.h"
 #include "cluster/services/ldap/ldaprename.h"
@@ -41,6 +42,7 @@ static void sync_free(struct message *message)
     hashmap_done(&s->group_names);
     hashmap_done(&s->teams);
     hashmap_done(&s->contact_groups);
+    hashmap_done(&s->contact_group_ids);
     arena_wipe(&s->arena);
     free(s);
 }
@@ -247,6 +249,8 @@ static const struct sync_phase {
     {ldapteams_name, NULL},
     {ldapteams_store, NULL},
     {ldapgroups_apply, NULL},
+    {ldapcontacts_apply, NULL},
+    {ldapcontacts_remove, NULL},
     {sync_photos, "updating photos"},
     {sync_end, NULL},
 };

@@ -66,6 +66,9 @@ struct ldapsync {
     size_t team_count;
     struct hashmap group_names;           /* see ldapteams.h */
     struct hashmap teams, contact_groups; /* names that this directory manages, by digest */
+    bool stores_groups_once;              /* ldapcontacts.h fills the contact lists */
+    struct hashmap contact_group_ids;     /* that it has stored in this sync */
+    size_t member_position;               /* in the group at `position` */
 };
 
 /* The other directory that has the entry with this LDAP ID, if that was looked up; or NULL. */

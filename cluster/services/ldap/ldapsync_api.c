@@ -6,9 +6,11 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/jobs/job_api.h"
+#include "cluster/services/ldap/ldapmigration.h"
 #include "cluster/services/ldap/ldapschedule.h"
 #include "cluster/services/ldap/ldapsync.h"
 #include "cluster/services/object/object_rpc.h"
+#include "replication/read/read_node.h"
 #include "replication/replica.h"
 
 static char *sync_lock(const Presenced__Admin__V1__LdapDirectory *directory, bool is_dry_run,
@@ -72,8 +74,12 @@ void ldapsync_api_sync(struct rpc_call *call, const ProtobufCMessage *request)
     Presenced__Admin__V1__Job *active =
         sync_active(view, directory, ask->dry_run, &call->arena);
     if (active) {
-        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, "presencectl job wait, or ldap cancel",
-                      "job %s is already reading %s", active->name, directory->name);
+        const bool is_sync = strcmp(active->type, ldapsync_type.name) == 0;
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS,
+                      is_sync ? "presencectl job wait, or ldap cancel" : "presencectl job wait",
+                      "job %s is %s %s", active->name,
+                      is_sync ? "already reading" : "migrating the shared groups of",
+                      directory->name);
         return;
     }
     CLEANUP(object_batch_done) struct object_batch batch = {0};
@@ -135,6 +141,26 @@ static void sync_ignore_result(int rc, const Store__Result *result, void *arg)
     (void)arg;
 }
 
+/* The job takes the lock of the directory's syncs. Returns whether it is due. */
+static bool sync_start_migration(struct services_context *services,
+                                 const Presenced__Admin__V1__LdapDirectory *directory)
+{
+    const struct statedb_view *view = replica_view(services->replica);
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const Presenced__Admin__V1__LdapSyncState *state =
+        ldapsync_state(view, directory, &batch.arena);
+    if (state->n_contact_groups + state->n_contact_group_digests == 0 ||
+        !read_node_has_level(view, 2) || sync_active(view, directory, false, &batch.arena))
+        return false;
+    Presenced__Admin__V1__Job *job =
+        job_store_new(ldapmigration_type.name, directory->name, "upgrade", &batch.arena);
+    job->lock = sync_lock(directory, false, &batch.arena);
+    job->checkpoint->directory_uuid = directory->uuid;
+    (void)job_store_put(&batch, job);
+    services_propose_for(services, object_batch_command(&batch), sync_ignore_result, NULL);
+    return true;
+}
+
 static bool sync_start_if_due(const void *object, void *arg)
 {
     static const Presenced__Admin__V1__LdapSyncRequest plain =
@@ -144,7 +170,7 @@ static bool sync_start_if_due(const void *object, void *arg)
     const struct statedb_view *view = replica_view(services->replica);
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct ldapsource source;
-    if (!directory->first_sync_time[0])
+    if (sync_start_migration(services, directory) || !directory->first_sync_time[0])
         return true;
     const uint64_t due_us = ldapschedule_next_us(
         directory, ldapsync_state(view, directory, &batch.arena)->last_start_us);

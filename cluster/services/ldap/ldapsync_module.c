@@ -6,6 +6,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/jobs/job_module.h"
 #include "cluster/services/ldap/ldapcheck.h"
+#include "cluster/services/ldap/ldapmigration.h"
 #include "cluster/services/ldap/ldapprobe.h"
 #include "cluster/services/ldap/ldaprules.h"
 #include "cluster/services/ldap/ldapsync.h"
@@ -84,7 +85,8 @@ static const struct object_hooks ldap_module_hooks[] = {
 
 static const struct check_report_family ldap_module_checks[] = {{"ldap", ldapcheck_run, false}};
 
-static const struct job_type *const ldap_module_job_types[] = {&ldapsync_type};
+static const struct job_type *const ldap_module_job_types[] = {&ldapsync_type,
+                                                               &ldapmigration_type};
 
 const struct services_module ldapsync_module = {
     SERVICES_METHODS(ldap_module_methods),

@@ -15,7 +15,7 @@
 enum {
     TEAMS_NAME_CHARACTERS = 128,
     TEAMS_LEVEL_1_COUNT = 4000, /* the state then holds names, not digests */
-    TEAMS_SHARED_MAX = 1000,    /* members of a shared contact group */
+    TEAMS_SHARED_MAX = 1000,    /* members of a group that is stored in each roster */
     TEAMS_SAMPLE = 20,          /* members that tell which group a team belongs to */
     TEAMS_STEP_GROUPS = 250,
 };
@@ -28,7 +28,7 @@ struct teams_rivals {
     bool is_decided;
 };
 
-static uint64_t teams_digest(const char *name)
+uint64_t ldapteams_digest(const char *name)
 {
     uint8_t hash[SHA256_DIGEST_LENGTH];
     uint64_t digest = 0;
@@ -40,13 +40,13 @@ static uint64_t teams_digest(const char *name)
 
 static void teams_add(struct hashmap *names, const char *name)
 {
-    const uint64_t digest = teams_digest(name);
+    const uint64_t digest = ldapteams_digest(name);
     (void)hashmap_set(names, span_of(&digest, sizeof(digest)), (void *)(uintptr_t)name);
 }
 
 bool ldapteams_has(const struct hashmap *names, const char *name)
 {
-    const uint64_t digest = teams_digest(name);
+    const uint64_t digest = ldapteams_digest(name);
     return hashmap_find(names, span_of(&digest, sizeof(digest))) != NULL;
 }
 
@@ -75,13 +75,19 @@ static Presenced__Admin__V1__LdapSyncState *teams_state(struct ldapsync *s)
     return rc == 1 ? state : NULL;
 }
 
-static void teams_load(struct ldapsync *s, struct teams_list list, struct hashmap *names)
+static void teams_load(struct arena *arena, struct teams_list list, struct hashmap *names)
 {
     static char unknown[] = "";
     for (size_t i = 0; i < *list.name_count && i < TEAMS_LEVEL_1_COUNT; i++)
-        teams_add(names, arena_text(&s->arena, span_text((*list.names)[i])));
+        teams_add(names, arena_text(arena, span_text((*list.names)[i])));
     for (size_t i = 0; i < *list.digest_count && i < LDAPFETCH_GROUPS_MAX; i++)
         (void)hashmap_set(names, span_of(*list.digests + i, sizeof(uint64_t)), unknown);
+}
+
+void ldapteams_load_shared(Presenced__Admin__V1__LdapSyncState *state, struct hashmap *names,
+                           struct arena *arena)
+{
+    teams_load(arena, TEAMS_LIST(state, contact_groups, contact_group_digests), names);
 }
 
 static void teams_save(struct ldapsync *s, struct teams_list list, const struct hashmap *names)
@@ -179,7 +185,7 @@ static const char *teams_qualified_name(struct ldapsync *s, const struct ldapfet
         strbuf_clear(&name);
         strbuf_add(&name, teams_shorten(span_text(group->name),
                                         TEAMS_NAME_CHARACTERS - DIGEST_CHARACTERS));
-        strbuf_printf(&name, " (%08x)", (unsigned)(teams_digest(group->dn) >> 32));
+        strbuf_printf(&name, " (%08x)", (unsigned)(ldapteams_digest(group->dn) >> 32));
     }
     return arena_text(&s->run->scratch, strbuf_span(&name));
 }
@@ -235,10 +241,10 @@ bool ldapteams_begin(struct ldapsync *s)
     s->has_level_2 = read_node_has_level(run->view, 2);
     Presenced__Admin__V1__LdapSyncState *state = teams_state(s);
     if (state) {
-        teams_load(s, TEAMS_LIST(state, teams, team_digests), &s->teams);
-        teams_load(s, TEAMS_LIST(state, contact_groups, contact_group_digests),
-                   &s->contact_groups);
+        teams_load(&s->arena, TEAMS_LIST(state, teams, team_digests), &s->teams);
+        ldapteams_load_shared(state, &s->contact_groups, &s->arena);
     }
+    s->stores_groups_once = s->has_level_2 && hashmap_count(&s->contact_groups) == 0;
     for (size_t i = 0; i < s->fetch.group_count; i++) {
         struct ldapfetch_group *group = s->fetch.groups[i];
         if (group->user_count == 0 || !group->name[0])
@@ -306,7 +312,8 @@ static void teams_classify(struct ldapsync *s, struct ldapfetch_group *group)
     if (s->run->job->dry_run)
         job_run_report(s->run, (struct job_item){0, group->name, NULL}, "team", "%zu members",
                        group->user_count);
-    if (!s->source.directory->shared_contact_groups)
+    if (!s->source.directory->shared_contact_groups ||
+        (s->stores_groups_once && strcmp(group->name, LDAPTEAMS_PERSONAL) != 0))
         return;
     group->is_shared =
         group->user_count <= TEAMS_SHARED_MAX && strcmp(group->name, LDAPTEAMS_PERSONAL) != 0;

@@ -20,6 +20,12 @@ bool ldapteams_store(struct ldapsync *s);
 /* Whether a name is in the sync's `teams` or `contact_groups`: a group has it, or had it. */
 bool ldapteams_has(const struct hashmap *names, const char *name);
 
+/* The first eight bytes of a text's SHA-256. */
+uint64_t ldapteams_digest(const char *name);
+/* Adds the state's groups that are stored in each member's roster to a set of names. */
+void ldapteams_load_shared(Presenced__Admin__V1__LdapSyncState *state, struct hashmap *names,
+                           struct arena *arena);
+
 /* The IM address of an entry's user; NULL if this directory did not sync it. */
 char *ldapteams_address(struct ldapsync *s, struct ldapfetch_user *entry);
 

@@ -26,6 +26,7 @@
 #include "node/im/stream/progress.h"
 #include "node/im/stream/sendmarks.h"
 #include "node/im/sync/feed.h"
+#include "node/im/sync/group_backlog.h"
 #include "node/im/sync/live_receive.h"
 #include "node/im/sync/live_send.h"
 
@@ -80,6 +81,7 @@ struct im_worker {
     struct presentity_queue presentities;
     struct presentity_leases leases;
     struct temporary_presence temporary;
+    struct group_backlog groups;
     struct hub_link *hubs;
     bool is_open, is_closing, is_closed, is_evict_asked;
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */

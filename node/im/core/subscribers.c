@@ -50,7 +50,7 @@ int subscribers_load(const struct statedb_view *view, struct span user,
                      struct subscribers **ret_subscribers)
 {
     struct subscribers_builder b = {.user = user};
-    int rc = read_roster(view, user, subscribers_add, &b);
+    int rc = read_roster_subscriptions(view, user, subscribers_add, &b);
     if (rc >= 0)
         rc = read_blocks(view, user, subscribers_note_block, &b);
     if (rc >= 0) {

@@ -91,7 +91,8 @@ int user_refresh(struct user *u)
     if (!u->is_loaded)
         return 0;
     contact_table_done(&u->roster);
-    const int rc = read_roster(im_view(u->worker->im), user_name(u), user_load_contact, u);
+    const int rc =
+        read_roster_subscriptions(im_view(u->worker->im), user_name(u), user_load_contact, u);
     return rc < 0 ? rc : user_refresh_blocks(u);
 }
 
@@ -111,6 +112,12 @@ static void user_unload(struct user *u)
     contact_table_done(&u->roster);
     user_clear_map(&u->blocks);
     u->is_loaded = false;
+}
+
+void user_forget_roster(struct user *u)
+{
+    free(STEAL(u->subscribers));
+    user_unload(u);
 }
 
 static void user_evict(struct message *m, void *owner)
@@ -303,9 +310,13 @@ int user_open(struct im_worker *w, struct span name, struct user **ret_user)
     if (!row)
         return ERR_NOT_FOUND;
     const bool is_disabled = row->is_disabled || row->is_im_disabled;
-    const uint64_t changed_index =
-        row->roster_index > row->block_index ? row->roster_index : row->block_index;
+    uint64_t changed_index = 0;
+    rc = read_roster_version(im_view(w->im), name, row, &changed_index);
+    if (row->block_index > changed_index)
+        changed_index = row->block_index;
     store__user_row__free_unpacked(row, NULL);
+    if (rc < 0)
+        return rc;
     if (is_disabled)
         return ERR_DENIED;
     struct user *u = user_made(w, name);

@@ -91,6 +91,8 @@ bool user_has_subscriber(struct user *u, struct span contact);
 bool user_may_be_here(const struct im *im, struct span name);
 /* Reloads the item after a change. */
 int user_refresh_contact(struct user *u, struct span contact);
+/* Drops the caches after many items have changed. They are loaded again on demand. */
+void user_forget_roster(struct user *u);
 int user_refresh_blocks(struct user *u);
 /* Reloads everything, after the feed was trimmed past the worker's position. */
 int user_refresh(struct user *u);

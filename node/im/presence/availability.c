@@ -239,7 +239,8 @@ static void availability_arrived(struct session *s)
         if (other != &s->live && other->shown && !availability_has_successor(s->user, other))
             session_output_presence(s, other->shown);
     actor_msg_fan_open(&arrival.probes);
-    read_roster(im_view(s->worker->im), s->live.bare, availability_arrive, &arrival);
+    read_roster_subscriptions(im_view(s->worker->im), s->live.bare, availability_arrive,
+                              &arrival);
     actor_msg_fan_close(&arrival.probes);
     presence_unref(asker);
 }
@@ -298,7 +299,8 @@ void availability_receive(struct session *s)
     if (!s->is_resuming)
         inbox_flush(s);
     spool_backlog_flush(s->worker, s->live.bare);
-    read_roster(im_view(s->worker->im), s->live.bare, availability_show_request, s);
+    read_roster_subscriptions(im_view(s->worker->im), s->live.bare, availability_show_request,
+                              s);
 }
 
 void availability_set(struct session *s, uint64_t n, struct presence *p)

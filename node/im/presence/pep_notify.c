@@ -39,9 +39,11 @@ static bool pep_notify_is_contact(const struct statedb_view *view, struct span o
 {
     Store__RosterRow *row = NULL;
 
+    if (!options)
+        return read_roster_is_subscriber(view, owner, im_bare(reader));
     if (read_roster_item(view, owner, im_bare(reader), &row) != 1)
         return false;
-    const bool is_one = row->is_from && (!options || pep_notify_is_in_group(row, options));
+    const bool is_one = row->is_from && pep_notify_is_in_group(row, options);
     store__roster_row__free_unpacked(row, NULL);
     return is_one;
 }

@@ -80,7 +80,8 @@ bool presentity_probe_remote(struct im_worker *w, struct span subscriber,
     return true;
 }
 
-/* A temporary watcher sends no subscription request, so a pre-approval counts as it is. */
+/* A temporary watcher sends no subscription request, so a pre-approval counts as it is. So does
+ * that of a directory group without presence. */
 static bool presentity_admits(const struct im_worker *w, struct span user, struct span watcher)
 {
     bool is_approved = w->settings.has_auto_accept;
@@ -89,6 +90,13 @@ static bool presentity_admits(const struct im_worker *w, struct span user, struc
     if (!is_approved && read_roster_item(im_view(w->im), user, im_bare(watcher), &row) == 1) {
         is_approved = row->is_approved;
         store__roster_row__free_unpacked(row, NULL);
+    }
+    if (!is_approved) {
+        CLEANUP(arena_done) struct arena arena = {0};
+        Store__RosterRow supplied;
+        is_approved = read_roster_supplied(im_view(w->im), user, im_bare(watcher), &arena,
+                                           &supplied) == 0 &&
+                      supplied.is_approved;
     }
     return w->settings.has_temporary &&
            presentity_permission(w->im, user, im_bare(watcher), is_approved) ==
@@ -400,4 +408,12 @@ void presentity_feed_row(struct im_worker *w, const Store__FeedRow *row)
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the reverse direction */
         hub_link_reauthorize(w, contact, user);
     }
+}
+
+void presentity_group_changed(struct im_worker *w, struct span user, bool has_new_roster)
+{
+    if (hashmap_find(&w->leases.users, user))
+        presentity_changed(w, user);
+    if (has_new_roster)
+        hub_link_reauthorize(w, user, SPAN_NONE);
 }

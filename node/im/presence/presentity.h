@@ -79,3 +79,5 @@ void presentity_all_changed(struct im_worker *w);
 
 /* Call for each row of the change feed. */
 void presentity_feed_row(struct im_worker *w, const Store__FeedRow *row);
+/* The same after a change of one of the user's directory groups. */
+void presentity_group_changed(struct im_worker *w, struct span user, bool has_new_roster);

@@ -162,6 +162,26 @@ void session_roster_remove(struct session *s, uint64_t n, struct span contact,
     session_input_command(s, n, command, ticket, done);
 }
 
+void session_roster_group(struct session *s, uint64_t n, uint64_t id, bool is_removed,
+                          struct span ticket, session_done_fn done)
+{
+    Store__Command *command = session_command(is_removed ? STORE__COMMAND__BODY_ROSTER_REMOVE
+                                                         : STORE__COMMAND__BODY_ROSTER_SET);
+    if (is_removed) {
+        Store__RosterRemove *remove = command->roster_remove = mem_zeroed(1, sizeof(*remove));
+        store__roster_remove__init(remove);
+        remove->user = im_command_text(s->live.bare);
+        remove->contact_group = id;
+    } else {
+        Store__RosterSet *set = command->roster_set = mem_zeroed(1, sizeof(*set));
+        store__roster_set__init(set);
+        set->user = im_command_text(s->live.bare);
+        set->contact_group = id;
+        set->items_max = s->worker->settings.roster_max;
+    }
+    session_input_command(s, n, command, ticket, done);
+}
+
 void session_block(struct session *s, uint64_t n, const struct session_block_change *change,
                    struct span ticket, session_done_fn done)
 {

@@ -124,6 +124,9 @@ void session_roster_set(struct session *s, uint64_t n, const struct session_rost
                         struct span ticket, session_done_fn done);
 void session_roster_remove(struct session *s, uint64_t n, struct span contact,
                            struct span ticket, session_done_fn done);
+/* Adds a directory group to the contact list, or removes it. */
+void session_roster_group(struct session *s, uint64_t n, uint64_t id, bool is_removed,
+                          struct span ticket, session_done_fn done);
 
 struct session_block_change {
     const struct span *add, *remove;

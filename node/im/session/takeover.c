@@ -241,6 +241,8 @@ static bool takeover_change(uint64_t index, const Store__FeedRow *row,
     (void)message;
     if (index > walk->limit)
         return false;
+    if (row->contact_group)
+        group_backlog_replay(s, index, row->contact_group);
     if (!span_is(s->live.bare, row->user))
         return true;
     if (row->kind == STORE__FEED_ROW__KIND__ROSTER && s->live.wants_roster)

@@ -101,7 +101,7 @@ void session_output_roster(struct session *s, struct span contact, uint64_t vers
 {
     struct outbound_queue_item *item = outbound_queue_item_new();
     item->contact = mem_text(contact.ptr, contact.size);
-    item->version = version;
+    item->version = group_backlog_version(s, version);
     session_output_add(s, item);
 }
 
@@ -133,7 +133,8 @@ static void session_output_render_roster(struct session *s,
     const struct span contact = span_text(item->contact);
     Store__RosterRow *row = NULL;
     read_roster_item(im_view(s->worker->im), user_name(s->user), contact, &row);
-    const uint64_t version = row && row->index > item->version ? row->index : item->version;
+    const uint64_t version =
+        row && item->version && row->index > item->version ? row->index : item->version;
     s->frontend->render_roster_item(s->arg, contact, row, version, wire);
     if (row)
         store__roster_row__free_unpacked(row, NULL);

@@ -312,6 +312,10 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
         announcement_deliver(w, row->announce);
         return true;
     }
+    if (row->contact_group) {
+        group_backlog_follow(w, index, row->contact_group, presentity_group_changed);
+        return true;
+    }
     if (row->kind == STORE__FEED_ROW__KIND__ITEM) {
         pep_notify_changed(w, index, row);
         return true;

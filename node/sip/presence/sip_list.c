@@ -115,8 +115,8 @@ static void list_read_roster(struct sip_subscription *s)
     struct roster_walk walk = {s, list->members};
     list->members = (struct hashmap){0};
     list->is_stale = false;
-    (void)read_roster(replica_view(s->notifier->context->replica), s->watcher.subscriber,
-                      list_take_contact, &walk);
+    (void)read_roster_subscriptions(replica_view(s->notifier->context->replica),
+                                    s->watcher.subscriber, list_take_contact, &walk);
     list->needs_full = list->needs_full || hashmap_count(&walk.former) > 0;
     list_free_members(&walk.former);
     sip_subscription_set_load(s, 1 + (uint32_t)hashmap_count(&list->members));

@@ -142,7 +142,7 @@ static void package_winfo_render(struct sip_subscription *s, const struct sip_di
     struct strbuf *out = &s->notifier->body;
     struct winfo_rows rows = {.view = replica_view(s->notifier->context->replica),
                               .user = dialog->presentity};
-    (void)read_roster(rows.view, rows.user, package_winfo_add, &rows);
+    (void)read_roster_subscriptions(rows.view, rows.user, package_winfo_add, &rows);
     strbuf_clear(out);
     watcherinfo_render(out, &(struct watcherinfo){.resource = dialog->local_uri,
                                                   .package = "presence",

@@ -33,6 +33,19 @@ static bool contacts_has_group(const Store__RosterRow *row, const char *group)
     return false;
 }
 
+/* Refuses the entry if the contact is in this group because the directory says so. */
+static bool contacts_refuse_supplied(struct epas_call *call, struct epas_entry *entry,
+                                     struct span contact, const char *group)
+{
+    Store__RosterRow row;
+    if (read_roster_supplied(call->view, span_text(call->user), contact, call->arena, &row) < 0)
+        entry->status = contacts_unreadable;
+    else if (group[0] ? contacts_has_group(&row, group) : row.is_listed)
+        entry->status =
+            (struct epas_status){EPAS_REFUSED, "A directory group cannot be changed"};
+    return entry->status.code != EPAS_OK;
+}
+
 /* Queues a roster set that keeps the row (which may be NULL), but takes the contact out of one
  * group and into another. Either may be "". */
 static Store__RosterSet *contacts_regroup(struct epas_call *call, struct epas_entry *entry,
@@ -134,7 +147,8 @@ static void contacts_plan_delete(struct epas_call *call, struct epas_entry *entr
 {
     CLEANUP(contacts_free_row) Store__RosterRow *row = NULL;
     const char *group = epas_call_attribute(call, entry->parent, "name");
-    if (!contacts_read(call, entry, &row))
+    if (!contacts_read(call, entry, &row) ||
+        contacts_refuse_supplied(call, entry, span_text(entry->address), group))
         return;
     if (!row || (group[0] && !contacts_has_group(row, group))) {
         entry->status =
@@ -209,6 +223,13 @@ struct contacts_move {
     const char *from, *to;
 };
 
+static bool contacts_check_row(struct span contact, const Store__RosterRow *row, void *arg)
+{
+    const struct contacts_move *move = arg;
+    return !contacts_has_group(row, move->from) ||
+           !contacts_refuse_supplied(move->call, move->entry, contact, move->from);
+}
+
 static bool contacts_move_row(struct span contact, const Store__RosterRow *row, void *arg)
 {
     const struct contacts_move *move = arg;
@@ -226,9 +247,11 @@ static void contacts_plan_group(struct epas_call *call, struct epas_entry *entry
         is_rename ? epas_call_attribute(call, entry->element, "new-name") : ""};
     if (!move.from[0] || (is_rename && !move.to[0]))
         entry->status = (struct epas_status){EPAS_INVALID, "A group name is missing"};
-    else if (read_roster(call->view, span_text(call->user), contacts_move_row, &move) < 0)
+    else if (read_roster(call->view, span_text(call->user), contacts_check_row, &move) < 0 ||
+             (entry->status.code == EPAS_OK &&
+              read_roster(call->view, span_text(call->user), contacts_move_row, &move) < 0))
         entry->status = contacts_unreadable;
-    else if (!entry->first)
+    else if (entry->status.code == EPAS_OK && !entry->first)
         entry->status = (struct epas_status){EPAS_NOT_FOUND, "There is no such group"};
 }
 

@@ -14,6 +14,7 @@
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/adhoc_admin.h"
+#include "node/xmpp/iq/adhoc_groups.h"
 #include "proto/xmpp/core/dataform.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/core/xmpp_ns.h"
@@ -246,18 +247,22 @@ void iq_command_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 
     adhoc_parse(payload, &adhoc);
     const struct adhoc_admin *command = adhoc_admin_find(adhoc.node);
+    const bool is_for_groups = iq->xmpp && adhoc_groups_has(adhoc.node);
     if (iq->stanza->type != STANZA_SET)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
-    else if (role == RPC_ROLE_UNSET)
+    else if (role == RPC_ROLE_UNSET && !is_for_groups)
         xmpp_iq_fail(iq, STANZA_ERROR_FORBIDDEN);
-    else if (!command)
+    else if (!command && !is_for_groups)
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
     else if (adhoc.step == ADHOC_REFUSE)
         xmpp_iq_fail_with(iq, adhoc_error(iq->arena, &adhoc));
     else {
         if (span_is_none(adhoc.session_id))
             adhoc.session_id = command_session_id(iq->arena);
-        command_take(iq, &adhoc, command, role);
+        if (command)
+            command_take(iq, &adhoc, command, role);
+        else
+            adhoc_groups_handle(iq, &adhoc);
     }
 }
 
@@ -279,6 +284,7 @@ void iq_command_list(struct xmpp_iq *iq)
 {
     struct command_items items = {.iq = iq,
                                   .query = disco_items(iq->arena, SPAN(XMPP_NS_COMMANDS))};
+    adhoc_groups_each(iq, command_add_item, &items);
     if (iq_command_role(iq) != RPC_ROLE_UNSET)
         adhoc_admin_each(command_add_item, &items);
     xmpp_iq_result(iq, items.query);

@@ -21,7 +21,8 @@ void iq_command_remove_account(struct xmpp_iq *iq);
 /* The requester's admin role; RPC_ROLE_UNSET if none. */
 enum rpc_role iq_command_role(const struct xmpp_iq *iq);
 
-/* Answers disco#items for the commands node, for users with an admin role. */
+/* Answers disco#items with the commands that the requester may run, including adhoc_groups.h.
+ */
 void iq_command_list(struct xmpp_iq *iq);
 
 /* Cancels the stream's command: the current call completes and no further call is made.

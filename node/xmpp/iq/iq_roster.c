@@ -57,18 +57,19 @@ static void roster_get(struct xmpp_iq *iq, const struct xml_node *payload)
     const struct span known_text = roster_stanza_version(payload);
     const enum cluster_settings_visibility mode = directory_profile_roster_mode(view);
     CLEANUP(strbuf_done) struct strbuf version = {0};
-    uint64_t known = 0;
+    uint64_t known = 0, index = 0;
     Store__UserRow *row = NULL;
 
     session_want_roster(iq->xmpp->session);
-    if (read_user(view, user, &row) <= 0) {
+    const bool is_read =
+        read_user(view, user, &row) == 1 && read_roster_version(view, user, row, &index) == 0;
+    store__user_row__free_unpacked(row, NULL);
+    if (!is_read) {
         xmpp_iq_fail(iq, STANZA_ERROR_INTERNAL_SERVER_ERROR);
         return;
     }
     iq->xmpp->roster_suffix = roster_suffixes[mode];
-    strbuf_printf(&version, "%llu%s", (unsigned long long)row->roster_index,
-                  roster_suffixes[mode]);
-    store__user_row__free_unpacked(row, NULL);
+    strbuf_printf(&version, "%llu%s", (unsigned long long)index, roster_suffixes[mode]);
 
     const bool has_known =
         known_text.size > 0 &&

@@ -51,6 +51,13 @@ static const struct object_field directory_fields[] = {
      .refers = KINDS_LDAP_FILTER},
     {"shared_contact_groups",
      "Whether the members of an LDAP group get each other as contacts.", .flags = 0},
+    {"enterprise_groups",
+     "Whether any user can add an LDAP group to the contact list and see its members' "
+     "presence.",
+     .flags = 0},
+    {"group_presence_max",
+     "Members above which a group is not shared, and its presence comes on request; 0: 1,000.",
+     .max = 2000},
 };
 
 const struct object_kind kinds_ldap_directory = {

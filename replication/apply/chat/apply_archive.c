@@ -6,6 +6,7 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
+#include "replication/read/read_roster.h"
 
 enum {
     ARCHIVE_NAMES_MAX = 1000, /* addresses per preference list */
@@ -118,9 +119,11 @@ bool apply_archive_wants(struct apply *a, struct span user, struct span with, bo
     if (prefs->default_mode != STORE__ARCHIVE_PREFS__DEFAULT__ROSTER)
         return prefs->default_mode == STORE__ARCHIVE_PREFS__DEFAULT__ALWAYS;
 
-    keyspace_pair(&a->key, a->group, user, with);
-    const Store__RosterRow *row = apply_get(a, KEYSPACE_ROSTER, &store__roster_row__descriptor);
-    return row && row->is_listed;
+    Store__RosterRow *row = NULL;
+    const bool is_listed =
+        apply_checked(a, read_roster_item(a->view, user, with, &row)) == 1 && row->is_listed;
+    store__roster_row__free_unpacked(row, NULL);
+    return is_listed;
 }
 
 /* ---- Rows ------------------------------------------------------------------------------- */

@@ -9,7 +9,9 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
+#include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_purge.h"
 #include "replication/apply/user/apply_roster.h"
@@ -255,6 +257,8 @@ static void move_hand_over(struct apply *a, char *user)
         return;
     }
     move_send_account(a, user, row);
+    apply_member_rows_store(a, span_text(user));
+    apply_contact_group_forget(a, span_text(user));
     move_send_contacts(a, user, KEYSPACE_ROSTER);
     move_send_contacts(a, user, KEYSPACE_BLOCKS);
     move_send_items(a, user);

@@ -10,6 +10,8 @@
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
+#include "replication/apply/user/apply_contact_group.h"
+#include "replication/apply/user/apply_member_rows.h"
 #include "replication/apply/user/apply_pubsub.h"
 #include "replication/apply/user/apply_roster.h"
 #include "replication/apply/user/apply_token.h"
@@ -74,6 +76,11 @@ static void rename_in_preferences(struct apply *a, struct span from, struct span
     for (size_t i = 0; i < rows.count; i++)
         apply_archive_rename_in_prefs(a, span_from(keyspace_text_at(rows.rows[i].key, 1), 1),
                                       from, to);
+
+    /* The directory groups have the new address by now. */
+    const struct apply_list viewers = apply_member_rows_subscribers(a, to);
+    for (size_t i = 0; i < viewers.count; i++)
+        apply_archive_rename_in_prefs(a, viewers.rows[i].key, from, to);
 }
 
 static void rename_archives(struct apply *a, struct span from, struct span to,
@@ -123,6 +130,7 @@ void apply_rename_account(struct apply *a, struct span from, struct span to, uin
         rename_rows(a, moved[i], from, to);
     apply_block_rename_own(a, from, to);
     apply_homes_user_renamed(a, from, to, is_home && !is_duplicate, forward_s);
+    apply_contact_group_rename(a, from, to);
     apply_roster_rename_own(a, from, to);
     if (is_home || has_messages)
         rename_archives(a, from, to, is_duplicate ? 0 : forward_s);

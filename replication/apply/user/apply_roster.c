@@ -7,132 +7,16 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
+#include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_waiting.h"
+#include "replication/apply/user/rosterside.h"
 #include "replication/apply/user/rostertable.h"
+#include "replication/read/read_roster.h"
 
 enum {
-    ROSTER_NAME_MAX = 1023,         /* bytes of a name or a group */
-    ROSTER_GROUPS_MAX = 64,         /* groups per item */
-    ROSTER_BODY_MAX = 16 * 1024,    /* payload kept with a pending request */
-    ROSTER_ITEMS_MAX = 1000 * 1000, /* default if the command sets no limit */
+    ROSTER_NAME_MAX = 1023,      /* bytes of a name or a group */
+    ROSTER_BODY_MAX = 16 * 1024, /* payload kept with a pending request */
 };
-
-/* One user's roster row for a contact, while a command changes it. */
-struct roster_side {
-    struct span user, contact;
-    Store__RosterRow before, row;
-    bool is_outside; /* not a local user: no row, and every stanza is forwarded */
-    bool is_there;   /* the row exists in the store */
-    bool is_touched; /* counts as changed even when nothing differs */
-};
-
-static struct roster_side roster_side_load(struct apply *a, struct span user,
-                                           struct span contact)
-{
-    struct roster_side s = {
-        .user = user, .contact = contact, .is_outside = !apply_is_local(a, user)};
-    const Store__RosterRow *row = NULL;
-
-    keyspace_pair(&a->key, a->group, user, contact);
-    if (!s.is_outside)
-        row = apply_get(a, KEYSPACE_ROSTER, &store__roster_row__descriptor);
-    store__roster_row__init(&s.row);
-    if (row)
-        s.row = *row;
-    s.before = s.row;
-    s.is_there = row != NULL;
-    return s;
-}
-
-static bool roster_has_changed(const struct roster_side *s)
-{
-    const Store__RosterRow *b = &s->before, *r = &s->row;
-
-    return s->is_touched || b->is_listed != r->is_listed || b->is_to != r->is_to ||
-           b->is_from != r->is_from || b->is_pending_out != r->is_pending_out ||
-           b->is_approved != r->is_approved;
-}
-
-static bool roster_is_only_pending(const Store__RosterRow *row)
-{
-    return row->is_pending_in && !row->is_listed;
-}
-
-static void roster_mention(struct apply *a, const struct roster_side *s, bool is_kept)
-{
-    keyspace_mention(&a->key, a->group, s->contact, KEYSPACE_MENTION_ROSTER, s->user);
-    if (is_kept)
-        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
-    else
-        apply_delete(a, KEYSPACE_MENTIONS);
-}
-
-static void roster_count(struct apply *a, const struct roster_side *s)
-{
-    const int listed = s->row.is_listed - s->before.is_listed;
-    const int pending = roster_is_only_pending(&s->row) - roster_is_only_pending(&s->before);
-    if (listed == 0 && pending == 0)
-        return;
-
-    Store__CountersRow *c = apply_counters(a, s->user);
-    c->roster_count += (uint32_t)listed;
-    c->pending_count += (uint32_t)pending;
-    apply_counters_put(a, s->user, c);
-}
-
-static void roster_feed(struct apply *a, const struct roster_side *s, Store__FeedRow__Kind kind)
-{
-    Store__FeedRow row = STORE__FEED_ROW__INIT;
-
-    row.kind = kind;
-    row.user = apply_text(a, s->user);
-    row.contact = apply_text(a, s->contact);
-    apply_feed(a, &row);
-}
-
-/* Writes the changed row, and updates counters, roster version and feed. */
-static void roster_side_save(struct apply *a, struct roster_side *s)
-{
-    const bool is_kept = s->row.is_listed || s->row.is_pending_in;
-    const bool is_shown = roster_has_changed(s) && (s->before.is_listed || s->row.is_listed);
-
-    if (s->is_outside || (!is_shown && s->before.is_pending_in == s->row.is_pending_in))
-        return;
-    if (is_shown)
-        s->row.index = a->index;
-    if (!s->row.is_pending_in)
-        s->row.pending_body = (ProtobufCBinaryData){0};
-
-    keyspace_pair(&a->key, a->group, s->user, s->contact);
-    if (is_kept)
-        apply_put(a, KEYSPACE_ROSTER, &s->row.base);
-    else
-        apply_delete(a, KEYSPACE_ROSTER);
-    if (is_kept != s->is_there)
-        roster_mention(a, s, is_kept);
-    roster_count(a, s);
-    if (!is_shown)
-        return;
-
-    Store__UserRow *user = apply_user(a, s->user);
-    if (user) {
-        user->roster_index = a->index;
-        apply_user_put(a, s->user, user);
-    }
-    roster_feed(a, s, STORE__FEED_ROW__KIND__ROSTER);
-    if (s->row.is_from && !s->before.is_from)
-        roster_feed(a, s, STORE__FEED_ROW__KIND__PRESENCE_GRANTED);
-    if (!s->row.is_from && s->before.is_from)
-        roster_feed(a, s, STORE__FEED_ROW__KIND__PRESENCE_REVOKED);
-}
-
-/* Whether the user may have one more listed item. */
-static bool roster_has_room(struct apply *a, const struct roster_side *s, uint32_t items_max)
-{
-    return s->before.is_listed || !s->row.is_listed ||
-           apply_counters(a, s->user)->roster_count <
-               (items_max ? items_max : (uint32_t)ROSTER_ITEMS_MAX);
-}
 
 /* ---- Items ------------------------------------------------------------------------------ */
 
@@ -140,7 +24,7 @@ static bool roster_is_good_item(const char *contact, const char *name, char *con
                                 size_t group_count)
 {
     if (!apply_is_bare(span_text(contact)) || strlen(name) > ROSTER_NAME_MAX ||
-        group_count > ROSTER_GROUPS_MAX)
+        group_count > READ_ROSTER_GROUPS_MAX)
         return false;
     for (size_t i = 0; i < group_count; i++) {
         const size_t size = strlen(groups[i]);
@@ -150,12 +34,31 @@ static bool roster_is_good_item(const char *contact, const char *name, char *con
     return true;
 }
 
+/* A member of a directory group becomes the user's own contact only in a personal group. Their
+ * mutual subscription then outlasts the directory group. */
+static void roster_edit_member(struct apply *a, struct rosterside *s)
+{
+    (void)rosterside_strip(a, s);
+    s->row.is_listed = s->before.is_listed || s->row.n_groups > 0;
+    if (s->row.n_groups == 0 || !s->supplied.is_to || !s->supplied.is_from)
+        return;
+    struct rosterside theirs = rosterside_load(a, s->contact, s->user);
+    rosterside_set_mutual(s);
+    rosterside_set_mutual(&theirs);
+    theirs.is_silent = theirs.supplied.is_listed;
+    rosterside_save(a, &theirs);
+}
+
 void apply_roster_set(struct apply *a, const Store__RosterSet *c)
 {
     const struct span user = span_text(c->user);
 
     if (!apply_is_asker(a, user))
         return;
+    if (c->contact_group) {
+        apply_contact_group_add(a, user, c->contact_group, c->items_max);
+        return;
+    }
     if (!roster_is_good_item(c->contact, c->name, c->groups, c->n_groups)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
@@ -164,17 +67,19 @@ void apply_roster_set(struct apply *a, const Store__RosterSet *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    struct roster_side s = roster_side_load(a, user, span_text(c->contact));
+    struct rosterside s = rosterside_load(a, user, span_text(c->contact));
     s.row.name = c->name;
     s.row.groups = c->groups;
     s.row.n_groups = c->n_groups;
     s.row.is_listed = true;
     s.is_touched = true; /* RFC 6121, 2.1.6: every set is pushed */
-    if (!roster_has_room(a, &s, c->items_max)) {
+    if (s.supplied.is_listed)
+        roster_edit_member(a, &s);
+    if (!rosterside_has_room(a, &s, c->items_max)) {
         apply_refuse(a, "over-quota");
         return;
     }
-    roster_side_save(a, &s);
+    rosterside_save(a, &s);
 }
 
 void apply_roster_put(struct apply *a, const Store__RosterPut *c)
@@ -191,14 +96,15 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    struct roster_side s = roster_side_load(a, user, contact);
+    struct rosterside s = rosterside_load(a, user, contact);
     s.row = *row;
     s.is_touched = true;
-    if (!roster_has_room(a, &s, c->items_max)) {
+    (void)rosterside_strip(a, &s);
+    if (!rosterside_has_room(a, &s, c->items_max)) {
         apply_refuse(a, "over-quota");
         return;
     }
-    roster_side_save(a, &s);
+    rosterside_save(a, &s);
 }
 
 /* ---- Subscriptions ---------------------------------------------------------------------- */
@@ -242,7 +148,7 @@ static void roster_show(struct apply *a, struct span user, struct span contact,
 
 /* Applies an outbound stanza to the sender's side. Returns true if it is routed to the
  * contact. */
-static bool roster_send(struct roster_side *s, Store__SubscribeKind kind)
+static bool roster_send(struct rosterside *s, Store__SubscribeKind kind)
 {
     const enum rostertable_state state = rostertable_of_row(&s->row);
     const struct rostertable_move move = rostertable_out(state, kind);
@@ -265,7 +171,7 @@ static bool roster_send(struct roster_side *s, Store__SubscribeKind kind)
 
 /* Applies an inbound stanza to side s. Returns true if it must be delivered. Sets *ret_grant if
  * the server answers it with `subscribed` itself. */
-static bool roster_receive(struct roster_side *s, Store__SubscribeKind kind, bool *ret_grant)
+static bool roster_receive(struct rosterside *s, Store__SubscribeKind kind, bool *ret_grant)
 {
     const enum rostertable_state state = rostertable_of_row(&s->row);
     const struct rostertable_move move = rostertable_in(state, kind);
@@ -285,7 +191,7 @@ static bool roster_receive(struct roster_side *s, Store__SubscribeKind kind, boo
 }
 
 /* Answers the requester on behalf of the contact. */
-static void roster_answer(struct apply *a, struct roster_side *asker, Store__SubscribeKind kind)
+static void roster_answer(struct apply *a, struct rosterside *asker, Store__SubscribeKind kind)
 {
     bool is_granted = false;
 
@@ -297,13 +203,13 @@ static void roster_answer(struct apply *a, struct roster_side *asker, Store__Sub
 
 /* Applies a routed stanza to the contact's side. Returns false if it is refused; nothing may be
  * written then. */
-static bool roster_deliver(struct apply *a, struct roster_side *from, struct roster_side *to,
+static bool roster_deliver(struct apply *a, struct rosterside *from, struct rosterside *to,
                            Store__SubscribeKind kind, ProtobufCBinaryData body)
 {
     bool is_granted = false;
     const bool is_shown = roster_receive(to, kind, &is_granted);
 
-    if (roster_is_only_pending(&to->row) && !roster_is_only_pending(&to->before) &&
+    if (rosterside_is_only_pending(&to->row) && !rosterside_is_only_pending(&to->before) &&
         apply_counters(a, to->user)->pending_count >= APPLIER_PENDING_MAX)
         return false;
     if (is_shown && kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK && body.len <= ROSTER_BODY_MAX)
@@ -317,12 +223,12 @@ static bool roster_deliver(struct apply *a, struct roster_side *from, struct ros
 
 /* Pre-approves the request for the contact. If the contact's roster is full, the request is
  * delivered as usual. */
-static void roster_approve(struct apply *a, struct roster_side *theirs, uint32_t items_max)
+static void roster_approve(struct apply *a, struct rosterside *theirs, uint32_t items_max)
 {
-    struct roster_side approved = *theirs;
+    struct rosterside approved = *theirs;
 
     approved.row.is_approved = approved.row.is_listed = true;
-    if (!theirs->row.is_from && roster_has_room(a, &approved, items_max))
+    if (!theirs->row.is_from && rosterside_has_room(a, &approved, items_max))
         *theirs = approved;
 }
 
@@ -367,13 +273,13 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
         apply_refuse(a, refusal);
         return;
     }
-    struct roster_side mine = roster_side_load(a, from, to);
+    struct rosterside mine = rosterside_load(a, from, to);
     const bool is_routed = roster_send(&mine, c->kind);
-    if (!roster_has_room(a, &mine, c->items_max)) {
+    if (!rosterside_has_room(a, &mine, c->items_max)) {
         apply_refuse(a, "over-quota");
         return;
     }
-    struct roster_side theirs = roster_side_load(a, to, from);
+    struct rosterside theirs = rosterside_load(a, to, from);
     const bool is_there = roster_contact_may_exist(a, to);
     const bool is_unreachable =
         is_routed && is_ask &&
@@ -385,15 +291,16 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
         (void)roster_receive(&theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL, &is_granted);
         roster_answer(a, &mine, STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY);
     } else if (!is_unreachable && is_routed && is_there) {
-        if (is_ask && c->is_approved)
+        if (is_ask &&
+            (c->is_approved || theirs.supplied.is_from || theirs.supplied.is_approved))
             roster_approve(a, &theirs, c->items_max);
         if (!roster_deliver(a, &mine, &theirs, c->kind, c->body)) {
             apply_refuse(a, "over-quota");
             return;
         }
     }
-    roster_side_save(a, &mine);
-    roster_side_save(a, &theirs);
+    rosterside_save(a, &mine);
+    rosterside_save(a, &theirs);
     if (is_ask && !is_there && mine.row.is_pending_out && c->is_approved && !a->session &&
         apply_has_level(a, 2))
         apply_waiting_set(a, from, to, c->items_max ? c->items_max : ROSTER_ITEMS_MAX);
@@ -407,8 +314,8 @@ void apply_roster_user_created(struct apply *a, struct span user)
     for (size_t i = 0; i < count; i++) {
         const struct span other = list[i].user;
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-        struct roster_side asker = roster_side_load(a, other, user);
-        struct roster_side created = roster_side_load(a, user, other);
+        struct rosterside asker = rosterside_load(a, other, user);
+        struct rosterside created = rosterside_load(a, user, other);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's block list */
         if (!asker.row.is_pending_out || apply_is_blocked(a, other, user))
             continue;
@@ -416,19 +323,19 @@ void apply_roster_user_created(struct apply *a, struct span user)
         if (!roster_deliver(a, &asker, &created, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
                             (ProtobufCBinaryData){0}))
             continue;
-        roster_side_save(a, &asker);
-        roster_side_save(a, &created);
+        rosterside_save(a, &asker);
+        rosterside_save(a, &created);
     }
 }
 
 /* ---- Removal ---------------------------------------------------------------------------- */
 
 /* RFC 6121, 2.5.2: sends `unsubscribe` and `unsubscribed` to the contact of a removed item. */
-static void roster_part(struct apply *a, const struct roster_side *mine,
-                        struct roster_side *theirs)
+static void roster_part(struct apply *a, const struct rosterside *mine,
+                        struct rosterside *theirs)
 {
     const ProtobufCBinaryData nothing = {0};
-    struct roster_side asker = *mine; /* a scratch copy: neither stanza is answered */
+    struct rosterside asker = *mine; /* a scratch copy: neither stanza is answered */
 
     if (mine->before.is_to || mine->before.is_pending_out)
         (void)roster_deliver(a, &asker, theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL,
@@ -437,7 +344,7 @@ static void roster_part(struct apply *a, const struct roster_side *mine,
         (void)roster_deliver(a, &asker, theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY, nothing);
 }
 
-static void roster_clear(struct roster_side *s)
+static void roster_clear(struct rosterside *s)
 {
     store__roster_row__init(&s->row);
 }
@@ -448,11 +355,19 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c)
 
     if (!apply_is_asker(a, user))
         return;
+    if (c->contact_group) {
+        apply_contact_group_remove(a, user, c->contact_group);
+        return;
+    }
     if (!apply_is_address(contact)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    struct roster_side mine = roster_side_load(a, user, contact);
+    struct rosterside mine = rosterside_load(a, user, contact);
+    if (mine.supplied.is_listed && !mine.row.is_listed) {
+        apply_refuse(a, "not-allowed");
+        return;
+    }
     if (!mine.is_there || !mine.row.is_listed) {
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
@@ -460,29 +375,39 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c)
     roster_clear(&mine);
     if (!span_equal(user, contact) && roster_contact_may_exist(a, contact)) {
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-        struct roster_side theirs = roster_side_load(a, contact, user);
+        struct rosterside theirs = rosterside_load(a, contact, user);
         roster_part(a, &mine, &theirs);
-        roster_side_save(a, &theirs);
+        rosterside_save(a, &theirs);
     }
-    roster_side_save(a, &mine);
+    rosterside_save(a, &mine);
+}
+
+/* The user's stored rows, without the one that lists the directory groups. */
+static struct apply_list roster_list(struct apply *a, struct span user)
+{
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list list = apply_list_prefix(a, KEYSPACE_ROSTER, SIZE_MAX);
+
+    return list.count > 0 && keyspace_text_at(list.rows[0].key, 1).size == 0
+               ? (struct apply_list){list.rows + 1, list.count - 1}
+               : list;
 }
 
 /* is_told: also cancel the subscriptions of contacts at components and peer clusters. */
 static void roster_delete_rows(struct apply *a, struct span user, bool is_told)
 {
-    keyspace_text(&a->key, a->group, user);
-    const struct apply_list list = apply_list_prefix(a, KEYSPACE_ROSTER, SIZE_MAX);
+    const struct apply_list list = roster_list(a, user);
 
     for (size_t i = 0; i < list.count; i++) {
         const struct span contact = keyspace_text_at(list.rows[i].key, 1);
         const enum routing realm = apply_realm(a, contact);
-        struct roster_side mine = roster_side_load(a, user, contact);
+        struct rosterside mine = rosterside_load(a, user, contact);
         if (is_told && (realm == ROUTING_COMPONENT || realm == ROUTING_PEER)) {
             /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-            struct roster_side theirs = roster_side_load(a, contact, user);
+            struct rosterside theirs = rosterside_load(a, contact, user);
             roster_part(a, &mine, &theirs);
         }
-        roster_mention(a, &mine, false);
+        rosterside_mention(a, &mine, false);
         apply_delete_key(a, KEYSPACE_ROSTER, list.rows[i].key);
     }
 }
@@ -496,9 +421,9 @@ void apply_roster_forget(struct apply *a, struct span user)
     for (size_t i = 0; i < list.count; i++) {
         const struct span other = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-        struct roster_side theirs = roster_side_load(a, other, user);
+        struct rosterside theirs = rosterside_load(a, other, user);
         roster_clear(&theirs);
-        roster_side_save(a, &theirs);
+        rosterside_save(a, &theirs);
     }
 
     roster_delete_rows(a, user, true);
@@ -520,13 +445,13 @@ void apply_roster_rename_contact(struct apply *a, struct span from, struct span 
     for (size_t i = 0; i < list.count; i++) {
         const struct span other = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-        struct roster_side former = roster_side_load(a, other, from);
-        struct roster_side renamed = roster_side_load(a, other, to);
+        struct rosterside former = rosterside_load(a, other, from);
+        struct rosterside renamed = rosterside_load(a, other, to);
         renamed.row = former.row;
         renamed.is_touched = true;
         roster_clear(&former);
-        roster_side_save(a, &former);
-        roster_side_save(a, &renamed);
+        rosterside_save(a, &former);
+        rosterside_save(a, &renamed);
     }
 }
 
@@ -534,24 +459,25 @@ void apply_roster_name_changed(struct apply *a, struct span contact)
 {
     if (!apply_has_level(a, 2))
         return;
+    apply_contact_group_name_changed(a, contact);
     keyspace_text(&a->key, a->group, contact);
     strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROSTER);
     const struct apply_list list = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
 
     for (size_t i = 0; i < list.count; i++) {
         const struct span user = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
-        struct roster_side side = roster_side_load(a, user, contact);
+        struct rosterside side = rosterside_load(a, user, contact);
         side.is_touched = !side.row.name[0];
-        roster_side_save(a, &side);
+        rosterside_save(a, &side);
     }
 }
 
 /* Another server cannot follow a rename. Ends the former address's subscriptions, asks again
  * from the new one, and pre-approves the contact's request. */
-static void roster_ask_again(struct apply *a, struct span from, struct roster_side *renamed)
+static void roster_ask_again(struct apply *a, struct span from, struct rosterside *renamed)
 {
-    struct roster_side former = *renamed;
-    struct roster_side theirs = roster_side_load(a, renamed->contact, from);
+    struct rosterside former = *renamed;
+    struct rosterside theirs = rosterside_load(a, renamed->contact, from);
     Store__RosterRow *row = &renamed->row;
 
     former.user = from;
@@ -568,20 +494,19 @@ static void roster_ask_again(struct apply *a, struct span from, struct roster_si
 
 void apply_roster_rename_own(struct apply *a, struct span from, struct span to)
 {
-    keyspace_text(&a->key, a->group, from);
-    const struct apply_list list = apply_list_prefix(a, KEYSPACE_ROSTER, SIZE_MAX);
+    const struct apply_list list = roster_list(a, from);
 
     for (size_t i = 0; i < list.count; i++) {
         const Store__RosterRow *row =
             apply_unpack(a, &store__roster_row__descriptor, list.rows[i].value);
         if (!row)
             return;
-        struct roster_side s = {.user = from,
-                                .contact = keyspace_text_at(list.rows[i].key, 1),
-                                .before = *row,
-                                .row = *row};
+        struct rosterside s = {.user = from,
+                               .contact = keyspace_text_at(list.rows[i].key, 1),
+                               .before = *row,
+                               .row = *row};
         const uint32_t mark = row->is_pending_out ? apply_waiting_get(a, from, s.contact) : 0;
-        roster_mention(a, &s, false);
+        rosterside_mention(a, &s, false);
         apply_delete_key(a, KEYSPACE_ROSTER, list.rows[i].key);
         s.user = to;
         if (span_equal(s.contact, to))
@@ -589,8 +514,8 @@ void apply_roster_rename_own(struct apply *a, struct span from, struct span to)
         else if (apply_realm(a, s.contact) == ROUTING_COMPONENT ||
                  apply_peer_of(a, s.contact) == ROUTING_FEDERATION)
             roster_ask_again(a, from, &s);
-        roster_count(a, &s);
-        if (!s.row.is_listed && !s.row.is_pending_in)
+        rosterside_count(a, &s);
+        if (!rosterside_is_kept(a, &s.row))
             continue;
         keyspace_pair(&a->key, a->group, to, s.contact);
         apply_put(a, KEYSPACE_ROSTER, &s.row.base);

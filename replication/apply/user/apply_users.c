@@ -12,6 +12,7 @@
 #include "replication/apply/user/apply_account.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_block.h"
+#include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_item.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/apply/user/apply_pubsub.h"
@@ -301,6 +302,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     apply_policy_forget(a, user);
     apply_session_forget(a, user);
     apply_token_forget(a, user);
+    apply_contact_group_forget(a, user);
     if (is_everywhere) {
         apply_roster_forget(a, user);
         apply_block_forget(a, user);

@@ -13,6 +13,7 @@ import { Backups } from "./backups";
 import { Calendars } from "./calendar";
 import { Checks, Expiries, Logs } from "./checks";
 import { Compliance } from "./compliance";
+import { ContactGroups } from "./contact_groups";
 import { Deployment } from "./deployment";
 import { Ils } from "./ils";
 import { Jobs } from "./jobs";
@@ -70,7 +71,7 @@ function fullMenu(cluster: string): Group[] {
     [t("People"), [
       entry(t("Users"), page("users", t("Users"), Users), page("user", "", UserPage), page("logins", t("Logins"), Logins, "LoginService_List"),
             on("central", page("sessions", t("Sessions"), Sessions)), objects("domain", "template")),
-      entry(t("Teams"), on("central", page("teams", t("Teams"), Teams), page("team", "", TeamPage))),
+      entry(t("Teams"), on("central", page("teams", t("Teams"), Teams), page("team", "", TeamPage), page("contact-groups", t("Contact groups"), ContactGroups))),
       entry(t("Rooms"), on("central", page("rooms", t("Rooms"), Rooms), page("room", "", RoomPage))),
       entry(t("Announcements"), on("central", page("announcements", t("Announcements"), Announcements))),
     ]],

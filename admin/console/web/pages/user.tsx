@@ -11,6 +11,7 @@ import { ListTable, Table } from "../ui/table";
 import { Badge, Facts, Hint, Loaded, Refresh, Section, SilentNodes } from "../ui/widgets";
 import { SendMessage } from "./announcements";
 import { ArchivePolicy, policyText, PurgeArchive } from "./archive";
+import { UserContactGroups } from "./contact_groups";
 import { ReadCalendar } from "./calendar";
 import { loginColumns, type LoginEvent } from "./logins";
 import { EndSession, sessionColumns, type Session } from "./sessions";
@@ -131,6 +132,7 @@ function Relations({ account: { user, contacts } }: { account: User }) {
           columns={[[t("Room"), ({ room }) => <a href={href("room", room)}>{room}</a>], "name", [t("Affiliation"), ({ relation }) => translate(relation.affiliation)],
                     [t("Through teams"), ({ relation }) => relation.teams.join(", ")], [t("In the room"), ({ relation }) => (relation.isPresent ? t("Yes") : t("No"))]]} />
       </Section>
+      <UserContactGroups user={user} />
       <Section title={t("Contacts")} command="roster list USER" tools={link}>
         {may("RosterService_List") ? (
           <ListTable<Values> id="RosterService_List" values={{ user }} list="contacts" topics={[ON_ACTION]} max={Infinity} pageRows={10}

@@ -308,6 +308,32 @@ static void a_peer_follows_a_rename(void **state)
     assert_int_equal(waiting(&west, GRACE_NEW), 2);
 }
 
+static void a_member_of_a_shared_group_moves_with_its_contacts(void **state)
+{
+    Store__PeerChange move = STORE_PEER_STEP(MOVE, PEER);
+    Store__ContactGroupChange c = STORE__CONTACT_GROUP_CHANGE__INIT;
+    Store__ContactGroupOptions options = STORE__CONTACT_GROUP_OPTIONS__INIT;
+    Store__ContactGroupMember alice = STORE__CONTACT_GROUP_MEMBER__INIT, bob = alice;
+    Store__ContactGroupMember *members[] = {&alice, &bob};
+    (void)state;
+
+    alice.user = store_text(&east, STORE_ALICE);
+    bob.user = move.name = store_text(&east, STORE_BOB);
+    options.name = store_text(&east, "Red");
+    options.is_shared = options.has_presence = true;
+    c.id = 1;
+    c.options = &options;
+    c.joining = members;
+    c.n_joining = 2;
+    (void)store_apply(&east, STORE_COMMAND(CONTACT_GROUP_CHANGE, contact_group_change, &c));
+    assert_int_equal(store_peer_apply(&east, move).outcome, DONE);
+    exchange_all();
+    assert_int_equal(home(&east, STORE_BOB), PEER);
+    assert_true(sees(&east, STORE_ALICE, STORE_BOB));
+    assert_true(sees(&west, STORE_BOB, STORE_ALICE));
+    assert_false(lists(&east, STORE_BOB, STORE_ALICE));
+}
+
 static void a_removed_user_of_a_peer_leaves_no_grants(void **state)
 {
     (void)state;
@@ -420,6 +446,7 @@ int main(void)
         TEST(items_queued_on_standby_arrive_after_a_takeover),
         TEST(a_room_is_announced_and_mirrored),
         TEST(a_peer_follows_a_rename),
+        TEST(a_member_of_a_shared_group_moves_with_its_contacts),
         TEST(a_removed_user_of_a_peer_leaves_no_grants),
         TEST(grants_of_a_removed_peer_end_when_somebody_else_gets_the_address),
         TEST(a_removal_at_the_home_leaves_a_held_archive_here),

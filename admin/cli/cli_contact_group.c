@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <stdio.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "admin/cli/core/cli_pages.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/contact_group.pb-c.h"
+
+#define SERVICE "/presenced.admin.v1.ContactGroupService/"
+
+const struct cli_flag cli_contact_group_list_flags[] = {
+    {"search", "TEXT", "Only those whose name begins with it.", NULL},
+    {"user", "USER", "Only those in this user's contact list.", NULL},
+    {0},
+};
+
+const struct cli_flag cli_contact_group_flags[] = {
+    {"directory", "NAME", "The LDAP directory, if several have a group of that name.", NULL},
+    {0},
+};
+
+static char *group_flag(const struct cli_command *command, const char *name)
+{
+    const char *text = cli_command_flag(command, name);
+    return (char *)(uintptr_t)(text ? text : "");
+}
+
+static void group_rows(struct cli_table *table, const void *answer)
+{
+    const Presenced__Admin__V1__ListContactGroupsResponse *page = answer;
+    for (size_t i = 0; i < page->n_groups; i++) {
+        const Presenced__Admin__V1__ContactGroup *group = page->groups[i];
+        char members[CLI_OUTPUT_CELL], added_by[CLI_OUTPUT_CELL];
+        const char *cells[] = {group->name,
+                               group->directory,
+                               cli_output_number(members, group->members),
+                               group->is_shared ? "yes" : "no",
+                               group->is_open ? "all" : "members",
+                               cli_output_number(added_by, group->added_by),
+                               group->has_presence ? "always" : "on request"};
+        cli_output_row(table, cells);
+    }
+}
+
+int cli_contact_group_list(struct cli_command *command)
+{
+    static const char *const headers[] = {"GROUP",   "DIRECTORY", ">MEMBERS", "SHARED",
+                                          "OPEN TO", ">ADDED BY", "PRESENCE"};
+    Presenced__Admin__V1__ListContactGroupsRequest request =
+        PRESENCED__ADMIN__V1__LIST_CONTACT_GROUPS_REQUEST__INIT;
+    request.search = group_flag(command, "search");
+    request.user = group_flag(command, "user");
+    return cli_pages_print(
+        command, &(struct cli_pages){
+                     .path = SERVICE "List",
+                     .request = &request.base,
+                     .answer = &presenced__admin__v1__list_contact_groups_response__descriptor,
+                     .name = "groups",
+                     .headers = headers,
+                     .header_count = sizeof(headers) / sizeof(headers[0]),
+                     .add_rows = group_rows});
+}
+
+static int group_assign(struct cli_command *command, bool is_removed)
+{
+    Presenced__Admin__V1__AssignContactGroupRequest request =
+        PRESENCED__ADMIN__V1__ASSIGN_CONTACT_GROUP_REQUEST__INIT;
+    request.name = (char *)(uintptr_t)command->args[0];
+    request.user = (char *)(uintptr_t)command->args[1];
+    request.directory = group_flag(command, "directory");
+    request.is_removed = is_removed;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ContactGroup *group =
+        cli_command_call(command, SERVICE "Assign", &request.base,
+                         &presenced__admin__v1__contact_group__descriptor, &exit_code);
+    if (group && !cli_command_print(command, group))
+        cli_output_line("%s is %s the contact list of %s", group->name,
+                        is_removed ? "no longer in" : "in", request.user);
+    return exit_code;
+}
+
+int cli_contact_group_assign(struct cli_command *command)
+{
+    return group_assign(command, false);
+}
+
+int cli_contact_group_unassign(struct cli_command *command)
+{
+    return group_assign(command, true);
+}
+
+int cli_contact_group_remove(struct cli_command *command)
+{
+    Presenced__Admin__V1__RemoveContactGroupRequest request =
+        PRESENCED__ADMIN__V1__REMOVE_CONTACT_GROUP_REQUEST__INIT;
+    request.name = (char *)(uintptr_t)command->args[0];
+    request.directory = group_flag(command, "directory");
+    int exit_code =
+        cli_command_confirm(command, "remove from all contact lists the group", request.name);
+    if (exit_code != 0)
+        return exit_code;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ContactGroup *group =
+        cli_command_call(command, SERVICE "Remove", &request.base,
+                         &presenced__admin__v1__contact_group__descriptor, &exit_code);
+    if (group && !cli_command_print(command, group))
+        cli_output_line("contact group %s removed", group->name);
+    return exit_code;
+}

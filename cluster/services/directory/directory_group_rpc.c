@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/directory/directory_group_rpc.h"
+
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/directory/directory_account.h"
+#include "presenced/admin/v1/contact_group.pb-c.h"
+#include "replication/read/read_contact_group.h"
+#include "replication/replica.h"
+
+#define GROUP_LIST_COMMAND "presencectl contact-group list"
+
+enum { GROUP_PAGE_MAX = 1000, GROUP_SHOWN_MAX = 200 };
+
+static const struct statedb_view *group_store(const struct rpc_call *call)
+{
+    return replica_view(services_context_of(call)->replica);
+}
+
+static Presenced__Admin__V1__ContactGroup *group_make(struct arena *arena,
+                                                      const Store__ContactGroupRow *row)
+{
+    Presenced__Admin__V1__ContactGroup *group = arena_zeroed(arena, sizeof(*group));
+    presenced__admin__v1__contact_group__init(group);
+    group->name = arena_text(arena, span_text(row->options->name));
+    group->directory = arena_text(arena, span_text(row->options->directory));
+    group->members = row->member_count;
+    group->added_by = row->watcher_count;
+    group->is_shared = row->options->is_shared;
+    group->is_open = row->options->is_open;
+    group->has_presence = row->options->has_presence;
+    return group;
+}
+
+/* ---- List ------------------------------------------------------------------------------- */
+
+struct group_page {
+    struct arena *arena;
+    const Presenced__Admin__V1__ListContactGroupsRequest *ask;
+    Store__UserContactGroupsRow *of_user;
+    Presenced__Admin__V1__ListContactGroupsResponse answer;
+    size_t max;
+    char *last; /* the token that continues after the page's last group */
+};
+
+/* A token sorts like the groups: it is the name in lower case, a tab and the ID. */
+static bool group_page_add(uint64_t id, const Store__ContactGroupRow *row, void *arg)
+{
+    struct group_page *page = arg;
+    CLEANUP(strbuf_done) struct strbuf token = {0};
+    if (page->ask->user[0] && !read_contact_group_is_viewer(page->of_user, id, row->options))
+        return true;
+    page->answer.total++;
+    for (const char *c = row->options->name; *c; c++)
+        strbuf_add_byte(&token, (char)(*c >= 'A' && *c <= 'Z' ? *c - 'A' + 'a' : *c));
+    strbuf_printf(&token, "\t%016llx", (unsigned long long)id);
+    if (span_compare(strbuf_span(&token), span_text(page->ask->page_token)) <= 0)
+        return true;
+    if (page->answer.n_groups == page->max) {
+        page->answer.next_page_token = page->last;
+        return true;
+    }
+    page->answer.groups[page->answer.n_groups++] = group_make(page->arena, row);
+    page->last = arena_text(page->arena, strbuf_span(&token));
+    return true;
+}
+
+void directory_group_rpc_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__ListContactGroupsRequest *ask = (const void *)request;
+    const bool is_small = ask->page_size > 0 && ask->page_size < GROUP_PAGE_MAX;
+    struct group_page page = {.arena = &call->arena,
+                              .ask = ask,
+                              .answer =
+                                  PRESENCED__ADMIN__V1__LIST_CONTACT_GROUPS_RESPONSE__INIT,
+                              .max = is_small ? ask->page_size : GROUP_PAGE_MAX};
+    const char *user = ask->user[0] ? directory_account_existing(call, ask->user) : "";
+    if (!user)
+        return;
+    page.answer.groups = arena_zeroed(&call->arena, page.max * sizeof(void *));
+    int rc =
+        user[0] ? read_contact_group_of(group_store(call), span_text(user), &page.of_user) : 0;
+    if (rc >= 0)
+        rc = read_contact_group_search(group_store(call), span_text(ask->search),
+                                       group_page_add, &page);
+    store__user_contact_groups_row__free_unpacked(page.of_user, NULL);
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else
+        rpc_call_finish(call, &page.answer.base);
+}
+
+/* ---- Assign and Remove ------------------------------------------------------------------ */
+
+struct group_target {
+    struct arena *arena;
+    const char *name, *directory;
+    uint64_t id;
+    Presenced__Admin__V1__ContactGroup *group;
+    size_t count;
+};
+
+static bool group_match(uint64_t id, const Store__ContactGroupRow *row, void *arg)
+{
+    struct group_target *target = arg;
+    if (strcmp(row->options->name, target->name) == 0 &&
+        (!target->directory[0] ||
+         strcasecmp(row->options->directory, target->directory) == 0)) {
+        target->id = id;
+        target->group = group_make(target->arena, row);
+        target->count++;
+    }
+    return strcasecmp(row->options->name, target->name) == 0;
+}
+
+/* Sets call->user to the target. Returns NULL if it has failed the call. */
+static const struct group_target *group_find(struct rpc_call *call, const char *name,
+                                             const char *directory)
+{
+    struct group_target *target = call->user = arena_zeroed(&call->arena, sizeof(*target));
+    const struct span shown = utf8_cut(span_text(name), GROUP_SHOWN_MAX);
+    *target =
+        (struct group_target){.arena = &call->arena, .name = name, .directory = directory};
+    const int rc =
+        read_contact_group_search(group_store(call), span_text(name), group_match, target);
+    if (rc < 0)
+        rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
+    else if (target->count == 0)
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, GROUP_LIST_COMMAND,
+                      "there is no contact group %.*s", SPAN_ARG(shown));
+    else if (target->count > 1)
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "--directory NAME",
+                      "several directories have a group %.*s", SPAN_ARG(shown));
+    else
+        return target;
+    return NULL;
+}
+
+static void group_assigned(struct rpc_call *call, const Store__Result *result)
+{
+    const Presenced__Admin__V1__AssignContactGroupRequest *ask = (const void *)call->request;
+    struct group_target *target = call->user;
+    Store__ContactGroupRow *row = NULL;
+    if (strcmp(result->reason, "over-quota") == 0) {
+        rpc_call_fail(
+            call, RPC_STATUS_FAILED_PRECONDITION, "presencectl setting get roster.max",
+            "the contact list is full, or has %d added groups", READ_CONTACT_GROUP_ADDED_MAX);
+    } else if (result->outcome == STORE__RESULT__OUTCOME__REFUSED) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                      "a shared group is in the contact list of all its members");
+    } else if (result->outcome != STORE__RESULT__OUTCOME__DONE && ask->is_removed) {
+        rpc_call_fail(call, RPC_STATUS_NOT_FOUND, GROUP_LIST_COMMAND " --user USER",
+                      "the user has not added this group");
+    } else if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl ldap update NAME --enterprise-groups, and a sync",
+                      "only members can add this group");
+    } else {
+        if (read_contact_group(group_store(call), target->id, &row) == 1)
+            target->group = group_make(&call->arena, row);
+        store__contact_group_row__free_unpacked(row, NULL);
+        rpc_call_finish(call, &target->group->base);
+    }
+}
+
+void directory_group_rpc_assign(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__AssignContactGroupRequest *ask = (const void *)request;
+    const char *user = directory_account_existing(call, ask->user);
+    const struct group_target *target =
+        user ? group_find(call, ask->name, ask->directory) : NULL;
+    Store__RosterSet set = STORE__ROSTER_SET__INIT;
+    Store__RosterRemove remove = STORE__ROSTER_REMOVE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    struct cluster_settings settings;
+    if (!target)
+        return;
+    (void)cluster_settings_load(&settings, group_store(call));
+    set.user = remove.user = (char *)(uintptr_t)user;
+    set.contact_group = remove.contact_group = target->id;
+    set.items_max = settings.roster_max;
+    if (ask->is_removed) {
+        command.body_case = STORE__COMMAND__BODY_ROSTER_REMOVE;
+        command.roster_remove = &remove;
+    } else {
+        command.body_case = STORE__COMMAND__BODY_ROSTER_SET;
+        command.roster_set = &set;
+    }
+    services_propose(call, &command, group_assigned);
+}
+
+/* result: NULL before the first step. NOT_FOUND means that a sync has completed the removal. */
+static void group_remove_next(struct rpc_call *call, const Store__Result *result)
+{
+    const struct group_target *target = call->user;
+    Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    if (result && !result->has_more) {
+        rpc_call_finish(call, &target->group->base);
+        return;
+    }
+    change.id = target->id;
+    change.is_removed = true;
+    command.body_case = STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE;
+    command.contact_group_change = &change;
+    services_propose(call, &command, group_remove_next);
+}
+
+void directory_group_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__RemoveContactGroupRequest *ask = (const void *)request;
+    if (group_find(call, ask->name, ask->directory))
+        group_remove_next(call, NULL);
+}

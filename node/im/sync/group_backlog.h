@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a worker still has to tell its clients about changes of directory groups.
+ *
+ * One row of the change feed may change a thousand items in a thousand rosters. The worker's
+ * caches follow at once. The roster pushes and the presence wait here, and group_push.h sends
+ * them in small batches, so that other users' stanzas pass and no session's queue overflows.
+ *
+ * Threads: the worker's. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/event/wheel.h"
+#include "base/util/hashmap.h"
+#include "base/util/strbuf.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct im_worker;
+struct session;
+
+/* NUL-terminated bare JIDs, shared by tasks. */
+struct group_backlog_names {
+    struct strbuf text;
+    size_t references;
+};
+
+struct group_backlog_task {
+    struct group_backlog_task *next;
+    struct group_backlog_names *names;
+    size_t position; /* in names->text */
+    uint64_t index;  /* of the change */
+    bool affects_presence;
+    bool skips_unlisted; /* the contacts are not members, so most are not in the roster */
+};
+
+/* Tasks in the order of the log. Never empty. */
+struct group_backlog_queue {
+    struct group_backlog_task *first, *last;
+    size_t count;
+};
+
+struct group_backlog {
+    struct hashmap viewers; /* session id to a queue: contacts whose item changed */
+    struct hashmap members; /* user to a queue: users who may have lost their subscription */
+    size_t viewer_position, member_position; /* where the next batch begins */
+    struct wheel_timer timer;
+};
+
+/* Takes a CONTACT_GROUP row of the change feed. Calls reauthorize() for each member, and for
+ * each other user whose roster has changed. */
+typedef void (*group_backlog_user_fn)(struct im_worker *w, struct span user,
+                                      bool has_new_roster);
+void group_backlog_follow(struct im_worker *w, uint64_t index,
+                          const Store__ContactGroupEvent *event,
+                          group_backlog_user_fn reauthorize);
+/* The same for a row that a session has missed on another node. */
+void group_backlog_replay(struct session *s, uint64_t index,
+                          const Store__ContactGroupEvent *event);
+
+/* The version for a roster push about the change at this index. While the session waits for
+ * pushes, it is one that no complete roster has, so that a client that reconnects meanwhile
+ * gets the whole roster. */
+uint64_t group_backlog_version(const struct session *s, uint64_t index);
+
+/* Frees the first task of a queue in one of the two maps, and the queue with its last task. */
+void group_backlog_pop(struct hashmap *queues, struct span key);
+
+void group_backlog_close(struct im_worker *w);

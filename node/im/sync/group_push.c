@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/sync/group_push.h"
+
+#include "base/event/loop.h"
+#include "base/util/cleanup.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/core/user.h"
+#include "node/im/presence/availability.h"
+#include "node/im/presence/pep_notify.h"
+#include "node/im/stream/session_output.h"
+#include "replication/read/read.h"
+
+enum {
+    PUSH_BATCH = 100,       /* contacts of one queue at a time */
+    PUSH_TURN_MAX = 500,    /* contacts per run of the timer */
+    PUSH_QUEUED_MAX = 1000, /* stanzas in a session's queue at which it gets no more */
+    PUSH_TASKS_MAX = 10000, /* above this it does, and overflows like any client that stalls */
+    PUSH_RETRY_MS = 50,
+};
+
+static struct span push_next_name(struct group_backlog_task *task)
+{
+    const struct span name = span_text(task->names->text.data + task->position);
+
+    task->position += name.size + 1;
+    return name;
+}
+
+/* Moves the next batch of a queue into `names`, and returns the task that it is from. */
+static struct group_backlog_task push_take(struct group_backlog_queue *queue,
+                                           struct strbuf *names)
+{
+    struct group_backlog_task *task = queue->first;
+
+    for (size_t n = 0; n < PUSH_BATCH && task->position < task->names->text.size; n++) {
+        strbuf_add(names, push_next_name(task));
+        strbuf_add_byte(names, '\0');
+    }
+    return *task;
+}
+
+static bool push_is_listed(const struct session *s, struct span contact)
+{
+    Store__RosterRow *row = NULL;
+    const bool is_listed =
+        read_roster_item(im_view(s->worker->im), s->live.bare, contact, &row) == 1 &&
+        row->is_listed;
+
+    store__roster_row__free_unpacked(row, NULL);
+    return is_listed;
+}
+
+static void push_contact(struct session *s, const struct group_backlog_task *task,
+                         struct span contact, uint64_t version, struct actor_msg_fan *probes)
+{
+    if (s->is_ending || span_equal(contact, s->live.bare) ||
+        (task->skips_unlisted && !push_is_listed(s, contact)))
+        return;
+    if (s->live.wants_roster)
+        session_output_roster(s, contact, version);
+    if (s->is_ending || !task->affects_presence || !user_contact(s->user, contact).is_to)
+        return;
+    if (s->live.is_available && im_worker_reaches(s->worker, contact))
+        actor_msg_fan_add(probes, contact);
+    if (s == s->user->sessions) /* it serves all of them */
+        pep_notify_subscribed(s->user, contact);
+}
+
+/* Only the last push of a task has a version, because the roster is incomplete until then. */
+static void push_to_session(struct session *s, const struct group_backlog_task *task,
+                            struct span names)
+{
+    struct presence *asker = presence_new(
+        &(struct presence){.kind = PRESENCE_AVAILABLE, .from = session_info_address(s)});
+    struct actor_msg_fan probes = {.from = s->worker,
+                                   .kind = ACTOR_MSG_PROBE,
+                                   .presence = asker,
+                                   .after_index = task->index};
+
+    actor_msg_fan_open(&probes);
+    for (size_t at = 0; at < names.size;) {
+        const struct span contact = span_text(names.ptr + at);
+        at += contact.size + 1;
+        push_contact(s, task, contact, at == names.size ? task->index : 0, &probes);
+    }
+    actor_msg_fan_close(&probes);
+    presence_unref(asker);
+}
+
+static void push_revoke(struct user *u, const struct group_backlog_task *task,
+                        struct span names)
+{
+    const struct im *im = u->worker->im;
+
+    for (size_t at = 0; at < names.size;) {
+        const struct span viewer = span_text(names.ptr + at);
+        at += viewer.size + 1;
+        if ((user_may_be_here(im, viewer) || !im_is_local(im, viewer)) &&
+            !span_equal(viewer, user_name(u)) &&
+            !read_roster_is_subscriber(im_view(im), user_name(u), viewer) &&
+            !user_blocks(u, viewer))
+            availability_revoked(u, viewer, task->index);
+    }
+}
+
+/* Serves one batch of a queue. Returns false if its session must catch up first. */
+static bool push_serve(struct im_worker *w, struct hashmap *queues, struct span key,
+                       struct group_backlog_queue *queue, size_t *count)
+{
+    CLEANUP(strbuf_done) struct strbuf names = {0};
+    const bool is_session = queues == &w->groups.viewers;
+    struct session *s = is_session ? hashmap_find(&w->sessions, key) : NULL;
+    struct user *u = is_session ? NULL : user_find(w, key);
+
+    if (s && s->outbound.other_count >= PUSH_QUEUED_MAX && queue->count <= PUSH_TASKS_MAX)
+        return false;
+    const struct group_backlog_task task = push_take(queue, &names);
+    if (task.position == task.names->text.size || (!s && !u))
+        group_backlog_pop(queues, key);
+    for (size_t i = 0; i < names.size; i++)
+        *count += names.data[i] == '\0';
+    if (s)
+        push_to_session(s, &task, strbuf_span(&names));
+    else if (u)
+        push_revoke(u, &task, strbuf_span(&names));
+    return true;
+}
+
+/* Serves the queues in turn. Returns whether any could be served. Serving changes the map, so
+ * a queue may be passed over until the next round. */
+static bool push_round(struct im_worker *w, struct hashmap *queues, size_t *position)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0};
+    struct span found;
+    void *queue = NULL;
+    size_t count = 0;
+
+    for (size_t idle = 0; count < PUSH_TURN_MAX && idle <= hashmap_count(queues); idle++) {
+        if (!hashmap_next(queues, position, &found, &queue)) {
+            *position = 0;
+            continue;
+        }
+        strbuf_clear(&key);
+        strbuf_add(&key, found);
+        if (push_serve(w, queues, strbuf_span(&key), queue, &count))
+            idle = 0;
+    }
+    return count > 0;
+}
+
+static void push_due(struct wheel_timer *timer, void *arg)
+{
+    struct im_worker *w = arg;
+    struct group_backlog *backlog = &w->groups;
+
+    if (w->is_closing)
+        return;
+    const bool has_revoked = push_round(w, &backlog->members, &backlog->member_position);
+    const bool has_pushed = push_round(w, &backlog->viewers, &backlog->viewer_position);
+    if (hashmap_count(&backlog->members) + hashmap_count(&backlog->viewers) > 0)
+        wheel_set(loop_wheel(w->loop), timer,
+                  im_worker_now_ms(w) + (has_revoked || has_pushed ? 1 : PUSH_RETRY_MS));
+}
+
+void group_push_open(struct im_worker *w)
+{
+    w->groups = (struct group_backlog){.timer = {.expired = push_due, .arg = w}};
+}

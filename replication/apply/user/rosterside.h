@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One user's stored roster row for a contact, while a command changes it. */
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/util/span.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct apply;
+
+struct rosterside {
+    struct span user, contact;
+    Store__RosterRow before, row;
+    Store__RosterRow supplied; /* by directory groups (read_roster.h) */
+    bool is_outside;           /* not a local user: no row, and every stanza is forwarded */
+    bool is_there;             /* the row exists in the store */
+    bool is_touched;           /* counts as changed even when nothing differs */
+    bool is_silent;            /* groups hide the change, so nobody is notified */
+};
+
+struct rosterside rosterside_load(struct apply *a, struct span user, struct span contact);
+/* Writes the changed row, and updates counters, roster version and feed. */
+void rosterside_save(struct apply *a, struct rosterside *s);
+
+/* Parts of rosterside_save(): the reverse index, and the counters. */
+void rosterside_mention(struct apply *a, const struct rosterside *s, bool is_kept);
+void rosterside_count(struct apply *a, const struct rosterside *s);
+
+/* Whether the row is stored. One that has only a name is for a member of a directory group. */
+bool rosterside_is_kept(struct apply *a, const Store__RosterRow *row);
+bool rosterside_is_only_pending(const Store__RosterRow *row);
+
+/* items_max: 0 for the default. */
+bool rosterside_is_full(struct apply *a, struct span user, uint32_t items_max);
+/* Whether the change stays within the limit of listed items. */
+bool rosterside_has_room(struct apply *a, const struct rosterside *s, uint32_t items_max);
+
+/* Takes the name and the groups that are supplied out of the row. Returns whether it had such a
+ * group. */
+bool rosterside_strip(struct apply *a, struct rosterside *s);
+/* Lists the contact with the subscription "both". */
+void rosterside_set_mutual(struct rosterside *s);
