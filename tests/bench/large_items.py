@@ -85,9 +85,11 @@ class Site(Nodes):
             place = SimpleNamespace(folder=folder, build=Path(options.build), users=0,
                                     ca=nodes.nodes[0].pki / "ca.pem")
             return Load(place, machine.CORES)
-        users = FIRST_MEMBER + max(options.members + 1 if "group" in options.part else 0,
-                                   options.contacts if "contacts" in options.part else 0,
-                                   options.users if "convert" in options.part else 0)
+        # The group has its own users, because a sync deletes their local passwords.
+        self.first_synced = FIRST_MEMBER + max(
+            options.contacts if "contacts" in options.part else 0,
+            options.users if "convert" in options.part else 0)
+        users = self.first_synced + (options.members + 1 if "group" in options.part else 0)
         super().__init__(3, make_load, users)
 
     def begin(self, *arguments):
@@ -112,13 +114,13 @@ class Site(Nodes):
               f"{row['max_ms']:.1f} ms, {lost} lost", flush=True)
 
     @contextlib.contextmanager
-    def online(self, count):
-        """The first members are logged in, with roster and presence."""
+    def online(self, count, **more):
+        """So many users are logged in, with roster and presence."""
         go, phase = (self.load.place.folder / name for name in ("go", "phase"))
         go.unlink(missing_ok=True)
         phase.unlink(missing_ok=True)
         options = {"first": FIRST_MEMBER, "users": count, "rate": 1, "seconds": 1, "warmup": 0,
-                   "go-file": go, "phase-file": phase}
+                   "go-file": go, "phase-file": phase, **more}
         with ThreadPoolExecutor(1) as pool:
             holder = pool.submit(self.load.run, self, "refuge", options, LIMIT_S)
             try:
@@ -163,13 +165,15 @@ def part_group(site):
     size = site.sizes.members
     is_shared = size <= SHARED_MAX
     online = min(site.sizes.online, size - 2)
-    names = [f"u{FIRST_MEMBER + n}" for n in range(size + 1)]
-    slapd = Slapd([person(name) for name in names], site.nodes[0].pki).start()
+    names = [f"u{site.first_synced + n}" for n in range(size + 1)]
+    slapd = Slapd([person(name, userPassword=PASSWORD) for name in names],
+                  site.nodes[0].pki).start()
     try:
         add_directory(site.nodes[0], "staff", slapd, "--sync-groups", "--shared-contact-groups",
                       base=SUFFIX)
         site.job("ldap", "sync", "staff")
-        with site.online(online):
+        site.nodes[0].ctl("ldapauth", "update", "--enabled")
+        with site.online(online, first=site.first_synced, mechanism="PLAIN"):
             member = Wire(site.nodes[2], is_direct=True, limit_s=60)
             member.login(names[size - 2], PASSWORD)
             member.bind()
