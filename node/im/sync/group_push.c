@@ -12,8 +12,8 @@
 #include "replication/read/read.h"
 
 enum {
-    PUSH_BATCH = 100,       /* contacts of one queue at a time */
-    PUSH_TURN_MAX = 500,    /* contacts per run of the timer */
+    PUSH_BATCH = 50,        /* contacts of one queue at a time */
+    PUSH_TURN_MAX = 250,    /* contacts per run of the timer */
     PUSH_QUEUED_MAX = 1000, /* stanzas in a session's queue at which it gets no more */
     PUSH_TASKS_MAX = 10000, /* above this it does, and overflows like any client that stalls */
     PUSH_RETRY_MS = 50,
