@@ -83,6 +83,7 @@ struct cluster_post {
     struct strbuf
         parcel;       /* link_batch_add(&parcel, LINK_BATCH_LIVE, message) for each message */
     bool wants_taken; /* return when another node has it, not when it is sent */
+    bool wants_all;   /* with wants_taken and to = 0: is_taken means every other full node */
     /* Called once on home, with the parcel unchanged. is_taken: another node has all of it.
      * False if no other node is reachable, a stream broke before acknowledging it (opened() or
      * lost() follows), or wants_taken was not set. */

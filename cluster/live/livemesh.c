@@ -309,13 +309,15 @@ void livemesh_set_nodes(struct livemesh *m, uint64_t epoch, const struct livemes
 void livemesh_post(struct livemesh *m, struct cluster_post *post, uint64_t now_ms)
 {
     struct livepost *shared = livepost_new(post, &m->tray);
+    bool is_held_by_all = true;
     for (size_t i = 0; i < m->peer_count; i++) {
         struct livemesh_peer *p = &m->peers[i];
         if (p->is_open && (post->to == 0 || post->to == p->id) &&
             livestream_add(&p->out, shared) < 0)
             peer_fail_run(p, LIVEMESH_FULL_PAUSE_MS, now_ms);
+        is_held_by_all = is_held_by_all && p->is_open;
     }
-    livepost_offered(shared);
+    livepost_offered(shared, is_held_by_all);
 }
 
 /* The number of unanswered beats after which a route has failed. It is lower for a relay once

@@ -9,6 +9,7 @@ struct livepost *livepost_new(struct cluster_post *post, struct livepost_tray *t
     p->tray = tray;
     p->post = post;
     p->wants_taken = post->wants_taken;
+    p->wants_all = post->wants_all;
     p->is_for_all = post->to == 0;
     p->holder_count = 1;
     return p;
@@ -50,16 +51,17 @@ static void livepost_due(struct livepost *p, bool is_taken)
     p->tray->last = p;
 }
 
-void livepost_offered(struct livepost *p)
+void livepost_offered(struct livepost *p, bool is_held_by_all)
 {
-    if (--p->holder_count == 0)
+    if (--p->holder_count == 0 || (p->wants_all && !is_held_by_all))
         livepost_due(p, false);
 }
 
 void livepost_leave(struct livepost *p, bool is_done)
 {
     p->holder_count--;
-    if (is_done || p->wants_taken || p->holder_count == 0)
+    const bool is_last = p->holder_count == 0;
+    if (is_last || (is_done ? !p->wants_all : p->wants_taken))
         livepost_due(p, is_done && p->wants_taken);
     if (!p->post && p->holder_count == 0)
         livepost_free(p);

@@ -4,7 +4,8 @@
  * Each stream holds the post, releases the bytes once sent, and then leaves it. The post
  * returns to its sender when the first stream is done with it or none holds it; slower streams
  * then use a copy. A post that wants an acknowledgement also returns when the first stream
- * breaks, so that it can be resent: the other streams may not answer for a long time.
+ * breaks, so that it can be resent: the other streams may not answer for a long time. One
+ * that wants all acknowledgements returns after the last, or as soon as one cannot come.
  *
  * Plain data of the cluster thread. */
 #pragma once
@@ -27,7 +28,7 @@ struct livepost {
     struct strbuf kept;        /* copy of its messages after that */
     size_t holder_count;
     size_t unsaid_count; /* holders that still need the bytes */
-    bool wants_taken, is_for_all, is_due, is_taken;
+    bool wants_taken, wants_all, is_for_all, is_due, is_taken;
 };
 
 /* The caller holds the new post until livepost_offered(), but does not count as needing its
@@ -37,8 +38,8 @@ struct livepost *livepost_new(struct cluster_post *post, struct livepost_tray *t
 /* The parcel; borrowed until the tray is emptied. */
 struct span livepost_messages(const struct livepost *p);
 
-/* Call when all streams that must send it hold it. */
-void livepost_offered(struct livepost *p);
+/* Call when all streams that must send it hold it. is_held_by_all: no node was left out. */
+void livepost_offered(struct livepost *p, bool is_held_by_all);
 
 /* Adds a hold for a stream that must send the post. */
 void livepost_hold(struct livepost *p);

@@ -8,6 +8,7 @@
 #include "cluster/link/link_batch.h"
 #include "node/im/core/live_session.h"
 #include "node/im/sync/im_peer.h"
+#include "replication/raft/command.h"
 #include "tests/support/imworld.h"
 
 #define ALICE "alice@" IMWORLD_DOMAIN
@@ -21,6 +22,7 @@ struct imcluster {
     bool is_dead[IMCLUSTER_NODES];
     bool is_deaf[IMCLUSTER_NODES][IMCLUSTER_NODES]; /* the one to the other; nobody knows */
     bool is_slow;          /* what one node says to one other waits for imcluster_hurry() */
+    bool is_upgrading;     /* the other nodes announce the previous command level */
     struct strbuf waiting; /* the posts, in order */
 };
 
@@ -47,7 +49,7 @@ static inline void imcluster_carry(struct cluster_post *post, void *arg)
 {
     const struct imworld *w = arg;
     struct imcluster *c = imcluster_of(arg);
-    bool is_taken = false;
+    int taken_count = 0;
     for (int i = 0; i < IMCLUSTER_NODES; i++) {
         struct imworld *to = &c->nodes[i];
         enum link_batch_channel channel = LINK_BATCH_LIVE;
@@ -58,9 +60,9 @@ static inline void imcluster_carry(struct cluster_post *post, void *arg)
         struct cursor in = cursor_of(post->parcel.data, post->parcel.size);
         while (link_batch_next(&in, &channel, &note) == 1)
             im_peer_received(to->im, w->node_id, note);
-        is_taken = true;
+        taken_count++;
     }
-    if (!is_taken)
+    if (taken_count < (post->wants_all ? IMCLUSTER_NODES - 1 : 1))
         post->to = UINT64_MAX; /* a mark for imcluster_returned() */
     post->message.deliver = imcluster_returned;
     post->message.discard = imcluster_post_discard;
@@ -131,6 +133,7 @@ static inline void imcluster_make(struct imcluster *c)
         up.node_id = c->nodes[i].node_id;
         up.node_name = i == 1 ? (char *)"n2" : (char *)"n3";
         up.epoch = 1;
+        up.level = c->is_upgrading ? COMMAND_LEVEL - 1 : COMMAND_LEVEL;
         up.boot_id = 7; /* so that the feed tells of it */
         command.body_case = STORE__COMMAND__BODY_NODE_UP;
         command.node_up = &up;
@@ -196,6 +199,7 @@ static inline void imcluster_sign_in(struct imcluster *c, struct imclient *clien
     imclient_bind(client, &c->nodes[node], user, resource);
     session_enable_acks(client->session, true);
     imclient_show(client, PRESENCE_AVAILABLE, 0, NULL);
+    session_request_ack(client->session);
     (void)snprintf(own, sizeof(own), "P %s/%s available 0", client->user, resource);
     imclient_await(client, own);
 }
@@ -233,13 +237,24 @@ struct test {
     struct imclient a, a2, b, b2, b3, carol, carol2;
 };
 
-static inline int imcluster_setup(void **state)
+static inline int imcluster_setup_with(void **state, bool is_upgrading)
 {
     struct test *t = mem_zeroed(1, sizeof(*t));
+    t->c.is_upgrading = is_upgrading;
     imcluster_make(&t->c);
     imworld_befriend(&t->c.nodes[N1], ALICE, BOB);
     *state = t;
     return 0;
+}
+
+static inline int imcluster_setup(void **state)
+{
+    return imcluster_setup_with(state, false);
+}
+
+static inline int imcluster_setup_upgrading(void **state)
+{
+    return imcluster_setup_with(state, true);
 }
 
 static inline int imcluster_teardown(void **state)

@@ -65,6 +65,7 @@ struct im_worker {
     struct live_receive live_receive;
     struct session *leaving; /* ended sessions whose input is not all in the log yet */
     size_t peer_count;       /* nodes that receive this worker's notes */
+    size_t other_node_count; /* other full nodes, up or down */
     struct user *evicting;   /* users with caches to evict, linked by evict_next */
     struct message evict;
     struct actor_msg_outbox *outboxes; /* indexed by worker */
@@ -86,6 +87,7 @@ struct im_worker {
     bool is_open, is_closing, is_closed, is_evict_asked;
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */
     bool has_spool;            /* all nodes can apply spooled messages */
+    bool has_level_2;          /* all nodes know mirrored safe counts and reserved marks */
     bool is_alone;             /* no other node of the cluster serves users */
     void (*closed)(void *arg);
     void *closed_arg;

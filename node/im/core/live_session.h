@@ -33,6 +33,7 @@ struct live_session {
     uint64_t last_put;            /* log index of its newest stored message */
     struct presence *shown;       /* presence that contacts see, or NULL */
     uint64_t presence_n;          /* n of the stanza that set it */
+    uint64_t safe;                /* a safe count that holds on a node with this record */
     struct hashmap directed;      /* set of allocated JIDs that got directed presence */
     struct hashmap watched;       /* bare JID to struct live_session_watch */
     uint64_t changed_ms;          /* local loop time when `shown` changed */

@@ -14,11 +14,17 @@ struct span session_info_address(const struct session *s)
     return span_of(s->live.address, s->live.bare.size + 1 + s->live.resource.size);
 }
 
+uint64_t session_info_known(const struct session *s)
+{
+    if (s->worker->is_alone)
+        return s->inbound.safe;
+    return s->safe_applied > s->safe_mirrored ? s->safe_applied : s->safe_mirrored;
+}
+
 uint64_t session_info_safe(const struct session *s)
 {
-    uint64_t safe = s->inbound.safe;
-    if (!s->worker->is_alone && s->safe_applied < safe)
-        safe = s->safe_applied;
+    const uint64_t known = session_info_known(s);
+    const uint64_t safe = known < s->inbound.safe ? known : s->inbound.safe;
     return inbound_seq_safe_h(&s->inbound, safe > s->safe_local ? safe : s->safe_local);
 }
 

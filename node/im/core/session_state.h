@@ -57,9 +57,11 @@ struct session {
     /* Progress not yet written to the store. */
     struct session *progress_next;
     uint64_t safe_stored, acked_stored;
-    uint64_t acked_marked; /* the last h that confirmed a stanza which may have a send mark */
-    uint64_t safe_applied; /* stored safe count, visible to any node that resumes it */
-    uint64_t *confirmed;   /* inbox rows that the client has confirmed */
+    uint64_t acked_marked;  /* the last h that confirmed a stanza which may have a send mark */
+    uint64_t safe_applied;  /* stored safe count, visible to any node that resumes it */
+    uint64_t safe_mirrored; /* the same in the mirrors of all other nodes */
+    uint64_t safe_wanted;   /* the client waits for the acknowledgement of this stanza */
+    uint64_t *confirmed;    /* inbox rows that the client has confirmed */
     size_t confirmed_count, confirmed_capacity;
 
     struct wheel_timer timer;       /* resume window, or grace period of a replaced resource */
@@ -74,6 +76,8 @@ struct session {
     bool is_pumping, is_diverting;
     bool may_resend;     /* its user failed to resume a session just before it was bound */
     bool is_in_progress; /* in the worker's list */
+    bool is_safe_due;    /* its next update stores the safe count, also a mirrored one */
+    bool is_safe_sent;   /* other nodes have yet to acknowledge live_send_safe() */
     bool is_resumable, is_resumable_stored;
     bool is_resuming; /* its claim is in flight; nothing else is proposed meanwhile */
     bool is_ending;   /* no further input or output */

@@ -235,6 +235,7 @@ void claim_send(struct session_request *r)
     claim.node_epoch = claim_node_epoch(w);
     claim.expected_epoch = r->epoch;
     claim.client_h = r->h;
+    claim.safe = r->safe;
     claim.is_resumable = r->epoch != 0 || r->is_resumable;
     claim.sessions_max = w->settings.sessions_max;
     claim.seen_index = r->epoch ? 0 : r->seen_index;

@@ -118,6 +118,7 @@ static void resumption_claimed(struct session_request *r)
     store__session_row__free_unpacked(row, NULL);
     resumption_renumber(s, r->h);
     s->resume = r;
+    s->safe_wanted = s->inbound.last_n;
     session_teardown_wait(s);
     session_input_pump(s);
     progress_flush_session(s);
@@ -180,7 +181,10 @@ static void resumption_taken_over(struct session_request *r)
     store__session_row__free_unpacked(row, NULL);
     s->resume = r;
     session_teardown_wait(s);
-    resumption_complete(s);
+    if (session_info_known(s) >= s->inbound.safe)
+        resumption_complete(s);
+    else /* the mirror has advanced since the claim */
+        progress_flush_session(s);
 }
 
 /* The other nodes answer with their mirrors of the user's sessions. */
@@ -207,6 +211,9 @@ static void resumption_take_over(struct session_request *r, const Store__Session
     free(r->resource);
     r->resource = mem_text(row->resource, strlen(row->resource));
     r->claimed = resumption_taken_over;
+    const struct live_session *copy =
+        hashmap_find(&r->worker->copies, span_of(r->id, SESSION_ID_SIZE));
+    r->safe = copy->safe > row->safe ? copy->safe : 0;
     resumption_ask_peers(r);
     claim_send(r);
 }

@@ -308,6 +308,12 @@ void session_enable_acks(struct session *s, bool is_resumable)
     progress_flush_session(s);
 }
 
+void session_request_ack(struct session *s)
+{
+    s->safe_wanted = s->inbound.last_n;
+    progress_safe_moved(s);
+}
+
 int session_acked(struct session *s, uint32_t h)
 {
     if (!s->outbound.has_acks)

@@ -173,6 +173,10 @@ void session_write(struct session *s, struct span wire);
 /* Enables stream management. Both counts start at 0. */
 void session_enable_acks(struct session *s, bool is_resumable);
 
+/* The client waits for the acknowledgement of all stanzas counted so far. Without this call,
+ * session_info_safe() may stay behind its broadcast presence. Calls no callback. */
+void session_request_ack(struct session *s);
+
 /* Handles an acknowledgement of h stanzas (XEP-0198, modulo 2^32). ERR_PROTOCOL: h exceeds what
  * was sent. */
 int session_acked(struct session *s, uint32_t h);

@@ -41,7 +41,8 @@ struct session *takeover_session(struct user *u, struct live_session *copy,
     s->live.node_epoch = row->node_epoch;
     if (row->claim_index > s->live.last_put)
         s->live.last_put = row->claim_index;
-    inbound_seq_restore(&s->inbound, row->safe, row->durable_n);
+    inbound_seq_restore(&s->inbound, s->live.safe > row->safe ? s->live.safe : row->safe,
+                        row->durable_n);
     outbound_queue_restore(&s->outbound, row->client_h);
     s->safe_stored = s->safe_applied = row->safe;
     s->acked_stored = row->client_h;

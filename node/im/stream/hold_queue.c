@@ -52,6 +52,14 @@ void hold_queue_stop_sending(struct session *s)
 
 /* ---- Transient stanzas ------------------------------------------------------------------ */
 
+bool hold_queue_has_held(const struct session *s, uint64_t n)
+{
+    for (const struct pending_op *op = s->ops; op; op = op->next)
+        if (op->n <= n && !op->is_telling)
+            return true;
+    return false;
+}
+
 bool hold_queue_is_behind(const struct session *s, struct span bare)
 {
     return pending_op_barrier(s, bare, 0) != 0;

@@ -41,3 +41,6 @@ void hold_queue_acknowledged(struct session *s, uint64_t n);
 bool hold_queue_sent_later(struct session *s, uint64_t n);
 /* The session ends: stops waiting for other nodes. */
 void hold_queue_stop_sending(struct session *s);
+
+/* Whether a stanza up to n waits for anything but another node's acknowledgement. */
+bool hold_queue_has_held(const struct session *s, uint64_t n);

@@ -13,7 +13,9 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/degraded_send.h"
+#include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_input.h"
+#include "node/im/sync/live_send.h"
 #include "replication/replica.h"
 
 /* One session's part of a batch. */
@@ -98,6 +100,72 @@ static void progress_take_rows(struct session *s, struct progress_part *part, si
     s->confirmed_count = held_count;
 }
 
+/* ---- Safe counts ------------------------------------------------------------------------ */
+
+/* Whether only transient stanzas follow the safe count in the log. If the mirror were lost, a
+ * new stanza could otherwise take the number of a stored one, and be dropped as its
+ * duplicate. */
+static bool progress_may_mirror(const struct session *s)
+{
+    return s->worker->has_level_2 && s->live.epoch && s->spool_sequence == 0 &&
+           s->inbound.proposed_n <= s->safe_applied && s->inbound.refused_n <= s->safe_applied;
+}
+
+void progress_presence(struct session *s, uint64_t n)
+{
+    const bool follows = s->inbound.safe == n - 1 || s->live.safe == n - 1;
+    if (follows && progress_may_mirror(s) && !hold_queue_has_held(s, n))
+        s->live.safe = n;
+}
+
+static bool progress_is_wanted(const struct session *s)
+{
+    const uint64_t known = session_info_known(s);
+    return s->safe_wanted > known && s->inbound.safe > known;
+}
+
+/* Whether the safe count must be stored. Nobody reads it without stream management. */
+static bool progress_needs_safe(const struct session *s)
+{
+    return s->outbound.has_acks && s->inbound.safe > s->safe_stored &&
+           (s->inbound.safe > s->live.safe || progress_is_wanted(s));
+}
+
+/* Whether the client may know of a safe count that is not in the log. */
+static bool progress_is_told_ahead(const struct session *s)
+{
+    return s->safe_wanted > s->safe_stored && s->inbound.safe > s->safe_stored;
+}
+
+void progress_safe_moved(struct session *s)
+{
+    struct im_worker *w = s->worker;
+    if (progress_is_wanted(s) && !s->is_safe_sent && !s->is_ending && !s->is_resuming &&
+        w->peer_count == w->other_node_count && !w->outage.is_on && progress_may_mirror(s))
+        live_send_safe(s);
+    if (progress_needs_safe(s))
+        progress_touch(s);
+    if (progress_is_told_ahead(s) && !w->is_closing && !wheel_is_set(&w->progress.mirrored))
+        wheel_set(loop_wheel(w->loop), &w->progress.mirrored,
+                  im_worker_now_ms(w) + PROGRESS_MIRRORED_MS);
+}
+
+static void progress_mirrored_due(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    const struct progress *p = arg;
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&p->worker->sessions, &position, NULL, &value);) {
+        struct session *s = value;
+        if (progress_is_told_ahead(s)) {
+            s->is_safe_due = true;
+            progress_touch(s);
+        }
+    }
+}
+
+/* ---- Batches -------------------------------------------------------------------------- */
+
 /* Moves the session's pending updates into part. Returns false if there are none. */
 static bool progress_take(struct session *s, struct progress_part *part)
 {
@@ -110,9 +178,11 @@ static bool progress_take(struct session *s, struct progress_part *part)
                          s->outbound.acked_seq - s->acked_stored >= PROGRESS_UNMARKED_MAX);
     const bool is_safe_held = degraded_send_awaits_commit(s);
     const bool has_safe = !is_safe_held && s->inbound.safe > s->safe_stored;
+    const bool needs_safe =
+        has_safe && (progress_needs_safe(s) || (s->is_safe_due && s->outbound.has_acks));
     if (is_safe_held)
         degraded_mode_stalled(&s->worker->outage);
-    if (!needs_client_h && !is_resumable && !has_safe && s->confirmed_count == held_count)
+    if (!needs_client_h && !is_resumable && !needs_safe && s->confirmed_count == held_count)
         return false;
     memcpy(part->session_id, s->live.id, SESSION_ID_SIZE);
     part->user = s->user;
@@ -123,15 +193,15 @@ static bool progress_take(struct session *s, struct progress_part *part)
     part->client_h = has_client_h ? s->outbound.acked_seq : 0;
     part->is_resumable = is_resumable;
     progress_take_rows(s, part, held_count);
-    if (part->safe)
+    if (part->safe) {
         s->safe_stored = part->safe;
+        s->is_safe_due = s->is_safe_sent = false;
+    }
     if (has_client_h)
         s->acked_stored = part->client_h;
     s->is_resumable_stored = s->is_resumable;
     return true;
 }
-
-/* ---- Batches -------------------------------------------------------------------------- */
 
 static void progress_batch_free(struct progress_batch *b)
 {
@@ -285,6 +355,7 @@ void progress_forget(struct session *s)
 void progress_flush_session(struct session *s)
 {
     progress_forget(s);
+    s->is_safe_due = s->inbound.safe > s->safe_stored;
     if (s->is_resuming) {
         progress_touch(s); /* the claim in flight would fence an update with this epoch */
         return;
@@ -395,9 +466,11 @@ void progress_open(struct progress *p, struct im_worker *w)
     p->worker = w;
     p->timer.expired = progress_due;
     p->timer.arg = p;
+    p->mirrored = (struct wheel_timer){.expired = progress_mirrored_due, .arg = p};
 }
 
 void progress_done(struct progress *p)
 {
     wheel_cancel(loop_wheel(p->worker->loop), &p->timer);
+    wheel_cancel(loop_wheel(p->worker->loop), &p->mirrored);
 }

@@ -520,12 +520,6 @@ static void session_input_notify_window(struct session *s)
     }
 }
 
-/* Whether any node that resumes the session would report the same safe count. */
-static bool session_input_is_known(const struct session *s)
-{
-    return s->worker->is_alone || s->safe_applied >= s->inbound.safe;
-}
-
 /* Leaving a room waits for the quorum, but must not keep later stanzas unacknowledged. */
 static bool session_input_is_leave(const void *arg)
 {
@@ -538,15 +532,15 @@ void session_input_moved(struct session *s)
     if (degraded_send_is_acknowledged(s))
         s->safe_local =
             inbound_seq_safe_past(&s->inbound, s->safe_local, session_input_is_leave);
-    if (s->inbound.safe > s->safe_stored)
-        progress_touch(s);
+    progress_safe_moved(s);
     const uint64_t safe = session_info_safe(s);
     if (s->frontend && s->outbound.has_acks && safe != s->safe_told) {
         s->safe_told = safe;
         s->frontend->safe_moved(s->arg, safe);
     }
     session_input_notify_window(s);
-    if (s->resume && inbound_seq_is_quiet(&s->inbound) && session_input_is_known(s))
+    if (s->resume && inbound_seq_is_quiet(&s->inbound) &&
+        session_info_known(s) >= s->inbound.safe)
         resumption_complete(s);
     if (s->is_ending)
         session_teardown_settle(s);

@@ -58,7 +58,7 @@ void feed_load_settings(struct im_worker *w)
 
 struct feed_nodes {
     uint64_t self;
-    bool has_other;           /* another full node exists, up or down */
+    size_t other_count;       /* other full nodes, up or down */
     bool has_failover_target; /* another full node is up and serving */
     bool is_drained;
 };
@@ -73,7 +73,7 @@ static bool feed_add_node(const Store__NodeRow *row, void *arg)
         nodes->is_drained = state == FAILOVER_FAILING_OVER || state == FAILOVER_IDLE;
         return true;
     }
-    nodes->has_other = true;
+    nodes->other_count++;
     nodes->has_failover_target =
         nodes->has_failover_target || (!row->is_down && failover_is_serving(state));
     return true;
@@ -85,9 +85,12 @@ void feed_load_nodes(struct im_worker *w)
     struct feed_nodes nodes = {.self = config->node_id};
     if (config->post)
         (void)read_node_table(im_view(w->im), feed_add_node, &nodes);
-    w->is_alone = !nodes.has_other;
+    w->other_node_count = nodes.other_count;
+    w->is_alone = nodes.other_count == 0;
     uint32_t level = 0;
-    w->has_spool = config->spool && read_node_level(im_view(w->im), &level) == 0 && level >= 1;
+    (void)read_node_level(im_view(w->im), &level);
+    w->has_spool = config->spool && level >= 1;
+    w->has_level_2 = level >= 2;
     drain_follow(&w->drain, nodes.is_drained && nodes.has_failover_target);
     if (config->nodes_changed)
         config->nodes_changed(config->arg);

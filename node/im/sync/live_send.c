@@ -15,6 +15,7 @@
 #include "node/im/core/user.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/pending_op.h"
+#include "node/im/stream/session_input.h"
 #include "node/im/sync/live_receive.h"
 
 enum { LIVE_SEND_AGAIN_MS = 200 };
@@ -174,6 +175,23 @@ bool live_send_wait(struct live_send *o, uint64_t to, uint64_t last_post,
     return true;
 }
 
+/* Each effect of the batch is a session's safe count. */
+static void live_send_safe_returned(struct im_worker *w, const struct live_send_post *p,
+                                    bool is_taken)
+{
+    for (size_t i = 0; i < p->effect_count; i++) {
+        const struct live_send_effect *effect = &p->effects[i];
+        struct session *s =
+            hashmap_find(&w->sessions, span_of(effect->session_id, SESSION_ID_SIZE));
+        if (!s || !is_taken)
+            continue; /* the count goes to the log instead */
+        s->is_safe_sent = false;
+        if (effect->n > s->safe_mirrored)
+            s->safe_mirrored = effect->n;
+        session_input_moved(s);
+    }
+}
+
 static void live_send_returned(struct cluster_post *post, bool is_taken, void *owner)
 {
     (void)owner;
@@ -181,6 +199,10 @@ static void live_send_returned(struct cluster_post *post, bool is_taken, void *o
     struct live_send *o = p->live_send;
     struct im_worker *w = o->worker;
     live_send_arrive(o, p);
+    if (post->wants_all) {
+        live_send_safe_returned(w, p, is_taken);
+        p->effect_count = 0;
+    }
     if (!is_taken && p->effect_count && !w->is_closing && !live_send_is_alone(w)) {
         live_send_keep_broken(o, p);
         return;
@@ -220,14 +242,15 @@ static void live_send_turn_discard(struct message *m)
 }
 
 /* The open batch for a node. An open batch for another destination is sent first. */
-static struct live_send_post *live_send_to(struct live_send *o, uint64_t to)
+static struct live_send_post *live_send_batch(struct live_send *o, uint64_t to, bool wants_all)
 {
-    if (o->open && o->open->post.to != to)
+    if (o->open && (o->open->post.to != to || o->open->post.wants_all != wants_all))
         live_send_flush(o);
     if (!o->open) {
         o->open = mem_zeroed(1, sizeof(*o->open));
         o->open->live_send = o;
         o->open->post.to = to;
+        o->open->post.wants_all = wants_all;
         o->open->number = ++o->post_count;
     }
     if (!o->is_turn_asked) {
@@ -235,6 +258,11 @@ static struct live_send_post *live_send_to(struct live_send *o, uint64_t to)
         loop_at_turn_end(o->worker->loop, &o->turn);
     }
     return o->open;
+}
+
+static struct live_send_post *live_send_to(struct live_send *o, uint64_t to)
+{
+    return live_send_batch(o, to, false);
 }
 
 static void live_send_add(struct live_send_post *p, struct strbuf *note)
@@ -290,6 +318,19 @@ void live_send_update(struct session *s, uint64_t n, const struct presence *left
         s->live.version++;
     else
         live_send_session(s, n, left);
+}
+
+void live_send_safe(struct session *s)
+{
+    struct strbuf note = {0};
+    struct live_send_post *p = live_send_batch(&s->worker->live_send, 0, true);
+    if (s->inbound.safe > s->live.safe)
+        s->live.safe = s->inbound.safe;
+    s->live.version++;
+    s->is_safe_sent = true;
+    live_session_pack(&s->live, NULL, live_send_after(s), &note);
+    live_send_add(p, &note);
+    live_send_add_effect(p, &s->live, s->inbound.safe);
 }
 
 void live_send_directed(struct session *s, uint64_t n, const struct presence *p)

@@ -75,6 +75,9 @@ bool live_send_wait(struct live_send *o, uint64_t to, uint64_t last_post,
 void live_send_update(struct session *s, uint64_t n, const struct presence *left);
 /* The same for the session's directed presence. */
 void live_send_directed(struct session *s, uint64_t n, const struct presence *p);
+/* Sends the session's record with its current safe count, which becomes safe_mirrored once
+ * every other full node has it. */
+void live_send_safe(struct session *s);
 
 /* Notifies a session's owner that its presence is older than one seen here. */
 void live_send_correct(struct im_worker *w, const struct live_session *l);

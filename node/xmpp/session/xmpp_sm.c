@@ -35,6 +35,7 @@ static void flow_answer(struct xmpp_session *f)
     sm_stanza_ack(&out, (uint32_t)safe);
     stream_channel_write(f->channel, 0, strbuf_span(&out));
     f->flow.is_ack_owed = safe < f->flow.counted;
+    session_request_ack(f->session);
     flow_cancel(f, &f->flow.answer);
 }
 
@@ -55,6 +56,7 @@ void xmpp_sm_requested(struct xmpp_session *f)
         return;
     }
     f->flow.is_ack_owed = true;
+    session_request_ack(f->session);
     xmpp_sm_request_queued(f);
 }
 
@@ -66,9 +68,12 @@ void xmpp_sm_request_queued(struct xmpp_session *f)
 
 void xmpp_sm_safe_moved(struct xmpp_session *f)
 {
-    if (f->flow.is_on && f->flow.is_ack_owed && f->session &&
-        session_info_safe(f->session) >= f->flow.counted)
+    if (!f->flow.is_on || !f->flow.is_ack_owed || !f->session)
+        return;
+    if (session_info_safe(f->session) >= f->flow.counted)
         flow_answer(f);
+    else
+        session_request_ack(f->session); /* also for the stanzas since the request */
 }
 
 void xmpp_sm_counted(struct xmpp_session *f)

@@ -439,6 +439,8 @@ static void sessionrow_resume(struct apply *a, const Store__SessionClaim *c)
     row->node_id = c->node_id;
     row->node_epoch = c->node_epoch;
     row->claim_index = a->index;
+    if (c->safe > row->safe)
+        row->safe = c->safe;
     row->client_h = row->claim_h = c->client_h; /* the new owner counts from here */
     row->claimed_us = a->stamp_us;
     apply_session_put(a, row);

@@ -115,6 +115,7 @@ struct service_device {
     uint64_t answered;
     struct service_stanza *open; /* sent + 1 - told .. sent: not acknowledged */
     size_t open_count, open_capacity;
+    uint64_t told_stored;    /* its last acknowledged stanza that is in the log */
     uint64_t shown_n;        /* its last presence that is acknowledged */
     uint64_t shown_us;       /* when that was said */
     bool is_shown_alone;     /* nodes were parted, so perhaps to one alone */

@@ -115,6 +115,8 @@ static void device_told(struct service_device *d, uint64_t h)
         SERVICE_TELL(s, "%s was heard up to %" PRIu64 " of %" PRIu64, d->address, h, d->sent);
     for (size_t i = 0; i < count; i++) {
         service_judge_acknowledged(d, &d->open[i]);
+        if (d->open[i].kind == SERVICE_MESSAGE)
+            d->told_stored = d->told + i + 1;
         if (d->open[i].kind == SERVICE_PRESENCE || d->open[i].kind == SERVICE_GONE) {
             d->shown_n = d->told + i + 1;
             d->shown_us = d->open[i].said_us;
@@ -213,7 +215,7 @@ static void device_bound(struct service_device *d, uint64_t rc, struct span id)
     d->state = SERVICE_ONLINE;
     d->has_id = true;
     memcpy(d->id, id.ptr, SESSION_ID_SIZE);
-    d->told = d->sent = d->has = d->answered = 0;
+    d->told = d->told_stored = d->sent = d->has = d->answered = 0;
     memset(d->sights, 0, sizeof(d->sights));
     SERVICE_TELL(s, "%s is signed in", d->address);
     const size_t count = d->open_count;
@@ -249,7 +251,8 @@ static void device_refused(struct service_device *d, enum session_resumed outcom
     switch (outcome) {
     case SESSION_RESUME_FAILED:
         s->report->failed_resumes++;
-        device_told(d, h);
+        /* Without a mirror, h may omit the transient stanzas after the last stored one. */
+        device_told(d, h < d->told && h >= d->told_stored ? d->told : h);
         device_forget_session(d);
         break;
     case SESSION_RESUME_UNKNOWN:

@@ -312,6 +312,8 @@ static void node_served(struct service_stream *s, const struct words *w)
         s->session = NULL;
         s->is_over = true;
     }
+    if (s->session)
+        session_request_ack(s->session);
 }
 
 static void node_heard(struct message *m, void *owner)

@@ -10,20 +10,23 @@
 struct post_case {
     const char *name, *steps;
     size_t home_after; /* steps */
-    bool wants_taken, is_taken;
+    bool wants_taken, is_taken, wants_all;
 };
 
 static const struct post_case cases[] = {
-    {"on its way with the first", "ab", 1, false, false},
-    {"on its way with the second", "xb", 2, false, false},
-    {"no stream has said it", "xy", 2, false, false},
-    {"taken by the first", "abAB", 3, true, true},
-    {"taken by the second", "abBA", 3, true, true},
-    {"taken while a slow one has to say it", "aAbB", 2, true, true},
-    {"not taken by the first that breaks", "xbB", 1, true, false},
-    {"not taken by one that breaks later", "abYA", 3, true, false},
-    {"taken before one breaks", "abAY", 3, true, true},
-    {"taken by none", "xy", 1, true, false},
+    {"on its way with the first", "ab", 1, false, false, false},
+    {"on its way with the second", "xb", 2, false, false, false},
+    {"no stream has said it", "xy", 2, false, false, false},
+    {"taken by the first", "abAB", 3, true, true, false},
+    {"taken by the second", "abBA", 3, true, true, false},
+    {"taken while a slow one has to say it", "aAbB", 2, true, true, false},
+    {"not taken by the first that breaks", "xbB", 1, true, false, false},
+    {"not taken by one that breaks later", "abYA", 3, true, false, false},
+    {"taken before one breaks", "abAY", 3, true, true, false},
+    {"taken by none", "xy", 1, true, false, false},
+    {"taken by all", "abAB", 4, true, true, true},
+    {"not taken by all if the first breaks", "xbB", 1, true, false, true},
+    {"not taken by all if the last breaks", "abAY", 4, true, false, true},
 };
 
 static void post_step(struct livepost *p, char step)
@@ -49,7 +52,7 @@ static void post_step(struct livepost *p, char step)
 static void going_home(void **state)
 {
     const struct post_case *c = *state;
-    struct cluster_post post = {.wants_taken = c->wants_taken};
+    struct cluster_post post = {.wants_taken = c->wants_taken, .wants_all = c->wants_all};
     struct livepost_tray tray = {0};
     size_t steps = 0;
     bool is_taken = false;
@@ -57,7 +60,7 @@ static void going_home(void **state)
     struct livepost *p = livepost_new(&post, &tray);
     livepost_hold(p);
     livepost_hold(p);
-    livepost_offered(p);
+    livepost_offered(p, true);
     while (c->steps[steps]) {
         post_step(p, c->steps[steps++]);
         const struct cluster_post *home = livepost_next_home(&tray, &is_taken);
@@ -77,7 +80,7 @@ static void nobody_is_there(void **state)
     struct livepost_tray tray = {0};
     bool is_taken = true;
     for (size_t i = 0; i < 2; i++)
-        livepost_offered(livepost_new(&posts[i], &tray));
+        livepost_offered(livepost_new(&posts[i], &tray), true);
     assert_ptr_equal(livepost_next_home(&tray, &is_taken), &posts[0]);
     assert_false(is_taken);
     assert_ptr_equal(livepost_next_home(&tray, &is_taken), &posts[1]);
@@ -85,12 +88,28 @@ static void nobody_is_there(void **state)
     assert_null(livepost_next_home(&tray, &is_taken));
 }
 
+static void a_node_is_left_out(void **state)
+{
+    (void)state;
+    struct cluster_post post = {.wants_taken = true, .wants_all = true};
+    struct livepost_tray tray = {0};
+    bool is_taken = true;
+    struct livepost *p = livepost_new(&post, &tray);
+    livepost_hold(p);
+    livepost_offered(p, false);
+    livepost_unload(p);
+    livepost_leave(p, true);
+    assert_ptr_equal(livepost_next_home(&tray, &is_taken), &post);
+    assert_false(is_taken);
+}
+
 int main(void)
 {
-    struct CMUnitTest rows[COUNT_OF(cases) + 1];
+    struct CMUnitTest rows[COUNT_OF(cases) + 2];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         rows[i] = (struct CMUnitTest){
             .name = cases[i].name, .test_func = going_home, .initial_state = (void *)&cases[i]};
     rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(nobody_is_there);
+    rows[COUNT_OF(cases) + 1] = (struct CMUnitTest)cmocka_unit_test(a_node_is_left_out);
     return cmocka_run_group_tests(rows, NULL, NULL);
 }

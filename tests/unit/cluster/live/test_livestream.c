@@ -22,7 +22,7 @@ static int stream_post(struct livestream *s, struct cluster_post *p, struct live
 {
     struct livepost *shared = livepost_new(p, tray);
     const int rc = livestream_add(s, shared);
-    livepost_offered(shared);
+    livepost_offered(shared, true);
     return rc;
 }
 

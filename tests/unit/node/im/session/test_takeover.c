@@ -39,7 +39,7 @@ static void a_session_goes_on_when_its_node_dies(void **state)
 
     imcluster_kill(&t->c, N2);
     imclient_say(&t->a, BOB, "3");
-    IMWORLD_UNTIL(&t->c.nodes[N1], inbox_count(t, BOB) >= 2);
+    IMWORLD_UNTIL(&t->c.nodes[N1], inbox_count(t, BOB) == 3);
     imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)h);
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);
     assert_int_equal(t->b2.resumed_h, 2);
@@ -190,7 +190,8 @@ static void who_moved_does_not_seem_to_go(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
 }
 
-/* The log learns of a presence late, so the client says it again; its contacts had it. */
+/* Beside an older node, h comes from the log alone. The client resends presence that its
+ * contacts have had. */
 static void what_is_said_again_is_not_shown_again(void **state)
 {
     struct test *t = *state;
@@ -409,8 +410,8 @@ int main(void)
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(who_moved_does_not_seem_to_go, imcluster_setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(what_is_said_again_is_not_shown_again, imcluster_setup,
-                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(what_is_said_again_is_not_shown_again,
+                                        imcluster_setup_upgrading, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_refusal_survives_its_node, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_third_node_tells_how_the_client_was, imcluster_setup,

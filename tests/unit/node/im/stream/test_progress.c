@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Safe counts that need no log entry, on three nodes. */
+#include "node/im/core/session_state.h"
+#include "node/im/stream/progress.h"
+#include "tests/support/imcluster.h"
+
+/* The session's safe count in the log, as the client counts. */
+static uint64_t stored_h(struct test *t, const struct imclient *c)
+{
+    Store__SessionRow *row = NULL;
+    const struct span id = span_of(c->id, SESSION_ID_SIZE);
+    assert_int_equal(read_session(im_view(t->c.nodes[N1].im), id, &row), 1);
+    const uint64_t h = row->is_resumable ? inbound_seq_stored_h(row->safe) : UINT64_MAX;
+    store__session_row__free_unpacked(row, NULL);
+    return h;
+}
+
+/* Bob, on the second node, has sent two presences that another node has. */
+static void show_twice(struct test *t)
+{
+    imclient_bind(&t->b, &t->c.nodes[N2], "bob", "y");
+    const struct session *s = t->b.session;
+    session_enable_acks(t->b.session, true);
+    IMWORLD_UNTIL(&t->c.nodes[N1], s->safe_applied == s->inbound.safe);
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 1, NULL);
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 2, NULL);
+    IMWORLD_UNTIL(&t->c.nodes[N1], inbound_seq_is_quiet(&s->inbound));
+}
+
+static void resume_elsewhere(struct test *t)
+{
+    imcluster_kill(&t->c, N2);
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, 0);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    assert_int_equal(t->b2.resumed_h, 2);
+    assert_int_equal(stored_h(t, &t->b), 2);
+}
+
+static void presence_schedules_no_entry(void **state)
+{
+    struct test *t = *state;
+    show_twice(t);
+    assert_false(t->b.session->is_in_progress);
+    assert_int_equal(stored_h(t, &t->b), 0);
+    resume_elsewhere(t);
+}
+
+static void presence_is_acknowledged_from_the_mirrors(void **state)
+{
+    struct test *t = *state;
+    show_twice(t);
+    session_request_ack(t->b.session);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 2);
+    assert_int_equal(t->b.session->safe_mirrored, t->b.session->inbound.safe);
+    resume_elsewhere(t);
+}
+
+static void a_node_without_the_mirror_needs_the_log(void **state)
+{
+    struct test *t = *state;
+    show_twice(t);
+    t->c.is_deaf[N3][N2] = true;
+    imclient_show(&t->b, PRESENCE_AVAILABLE, 3, NULL);
+    session_request_ack(t->b.session);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 3);
+    assert_int_equal(stored_h(t, &t->b), 3);
+}
+
+static void an_older_node_needs_the_log(void **state)
+{
+    struct test *t = *state;
+    show_twice(t);
+    session_request_ack(t->b.session);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 2);
+    assert_int_equal(stored_h(t, &t->b), 2);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(presence_schedules_no_entry, imcluster_setup,
+                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(presence_is_acknowledged_from_the_mirrors,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_node_without_the_mirror_needs_the_log,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(an_older_node_needs_the_log, imcluster_setup_upgrading,
+                                        imcluster_teardown),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
