@@ -37,7 +37,6 @@
 #include "replication/apply/user/apply_users.h"
 #include "replication/raft/command_level.h"
 #include "replication/read/read_compliance.h"
-#include "replication/read/read_node.h"
 #include "replication/state/statedb.h"
 
 /* The maximum number of stored results per proposer. A header that asks for a larger window has
@@ -162,14 +161,11 @@ static void applier_keep_result(struct apply *a, const struct command_header *h)
  * entry must not be skipped: ERR_FOREIGN. */
 static bool applier_is_known(struct apply *a, const struct command_header *h)
 {
-    uint32_t level = 0;
+    const bool is_supported = h->level == 0 || apply_has_level(a, h->level);
 
-    if (h->level == 0)
-        return true;
-    const int rc = read_node_level(a->view, &level);
-    if (rc < 0 || (h->level <= level && h->level > COMMAND_LEVEL))
-        a->rc = rc < 0 ? rc : ERR_FOREIGN;
-    return h->level <= level;
+    if (is_supported && h->level > COMMAND_LEVEL)
+        a->rc = ERR_FOREIGN;
+    return is_supported;
 }
 
 /* ---- Dispatch --------------------------------------------------------------------------- */

@@ -266,12 +266,12 @@ void apply_refuse(struct apply *a, const char *reason)
 
 bool apply_has_level(struct apply *a, uint32_t level)
 {
-    uint32_t lowest = 0;
-    const int rc = read_node_level(a->view, &lowest);
+    uint32_t *lowest = statedb_batch_level(a->batch);
+    const int rc = *lowest ? 0 : read_node_level(a->view, lowest);
 
     if (rc < 0)
         apply_fail(a, rc);
-    return lowest >= level;
+    return *lowest >= level;
 }
 
 char *apply_text(struct apply *a, struct span text)

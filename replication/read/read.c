@@ -359,7 +359,8 @@ static int read_mark_found(struct span key, ProtobufCMessage *row, void *arg)
     if (marks->message > 0)
         return c->each.mark(first, marks->message, c->arg);
     for (size_t i = 0; i < marks->n_seqs; i++)
-        if (!c->each.mark(first + marks->seqs[i], marks->messages[i], c->arg))
+        if (marks->messages[i] &&
+            !c->each.mark(first + marks->seqs[i], marks->messages[i], c->arg))
             return 0;
     return 1;
 }
@@ -375,6 +376,25 @@ int read_marks(const struct statedb_view *view, struct span session_id, read_mar
     keyspace_session(&key, KEYSPACE_GROUP, session_id);
     return read_walk(view, KEYSPACE_MARKS, &key, key.size, &store__mark_row__descriptor,
                      read_mark_found, &c);
+}
+
+uint64_t read_mark(const struct statedb_view *view, struct span session_id, uint64_t seq)
+{
+    CLEANUP(strbuf_done) struct strbuf key = {0}, value = {0};
+    const uint64_t number = seq % KEYSPACE_MARKS_CHUNK;
+    uint64_t message = 0;
+
+    keyspace_mark(&key, KEYSPACE_GROUP, session_id, seq - number);
+    if (statedb_get(view, KEYSPACE_MARKS, strbuf_span(&key), &value) < 1)
+        return 0;
+    Store__MarkRow *row = store__mark_row__unpack(NULL, value.size, (uint8_t *)value.data);
+    if (!row)
+        return 0;
+    for (size_t i = 0; i < row->n_seqs && i < row->n_messages; i++)
+        if (row->seqs[i] == number)
+            message = row->messages[i];
+    store__mark_row__free_unpacked(row, NULL);
+    return message;
 }
 
 /* ---- Messages and inboxes -------------------------------------------------------------- */

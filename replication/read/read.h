@@ -64,6 +64,8 @@ int read_sessions(const struct statedb_view *view, read_session_fn each, void *a
 typedef bool (*read_mark_fn)(uint64_t seq, uint64_t message, void *arg);
 int read_marks(const struct statedb_view *view, struct span session_id, read_mark_fn each,
                void *arg);
+/* The log index of the message that is marked as stanza seq; 0: none, or it cannot be read. */
+uint64_t read_mark(const struct statedb_view *view, struct span session_id, uint64_t seq);
 
 /* The stored message of a log index. */
 int read_message(const struct statedb_view *view, uint64_t index, Store__MessageRow **ret_row);

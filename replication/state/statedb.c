@@ -88,6 +88,7 @@ struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *b
     rowtable_done(&rows);
     rowtable_done(&sealed);
     deleted_range_clear(&db->batch.deleted);
+    db->batch.level = 0;
     rowcache_done(&db->cache);
     rowcache_init(&db->cache, CACHE_SIZE);
     return former;
@@ -249,12 +250,19 @@ struct deleted_range_set *statedb_batch_deleted(struct statedb_batch *b)
     return &b->deleted;
 }
 
+uint32_t *statedb_batch_level(struct statedb_batch *b)
+{
+    return &b->level;
+}
+
 static void batch_set(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
                       struct rowtable_value *value, bool is_new)
 {
     const uint64_t hash = rowtable_hash(cf, key);
     rowtable_prefetch(&b->db->rows, hash); /* for the commit */
     rowtable_put(&b->rows, cf, key, hash, value, is_new);
+    if (cf == KEYSPACE_CLUSTER)
+        b->level = 0;
 }
 
 static void batch_put(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
@@ -364,8 +372,10 @@ void statedb_batch_abandon(struct statedb_batch *b)
 {
     if (!b)
         return;
-    if (b->is_open) /* its deletions are undone */
+    if (b->is_open) { /* its changes are undone */
         deleted_range_clear(&b->deleted);
+        b->level = 0;
+    }
     rowtable_clear(&b->rows);
     b->is_open = false;
 }

@@ -101,6 +101,9 @@ void statedb_delete_range(struct statedb_batch *b, enum keyspace_cf cf, struct s
 
 /* The ranges that scans of the batch's view have found empty. Writes keep them true. */
 struct deleted_range_set *statedb_batch_deleted(struct statedb_batch *b);
+/* The applier's cache of the cluster's command level. It is reset to 0 whenever a node's row
+ * may have changed. */
+uint32_t *statedb_batch_level(struct statedb_batch *b);
 
 /* Records that the entry at index, within this batch, changed the membership. */
 void statedb_batch_configuration(struct statedb_batch *b, uint64_t index);

@@ -27,6 +27,7 @@ struct statedb_batch {
     struct statedb_view view;
     struct rowtable rows;
     struct deleted_range_set deleted; /* kept from one committed batch to the next */
+    uint32_t level;                   /* likewise: see statedb_batch_level() */
     uint64_t hash;
     uint64_t configuration_index;
     size_t size;

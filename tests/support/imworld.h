@@ -24,6 +24,8 @@
 #include "node/im/core/im.h"
 #include "node/im/core/session_state.h"
 #include "node/im/im_lifecycle.h"
+#include "node/im/stream/hold_queue.h"
+#include "node/im/stream/pending_op.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 #include "tests/support/tempdir.h"
@@ -559,6 +561,10 @@ static inline void imclient_await_stored(const struct imclient *c)
     const uint64_t n = c->session->inbound.last_n;
     const uint64_t deadline_ms = monoclock_ms() + IMWORLD_DEADLINE_MS;
     uint64_t stored = 0;
+    const struct pending_op *op = c->session->ops;
+    if (op) /* so none answers its request for reservations */
+        hold_queue_reserved(op->worker, session_info_id(c->session), op->n, 0,
+                            &(struct sendmarks_mark){0});
     while (stored < n) {
         Store__SessionRow *row = NULL;
         assert_true(monoclock_ms() < deadline_ms);

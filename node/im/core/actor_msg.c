@@ -17,6 +17,7 @@
 #include "node/im/presence/pep_notify.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/session/session_teardown.h"
+#include "node/im/stream/hold_queue.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/session_mirror.h"
 
@@ -25,7 +26,7 @@ enum { RETRY_MS = 50 };
 static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
 {
     struct im_worker *w = n->worker;
-    if (!im_is_local(w->im, user)) {
+    if (n->kind < ACTOR_MSG_RESERVE && !im_is_local(w->im, user)) {
         remote_domain_take(w, user, n);
         return;
     }
@@ -52,6 +53,12 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
         break;
     case ACTOR_MSG_TAKEN:
         session_mirror_taken(w, span_of(n->sender_id, SESSION_ID_SIZE), n->n, &n->by);
+        break;
+    case ACTOR_MSG_RESERVE:
+        delivery_reserve(w, user, n->packet, n->after_index);
+        break;
+    case ACTOR_MSG_RESERVED:
+        hold_queue_reserved(w, span_of(n->sender_id, SESSION_ID_SIZE), n->n, n->count, &n->by);
         break;
     }
 }

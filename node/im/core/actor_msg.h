@@ -29,6 +29,8 @@ enum actor_msg_kind {
     ACTOR_MSG_PROBE,    /* presence->from (full JID) probes this user */
     ACTOR_MSG_EVENT,    /* a PACKET_EVENT from a contact that this user is subscribed to */
     ACTOR_MSG_TAKEN,    /* a session was sent the early copy of this user's message */
+    ACTOR_MSG_RESERVE,  /* asks the user's sessions to reserve a number for the packet */
+    ACTOR_MSG_RESERVED, /* a session's answer */
 };
 
 struct actor_msg {
@@ -42,11 +44,12 @@ struct actor_msg {
     const char *reason; /* static */
     uint64_t since_ms;  /* probe: see availability_probed() */
     bool is_directed;   /* presence: deliver regardless of subscription */
-    /* ACTOR_MSG_TAKEN: stanza n of session sender_id, and the recipient and its sequence
-     * number. */
+    /* ACTOR_MSG_TAKEN and ACTOR_MSG_RESERVED: stanza n of session sender_id, and the recipient
+     * and its sequence number. */
     char sender_id[SESSION_ID_SIZE];
     uint64_t n;
     struct sendmarks_mark by;
+    size_t count;           /* ACTOR_MSG_RESERVED: sessions that were asked */
     struct actor_msg *next; /* in an outbox */
 };
 

@@ -70,8 +70,9 @@ struct im_worker {
     struct message evict;
     struct actor_msg_outbox *outboxes; /* indexed by worker */
     struct wheel_timer outbox_timer;
-    struct pool *searches; /* scans archives; NULL until the first search */
-    size_t pending;        /* proposals in flight, and objects that wait for them */
+    struct pool *searches;    /* scans archives; NULL until the first search */
+    size_t pending;           /* proposals in flight, and objects that wait for them */
+    size_t uncommitted_count; /* its clients' messages on their way to the log */
     struct metric *gauges[IM_GAUGE_COUNT];
     struct recent_changes recent;
     struct push_trigger unreached;

@@ -44,6 +44,7 @@ struct live_session {
     bool is_replaced;             /* a newer session with the same JID will take over */
     bool is_hidden;               /* contacts see another session with the same JID */
     bool is_receiver;             /* takes messages without showing presence */
+    bool has_marks;               /* its messages need send marks */
     bool has_carbons, wants_roster, wants_blocks;
     struct live_session_event *events; /* array of LIVE_SESSION_EVENTS_MAX, or NULL */
     size_t event_count;

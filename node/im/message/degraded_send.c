@@ -217,6 +217,7 @@ void degraded_send_session(struct session *s)
 {
     const struct im_worker *w = s->worker;
 
+    sendmarks_degrade(s);
     if (!w->has_spool)
         degraded_send_early_copies(s);
     degraded_send_divert(s);
@@ -233,6 +234,5 @@ void degraded_send_taken(struct session *s, uint64_t n, const struct sendmarks_m
     if (!op)
         return;
     op->is_early_taken = true;
-    if (by->seq && op->taker_count < PENDING_OP_TAKERS_MAX)
-        op->takers[op->taker_count++] = *by;
+    pending_op_add_taker(op, by);
 }

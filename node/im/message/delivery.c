@@ -7,6 +7,7 @@
 #include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
+#include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_receive.h"
 #include "node/im/sync/live_send.h"
@@ -130,20 +131,26 @@ static bool delivery_is_candidate(const struct im_worker *w, const struct live_s
     return l->has_client && (l->session || im_worker_has_peer(w, l->node_id, l->node_epoch));
 }
 
-static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
-                                           const struct delivery_job *job)
-{
-    static const enum packet_wrap wraps[] = {
-        [DELIVERY_TAKE] = PACKET_WRAP_NONE, [DELIVERY_CARBON] = PACKET_WRAP_CARBON_RECEIVED};
+/* The user's sessions on all nodes, and what each gets of a packet. */
+struct delivery_plan {
     struct live_session *live_sessions[PLACES_MAX];
-    struct delivery_place places[PLACES_MAX] = {0};
     enum delivery_share shares[PLACES_MAX];
+    size_t count;
+};
+
+static const enum packet_wrap delivery_wraps[] = {
+    [DELIVERY_TAKE] = PACKET_WRAP_NONE, [DELIVERY_CARBON] = PACKET_WRAP_CARBON_RECEIVED};
+
+static enum delivery_end delivery_make_plan(const struct user *u, const struct packet *p,
+                                            struct delivery_plan *ret_plan)
+{
+    struct delivery_place places[PLACES_MAX] = {0};
     const struct span resource = im_resource(p->to);
     size_t count = 0;
     for (struct live_session *l = u->live_sessions; l && count < PLACES_MAX; l = l->next) {
         if (!delivery_is_candidate(u->worker, l, p))
             continue;
-        live_sessions[count] = l;
+        ret_plan->live_sessions[count] = l;
         places[count++] = (struct delivery_place){
             .is_addressed = !span_is_none(resource) && span_equal(resource, l->resource),
             .is_available = l->is_available || l->is_receiver,
@@ -151,19 +158,26 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
             .has_carbons = l->has_carbons,
         };
     }
-    enum delivery_end end = delivery_choose(p, places, count, shares);
-    for (size_t i = 0; i < count; i++) {
-        struct session *s = live_sessions[i]->session;
-        if (shares[i] == DELIVERY_SKIP || (job->only && s != job->only))
+    ret_plan->count = count;
+    return delivery_choose(p, places, count, ret_plan->shares);
+}
+
+static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
+                                           const struct delivery_job *job)
+{
+    struct delivery_plan plan;
+    enum delivery_end end = delivery_make_plan(u, p, &plan);
+    for (size_t i = 0; i < plan.count; i++) {
+        struct live_session *l = plan.live_sessions[i];
+        struct session *s = l->session;
+        if (plan.shares[i] == DELIVERY_SKIP || (job->only && s != job->only))
             continue;
+        const enum packet_wrap wrap = delivery_wraps[plan.shares[i]];
         if (s || !job->is_row)
-            trace_add(u->worker, delivery_trace(shares[i], p, s), p,
-                      live_sessions[i]->resource);
+            trace_add(u->worker, delivery_trace(plan.shares[i], p, s), p, l->resource);
         if (job->is_row && s)
-            session_output_packet(s, p, wraps[shares[i]], job->is_delayed, true);
-        else if (!job->is_row &&
-                 !delivery_pass(u->worker, live_sessions[i], p, wraps[shares[i]],
-                                job->after_index) &&
+            session_output_packet(s, p, wrap, job->is_delayed, true);
+        else if (!job->is_row && !delivery_pass(u->worker, l, p, wrap, job->after_index) &&
                  packet_is_request(p))
             end = DELIVERY_BOUNCE;
     }
@@ -171,6 +185,45 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
         trace_add(u->worker, end == DELIVERY_STORED ? TRACE_WAITS : TRACE_UNDELIVERED, p,
                   SPAN_NONE);
     return end;
+}
+
+static void delivery_answer_reserve(struct im_worker *w, const struct packet *p, size_t count,
+                                    struct sendmarks_mark by)
+{
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_RESERVED);
+    actor_msg_add_user(n, im_bare(p->from));
+    memcpy(n->sender_id, p->sender_id, PACKET_SENDER_SIZE);
+    n->n = p->n;
+    n->count = count;
+    n->by = by;
+    actor_msg_send(w, n);
+}
+
+void delivery_reserve(struct im_worker *w, struct span user, struct packet *p,
+                      uint64_t after_index)
+{
+    struct user *u = user_find(w, user);
+    struct delivery_plan plan;
+    size_t asked[PENDING_OP_TAKERS_MAX], count = 0;
+    plan.count = 0;
+    if (u && !user_blocks(u, p->from))
+        (void)delivery_make_plan(u, p, &plan);
+    for (size_t i = 0; i < plan.count && count < PENDING_OP_TAKERS_MAX; i++) {
+        const struct live_session *l = plan.live_sessions[i];
+        if (plan.shares[i] != DELIVERY_SKIP && l->has_marks && l->has_client &&
+            (l->session || im_worker_has_peer(w, l->node_id, l->node_epoch)))
+            asked[count++] = i;
+    }
+    if (count == 0)
+        delivery_answer_reserve(w, p, 0, (struct sendmarks_mark){0});
+    for (size_t i = 0; i < count; i++) {
+        const struct live_session *l = plan.live_sessions[asked[i]];
+        const enum packet_wrap wrap = delivery_wraps[plan.shares[asked[i]]];
+        if (l->session)
+            delivery_answer_reserve(w, p, count, sendmarks_reserve(l->session, p, wrap));
+        else
+            live_send_reserve(w, l, p, wrap, count, after_index);
+    }
 }
 
 void delivery_bounce(struct im_worker *w, struct packet *p, const char *reason)

@@ -70,6 +70,7 @@ void resumption_failed(struct session *s)
  * later marks. */
 static void resumption_renumber(struct session *s, uint64_t h)
 {
+    sendmarks_unreserve(s);
     struct outbound_queue_item *items = outbound_queue_resume(&s->outbound, h);
     while (items) {
         struct outbound_queue_item *item = items;

@@ -301,7 +301,7 @@ void session_enable_acks(struct session *s, bool is_resumable)
         return;
     inbound_seq_enable(&s->inbound);
     outbound_queue_enable(&s->outbound, is_resumable);
-    s->is_resumable = is_resumable;
+    s->is_resumable = s->live.has_marks = is_resumable;
     s->window_told_ms = s->worker->settings.resume_window_ms;
     s->safe_told = 0;
     /* Store the resumable flag before the first message that is queued for resending. */

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/stream/hold_queue.h"
 
+#include "base/event/loop.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
@@ -127,6 +128,65 @@ static void hold_queue_passed(struct order_barrier_wait *wait)
         ((struct pending_op *)((char *)wait - offsetof(struct pending_op, barrier)))->session);
 }
 
+static void hold_queue_reserve_overdue(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    session_input_continue(arg);
+}
+
+/* Behind other messages, marks share their commits, which costs less than asking for each. A
+ * reservation may end as an early copy, so a message that the log would refuse gets none. */
+static bool hold_queue_should_reserve(const struct pending_op *op)
+{
+    const struct session *s = op->session;
+    const struct im_worker *w = s->worker;
+    return w->has_level_2 && w->uncommitted_count == 1 && !w->outage.is_on && s->live.epoch &&
+           s->inbound.flight_count == 0 && s->spool_sequence == 0 &&
+           !pending_op_is_transient(op) && span_is_none(op->packet->room) &&
+           !span_equal(op->target, s->live.bare) && im_is_local(w->im, op->target) &&
+           !user_blocks(s->user, op->packet->to);
+}
+
+/* Whether the message waits for reservations. The first call requests them. */
+static bool hold_queue_is_reserving(struct pending_op *op)
+{
+    struct session *s = op->session;
+    struct im_worker *w = s->worker;
+    const bool is_first = !op->is_reserve_decided;
+    op->is_reserve_decided = true;
+    if (s->is_ending || !is_first || !hold_queue_should_reserve(op))
+        return !s->is_ending && wheel_is_set(&op->reserving);
+    struct actor_msg *msg = actor_msg_new(ACTOR_MSG_RESERVE);
+    actor_msg_add_user(msg, op->target);
+    msg->packet = packet_new(op->packet);
+    msg->packet->bound_index = s->live.bound_index;
+    msg->after_index =
+        s->live.last_put > s->live.bound_index ? s->live.last_put : s->live.bound_index;
+    if (actor_msg_post(w->im, w, msg) < 0) {
+        actor_msg_free(msg);
+        return false;
+    }
+    op->reserving = (struct wheel_timer){.expired = hold_queue_reserve_overdue, .arg = s};
+    wheel_set(loop_wheel(w->loop), &op->reserving, im_worker_now_ms(w) + HOLD_QUEUE_RESERVE_MS);
+    return true;
+}
+
+void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n, size_t count,
+                         const struct sendmarks_mark *by)
+{
+    struct session *s = hashmap_find(&w->sessions, session_id);
+    struct pending_op *op = s ? s->ops : NULL;
+    while (op && !(op->n == n && wheel_is_set(&op->reserving)))
+        op = op->next;
+    if (!op)
+        return; /* the message went without it */
+    pending_op_add_taker(op, by);
+    if (++op->reserve_answers < count)
+        return;
+    wheel_cancel(loop_wheel(w->loop), &op->reserving);
+    session_input_continue(s);
+}
+
 bool hold_queue_holds(struct pending_op *op)
 {
     const struct session *s = op->session;
@@ -143,7 +203,8 @@ bool hold_queue_holds(struct pending_op *op)
     if (is_behind_one) /* the earlier message has already passed the barrier */
         return false;
     op->barrier.over = hold_queue_passed;
-    return order_barrier_holds(&op->barrier, &s->said, s->worker, s->live.bare, op->target);
+    return order_barrier_holds(&op->barrier, &s->said, s->worker, s->live.bare, op->target) ||
+           hold_queue_is_reserving(op);
 }
 
 static struct pending_op *hold_queue_behind(const struct session *s, uint64_t n)

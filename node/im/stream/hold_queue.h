@@ -8,13 +8,16 @@
 #pragma once
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/util/span.h"
 
 struct actor_msg;
 struct session;
+struct im_worker;
 struct pending_op;
+struct sendmarks_mark;
 
 /* Whether the session has an uncommitted message to the bare JID. */
 bool hold_queue_is_behind(const struct session *s, struct span bare);
@@ -44,3 +47,10 @@ void hold_queue_stop_sending(struct session *s);
 
 /* Whether a stanza up to n waits for anything but another node's acknowledgement. */
 bool hold_queue_has_held(const struct session *s, uint64_t n);
+
+/* On a quiet worker, hold_queue_holds() also holds a message while its recipient's sessions
+ * reserve their numbers (sendmarks.h): until all have answered, or this long. */
+enum { HOLD_QUEUE_RESERVE_MS = 50 };
+/* One of `count` answers for stanza n of a session; count is 0 if no session was asked. */
+void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n, size_t count,
+                         const struct sendmarks_mark *by);

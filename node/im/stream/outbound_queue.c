@@ -171,15 +171,15 @@ void outbound_queue_add(struct outbound_queue *o, struct outbound_queue_item *it
 static bool outbound_queue_may_number(const struct outbound_queue *o)
 {
     const struct outbound_queue_item *item = o->backlog.head;
-    if (!item || (o->is_inactive && item->number > o->released_to))
+    if (!item || o->is_reserved || (o->is_inactive && item->number > o->released_to))
         return false;
     return item->message ? o->message_count < OUTBOUND_QUEUE_MESSAGES_MAX
                          : o->other_sent_count < OUTBOUND_QUEUE_OTHERS_NUMBERED_MAX;
 }
 
-static void outbound_queue_number(struct outbound_queue *o)
+static void outbound_queue_number(struct outbound_queue *o, struct outbound_queue_item *item)
 {
-    struct outbound_queue_item *item = outbound_queue_pop(&o->backlog);
+    outbound_queue_unlink(&o->backlog, item);
     outbound_queue_uncount_said(o, item);
     const struct span subject = outbound_queue_subject(item);
     if (!span_is_none(subject) && hashmap_find(&o->news, subject) == item)
@@ -271,14 +271,14 @@ enum outbound_queue_action outbound_queue_step(struct outbound_queue *o,
         return OUTBOUND_QUEUE_NOTHING;
     struct outbound_queue_item *item = outbound_queue_unasked(o);
     if (!item && !o->unwritten && outbound_queue_may_number(o))
-        outbound_queue_number(o);
+        outbound_queue_number(o, o->backlog.head);
     if (!item)
         item = outbound_queue_unasked(o);
     if (!item && o->unwritten && outbound_queue_needs_mark(o, o->unwritten) &&
         outbound_queue_may_number(o)) {
         /* The head waits for its mark. Number the following items meanwhile, so that their
          * marks go in the same batch. */
-        outbound_queue_number(o);
+        outbound_queue_number(o, o->backlog.head);
         item = outbound_queue_unasked(o);
         if (!item)
             return OUTBOUND_QUEUE_AGAIN;
@@ -322,6 +322,25 @@ void outbound_queue_unmarked(struct outbound_queue *o, uint64_t seq)
         return;
     item->is_mark_asked = item->is_mark_waived = false;
     o->unasked_count++;
+}
+
+uint64_t outbound_queue_reserve(struct outbound_queue *o)
+{
+    if (!o->has_marks || o->is_reserved || o->is_frozen || o->is_inactive || o->unwritten ||
+        o->backlog.head || o->message_count >= OUTBOUND_QUEUE_MESSAGES_MAX)
+        return 0;
+    o->is_reserved = true;
+    return o->last_seq + 1;
+}
+
+void outbound_queue_unreserve(struct outbound_queue *o, struct outbound_queue_item *item)
+{
+    o->is_reserved = false;
+    if (!item)
+        return;
+    outbound_queue_number(o, item);
+    item->is_mark_asked = item->message != 0;
+    o->unasked_count -= item->is_mark_asked;
 }
 
 void outbound_queue_ask_again(struct outbound_queue *o)

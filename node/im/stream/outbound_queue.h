@@ -6,6 +6,8 @@
  * them. Rules (rules.md: M11, M13):
  * - A message to a resumable client is written after its send mark is in the log. Its number is
  *   reserved meanwhile, and nothing later is written first.
+ * - The next number can be reserved for a message that is not stored yet (sendmarks.h). Nothing
+ *   is numbered meanwhile.
  * - At most OUTBOUND_QUEUE_MESSAGES_MAX messages and OUTBOUND_QUEUE_OTHERS_NUMBERED_MAX other
  * stanzas are numbered and unconfirmed. The rest wait in the backlog, in order.
  * - Deferrable stanzas are held for an inactive client (XEP-0352). An urgent stanza flushes
@@ -98,6 +100,7 @@ struct outbound_queue {
     uint64_t added_count;
     uint64_t released_to; /* items up to this number go even to an inactive client */
     bool has_acks, has_marks;
+    bool is_reserved; /* last_seq + 1 is */
     bool is_inactive; /* CSI */
     bool is_frozen;   /* no stream, or a resume is in progress */
 };
@@ -142,6 +145,12 @@ void outbound_queue_load(struct outbound_queue *o, struct packet *packet);
 void outbound_queue_marked(struct outbound_queue *o, uint64_t seq);
 /* The mark for seq was refused: request it again. */
 void outbound_queue_unmarked(struct outbound_queue *o, uint64_t seq);
+
+/* Reserves the next number if nothing waits to be written. Returns it, or 0. */
+uint64_t outbound_queue_reserve(struct outbound_queue *o);
+/* Ends the reservation. item: the backlog item that gets the number, or NULL. The mark of a
+ * message counts as requested. */
+void outbound_queue_unreserve(struct outbound_queue *o, struct outbound_queue_item *item);
 
 /* All requested marks were lost: request them again. */
 void outbound_queue_ask_again(struct outbound_queue *o);

@@ -3,9 +3,12 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "base/event/loop.h"
 #include "base/util/mem.h"
 #include "node/im/core/actor_msg.h"
+#include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 
 struct pending_op *pending_op_new(struct session *s, uint64_t n)
@@ -35,6 +38,8 @@ void pending_op_free(struct session *s, struct pending_op *op)
     else
         s->ops_tail = op->previous;
     order_barrier_forget(&op->barrier);
+    wheel_cancel(loop_wheel(op->worker->loop), &op->reserving);
+    op->worker->uncommitted_count -= op->packet != NULL;
     const Store__Result *result = op->is_flying ? NULL : op->proposal.result;
     if (op->command && s->frontend && s->frontend->change_finished)
         s->frontend->change_finished(s->arg, result ? result->index : 0);
@@ -53,6 +58,19 @@ void pending_op_free_answered(struct pending_op *op)
 {
     proposal_release(&op->proposal);
     free(op);
+}
+
+void pending_op_add_taker(struct pending_op *op, const struct sendmarks_mark *by)
+{
+    size_t i = 0;
+    while (i < op->taker_count &&
+           !(op->takers[i].is_reserved &&
+             memcmp(op->takers[i].session_id, by->session_id, SESSION_ID_SIZE) == 0))
+        i++;
+    if (by->seq == 0 || i == PENDING_OP_TAKERS_MAX)
+        return;
+    op->takers[i] = *by;
+    op->taker_count += i == op->taker_count;
 }
 
 bool pending_op_is_there(const struct session *s, uint64_t n)

@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/event/wheel.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/packet.h"
@@ -50,9 +51,12 @@ struct pending_op {
     bool is_early_taken;
     bool is_recorded;  /* a transient message that may be delivered now */
     uint64_t early_ms; /* when the next early copy is due */
-    struct sendmarks_mark
-        takers[PENDING_OP_TAKERS_MAX]; /* sessions that were sent the early copy */
+    /* Sessions that were sent the early copy, or have reserved a number. */
+    struct sendmarks_mark takers[PENDING_OP_TAKERS_MAX];
     size_t taker_count;
+    struct wheel_timer reserving; /* set while it waits for reservations */
+    size_t reserve_answers;
+    bool is_reserve_decided; /* they were requested, or will not be */
 };
 
 /* Creates an operation at the end of the session's list. */
@@ -65,6 +69,9 @@ static inline bool pending_op_is_transient(const struct pending_op *op)
 {
     return op->packet && op->packet->class == PACKET_PASS;
 }
+
+/* Adds a mark for its MessagePut. It replaces a reservation of the same session. */
+void pending_op_add_taker(struct pending_op *op, const struct sendmarks_mark *by);
 
 bool pending_op_is_there(const struct session *s, uint64_t n);
 /* Whether it waits for a leader, like a message, instead of being refused. Leaving a room, for

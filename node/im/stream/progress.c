@@ -23,7 +23,7 @@ struct progress_part {
     char session_id[SESSION_ID_SIZE];
     struct user *user; /* referenced through user->pending */
     uint64_t epoch, safe, client_h;
-    bool has_client_h, is_resumable;
+    bool has_client_h, is_resumable, is_in_order;
     uint64_t *rows; /* unmarked rows come first */
     size_t unmarked_count, count;
 };
@@ -192,6 +192,7 @@ static bool progress_take(struct session *s, struct progress_part *part)
     part->has_client_h = has_client_h;
     part->client_h = has_client_h ? s->outbound.acked_seq : 0;
     part->is_resumable = is_resumable;
+    part->is_in_order = s->reservation.was_used && !s->reservation.was_degraded;
     progress_take_rows(s, part, held_count);
     if (part->safe) {
         s->safe_stored = part->safe;
@@ -225,6 +226,7 @@ static void progress_part_command(const struct progress_part *part, Store__Sessi
     to->has_client_h = part->has_client_h;
     to->client_h = part->client_h;
     to->is_resumable = part->is_resumable;
+    to->is_in_order = part->is_in_order;
     to->n_delivered = part->unmarked_count;
     to->delivered = part->rows;
 }

@@ -11,6 +11,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/stream/session_output.h"
+#include "replication/read/read.h"
 #include "replication/replica.h"
 
 enum { RETRY_MS = 100 };
@@ -62,12 +63,13 @@ static void sendmarks_settle(struct im_worker *w, const struct sendmarks_mark *m
                              bool is_applied)
 {
     struct session *s = hashmap_find(&w->sessions, span_of(mark->session_id, SESSION_ID_SIZE));
-    if (!s || s->live.epoch != mark->epoch)
+    if (!s || s->live.epoch != mark->epoch || !is_applied)
         return;
-    if (is_applied) {
+    if (mark->is_reserved)
+        sendmarks_unreserve(s);
+    else
         outbound_queue_marked(&s->outbound, mark->seq);
-        session_output_pump(s);
-    }
+    session_output_pump(s);
 }
 
 static void sendmarks_push(struct sendmarks *m, const struct sendmarks_mark *mark)
@@ -155,6 +157,7 @@ static void sendmarks_fill(struct sendmarks_flight *f)
         marks[i].seq = f->list[i].seq;
         marks[i].message = f->list[i].message;
         marks[i].is_early = f->list[i].is_early;
+        marks[i].is_reserved = f->list[i].is_reserved;
         list[i] = &marks[i];
     }
     Store__SendMarks batch = STORE__SEND_MARKS__INIT;
@@ -228,4 +231,88 @@ void sendmarks_done(struct sendmarks *m)
     free(m->waiting);
     m->waiting = NULL;
     m->count = m->capacity = 0;
+}
+
+/* ---- Reservations ----------------------------------------------------------------------- */
+
+struct sendmarks_mark sendmarks_reserve(struct session *s, struct packet *p,
+                                        enum packet_wrap wrap)
+{
+    struct sendmarks_reservation *r = &s->reservation;
+    struct sendmarks_mark mark = {.epoch = s->live.epoch, .is_reserved = true};
+    memcpy(mark.session_id, s->live.id, SESSION_ID_SIZE);
+    if (s->live.epoch && !s->is_fenced && !r->was_degraded && !s->worker->outage.is_on &&
+        hashmap_count(&s->early.copies) == 0)
+        mark.seq = outbound_queue_reserve(&s->outbound);
+    if (mark.seq)
+        *r = (struct sendmarks_reservation){
+            .packet = packet_ref(p), .wrap = wrap, .was_used = true};
+    return mark;
+}
+
+/* item: the one that gets the number, or NULL. */
+static void sendmarks_end_reservation(struct session *s, struct outbound_queue_item *item)
+{
+    struct sendmarks_reservation *r = &s->reservation;
+    outbound_queue_unreserve(&s->outbound, item);
+    packet_unref(r->packet);
+    r->packet = NULL;
+    r->item = NULL;
+}
+
+void sendmarks_unreserve(struct session *s)
+{
+    sendmarks_end_reservation(s, NULL);
+}
+
+/* The message that the store has marked with the reserved number, or 0. */
+static uint64_t sendmarks_read_reserved(const struct session *s)
+{
+    return read_mark(im_view(s->worker->im), session_info_id(s), s->outbound.last_seq + 1);
+}
+
+static bool sendmarks_is_reserved_for(const struct sendmarks_reservation *r,
+                                      const struct outbound_queue_item *item)
+{
+    const struct packet *p = item->packet;
+    return p && (item->message || item->early) && !item->bounce && p->n == r->packet->n &&
+           memcmp(p->sender_id, r->packet->sender_id, PACKET_SENDER_SIZE) == 0;
+}
+
+void sendmarks_queued(struct session *s, struct outbound_queue_item *item)
+{
+    struct sendmarks_reservation *r = &s->reservation;
+    if (!r->item && sendmarks_is_reserved_for(r, item))
+        r->item = item;
+    if (r->is_cancelling || s->outbound.is_frozen)
+        return;
+    if (item == r->item && item->message) {
+        /* No other entry can carry the reservation. Without it, the message gets a usual
+         * mark. */
+        item->is_marked = sendmarks_read_reserved(s) == item->message;
+        sendmarks_end_reservation(s, item->is_marked ? item : NULL);
+        return;
+    }
+    r->is_cancelling = true;
+    sendmarks_add_to(
+        &s->worker->marks, s,
+        (struct sendmarks_mark){.seq = s->outbound.last_seq + 1, .is_reserved = true});
+}
+
+void sendmarks_degrade(struct session *s)
+{
+    struct sendmarks_reservation *r = &s->reservation;
+    if (!r->packet || s->outbound.is_frozen)
+        return;
+    /* If the outcome of the message is known here, so is that of its mark. */
+    const bool is_free =
+        early_delivery_is_stored(s->worker, r->packet) && sendmarks_read_reserved(s) == 0;
+    r->was_degraded = r->is_cancelling = true;
+    if (!is_free && !r->item)
+        session_output_packet(s, r->packet, r->wrap, false, false);
+    struct outbound_queue_item *item = is_free ? NULL : r->item;
+    sendmarks_end_reservation(s, item);
+    if (item && item->message) /* a cancellation in flight may remove its mark */
+        sendmarks_add_early(&s->worker->marks, s, item->seq, item->message);
+    session_output_pump(s);
 }

@@ -1,7 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Send marks. A message to a resumable client is written only after its mark is applied. The
  * marks of all sessions of a worker are proposed in one batch per loop iteration, with several
- * batches in flight so that a mark seldom waits for earlier ones. */
+ * batches in flight so that a mark seldom waits for earlier ones.
+ *
+ * A message on a quiet path needs no such commit. Its sender asks the recipient's sessions to
+ * reserve their next sequence numbers (hold_queue.h), and the MessagePut carries those marks.
+ * That entry may commit at any later time, so a reserved number goes to no other stanza until a
+ * cancellation is applied. The first other stanza that is queued proposes one. Without a quorum
+ * nothing can be cancelled, so the message itself is written, as an early copy.
+ * tests/model/receiver.pml has the rules. */
 #pragma once
 
 #include <stdbool.h>
@@ -10,9 +17,11 @@
 
 #include "base/event/mailbox.h"
 #include "base/event/wheel.h"
+#include "node/im/core/packet.h"
 #include "node/im/session/session.h"
 
 struct im_worker;
+struct outbound_queue_item;
 
 enum {
     SENDMARKS_BATCH_MAX = 1024,
@@ -22,7 +31,17 @@ enum {
 struct sendmarks_mark {
     char session_id[SESSION_ID_SIZE];
     uint64_t epoch, seq, message;
-    bool is_early; /* the stanza was an early copy of the message */
+    bool is_early;    /* the stanza was an early copy of the message */
+    bool is_reserved; /* SendMark.is_reserved */
+};
+
+struct sendmarks_reservation {
+    struct packet *packet; /* an early copy of the message; NULL: nothing is reserved */
+    enum packet_wrap wrap;
+    struct outbound_queue_item *item; /* the message, if it waits in the backlog */
+    bool is_cancelling;
+    bool was_used;     /* the session has had a reservation */
+    bool was_degraded; /* one ended without a quorum, perhaps ahead of older messages */
 };
 
 struct sendmarks {
@@ -40,3 +59,14 @@ void sendmarks_add(struct sendmarks *m, const struct session *s, uint64_t seq,
 void sendmarks_add_early(struct sendmarks *m, const struct session *s, uint64_t seq,
                          uint64_t message);
 void sendmarks_done(struct sendmarks *m); /* nothing may be in flight */
+
+/* Reserves the session's next number for the message. Returns the mark for its MessagePut, with
+ * seq 0 if the session is busy. */
+struct sendmarks_mark sendmarks_reserve(struct session *s, struct packet *p,
+                                        enum packet_wrap wrap);
+/* Call when an item was added to the backlog of a session with a reservation. */
+void sendmarks_queued(struct session *s, struct outbound_queue_item *item);
+/* Ends the session's reservation, if any, without a quorum. */
+void sendmarks_degrade(struct session *s);
+/* Drops the reservation, if any, of a session that has ended or has a new epoch. */
+void sendmarks_unreserve(struct session *s);

@@ -90,6 +90,7 @@ void session_input_packet(struct session *s, uint64_t n, struct packet *p)
     }
     struct pending_op *op = pending_op_new(s, n);
     op->packet = packet_ref(p);
+    s->worker->uncommitted_count++;
     op->target = im_bare(p->to);
     inbound_seq_wait(&s->inbound, n, op);
     session_input_pump(s);
@@ -335,6 +336,7 @@ static void session_input_fill_message(struct pending_op *op, Store__Origin *ori
             (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)op->takers[i].session_id};
         early[i].epoch = op->takers[i].epoch;
         early[i].seq = op->takers[i].seq;
+        early[i].is_reserved = op->takers[i].is_reserved;
         list[i] = &early[i];
     }
     put.room = packet_borrowed(p->room);

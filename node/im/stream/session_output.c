@@ -24,6 +24,8 @@ static void session_output_add(struct session *s, struct outbound_queue_item *it
     if (item->message)
         user_row_hold(s->user, item->message);
     outbound_queue_add(&s->outbound, item);
+    if (s->reservation.packet)
+        sendmarks_queued(s, item);
     const struct im_settings *settings = &s->worker->settings;
     const struct outbound_queue_limits limits = {settings->unread_stanzas,
                                                  settings->unread_max};

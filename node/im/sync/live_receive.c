@@ -192,8 +192,9 @@ static void live_receive_note_arrived(struct message *m, void *owner)
         live_receive_note_free(n);
         return;
     }
-    /* An echo confirms what has arrived, and records do not depend on the log. */
+    /* An echo confirms what has arrived, and the others do not depend on the log. */
     if (n->note->body_case == LIVE__NOTE__BODY_ECHO ||
+        n->note->body_case == LIVE__NOTE__BODY_RESERVED ||
         n->note->body_case == LIVE__NOTE__BODY_RECORD) {
         live_receive_process(n->worker, n);
         return;

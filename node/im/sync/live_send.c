@@ -382,6 +382,43 @@ void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_
     live_send_add(live_send_to(&w->live_send, to->node_id), &note);
 }
 
+void live_send_reserve(struct im_worker *w, const struct live_session *to,
+                       const struct packet *p, enum packet_wrap wrap, size_t count,
+                       uint64_t after_index)
+{
+    struct packet_row stanza;
+    Live__Reserve m = LIVE__RESERVE__INIT;
+    Live__Note note = LIVE__NOTE__INIT;
+    packet_borrow_row(p, &stanza);
+    m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)to->id};
+    m.wrap = (uint32_t)wrap;
+    m.stanza = &stanza.message;
+    m.count = (uint32_t)count;
+    m.bound_index = p->bound_index;
+    note.after_index = after_index;
+    note.body_case = LIVE__NOTE__BODY_RESERVE;
+    note.reserve = &m;
+    live_send_note(w, to->node_id, to->bare, &note);
+}
+
+void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p, size_t count,
+                        struct sendmarks_mark by)
+{
+    Store__SendMark mark = STORE__SEND_MARK__INIT;
+    Live__Reserved m = LIVE__RESERVED__INIT;
+    Live__Note note = LIVE__NOTE__INIT;
+    mark.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)by.session_id};
+    mark.epoch = by.epoch;
+    mark.seq = by.seq;
+    m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)p->sender_id};
+    m.n = p->n;
+    m.count = (uint32_t)count;
+    m.by = &mark;
+    note.body_case = LIVE__NOTE__BODY_RESERVED;
+    note.reserved = &m;
+    live_send_note(w, to, im_bare(p->from), &note);
+}
+
 void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
                     bool is_answer)
 {

@@ -18,11 +18,11 @@
 #include "base/util/strbuf.h"
 #include "node/im/core/packet.h"
 #include "node/im/session/session.h"
+#include "node/im/stream/sendmarks.h"
 #include "presenced/live/v1/live.pb-c.h"
 
 struct im_worker;
 struct live_session;
-struct sendmarks_mark;
 struct live_send_post;
 struct presence;
 struct user;
@@ -91,6 +91,13 @@ void live_send_bounce(struct im_worker *w, const struct live_session *to,
 /* Notifies a session on another node which session was sent the early copy of its stanza n. */
 void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_t n,
                      const struct sendmarks_mark *by);
+/* Asks a session on another node, one of `count`, to reserve a number for a message
+ * (sendmarks.h); and answers the node that asked. */
+void live_send_reserve(struct im_worker *w, const struct live_session *to,
+                       const struct packet *p, enum packet_wrap wrap, size_t count,
+                       uint64_t after_index);
+void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p, size_t count,
+                        struct sendmarks_mark by);
 /* Sends an echo request to all nodes (to = 0), or a reply to one. user selects the worker. */
 void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
                     bool is_answer);

@@ -19,6 +19,7 @@
 #include "node/im/presence/availability.h"
 #include "node/im/remote/remote_domain.h"
 #include "node/im/session/session_teardown.h"
+#include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/feed.h"
 #include "replication/read/read.h"
@@ -357,6 +358,34 @@ static void session_mirror_receive_taken(struct im_worker *w, struct span user,
     degraded_send_taken(s, m->n, &by);
 }
 
+/* A node that lacks the sender's earlier messages refuses: an early copy would overtake them.
+ */
+static void session_mirror_reserve(struct im_worker *w, uint64_t from, const Live__Note *note)
+{
+    const Live__Reserve *m = note->reserve;
+    struct session *s =
+        hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
+    struct sendmarks_mark by = {0};
+    if (!m->stanza || m->wrap > PACKET_WRAP_CARBON_RECEIVED)
+        return;
+    struct packet *p = packet_of_row(m->stanza, 0);
+    p->bound_index = m->bound_index;
+    if (s && note->after_index <= w->feed.position && early_delivery_is(p) &&
+        !user_blocks(s->user, p->from))
+        by = sendmarks_reserve(s, p, (enum packet_wrap)m->wrap);
+    live_send_reserved(w, from, p, m->count, by);
+    packet_unref(p);
+}
+
+static void session_mirror_reserved(struct im_worker *w, const Live__Reserved *m)
+{
+    if (!m->by || m->by->session_id.len != SESSION_ID_SIZE)
+        return;
+    struct sendmarks_mark by = {.epoch = m->by->epoch, .seq = m->by->seq, .is_reserved = true};
+    memcpy(by.session_id, m->by->session_id.data, SESSION_ID_SIZE);
+    hold_queue_reserved(w, span_of(m->session_id.data, m->session_id.len), m->n, m->count, &by);
+}
+
 /* Handles an echo request or reply. The requester is about to resume a session of the user, so
  * it is sent our mirrors: it may be unable to reach their owner. */
 static void session_mirror_echo(struct im_worker *w, uint64_t from, const Live__Note *note)
@@ -393,6 +422,12 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
     case LIVE__NOTE__BODY_TAKEN:
         session_mirror_receive_taken(w, span_text(note->user), note->taken);
         break;
+    case LIVE__NOTE__BODY_RESERVE:
+        session_mirror_reserve(w, from, note);
+        break;
+    case LIVE__NOTE__BODY_RESERVED:
+        session_mirror_reserved(w, note->reserved);
+        break;
     case LIVE__NOTE__BODY_TRACE:
         trace_receive(w, from, note);
         break;
@@ -402,8 +437,6 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
     case LIVE__NOTE__BODY_RECORD:
         hub_link_receive_record(w, from, note->record);
         break;
-    case LIVE__NOTE__BODY_RESERVE:
-    case LIVE__NOTE__BODY_RESERVED:
     case LIVE__NOTE__BODY__NOT_SET:
     case _LIVE__NOTE__BODY__CASE_IS_INT_SIZE:
         break;

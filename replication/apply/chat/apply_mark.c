@@ -82,6 +82,8 @@ void apply_mark_add(struct apply *a, struct apply_mark_row *current, struct span
     const bool is_there = at < row->n_seqs && row->seqs[at] == number;
     if (!is_there && row->n_seqs == KEYSPACE_MARKS_CHUNK)
         return; /* invalid stored row: it has a number twice */
+    if (is_there && mark.is_reserved && (mark.message || !(row->reserved & mark_bit(number))))
+        return;
     if (!is_there) {
         for (size_t i = row->n_seqs; i > at; i--) {
             row->seqs[i] = row->seqs[i - 1];
@@ -94,6 +96,9 @@ void apply_mark_add(struct apply *a, struct apply_mark_row *current, struct span
     row->early &= ~mark_bit(number);
     if (mark.is_early)
         row->early |= mark_bit(number);
+    row->reserved &= ~mark_bit(number);
+    if (mark.is_reserved)
+        row->reserved |= mark_bit(number);
 }
 
 void apply_mark_flush(struct apply *a, struct apply_mark_row *current)
@@ -120,15 +125,18 @@ static void mark_delivered(struct apply *a, Store__SessionRow *session, uint64_t
 /* Removes the marks up to h from the row that starts at `first`. An empty row stays while marks
  * can still be added to it, because most sessions have only a few marks at a time. */
 static void mark_take_row(struct apply *a, Store__SessionRow *session, Store__MarkRow *row,
-                          uint64_t first, uint64_t h)
+                          uint64_t first, uint64_t h, bool is_in_order)
 {
+    const uint64_t early = row->early | (is_in_order ? 0 : row->reserved);
     const bool has_one = row->message > 0 && first <= h;
     size_t count = 0;
 
     if (has_one)
         mark_delivered(a, session, row->message);
     for (; count < mark_count(row) && first + row->seqs[count] <= h; count++) {
-        if (row->early & mark_bit(row->seqs[count]))
+        if (row->messages[count] == 0)
+            continue; /* a cancelled reservation */
+        if (early & mark_bit(row->seqs[count]))
             apply_message_had_early(a, session, row->messages[count]);
         else
             mark_delivered(a, session, row->messages[count]);
@@ -149,7 +157,8 @@ static void mark_take_row(struct apply *a, Store__SessionRow *session, Store__Ma
 
 /* The same for all rows up to h, by a scan. This also finds the single-mark rows of earlier
  * builds. */
-static void mark_take_scanned(struct apply *a, Store__SessionRow *session, uint64_t h)
+static void mark_take_scanned(struct apply *a, Store__SessionRow *session, uint64_t h,
+                              bool is_in_order)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
 
@@ -163,12 +172,12 @@ static void mark_take_scanned(struct apply *a, Store__SessionRow *session, uint6
         Store__MarkRow *row = apply_unpack(a, &store__mark_row__descriptor, rows.rows[i].value);
         if (!row)
             return;
-        mark_take_row(a, session, row, keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t)),
-                      h);
+        mark_take_row(a, session, row, keyspace_tail_u64(rows.rows[i].key, sizeof(uint64_t)), h,
+                      is_in_order);
     }
 }
 
-void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h)
+void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h, bool is_in_order)
 {
     if (h <= session->client_h)
         return; /* all marks are above client_h */
@@ -176,14 +185,14 @@ void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h)
     const uint64_t first = mark_first(session->client_h + 1), last = mark_first(h);
     if (!session->has_mark_rows ||
         (last - first) / KEYSPACE_MARKS_CHUNK >= (uint64_t)MARK_LOOKS_MAX) {
-        mark_take_scanned(a, session, h);
+        mark_take_scanned(a, session, h, is_in_order);
         return;
     }
     for (uint64_t at = first; at <= last; at += KEYSPACE_MARKS_CHUNK) {
         keyspace_mark(&a->key, a->group, mark_session_id(session), at);
         Store__MarkRow *row = apply_get(a, KEYSPACE_MARKS, &store__mark_row__descriptor);
         if (row)
-            mark_take_row(a, session, row, at, h);
+            mark_take_row(a, session, row, at, h, is_in_order);
         if (last - at < KEYSPACE_MARKS_CHUNK)
             return; /* prevents an overflow of at */
     }
@@ -198,8 +207,9 @@ size_t apply_mark_count(struct apply *a, struct span id)
     for (size_t i = 0; i < rows.count; i++) {
         const Store__MarkRow *row =
             apply_unpack(a, &store__mark_row__descriptor, rows.rows[i].value);
-        if (row)
-            count += mark_count(row) + (row->message > 0);
+        for (size_t k = 0; row && k < mark_count(row); k++)
+            count += row->messages[k] > 0;
+        count += row && row->message > 0;
     }
     return count;
 }

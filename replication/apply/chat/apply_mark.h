@@ -25,18 +25,19 @@ struct apply_mark {
     uint64_t seq;     /* number of the stanza */
     uint64_t message; /* its log index */
     bool is_early;    /* an early copy, which may have overtaken older messages */
+    bool is_reserved; /* SendMark.is_reserved; message 0 cancels the reservation */
 };
 
-/* Adds a mark, or replaces its message. apply_mark_flush() stores it. id is borrowed until
- * then. */
+/* Adds a mark, or replaces its message. A reserved mark replaces nothing, and a cancellation
+ * only a reserved mark. apply_mark_flush() stores it. id is borrowed until then. */
 void apply_mark_add(struct apply *a, struct apply_mark_row *current, struct span id,
                     struct apply_mark mark);
 void apply_mark_flush(struct apply *a, struct apply_mark_row *current);
 
 /* The client acknowledged its stanzas up to h: removes their messages from the inbox and
  * advances the session's position. An early copy does not advance it; the message records the
- * session instead. */
-void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h);
+ * session instead. Without is_in_order (SessionProgress), a reserved mark counts as one. */
+void apply_mark_take(struct apply *a, Store__SessionRow *session, uint64_t h, bool is_in_order);
 
 /* Number of unacknowledged marks of a session. */
 size_t apply_mark_count(struct apply *a, struct span id);

@@ -208,7 +208,7 @@ void apply_session_end(struct apply *a, const Store__SessionEnd *c)
         return;
     }
     if (c->has_client_h) {
-        apply_mark_take(a, row, c->client_h);
+        apply_mark_take(a, row, c->client_h, false);
         apply_mark_forget(a, sessionrow_id(row));
         row->client_h = c->client_h;
     }
@@ -431,7 +431,7 @@ static void sessionrow_resume(struct apply *a, const Store__SessionClaim *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
         return;
     }
-    apply_mark_take(a, row, c->client_h);
+    apply_mark_take(a, row, c->client_h, false);
     apply_mark_forget(a, sessionrow_id(row));
     row->has_mark_rows = true; /* no old-format mark rows remain */
     sessionrow_remember_h(a, row);
@@ -491,11 +491,13 @@ void apply_session_marks(struct apply *a, const Store__SendMarks *c)
             !span_equal(id, sessionrow_bytes(former->session_id)))
             row = sessionrow_current(a, m->session_id, m->epoch);
         former = m;
-        if (!row || m->seq <= row->client_h || m->message == 0 || m->message >= a->index)
+        if (!row || m->seq <= row->client_h || (m->message == 0) != m->is_reserved ||
+            m->message >= a->index)
             outcomes[i] = STORE__RESULT__OUTCOME__STALE;
         else
-            apply_mark_add(a, &current, id,
-                           (struct apply_mark){m->seq, m->message, m->is_early});
+            apply_mark_add(
+                a, &current, id,
+                (struct apply_mark){m->seq, m->message, m->is_early, m->is_reserved});
     }
     apply_mark_flush(a, &current);
 }
@@ -517,11 +519,11 @@ bool apply_session_sent_early(struct apply *a, const Store__SendMark *m)
     if (!row || row->ended_us || m->seq == 0)
         return false;
     if (row->epoch != m->epoch)
-        return m->seq <= sessionrow_h_of(row, m->epoch);
+        return !m->is_reserved && m->seq <= sessionrow_h_of(row, m->epoch);
     if (m->seq <= row->client_h)
-        return true;
+        return !m->is_reserved;
     apply_mark_add(a, &current, sessionrow_id(row),
-                   (struct apply_mark){m->seq, a->index, .is_early = true});
+                   (struct apply_mark){m->seq, a->index, !m->is_reserved, m->is_reserved});
     apply_mark_flush(a, &current);
     return false;
 }
@@ -534,7 +536,7 @@ static void sessionrow_progress(struct apply *a, Store__SessionRow *row,
     if (p->is_resumable)
         row->is_resumable = true;
     if (p->has_client_h && p->client_h > row->client_h) {
-        apply_mark_take(a, row, p->client_h);
+        apply_mark_take(a, row, p->client_h, p->is_in_order);
         row->client_h = p->client_h;
     }
     for (size_t i = 0; i < p->n_delivered; i++) {

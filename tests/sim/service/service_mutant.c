@@ -102,10 +102,11 @@ static void mutant_break_claim(const struct statedb_batch *batch, Store__Session
     store__session_row__free_unpacked(row, NULL);
 }
 
-static void mutant_break_marks(const struct statedb_batch *batch, const Store__SendMarks *c)
+static void mutant_break_marks(const struct statedb_batch *batch, Store__SendMark **marks,
+                               size_t count)
 {
-    for (size_t i = 0; i < c->n_marks; i++) {
-        Store__SendMark *m = c->marks[i];
+    for (size_t i = 0; i < count; i++) {
+        Store__SendMark *m = marks[i];
         Store__SessionRow *row = mutant_row(batch, m->session_id);
         if (alive == SERVICE_MUTANT_SHIFTED_MARKS)
             m->seq++;
@@ -118,6 +119,7 @@ static void mutant_break_marks(const struct statedb_batch *batch, const Store__S
 
 static void mutant_break_put(const struct statedb_batch *batch, const Store__MessagePut *c)
 {
+    mutant_break_marks(batch, c->early, c->n_early);
     Store__Origin *origin = c->origin;
     Store__SessionRow *row = origin ? mutant_row(batch, origin->session_id) : NULL;
     if (!row)
@@ -152,7 +154,7 @@ int __wrap_applier_apply(struct statedb_batch *batch, uint64_t index,
         if (command->body_case == STORE__COMMAND__BODY_SESSION_CLAIM)
             mutant_break_claim(batch, command->session_claim);
         else if (command->body_case == STORE__COMMAND__BODY_SEND_MARKS)
-            mutant_break_marks(batch, command->send_marks);
+            mutant_break_marks(batch, command->send_marks->marks, command->send_marks->n_marks);
         else if (command->body_case == STORE__COMMAND__BODY_MESSAGE_PUT)
             mutant_break_put(batch, command->message_put);
     }

@@ -224,11 +224,78 @@ static void marks_of_an_earlier_build_are_taken(void **state)
     }
 }
 
+/* Steps on stanza 1 of bob's session. r: a message with a reserved mark; o: the same from a
+ * former epoch; c: a cancellation; m: a usual mark for message 6. Then h is 1. */
+static const struct reserve_case {
+    const char *name, *steps, *marks, *inbox;
+    bool is_in_order;
+    uint64_t position; /* 5: of the bind */
+} reserves[] = {
+    {"in order", "r", "1:8", "6", true, 8},
+    {"perhaps ahead of older messages", "r", "1:8", "6", false, 5},
+    {"cancelled afterwards", "rc", "", "6 8", true, 5},
+    {"cancelled before", "cr", "", "6 9", true, 5},
+    {"of another epoch", "o", "", "6 8", true, 5},
+    {"the number is taken", "mr", "1:6", "9", true, 6},
+    {"a usual mark follows the cancellation", "rcm", "1:6", "8", false, 6},
+    {"a usual mark is not cancelled", "mc", "1:6", "", true, 6},
+};
+
+static void reserve_step(struct store *s, char step)
+{
+    Store__SendMark m = STORE__SEND_MARK__INIT, *marks[] = {&m};
+    Store__SendMarks cancel = STORE__SEND_MARKS__INIT;
+    Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
+    m.session_id = store_bytes(store_id(s, 'b'));
+    m.epoch = step == 'o' ? 2 : 1;
+    m.seq = 1;
+    m.is_reserved = true;
+    cancel.marks = put.early = marks;
+    cancel.n_marks = put.n_early = 1;
+    put.from = store_text(s, STORE_ALICE);
+    put.to = store_text(s, STORE_BOB);
+    put.class_ = STORE__MESSAGE_CLASS__KEEP;
+    const Store__Result r = step == 'm' ? store_mark(s, 'b', 1, 1, 6)
+                            : step == 'c'
+                                ? store_apply(s, STORE_COMMAND(SEND_MARKS, send_marks, &cancel))
+                                : store_apply(s, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
+    assert_int_equal(r.outcome, STORE__RESULT__OUTCOME__DONE);
+}
+
+static void reserved_marks(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(reserves); i++) {
+        const struct reserve_case *c = &reserves[i];
+        Store__SessionProgress p = STORE__SESSION_PROGRESS__INIT, *sessions[] = {&p};
+        Store__Progress progress = STORE__PROGRESS__INIT;
+        struct store s;
+        setup_marks(&s, 1);
+        store_upgrade(&s);
+        for (const char *step = c->steps; *step; step++)
+            reserve_step(&s, *step);
+        const char *marks = marks_of(&s);
+        p.session_id = store_bytes(store_id(&s, 'b'));
+        p.epoch = p.client_h = 1;
+        p.has_client_h = true;
+        p.is_in_order = c->is_in_order;
+        progress.sessions = sessions;
+        progress.n_sessions = 1;
+        (void)store_apply(&s, STORE_COMMAND(PROGRESS, progress, &progress));
+        if (strcmp(marks, c->marks) != 0 || strcmp(store_inbox(&s, STORE_BOB), c->inbox) != 0 ||
+            mark_position(&s) != c->position)
+            fail_msg("%s: marks %s, inbox %s, position %d", c->name, marks,
+                     store_inbox(&s, STORE_BOB), (int)mark_position(&s));
+        store_close(&s);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(h_takes_what_it_covers),
         cmocka_unit_test(marks_come_back_in_order),
+        cmocka_unit_test(reserved_marks),
         cmocka_unit_test(early_copy_does_not_pass_over_older_messages),
         cmocka_unit_test(window_of_thousands_is_a_row_for_every_64),
         cmocka_unit_test(marks_of_an_earlier_build_are_taken),

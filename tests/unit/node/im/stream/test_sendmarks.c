@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Send marks that a message's own entry carries, on three nodes. */
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/stream/sendmarks.h"
+#include "tests/support/imcluster.h"
+
+static uint64_t applied(const struct test *t)
+{
+    return replica_applied(t->c.nodes[N1].replica);
+}
+
+static uint64_t mark_of(struct test *t, uint64_t seq)
+{
+    return read_mark(im_view(t->c.nodes[N1].im), span_of(t->b.id, SESSION_ID_SIZE), seq);
+}
+
+static bool is_stored(const struct imclient *c)
+{
+    return c->session->safe_applied == c->session->inbound.safe &&
+           inbound_seq_is_quiet(&c->session->inbound);
+}
+
+/* Alice and Bob see each other, and have nothing on its way to the log. */
+static void sign_in(struct test *t, int node_of_bob)
+{
+    imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
+    imcluster_sign_in(&t->c, &t->b, node_of_bob, "bob", "y");
+    imclient_await(&t->a, "P " BOB "/y available 0");
+    IMWORLD_UNTIL(&t->c.nodes[N1], imclient_times(&t->b, "P " ALICE "/x available 0") > 0);
+    IMWORLD_UNTIL(&t->c.nodes[N1], inbound_seq_is_quiet(&t->a.session->inbound) &&
+                                       inbound_seq_is_quiet(&t->b.session->inbound));
+    progress_flush_session(t->a.session);
+    progress_flush_session(t->b.session);
+    IMWORLD_UNTIL(&t->c.nodes[N1], is_stored(&t->a) && is_stored(&t->b));
+}
+
+/* The number of log entries until Bob has a message. */
+static uint64_t entries_for_a_message(struct test *t, int node_of_bob)
+{
+    sign_in(t, node_of_bob);
+    const uint64_t before = applied(t);
+    imclient_say(&t->a, BOB, "m");
+    imclient_await(&t->b, "M " ALICE "/x m");
+    assert_int_equal(mark_of(t, session_sent(t->b.session)), before + 1);
+    return applied(t) - before;
+}
+
+static void one_entry_on_one_node(void **state)
+{
+    assert_int_equal(entries_for_a_message(*state, N1), 1);
+}
+
+static void two_entries_beside_an_older_node(void **state)
+{
+    assert_int_equal(entries_for_a_message(*state, N2), 2);
+}
+
+static void a_received_message_is_not_repeated_after_two_takeovers(void **state)
+{
+    struct test *t = *state;
+    entries_for_a_message(t, N2);
+    assert_true(t->b.session->reservation.was_used);
+    const uint32_t h = (uint32_t)session_sent(t->b.session);
+    imcluster_kill(&t->c, N2);
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, h);
+    imclient_resume(&t->b3, &t->c.nodes[N1], &t->b, h);
+    imclient_say(&t->a, BOB, "next");
+    imclient_await(&t->b3, "M " ALICE "/x next");
+    assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x m [late]"), 0);
+    assert_int_equal(imclient_times(&t->b3, "M " ALICE "/x m [late]"), 0);
+}
+
+/* Bob reserves a number for a message of Alice, whose node then stands still. */
+static uint64_t reserve_and_stall(struct test *t)
+{
+    sign_in(t, N2);
+    imclient_say(&t->a, BOB, "m");
+    t->c.is_slow = true;
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->c.waiting.size > 0);
+    imcluster_kill(&t->c, N1);
+    t->c.is_dead[N1] = false; /* its request still arrives */
+    imcluster_carry_one(&t->c);
+    IMWORLD_UNTIL(&t->c.nodes[N2], t->b.session->reservation.packet && t->c.waiting.size > 0);
+    imcluster_hurry(&t->c);
+    return session_sent(t->b.session) + 1;
+}
+
+static void another_stanza_cancels_the_reservation(void **state)
+{
+    struct test *t = *state;
+    const uint64_t seq = reserve_and_stall(t);
+    session_write(t->b.session, SPAN("other"));
+    assert_int_equal(session_sent(t->b.session), seq - 1);
+    IMWORLD_UNTIL(&t->c.nodes[N2], imclient_times(&t->b, "other") == 1);
+    assert_int_equal(session_sent(t->b.session), seq);
+
+    imcluster_kill(&t->c, N2);
+    imcluster_heal(&t->c, N1);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->a.safe == 2);
+    assert_int_equal(mark_of(t, seq), 0);
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)seq);
+    imclient_await(&t->b2, "M " ALICE "/x m [late]");
+}
+
+static void without_a_quorum_the_message_takes_its_number(void **state)
+{
+    struct test *t = *state;
+    const uint64_t seq = reserve_and_stall(t);
+    session_write(t->b.session, SPAN("other"));
+    sendmarks_degrade(t->b.session);
+    assert_int_equal(session_sent(t->b.session), seq + 1);
+    assert_string_equal(t->b.lines[t->b.count - 2], "M " ALICE "/x m");
+    assert_string_equal(t->b.lines[t->b.count - 1], "other");
+
+    imcluster_heal(&t->c, N1);
+    imclient_say(&t->a, BOB, "next");
+    imclient_await(&t->b, "M " ALICE "/x next");
+    assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
+}
+
+static void an_unanswered_request_falls_back_to_a_separate_mark(void **state)
+{
+    struct test *t = *state;
+    sign_in(t, N2);
+    t->c.is_deaf[N1][N2] = true;
+    imclient_say(&t->a, BOB, "m");
+    imclient_await(&t->b, "M " ALICE "/x m");
+    assert_int_equal(mark_of(t, session_sent(t->b.session)), applied(t) - 1);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, imcluster_setup, imcluster_teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(one_entry_on_one_node),
+        cmocka_unit_test_setup_teardown(two_entries_beside_an_older_node,
+                                        imcluster_setup_upgrading, imcluster_teardown),
+        CASE(a_received_message_is_not_repeated_after_two_takeovers),
+        CASE(another_stanza_cancels_the_reservation),
+        CASE(without_a_quorum_the_message_takes_its_number),
+        CASE(an_unanswered_request_falls_back_to_a_separate_mark),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
