@@ -79,39 +79,52 @@ static bool level_is_set(const ProtobufCMessage *message, const ProtobufCFieldDe
     }
 }
 
-static bool level_rule_holds(const struct command_level_rule *rule,
-                             const ProtobufCMessage *message)
+/* The highest level among the rules for a field of this message. */
+static uint8_t level_of_fields(const struct command_level_table *table,
+                               Store__Command__BodyCase body, const ProtobufCMessage *message)
 {
     const ProtobufCMessageDescriptor *type = message->descriptor;
-    const char *base = (const char *)message;
-
-    for (unsigned i = 0; i < type->n_fields; i++) {
-        const ProtobufCFieldDescriptor *field = &type->fields[i];
-        if (!level_is_set(message, field))
-            continue;
-        if (type == rule->message && strcmp(field->name, rule->field) == 0)
-            return true;
-        if (field->type != PROTOBUF_C_TYPE_MESSAGE)
-            continue;
-        const bool is_list = field->label == PROTOBUF_C_LABEL_REPEATED;
-        const void *value = base + field->offset, *quantifier = base + field->quantifier_offset;
-        ProtobufCMessage *const *inner = is_list ? *(void *const *)value : value;
-        for (size_t k = 0; k < (is_list ? *(const size_t *)quantifier : 1); k++)
-            if (inner[k] && level_rule_holds(rule, inner[k]))
-                return true;
-    }
-    return false;
-}
-
-uint8_t command_level_by(const struct command_level_table *table, const Store__Command *command)
-{
     uint8_t level = 0;
 
     for (size_t i = 0; i < table->count; i++) {
         const struct command_level_rule *rule = &table->rules[i];
-        if (rule->body == command->body_case && rule->level > level &&
-            level_rule_holds(rule, &command->base))
+        if (rule->message != type || rule->body != body || rule->level <= level)
+            continue;
+        const ProtobufCFieldDescriptor *field =
+            protobuf_c_message_descriptor_get_field_by_name(type, rule->field);
+        if (field && level_is_set(message, field))
             level = rule->level;
     }
     return level;
+}
+
+/* The same with the messages inside it. */
+static uint8_t level_of_message(const struct command_level_table *table,
+                                Store__Command__BodyCase body, const ProtobufCMessage *message)
+{
+    const ProtobufCMessageDescriptor *type = message->descriptor;
+    const char *base = (const char *)message;
+    uint8_t level = level_of_fields(table, body, message);
+
+    for (unsigned i = 0; i < type->n_fields; i++) {
+        const ProtobufCFieldDescriptor *field = &type->fields[i];
+        if (field->type != PROTOBUF_C_TYPE_MESSAGE || !level_is_set(message, field))
+            continue;
+        const bool is_list = field->label == PROTOBUF_C_LABEL_REPEATED;
+        const void *value = base + field->offset, *quantifier = base + field->quantifier_offset;
+        ProtobufCMessage *const *inner = is_list ? *(void *const *)value : value;
+        for (size_t k = 0; k < (is_list ? *(const size_t *)quantifier : 1); k++) {
+            const uint8_t found = inner[k] ? level_of_message(table, body, inner[k]) : 0;
+            level = found > level ? found : level;
+        }
+    }
+    return level;
+}
+
+uint8_t command_level_by(const struct command_level_table *table, const Store__Command *command)
+{
+    for (size_t i = 0; i < table->count; i++)
+        if (table->rules[i].body == command->body_case)
+            return level_of_message(table, command->body_case, &command->base);
+    return 0;
 }

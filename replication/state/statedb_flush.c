@@ -7,13 +7,17 @@
 #include "base/sys/faults.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "replication/state/statedb_core.h"
 
 enum { KEY_GROUP_SIZE = 4, FLUSH_AHEAD = 8 /* prefetch distance, in rows */ };
 
+/* The numbers decide most comparisons without a cache miss for the row. */
 struct flush_row {
-    uint64_t start; /* first key bytes after the group; decides most comparisons */
+    uint64_t start; /* first key bytes after the group */
+    uint64_t head;  /* hash of the key without its end, such as the user of an archive row */
+    uint64_t end;   /* last key bytes */
     const struct rowtable_row *row;
 };
 
@@ -68,12 +72,21 @@ struct statedb_flush *statedb_flush_begin(struct statedb *db)
     return db->applied.index == db->flushed.index ? NULL : statedb_flush_hold(db);
 }
 
-static uint64_t key_start(const struct rowtable_row *row)
+static uint64_t key_number(struct span bytes)
 {
-    uint64_t start = 0;
-    const struct span key = span_from(rowtable_key(row), KEY_GROUP_SIZE);
-    memcpy(&start, key.ptr, key.size < sizeof(start) ? key.size : sizeof(start));
-    return be64toh(start);
+    uint64_t number = 0;
+    memcpy(&number, bytes.ptr, bytes.size < sizeof(number) ? bytes.size : sizeof(number));
+    return be64toh(number);
+}
+
+static struct flush_row flush_row_of(const struct rowtable_row *row)
+{
+    const struct span key = rowtable_key(row);
+    const size_t head_size = key.size > sizeof(uint64_t) ? key.size - sizeof(uint64_t) : 0;
+    return (struct flush_row){.start = key_number(span_from(key, KEY_GROUP_SIZE)),
+                              .head = hashmap_hash(span_first(key, head_size)),
+                              .end = key_number(span_from(key, head_size)),
+                              .row = row};
 }
 
 /* Takes the lock because a scan may sort the rows concurrently. Their contents do not
@@ -97,7 +110,7 @@ static void take_rows(struct statedb_flush *f)
         if (i + FLUSH_AHEAD < f->count)
             __builtin_prefetch(f->rows[i + FLUSH_AHEAD].row);
         if (!row->is_dropped)
-            f->rows[kept++] = (struct flush_row){key_start(row), row};
+            f->rows[kept++] = flush_row_of(row);
     }
     f->count = kept;
 }
@@ -107,6 +120,8 @@ static int compare_flush_rows(const void *a, const void *b)
     const struct flush_row *x = a, *y = b;
     if (x->start != y->start)
         return x->start < y->start ? -1 : 1;
+    if (x->head == y->head && x->end != y->end)
+        return x->end < y->end ? -1 : 1;
     return span_compare(rowtable_key(x->row), rowtable_key(y->row));
 }
 
