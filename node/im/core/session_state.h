@@ -22,6 +22,7 @@
 
 struct occupancy;
 struct pending_op;
+struct session_ending;
 struct user;
 
 struct session {
@@ -68,8 +69,7 @@ struct session {
     struct wheel_timer timer;       /* resume window, or grace period of a replaced resource */
     struct session_request *resume; /* waits until all input has taken effect */
     struct message close_later;     /* scheduled close, after the current callback */
-    struct proposal teardown;       /* its SessionEnd */
-    struct wheel_timer teardown_retry;
+    struct session_ending *ending;  /* its SessionEnd; NULL before that is proposed */
     enum session_end end;
     unsigned claim_count; /* claims in flight; not freed until they finish */
 

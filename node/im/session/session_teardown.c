@@ -7,6 +7,7 @@
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/util/err.h"
+#include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
@@ -25,6 +26,13 @@
 
 enum { SESSION_TEARDOWN_RETRY_MS = 500 };
 
+/* Allocated only when needed, to keep idle sessions small. */
+struct session_ending {
+    struct proposal proposal; /* must stay first */
+    struct wheel_timer retry;
+    struct session *session;
+};
+
 void session_teardown_free(struct session *s)
 {
     struct im_worker *w = s->worker;
@@ -35,14 +43,17 @@ void session_teardown_free(struct session *s)
     if (s->leaving_next)
         s->leaving_next->leaving_where = s->leaving_where;
     wheel_cancel(loop_wheel(w->loop), &s->timer);
-    wheel_cancel(loop_wheel(w->loop), &s->teardown_retry);
     fanout_limit_done(s);
     progress_forget(s);
     inbound_seq_done(&s->inbound);
     outbound_queue_done(&s->outbound);
     pep_notify_done(&s->eventing);
     live_session_done(&s->live);
-    proposal_release(&s->teardown);
+    if (s->ending) {
+        wheel_cancel(loop_wheel(w->loop), &s->ending->retry);
+        proposal_release(&s->ending->proposal);
+        free(s->ending);
+    }
     free(s->confirmed);
     free(s);
     w->pending--;
@@ -64,12 +75,12 @@ static void session_teardown_again(struct wheel_timer *t, void *arg)
 static void session_teardown_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct session *s = (struct session *)((char *)p - offsetof(struct session, teardown));
+    struct session *s = ((struct session_ending *)p)->session;
     /* Give up if there is no leader and this node is stopping: the session will expire as an
      * orphan. */
     const bool is_vain = p->rc == ERR_NOT_LEADER && s->worker->is_closing;
     if (p->rc < 0 && p->rc != ERR_CLOSED && !is_vain) {
-        wheel_set(loop_wheel(s->worker->loop), &s->teardown_retry,
+        wheel_set(loop_wheel(s->worker->loop), &s->ending->retry,
                   im_worker_now_ms(s->worker) + SESSION_TEARDOWN_RETRY_MS);
         return;
     }
@@ -89,14 +100,20 @@ static void session_teardown_propose(struct session *s)
     Store__Command command = STORE__COMMAND__INIT;
     command.body_case = STORE__COMMAND__BODY_SESSION_END;
     command.session_end = &end;
-    proposal_fill(&s->teardown, &command);
-    s->teardown.home = s->worker->loop;
-    s->teardown.answered = session_teardown_answered;
-    const int rc = replica_propose(im_replica(s->worker->im), &s->teardown);
+    if (!s->ending) {
+        s->ending = mem_zeroed(1, sizeof(*s->ending));
+        s->ending->retry = (struct wheel_timer){.expired = session_teardown_again, .arg = s};
+        s->ending->session = s;
+    }
+    struct proposal *p = &s->ending->proposal;
+    proposal_fill(p, &command);
+    p->home = s->worker->loop;
+    p->answered = session_teardown_answered;
+    const int rc = replica_propose(im_replica(s->worker->im), p);
     if (rc < 0)
-        wheel_set(
-            loop_wheel(s->worker->loop), rc == ERR_CLOSED ? &s->timer : &s->teardown_retry,
-            im_worker_now_ms(s->worker) + (rc == ERR_CLOSED ? 0 : SESSION_TEARDOWN_RETRY_MS));
+        wheel_set(loop_wheel(s->worker->loop), rc == ERR_CLOSED ? &s->timer : &s->ending->retry,
+                  im_worker_now_ms(s->worker) +
+                      (rc == ERR_CLOSED ? 0 : SESSION_TEARDOWN_RETRY_MS));
 }
 
 void session_teardown_settle(struct session *s)
@@ -171,8 +188,6 @@ static void session_teardown_leave(struct session *s, enum session_end why)
     wheel_cancel(loop_wheel(w->loop), &s->timer);
     s->timer.expired = session_teardown_over;
     s->timer.arg = s;
-    s->teardown_retry.expired = session_teardown_again;
-    s->teardown_retry.arg = s;
     const struct frontend *frontend = s->frontend;
     void *arg = s->arg;
     s->frontend = NULL;

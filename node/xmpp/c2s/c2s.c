@@ -93,6 +93,7 @@ void c2s_free(struct c2s *c)
     c2s_web_free(c);
     xml_reader_free(c->reader);
     free(c->marks);
+    free(c->held);
     if (c->former)
         c->former->next = c->next;
     else
@@ -233,7 +234,8 @@ static void c2s_later(struct wheel_timer *timer, void *arg)
     if (!c->stream)
         return;
     if (c->holds & C2S_HOLD_MAILBOX) {
-        const struct xml_reader_event event = c->held;
+        const struct xml_reader_event event = *c->held;
+        free(STEAL(c->held));
         c->holds &= ~(unsigned)C2S_HOLD_MAILBOX;
         c2s_channel_hand_up(c, &event);
         if (c->holds & C2S_HOLD_MAILBOX)

@@ -26,7 +26,8 @@ void c2s_channel_hand_up(struct c2s *c, const struct xml_reader_event *event)
     c2s_channel_look_drained(c);
     if (stream_channel_stanza(c->channel, event->arena, event->node) == 0)
         return;
-    c->held = *event; /* valid until the next call to the reader */
+    c->held = mem_zeroed(1, sizeof(*c->held));
+    *c->held = *event; /* valid until the next call to the reader */
     c2s_hold(c, C2S_HOLD_MAILBOX);
     wheel_set(loop_wheel(c->service->config.loop), &c->later,
               loop_now_ms(c->service->config.loop) + C2S_CHANNEL_RETRY_MS);

@@ -72,8 +72,8 @@ struct c2s {
     uint64_t login_index;     /* c2s_sasl_login_index() */
     struct wheel_timer later; /* mailbox retry, or end of a rate limit pause */
     struct wheel_timer drain;
-    struct xml_reader_event held;
-    unsigned holds; /* bit mask of enum c2s_hold */
+    struct xml_reader_event *held; /* NULL unless C2S_HOLD_MAILBOX is set */
+    unsigned holds;                /* bit mask of enum c2s_hold */
     struct token_bucket bucket;
     uint64_t seq_written, seq_drained; /* as numbered by the session */
     uint64_t line_bytes;               /* total bytes written by the session */

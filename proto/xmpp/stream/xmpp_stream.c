@@ -49,8 +49,8 @@ struct xmpp_stream {
     struct strbuf iq_id;    /* id of the request that the owner is handling */
     struct strbuf from, id; /* from the last header */
 
-    bool is_sasl2;            /* the last attempt uses SASL2, and its success is not yet sent */
-    struct sasl_stanza sasl2; /* its inline requests */
+    bool is_sasl2; /* the last attempt uses SASL2, and its success is not yet sent */
+    struct sasl_stanza *sasl2; /* its inline requests, in the arena; otherwise NULL */
     struct arena sasl2_arena;
     struct strbuf payload, inner; /* content of the success */
     struct strbuf resource;
@@ -68,7 +68,7 @@ struct xmpp_stream *xmpp_stream_new(const struct xmpp_stream_config *config)
 static void sasl2_done(struct xmpp_stream *s)
 {
     s->is_sasl2 = false;
-    s->sasl2 = (struct sasl_stanza){0};
+    s->request.sasl2 = s->sasl2 = NULL;
     arena_wipe(&s->sasl2_arena);
     strbuf_done(&s->payload);
     strbuf_wipe(&s->inner); /* may contain a token */
@@ -250,11 +250,12 @@ static enum xmpp_stream_action auth_element(struct xmpp_stream *s, const struct 
     sasl2_done(s);
     s->is_sasl2 = span_is(n->ns, XMPP_NS_SASL2);
     if (s->is_sasl2) {
-        sasl_stanza_parse(n, &s->sasl2_arena, &s->sasl2);
-        s->request = (struct xmpp_stream_request){.mechanism = s->sasl2.mechanism,
-                                                  .payload = s->sasl2.initial,
+        s->sasl2 = arena_zeroed(&s->sasl2_arena, sizeof(*s->sasl2));
+        sasl_stanza_parse(n, &s->sasl2_arena, s->sasl2);
+        s->request = (struct xmpp_stream_request){.mechanism = s->sasl2->mechanism,
+                                                  .payload = s->sasl2->initial,
                                                   .from = strbuf_span(&s->from),
-                                                  .sasl2 = &s->sasl2};
+                                                  .sasl2 = s->sasl2};
     } else {
         s->request.mechanism = xml_node_attr(n, "mechanism");
         s->request.payload = xml_node_first_text(n);
@@ -435,7 +436,7 @@ static void inline_succeed(struct xmpp_stream *s, struct strbuf *out)
                                                 .inner = strbuf_span(&s->inner)};
     sasl_stanza_success(out, &success);
     if (s->state == STREAM_READY)
-        xmpp_features_bound(out, &s->config, !s->sasl2.has_acks);
+        xmpp_features_bound(out, &s->config, !s->sasl2->has_acks);
     else
         xmpp_features_signed_in(out, &s->config);
     sasl2_done(s);
@@ -444,18 +445,18 @@ static void inline_succeed(struct xmpp_stream *s, struct strbuf *out)
 /* XEP-0386, 3.2: try to resume first, and bind a resource only if that fails. */
 static enum xmpp_stream_action inline_next(struct xmpp_stream *s, struct strbuf *out)
 {
-    s->request = (struct xmpp_stream_request){.sasl2 = &s->sasl2};
-    if (s->sasl2.has_resume) {
-        s->sasl2.has_resume = false;
-        s->request.previd = s->sasl2.previd;
-        s->request.h = s->sasl2.h;
+    s->request = (struct xmpp_stream_request){.sasl2 = s->sasl2};
+    if (s->sasl2->has_resume) {
+        s->sasl2->has_resume = false;
+        s->request.previd = s->sasl2->previd;
+        s->request.h = s->sasl2->h;
         s->state = STREAM_AWAIT_RESUME;
         return XMPP_STREAM_RESUME;
     }
-    if (s->sasl2.has_bind) {
+    if (s->sasl2->has_bind) {
         /* Without a user agent id, the resource is derived from the stream id. */
-        user_agent_resource(&s->resource, s->sasl2.tag, strbuf_span(&s->address),
-                            s->sasl2.agent.size ? s->sasl2.agent : strbuf_span(&s->id));
+        user_agent_resource(&s->resource, s->sasl2->tag, strbuf_span(&s->address),
+                            s->sasl2->agent.size ? s->sasl2->agent : strbuf_span(&s->id));
         s->request.resource = strbuf_span(&s->resource);
         s->state = STREAM_AWAIT_BIND;
         return XMPP_STREAM_BIND;
@@ -526,6 +527,7 @@ static void stream_ready(struct xmpp_stream *s, struct span full_address)
     strbuf_clear(&s->address);
     strbuf_add(&s->address, full_address);
     strbuf_done(&s->iq_id);
+    strbuf_done(&s->id);
     s->state = STREAM_READY;
 }
 
@@ -591,7 +593,7 @@ void xmpp_stream_resumed(struct xmpp_stream *s, struct span full_address, struct
     sm_stanza_resumed(s->is_sasl2 ? &s->inner : out, previd, h);
     stream_ready(s, full_address);
     if (s->is_sasl2) {
-        s->sasl2.has_acks = true;
+        s->sasl2->has_acks = true;
         inline_succeed(s, out);
     }
 }
