@@ -275,6 +275,13 @@ end:
         :: else
         fi
     }
+    /* The sender reports that the message never entered the log. */
+    :: d_step {
+        reserved[me] > 0 && cancelling[me] == 0 && reserved_epoch[reserved[me]] > 0 ->
+        reserved_epoch[reserved[me]] = 0;
+        reserved_stanza[reserved[me]] = 0;
+        reserved[me] = 0
+    }
     /* Another stanza needs the number. */
     :: d_step {
         reserved[me] > 0 && cancelling[me] == 0 ->

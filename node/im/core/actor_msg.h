@@ -31,6 +31,7 @@ enum actor_msg_kind {
     ACTOR_MSG_TAKEN,    /* a session was sent the early copy of this user's message */
     ACTOR_MSG_RESERVE,  /* asks the user's sessions to reserve a number for the packet */
     ACTOR_MSG_RESERVED, /* a session's answer */
+    ACTOR_MSG_RELEASED, /* the message for the reservation `by` never entered the log */
 };
 
 struct actor_msg {

@@ -326,9 +326,8 @@ void availability_set(struct session *s, uint64_t n, struct presence *p)
         availability_show(s->user, l, n, NULL, p);
     }
     if (!live_session_takes_messages(l))
-        s->flushed_to = 0;                  /* flush the inbox again at the next login */
-    if (l->is_available || !s->attendances) /* leaving its rooms is a stored change */
-        progress_presence(s, n);
+        s->flushed_to = 0; /* flush the inbox again at the next login */
+    progress_presence(s, n);
     live_send_update(s, n, l->is_available ? NULL : p);
 }
 

@@ -187,6 +187,18 @@ void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n
     session_input_continue(s);
 }
 
+void hold_queue_unreserve(const struct pending_op *op)
+{
+    for (size_t i = 0; i < op->taker_count; i++) {
+        if (!op->takers[i].is_reserved)
+            continue;
+        struct actor_msg *msg = actor_msg_new(ACTOR_MSG_RELEASED);
+        actor_msg_add_user(msg, op->target);
+        msg->by = op->takers[i];
+        actor_msg_send(op->worker, msg);
+    }
+}
+
 bool hold_queue_holds(struct pending_op *op)
 {
     const struct session *s = op->session;

@@ -54,3 +54,5 @@ enum { HOLD_QUEUE_RESERVE_MS = 50 };
 /* One of `count` answers for stanza n of a session; count is 0 if no session was asked. */
 void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n, size_t count,
                          const struct sendmarks_mark *by);
+/* The message never entered the log: releases the numbers that were reserved for it. */
+void hold_queue_unreserve(const struct pending_op *op);

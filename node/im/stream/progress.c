@@ -114,7 +114,8 @@ static bool progress_may_mirror(const struct session *s)
 void progress_presence(struct session *s, uint64_t n)
 {
     const bool follows = s->inbound.safe == n - 1 || s->live.safe == n - 1;
-    if (follows && progress_may_mirror(s) && !hold_queue_has_held(s, n))
+    const bool leaves_rooms = !s->live.is_available && s->attendances; /* a stored change */
+    if (follows && !leaves_rooms && progress_may_mirror(s) && !hold_queue_has_held(s, n))
         s->live.safe = n;
 }
 

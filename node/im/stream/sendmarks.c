@@ -11,6 +11,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/stream/session_output.h"
+#include "node/im/sync/live_send.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -297,6 +298,22 @@ void sendmarks_queued(struct session *s, struct outbound_queue_item *item)
     sendmarks_add_to(
         &s->worker->marks, s,
         (struct sendmarks_mark){.seq = s->outbound.last_seq + 1, .is_reserved = true});
+}
+
+void sendmarks_release(struct im_worker *w, const struct sendmarks_mark *mark)
+{
+    const struct span id = span_of(mark->session_id, SESSION_ID_SIZE);
+    struct session *s = hashmap_find(&w->sessions, id);
+    const struct live_session *l = s ? NULL : hashmap_find(&w->copies, id);
+    if (l && l->epoch == mark->epoch)
+        live_send_released(w, l, *mark);
+    if (!s || !s->reservation.packet || s->live.epoch != mark->epoch ||
+        s->outbound.last_seq + 1 != mark->seq)
+        return;
+    /* A cancellation in flight must not meet a later reservation. */
+    s->reservation.was_degraded = s->reservation.is_cancelling;
+    sendmarks_unreserve(s);
+    session_output_pump(s);
 }
 
 void sendmarks_degrade(struct session *s)

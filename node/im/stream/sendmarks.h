@@ -41,7 +41,7 @@ struct sendmarks_reservation {
     struct outbound_queue_item *item; /* the message, if it waits in the backlog */
     bool is_cancelling;
     bool was_used;     /* the session has had a reservation */
-    bool was_degraded; /* one ended without a quorum, perhaps ahead of older messages */
+    bool was_degraded; /* one ended while the log took no entries; it gets no more */
 };
 
 struct sendmarks {
@@ -66,6 +66,9 @@ struct sendmarks_mark sendmarks_reserve(struct session *s, struct packet *p,
                                         enum packet_wrap wrap);
 /* Call when an item was added to the backlog of a session with a reservation. */
 void sendmarks_queued(struct session *s, struct outbound_queue_item *item);
+/* The message for a reservation never entered the log, so its number is free without a
+ * cancellation, which a full disk would refuse too. The session may be on another node. */
+void sendmarks_release(struct im_worker *w, const struct sendmarks_mark *mark);
 /* Ends the session's reservation, if any, without a quorum. */
 void sendmarks_degrade(struct session *s);
 /* Drops the reservation, if any, of a session that has ended or has a new epoch. */

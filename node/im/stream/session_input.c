@@ -144,6 +144,7 @@ void session_input_refuse(struct pending_op *op, int rc)
 {
     struct session *s = op->session;
     if (op->packet) {
+        hold_queue_unreserve(op);
         session_input_bounce(s, op->packet, "resource-constraint");
     } else if (op->presence) {
         const struct presence fault = {.kind = PRESENCE_FAULT,

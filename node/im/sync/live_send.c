@@ -401,15 +401,32 @@ void live_send_reserve(struct im_worker *w, const struct live_session *to,
     live_send_note(w, to->node_id, to->bare, &note);
 }
 
+/* The result borrows the mark's session id. */
+static Store__SendMark live_send_mark(struct sendmarks_mark *mark)
+{
+    Store__SendMark m = STORE__SEND_MARK__INIT;
+    m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)mark->session_id};
+    m.epoch = mark->epoch;
+    m.seq = mark->seq;
+    return m;
+}
+
+void live_send_released(struct im_worker *w, const struct live_session *to,
+                        struct sendmarks_mark mark)
+{
+    Store__SendMark m = live_send_mark(&mark);
+    Live__Note note = LIVE__NOTE__INIT;
+    note.body_case = LIVE__NOTE__BODY_RELEASED;
+    note.released = &m;
+    live_send_note(w, to->node_id, to->bare, &note);
+}
+
 void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p, size_t count,
                         struct sendmarks_mark by)
 {
-    Store__SendMark mark = STORE__SEND_MARK__INIT;
+    Store__SendMark mark = live_send_mark(&by);
     Live__Reserved m = LIVE__RESERVED__INIT;
     Live__Note note = LIVE__NOTE__INIT;
-    mark.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)by.session_id};
-    mark.epoch = by.epoch;
-    mark.seq = by.seq;
     m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)p->sender_id};
     m.n = p->n;
     m.count = (uint32_t)count;

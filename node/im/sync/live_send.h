@@ -98,6 +98,9 @@ void live_send_reserve(struct im_worker *w, const struct live_session *to,
                        uint64_t after_index);
 void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p, size_t count,
                         struct sendmarks_mark by);
+/* Passes sendmarks_release() to the session's node. */
+void live_send_released(struct im_worker *w, const struct live_session *to,
+                        struct sendmarks_mark mark);
 /* Sends an echo request to all nodes (to = 0), or a reply to one. user selects the worker. */
 void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
                     bool is_answer);

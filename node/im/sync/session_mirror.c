@@ -377,13 +377,30 @@ static void session_mirror_reserve(struct im_worker *w, uint64_t from, const Liv
     packet_unref(p);
 }
 
+static bool session_mirror_read_reservation(const Store__SendMark *m,
+                                            struct sendmarks_mark *ret_mark)
+{
+    if (!m || m->session_id.len != SESSION_ID_SIZE)
+        return false;
+    *ret_mark = (struct sendmarks_mark){.epoch = m->epoch, .seq = m->seq, .is_reserved = true};
+    memcpy(ret_mark->session_id, m->session_id.data, SESSION_ID_SIZE);
+    return true;
+}
+
 static void session_mirror_reserved(struct im_worker *w, const Live__Reserved *m)
 {
-    if (!m->by || m->by->session_id.len != SESSION_ID_SIZE)
-        return;
-    struct sendmarks_mark by = {.epoch = m->by->epoch, .seq = m->by->seq, .is_reserved = true};
-    memcpy(by.session_id, m->by->session_id.data, SESSION_ID_SIZE);
-    hold_queue_reserved(w, span_of(m->session_id.data, m->session_id.len), m->n, m->count, &by);
+    struct sendmarks_mark by;
+    if (session_mirror_read_reservation(m->by, &by))
+        hold_queue_reserved(w, span_of(m->session_id.data, m->session_id.len), m->n, m->count,
+                            &by);
+}
+
+static void session_mirror_released(struct im_worker *w, const Store__SendMark *m)
+{
+    struct sendmarks_mark mark;
+    if (session_mirror_read_reservation(m, &mark) &&
+        hashmap_find(&w->sessions, span_of(mark.session_id, SESSION_ID_SIZE)))
+        sendmarks_release(w, &mark);
 }
 
 /* Handles an echo request or reply. The requester is about to resume a session of the user, so
@@ -427,6 +444,9 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
         break;
     case LIVE__NOTE__BODY_RESERVED:
         session_mirror_reserved(w, note->reserved);
+        break;
+    case LIVE__NOTE__BODY_RELEASED:
+        session_mirror_released(w, note->released);
         break;
     case LIVE__NOTE__BODY_TRACE:
         trace_receive(w, from, note);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Send marks that a message's own entry carries, on three nodes. */
+#include "base/util/cleanup.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/stream/sendmarks.h"
@@ -119,6 +120,25 @@ static void without_a_quorum_the_message_takes_its_number(void **state)
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
 }
 
+static void a_message_that_the_log_refuses_releases_its_number(void **state)
+{
+    struct test *t = *state;
+    sign_in(t, N2);
+    const uint64_t before = applied(t);
+    CLEANUP(mem_release) char *body = mem_zeroed(COMMAND_SIZE_MAX + 1, 1);
+    memset(body, 'x', COMMAND_SIZE_MAX);
+    imclient_send(&t->a, (struct packet){.kind = PACKET_CHAT,
+                                         .class = PACKET_KEEP,
+                                         .to = SPAN(BOB),
+                                         .id = SPAN("large"),
+                                         .body = span_text(body)});
+    const struct sendmarks_reservation *r = &t->b.session->reservation;
+    IMWORLD_UNTIL(&t->c.nodes[N1], r->was_used && !r->packet);
+    session_write(t->b.session, SPAN("other"));
+    assert_int_equal(imclient_times(&t->b, "other"), 1);
+    assert_int_equal(applied(t), before);
+}
+
 static void an_unanswered_request_falls_back_to_a_separate_mark(void **state)
 {
     struct test *t = *state;
@@ -140,6 +160,7 @@ int main(void)
         CASE(a_received_message_is_not_repeated_after_two_takeovers),
         CASE(another_stanza_cancels_the_reservation),
         CASE(without_a_quorum_the_message_takes_its_number),
+        CASE(a_message_that_the_log_refuses_releases_its_number),
         CASE(an_unanswered_request_falls_back_to_a_separate_mark),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
