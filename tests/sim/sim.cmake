@@ -45,7 +45,7 @@ target_compile_options(sim_services PRIVATE ${our_warnings})
 target_link_libraries(sim_services PRIVATE sim node)
 target_link_options(sim_services PRIVATE LINKER:--as-needed)
 foreach(call applier_apply apply_message_delivered sendmarks_add read_feed_wanted live_session_is_older
-        live_send_all_sessions order_barrier_holds)
+        live_send_all_sessions order_barrier_holds read_node_level)
     target_link_options(sim_services PRIVATE LINKER:--wrap=${call})
 endforeach()
 add_test(NAME sim.services COMMAND sim_services --count 10 --twice)

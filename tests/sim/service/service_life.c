@@ -7,6 +7,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "tests/sim/service/service_core.h"
+#include "tests/sim/service/service_mutant.h"
 #include "tests/sim/sim_rocksdb.h"
 
 enum {
@@ -112,6 +113,7 @@ int service_life_run(const struct sim_config *config, struct service_report *ret
     s->config = config;
     s->report = ret_report;
     *ret_report = (struct service_report){0};
+    service_mutant_choose_level(config->seed);
     prng_seed(&s->prng, config->seed);
     s->faults = config->faults & (uint32_t)prng_next(&s->prng);
     const size_t drawn = service_below(s, 5) == 0 ? 5 : 3;

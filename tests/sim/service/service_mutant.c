@@ -47,6 +47,7 @@ const struct sim_mutant service_mutant_table[] = {
 };
 
 static enum service_mutant alive;
+static bool is_upgrading;
 
 bool service_mutant_plant(const char *name, const char *dir)
 {
@@ -63,6 +64,12 @@ bool service_mutant_plant(const char *name, const char *dir)
 bool service_mutant_is(enum service_mutant which)
 {
     return alive == which;
+}
+
+void service_mutant_choose_level(uint64_t seed)
+{
+    is_upgrading =
+        seed % 4 == 3 || alive == SERVICE_MUTANT_LAST_PUT || alive == SERVICE_MUTANT_OLD_MARKS;
 }
 
 /* Survivors agree when one is lost, and when somebody is asked for: by telling each other of
@@ -226,6 +233,16 @@ bool __wrap_order_barrier_holds(struct order_barrier_wait *wait,
 {
     return alive != SERVICE_MUTANT_FAST_LOG &&
            __real_order_barrier_holds(wait, log, w, own, to);
+}
+
+int __real_read_node_level(const struct statedb_view *view, uint32_t *ret_level);
+int __wrap_read_node_level(const struct statedb_view *view, uint32_t *ret_level);
+int __wrap_read_node_level(const struct statedb_view *view, uint32_t *ret_level)
+{
+    const int rc = __real_read_node_level(view, ret_level);
+    if (rc == 0 && is_upgrading && *ret_level > 1)
+        *ret_level = 1;
+    return rc;
 }
 
 /* NOLINTEND(readability-identifier-naming,bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)

@@ -39,3 +39,6 @@ bool service_mutant_plant(const char *name, const char *dir);
 bool service_mutant_is(enum service_mutant which);
 /* Whether a node does not hear this live message of another one. */
 bool service_mutant_silences(uint64_t from, struct span message);
+/* Every fourth run stays at command level 1, like a cluster that is being upgraded. So do all
+ * runs of the mutants that reserved marks and mirrored safe counts mostly hide. */
+void service_mutant_choose_level(uint64_t seed);
