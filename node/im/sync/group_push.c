@@ -17,6 +17,7 @@ enum {
     PUSH_QUEUED_MAX = 1000, /* stanzas in a session's queue at which it gets no more */
     PUSH_TASKS_MAX = 10000, /* above this it does, and overflows like any client that stalls */
     PUSH_RETRY_MS = 50,
+    PUSH_LEFT_MS = 60 * 1000, /* far longer than a revocation waits */
 };
 
 static struct span push_next_name(struct group_backlog_task *task)
@@ -88,20 +89,50 @@ static void push_to_session(struct session *s, const struct group_backlog_task *
     presence_unref(asker);
 }
 
-static void push_revoke(struct user *u, const struct group_backlog_task *task,
-                        struct span names)
+struct push_revocation {
+    struct im_worker *worker;
+    struct span viewer;
+};
+
+static void push_unavailable(struct span address, void *arg)
 {
-    const struct im *im = u->worker->im;
+    const struct push_revocation *r = arg;
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
+
+    actor_msg_add_user(n, r->viewer);
+    n->presence = presence_new(
+        &(struct presence){.kind = PRESENCE_UNAVAILABLE, .from = address, .to = r->viewer});
+    n->is_directed = true;
+    actor_msg_send(r->worker, n);
+}
+
+/* Includes the resources that went offline while the task waited, because their broadcast no
+ * longer reached these viewers. Returns the number of subscriptions that it has read. */
+static size_t push_revoke(struct im_worker *w, struct span member,
+                          const struct group_backlog_task *task, struct span names)
+{
+    const struct statedb_view *view = im_view(w->im);
+    const uint64_t now_ms = im_worker_now_ms(w);
+    struct user *u = user_find(w, member);
+    size_t count = 0;
 
     for (size_t at = 0; at < names.size;) {
-        const struct span viewer = span_text(names.ptr + at);
-        at += viewer.size + 1;
-        if ((user_may_be_here(im, viewer) || !im_is_local(im, viewer)) &&
-            !span_equal(viewer, user_name(u)) &&
-            !read_roster_is_subscriber(im_view(im), user_name(u), viewer) &&
-            !user_blocks(u, viewer))
-            availability_revoked(u, viewer, task->index);
+        struct push_revocation r = {w, span_text(names.ptr + at)};
+        at += r.viewer.size + 1;
+        if ((!user_may_be_here(w->im, r.viewer) && im_is_local(w->im, r.viewer)) ||
+            span_equal(r.viewer, member))
+            continue;
+        count++;
+        if (read_roster_is_subscriber(view, member, r.viewer) ||
+            read_is_blocked(view, member, r.viewer) != 0)
+            continue;
+        if (u)
+            availability_revoked(u, r.viewer, task->index);
+        recent_changes_each_left(&w->recent, member,
+                                 now_ms > PUSH_LEFT_MS ? now_ms - PUSH_LEFT_MS : 1,
+                                 push_unavailable, &r);
     }
+    return count;
 }
 
 /* Serves one batch of a queue. Returns false if its session must catch up first. */
@@ -111,19 +142,19 @@ static bool push_serve(struct im_worker *w, struct hashmap *queues, struct span 
     CLEANUP(strbuf_done) struct strbuf names = {0};
     const bool is_session = queues == &w->groups.viewers;
     struct session *s = is_session ? hashmap_find(&w->sessions, key) : NULL;
-    struct user *u = is_session ? NULL : user_find(w, key);
 
     if (s && s->outbound.other_count >= PUSH_QUEUED_MAX && queue->count <= PUSH_TASKS_MAX)
         return false;
     const struct group_backlog_task task = push_take(queue, &names);
-    if (task.position == task.names->text.size || (!s && !u))
+    if (task.position == task.names->text.size || (is_session && !s))
         group_backlog_pop(queues, key);
-    for (size_t i = 0; i < names.size; i++)
+    ++*count;
+    for (size_t i = 0; s && i < names.size; i++)
         *count += names.data[i] == '\0';
     if (s)
         push_to_session(s, &task, strbuf_span(&names));
-    else if (u)
-        push_revoke(u, &task, strbuf_span(&names));
+    else if (!is_session)
+        *count += push_revoke(w, key, &task, strbuf_span(&names));
     return true;
 }
 
