@@ -52,12 +52,15 @@ static void turn_measure(struct c2s_service *s)
 {
     struct c2s_turns *t = &s->turns;
     const uint64_t worked_us = loop_worked_us();
-    const struct login_limit_load load = {
+    struct login_limit_load load = {
         .worked_us = worked_us - t->worked_us,
-        .delayed_us = run_queue_waited_us(&t->run_queue),
         .job_count = s->config.pool ? pool_waiting_count(s->config.pool) : 0,
         .session_count = s->count - t->batch.coming_count,
         .has_chat = loop_now_ms(s->config.loop) - t->chat_ms < TURN_CHAT_MS};
+    if (load.has_chat) /* reading the delay is not free */
+        load.delayed_us = run_queue_waited_us(&t->run_queue);
+    else
+        run_queue_done(&t->run_queue);
     t->worked_us = worked_us;
     login_limit_measure(&t->pacing, &load, loop_now_ms(s->config.loop));
 }

@@ -20,7 +20,7 @@ struct c2s_service;
 struct c2s_turns {
     struct login_limit pacing;
     struct wheel_timer timer;
-    struct run_queue run_queue; /* open while the timer runs */
+    struct run_queue run_queue; /* open only while the timer runs */
     uint64_t worked_us;         /* thread CPU time at the last measurement */
     uint64_t busy_ms;           /* when a connection last took a step */
     uint64_t chat_ms;           /* when a client last sent a message */
