@@ -153,6 +153,10 @@ static void contacts_send_members(struct contacts_step *step,
                                                             : CONTACTS_PRESENCE_MAX) &&
         (!s->fetch.is_incomplete || (stored && stored->options->has_presence));
     options->is_shared = options->has_presence && directory->shared_contact_groups;
+    if (stored && stored->options->is_shared && !options->has_presence)
+        job_run_report(s->run, (struct job_item){0, group->dn, NULL}, "warning",
+                       "no longer shared: its %zu members exceed group_presence_max",
+                       group->user_count);
     for (size_t i = 0; i < count; i++)
         contacts_compare_member(step, change, group->users[s->member_position++]);
     step->compared += count;

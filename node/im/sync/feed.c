@@ -316,6 +316,7 @@ static bool feed_row(uint64_t index, const Store__FeedRow *row,
         return true;
     }
     if (row->contact_group) {
+        walk->count += ROWS_A_TURN_MAX; /* it may read a whole group, so the turn ends */
         group_backlog_follow(w, index, row->contact_group, presentity_group_changed);
         return true;
     }

@@ -162,7 +162,7 @@ static void backlog_read_roles(struct backlog_change *c)
     backlog_note_event(c, c->event);
     int rc = read_contact_group(view, id, &before);
     c->next_roles = ROLE_MEMBER | (before && before->options->is_shared ? ROLE_VIEWER : 0);
-    if (rc >= 0)
+    if (rc >= 0 && ((c->next_roles & ROLE_VIEWER) || c->event->n_viewers > 0))
         rc = read_contact_group_users(view, READ_CONTACT_GROUP_MEMBERS, id, backlog_note, c);
     c->next_roles = ROLE_VIEWER;
     if (rc >= 0)

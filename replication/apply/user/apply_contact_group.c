@@ -229,11 +229,13 @@ static void group_set_options(struct group *g, const Store__ContactGroupOptions 
     options->is_open = wanted->is_open;
     options->has_presence = wanted->has_presence;
     g->row->options = options;
-    if (options->is_shared == former->is_shared &&
-        options->has_presence == former->has_presence && (options->is_open || !former->is_open))
+    const bool affects_members = options->is_shared != former->is_shared ||
+                                 options->has_presence != former->has_presence;
+    if (!affects_members && (options->is_open || !former->is_open))
         return;
     g->affects_presence = former->has_presence || options->has_presence;
-    group_follow_options(g, READ_CONTACT_GROUP_MEMBERS, former);
+    if (affects_members)
+        group_follow_options(g, READ_CONTACT_GROUP_MEMBERS, former);
     group_follow_options(g, READ_CONTACT_GROUP_WATCHERS, former);
 }
 

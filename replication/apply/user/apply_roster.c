@@ -99,7 +99,12 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
     struct rosterside s = rosterside_load(a, user, contact);
     s.row = *row;
     s.is_touched = true;
-    (void)rosterside_strip(a, &s);
+    /* An export also has the subscriptions that a directory group supplies. */
+    if (rosterside_strip(a, &s) && s.row.n_groups == 0 && s.supplied.is_to) {
+        char *name = s.row.name;
+        s.row = s.before;
+        s.row.name = name;
+    }
     if (!rosterside_has_room(a, &s, c->items_max)) {
         apply_refuse(a, "over-quota");
         return;
@@ -274,6 +279,9 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
         return;
     }
     struct rosterside mine = rosterside_load(a, from, to);
+    if (is_ask ? mine.supplied.is_to
+               : c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT && mine.supplied.is_from)
+        return; /* a directory group supplies the subscription, which must end with it */
     const bool is_routed = roster_send(&mine, c->kind);
     if (!rosterside_has_room(a, &mine, c->items_max)) {
         apply_refuse(a, "over-quota");
@@ -291,8 +299,7 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
         (void)roster_receive(&theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL, &is_granted);
         roster_answer(a, &mine, STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY);
     } else if (!is_unreachable && is_routed && is_there) {
-        if (is_ask &&
-            (c->is_approved || theirs.supplied.is_from || theirs.supplied.is_approved))
+        if (is_ask && (c->is_approved || theirs.supplied.is_approved))
             roster_approve(a, &theirs, c->items_max);
         if (!roster_deliver(a, &mine, &theirs, c->kind, c->body)) {
             apply_refuse(a, "over-quota");

@@ -128,7 +128,7 @@ bool rosterside_is_full(struct apply *a, struct span user, uint32_t items_max)
 
 bool rosterside_has_room(struct apply *a, const struct rosterside *s, uint32_t items_max)
 {
-    return s->before.is_listed || !s->row.is_listed || s->supplied.is_listed ||
+    return s->before.is_listed || !s->row.is_listed || s->supplied.is_to ||
            !rosterside_is_full(a, s->user, items_max);
 }
 

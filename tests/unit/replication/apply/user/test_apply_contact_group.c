@@ -153,6 +153,9 @@ static void members_of_a_shared_group_are_contacts(void **state)
     assert_int_equal(drop(&s, ALICE, BOB, 0), REFUSED);
     assert_int_equal(drop(&s, ALICE, "", RED), REFUSED);
     const uint64_t index = s.index;
+    (void)store_subscribe(&s, ALICE, BOB, ASK);
+    (void)store_subscribe(&s, ALICE, BOB, STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT);
+    STORED(ALICE, "");
     (void)store_subscribe(&s, ALICE, BOB, DENY);
     assert_string_equal(store_feed(&s, index), "");
     assert_true(read_roster_is_subscriber(store_view(&s), SPAN(ALICE), SPAN(BOB)));
@@ -218,6 +221,7 @@ static void a_user_adds_a_group(void **state)
     assert_string_equal(text_of(&s, read_roster_subscriptions, ALICE, add_item),
                         "bob:to[Red] carol:to[Red]");
     ROSTER(DAVE, "");
+    assert_int_equal(edit(&s, ALICE, DAVE, "", "Own", 2), REFUSED);
     (void)store_subscribe(&s, ALICE, DAVE, ASK);
     (void)store_subscribe(&s, CAROL, DAVE, ASK);
     ROSTER(DAVE, "alice:from (carol:none)");
@@ -271,6 +275,8 @@ static void migration_keeps_only_own_edits(void **state)
     STORED(ALICE, "(bob=Bobby:none) carol:both");
     STORED(BOB, "dave:none[Red]");
     STORED(CAROL, "alice:both[Own]");
+    put_former(&s, BOB, CAROL); /* an import */
+    STORED(BOB, "dave:none[Red]");
     store_close(&s);
 }
 
