@@ -214,7 +214,7 @@ static void resumption_take_over(struct session_request *r, const Store__Session
     r->claimed = resumption_taken_over;
     const struct live_session *copy =
         hashmap_find(&r->worker->copies, span_of(r->id, SESSION_ID_SIZE));
-    r->safe = copy->safe > row->safe ? copy->safe : 0;
+    r->safe = copy->epoch >= row->epoch && copy->safe > row->safe ? copy->safe : 0;
     resumption_ask_peers(r);
     claim_send(r);
 }

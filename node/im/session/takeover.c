@@ -34,6 +34,8 @@ struct session *takeover_session(struct user *u, struct live_session *copy,
     free(copy);
     s->live.next = NULL;
     s->live.session = s;
+    if (s->live.epoch + 1 < row->epoch) /* a later owner may have counted other stanzas */
+        s->live.safe = 0;
     s->live.epoch = row->epoch;
     s->live.version = 0;
     s->live.has_client = false;

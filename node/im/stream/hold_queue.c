@@ -9,6 +9,7 @@
 #include "node/im/message/delivery.h"
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_input.h"
+#include "replication/read/read.h"
 
 /* ---- Changes sent to other nodes -------------------------------------------------------- */
 
@@ -171,6 +172,26 @@ static bool hold_queue_is_reserving(struct pending_op *op)
     return true;
 }
 
+static void hold_queue_send_release(struct im_worker *w, struct span user,
+                                    const struct sendmarks_mark *mark)
+{
+    struct actor_msg *msg = actor_msg_new(ACTOR_MSG_RELEASED);
+    actor_msg_add_user(msg, user);
+    msg->by = *mark;
+    actor_msg_send(w, msg);
+}
+
+/* The message went without this answer, so no entry can carry its mark. */
+static void hold_queue_release_late(struct im_worker *w, const struct sendmarks_mark *by)
+{
+    Store__SessionRow *row = NULL;
+    const struct span id = span_of(by->session_id, SESSION_ID_SIZE);
+    if (by->seq == 0 || w->is_closing || read_session(im_view(w->im), id, &row) < 1)
+        return;
+    hold_queue_send_release(w, span_text(row->user), by);
+    store__session_row__free_unpacked(row, NULL);
+}
+
 void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n, size_t count,
                          const struct sendmarks_mark *by)
 {
@@ -178,8 +199,10 @@ void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n
     struct pending_op *op = s ? s->ops : NULL;
     while (op && !(op->n == n && wheel_is_set(&op->reserving)))
         op = op->next;
-    if (!op)
-        return; /* the message went without it */
+    if (!op) {
+        hold_queue_release_late(w, by);
+        return;
+    }
     pending_op_add_taker(op, by);
     if (++op->reserve_answers < count)
         return;
@@ -189,14 +212,9 @@ void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n
 
 void hold_queue_unreserve(const struct pending_op *op)
 {
-    for (size_t i = 0; i < op->taker_count; i++) {
-        if (!op->takers[i].is_reserved)
-            continue;
-        struct actor_msg *msg = actor_msg_new(ACTOR_MSG_RELEASED);
-        actor_msg_add_user(msg, op->target);
-        msg->by = op->takers[i];
-        actor_msg_send(op->worker, msg);
-    }
+    for (size_t i = 0; i < op->taker_count; i++)
+        if (op->takers[i].is_reserved)
+            hold_queue_send_release(op->worker, op->target, &op->takers[i]);
 }
 
 bool hold_queue_holds(struct pending_op *op)

@@ -262,6 +262,17 @@ static bool session_input_is_shut_out(const struct pending_op *op)
             op->epoch == op->session->live.epoch);
 }
 
+/* The log may have the message with its reserved marks, so a refused retry must not release
+ * them. */
+static void session_input_forget_reserved(struct pending_op *op)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < op->taker_count; i++)
+        if (!op->takers[i].is_reserved)
+            op->takers[kept++] = op->takers[i];
+    op->taker_count = kept;
+}
+
 static void session_input_answered(struct proposal *p, void *owner)
 {
     (void)owner;
@@ -276,6 +287,8 @@ static void session_input_answered(struct proposal *p, void *owner)
         im_worker_settled(w);
         return;
     }
+    if (p->rc == ERR_UNKNOWN)
+        session_input_forget_reserved(op);
     const enum inbound_seq_verdict verdict = session_input_judge(op);
     inbound_seq_answered(&s->inbound, op->n, verdict);
     switch (verdict) {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Safe counts that need no log entry, on three nodes. */
+#include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/stream/progress.h"
 #include "tests/support/imcluster.h"
@@ -55,6 +56,18 @@ static void presence_is_acknowledged_from_the_mirrors(void **state)
     resume_elsewhere(t);
 }
 
+static void an_acknowledged_count_reaches_the_log_later(void **state)
+{
+    struct test *t = *state;
+    show_twice(t);
+    session_request_ack(t->b.session);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 2);
+    struct wheel_timer *timer = &t->b.session->worker->progress.mirrored;
+    assert_true(wheel_is_set(timer));
+    timer->expired(timer, timer->arg);
+    IMWORLD_UNTIL(&t->c.nodes[N1], stored_h(t, &t->b) == 2);
+}
+
 static void a_node_without_the_mirror_needs_the_log(void **state)
 {
     struct test *t = *state;
@@ -81,6 +94,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(presence_schedules_no_entry, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(presence_is_acknowledged_from_the_mirrors,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(an_acknowledged_count_reaches_the_log_later,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_node_without_the_mirror_needs_the_log,
                                         imcluster_setup, imcluster_teardown),

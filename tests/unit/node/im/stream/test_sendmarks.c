@@ -139,6 +139,18 @@ static void a_message_that_the_log_refuses_releases_its_number(void **state)
     assert_int_equal(applied(t), before);
 }
 
+static void a_late_answer_releases_its_number(void **state)
+{
+    struct test *t = *state;
+    sign_in(t, N2);
+    struct packet *p = packet_new(&(struct packet){.kind = PACKET_CHAT, .n = 9});
+    const struct sendmarks_mark mark = sendmarks_reserve(t->b.session, p, PACKET_WRAP_NONE);
+    packet_unref(p);
+    assert_int_not_equal(mark.seq, 0);
+    hold_queue_reserved(t->a.session->worker, session_info_id(t->a.session), 9, 1, &mark);
+    IMWORLD_UNTIL(&t->c.nodes[N1], !t->b.session->reservation.packet);
+}
+
 static void an_unanswered_request_falls_back_to_a_separate_mark(void **state)
 {
     struct test *t = *state;
@@ -161,6 +173,7 @@ int main(void)
         CASE(another_stanza_cancels_the_reservation),
         CASE(without_a_quorum_the_message_takes_its_number),
         CASE(a_message_that_the_log_refuses_releases_its_number),
+        CASE(a_late_answer_releases_its_number),
         CASE(an_unanswered_request_falls_back_to_a_separate_mark),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
