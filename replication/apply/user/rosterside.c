@@ -4,8 +4,6 @@
 #include "replication/apply/apply.h"
 #include "replication/read/read_roster.h"
 
-enum { ROSTER_ITEMS_MAX = 1000 * 1000 }; /* default if the command sets no limit */
-
 struct rosterside rosterside_load(struct apply *a, struct span user, struct span contact)
 {
     struct rosterside s = {

@@ -8,6 +8,8 @@
 #include "base/util/span.h"
 #include "presenced/store/v1/store.pb-c.h"
 
+enum { ROSTER_ITEMS_MAX = 1000 * 1000 }; /* default if the command sets no limit */
+
 struct apply;
 
 struct rosterside {
