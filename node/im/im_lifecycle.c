@@ -32,6 +32,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     w->outboxes = mem_zeroed(count, sizeof(*w->outboxes));
     sendmarks_open(&w->marks, w);
     progress_open(&w->progress, w);
+    final_count_open(&w->final_counts, w);
     live_send_open(&w->live_send, w);
     live_receive_open(&w->live_receive, w);
     trace_open(&w->trace);
@@ -81,6 +82,7 @@ static void im_worker_closed(struct message *m, void *owner)
     hashmap_done(&w->sessions);
     sendmarks_done(&w->marks);
     progress_done(&w->progress);
+    final_count_done(&w->final_counts);
     recent_changes_done(&w->recent);
     hashmap_done(&w->rooms);
     remote_domain_stop(w);

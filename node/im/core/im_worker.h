@@ -23,6 +23,7 @@
 #include "node/im/session/drain.h"
 #include "node/im/session/orphans.h"
 #include "node/im/spool/spool_backlog.h"
+#include "node/im/stream/final_count.h"
 #include "node/im/stream/progress.h"
 #include "node/im/stream/sendmarks.h"
 #include "node/im/sync/feed.h"
@@ -57,6 +58,7 @@ struct im_worker {
     struct feed feed;
     struct sendmarks marks;
     struct progress progress;
+    struct final_count final_counts;
     struct orphans orphans;
     struct degraded_mode outage;
     struct spool_backlog backlog;

@@ -6,6 +6,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/message/delivery.h"
+#include "node/im/session/session_teardown.h"
 #include "node/im/spool/spool.h"
 #include "node/im/spool/spool_send.h"
 #include "node/im/stream/pending_op.h"
@@ -217,7 +218,8 @@ void degraded_send_session(struct session *s)
 {
     const struct im_worker *w = s->worker;
 
-    sendmarks_degrade(s);
+    if (!sendmarks_degrade(s) && s->frontend)
+        session_teardown_disconnect(s);
     if (!w->has_spool)
         degraded_send_early_copies(s);
     degraded_send_divert(s);

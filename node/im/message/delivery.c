@@ -218,11 +218,10 @@ void delivery_reserve(struct im_worker *w, struct span user, struct packet *p,
         delivery_answer_reserve(w, p, 0, (struct sendmarks_mark){0});
     for (size_t i = 0; i < count; i++) {
         const struct live_session *l = plan.live_sessions[asked[i]];
-        const enum packet_wrap wrap = delivery_wraps[plan.shares[asked[i]]];
         if (l->session)
-            delivery_answer_reserve(w, p, count, sendmarks_reserve(l->session, p, wrap));
+            delivery_answer_reserve(w, p, count, sendmarks_reserve(l->session, p));
         else
-            live_send_reserve(w, l, p, wrap, count, after_index);
+            live_send_reserve(w, l, p, count, after_index);
     }
 }
 

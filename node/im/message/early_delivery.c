@@ -32,9 +32,8 @@ struct early_delivery_identity {
 
 struct early_delivery_copy {
     struct early_delivery_identity identity;
-    uint64_t row;                        /* log index of the message; 0: it is not stored yet */
-    uint64_t seq;                        /* its outbound sequence number; 0: not written */
-    uint64_t spool_node, spool_sequence; /* 0: not known to be spooled */
+    uint64_t row; /* log index of the message; 0: it is not stored yet */
+    uint64_t seq; /* its outbound sequence number; 0: not written */
     bool is_confirmed;
 };
 
@@ -122,19 +121,13 @@ static bool early_delivery_is_next(const struct session *s, const struct packet 
 bool early_delivery_begin(struct session *s, const struct packet *p,
                           struct outbound_queue_item *item)
 {
-    struct early_delivery_copy *known = early_delivery_find(s, p);
-    if (known && p->spool_sequence) { /* a reservation's copy precedes the spool's */
-        known->spool_node = p->spool_node;
-        known->spool_sequence = p->spool_sequence;
-    }
+    const struct early_delivery_copy *known = early_delivery_find(s, p);
     if (known && known->is_confirmed && p->spool_sequence) /* the confirmation was lost */
         spool_backlog_confirm(s->worker, s->live.bare, p->spool_node, p->spool_sequence);
     if (known || !early_delivery_is_next(s, p))
         return false;
     struct early_delivery_copy *copy = mem_zeroed(1, sizeof(*copy));
     copy->identity = early_delivery_identity_of(p);
-    copy->spool_node = p->spool_node;
-    copy->spool_sequence = p->spool_sequence;
     hashmap_set(&s->early.copies, early_delivery_key(&copy->identity), copy);
     item->early = copy;
     return true;
@@ -189,8 +182,9 @@ void early_delivery_confirmed(struct session *s, const struct outbound_queue_ite
     if (!copy)
         return;
     copy->is_confirmed = true;
-    if (copy->spool_sequence && !copy->row)
-        spool_backlog_confirm(s->worker, s->live.bare, copy->spool_node, copy->spool_sequence);
+    if (item->packet->spool_sequence && !copy->row)
+        spool_backlog_confirm(s->worker, s->live.bare, item->packet->spool_node,
+                              item->packet->spool_sequence);
     if (copy->row)
         early_delivery_settle(s, copy, copy->row);
 }

@@ -219,6 +219,12 @@ static void resumption_take_over(struct session_request *r, const Store__Session
     claim_send(r);
 }
 
+static uint64_t resumption_final_h(const struct session_request *r,
+                                   const Store__SessionRow *row)
+{
+    return inbound_seq_stored_h(final_count_of(&r->worker->final_counts, row));
+}
+
 static void resumption_ended(struct session_request *r)
 {
     const Store__Result *result = r->proposal.result;
@@ -226,9 +232,8 @@ static void resumption_ended(struct session_request *r)
         claim_answer_resume(r, SESSION_RESUME_BUSY, NULL, 0);
         return;
     }
-    const bool is_known = result->session != NULL;
-    const uint64_t h = is_known ? inbound_seq_stored_h(result->session->safe) : r->failed_h;
-    claim_answer_resume(r, SESSION_RESUME_FAILED, NULL, h);
+    const uint64_t h = result->session ? resumption_final_h(r, result->session) : 0;
+    claim_answer_resume(r, SESSION_RESUME_FAILED, NULL, h > r->failed_h ? h : r->failed_h);
 }
 
 static void resumption_end_row(struct session_request *r, const Store__SessionRow *row)
@@ -240,7 +245,7 @@ static void resumption_end_row(struct session_request *r, const Store__SessionRo
     end.has_client_h = true;
     end.client_h = resumption_full_h(row->client_h, r->client_h);
     end.is_resume_failed = true;
-    r->failed_h = inbound_seq_stored_h(row->safe);
+    r->failed_h = resumption_final_h(r, row);
     if (row->ended_us == 0 && row->is_resumable && !r->worker->is_alone)
         log_warn("im: a session cannot be resumed, because no node has its mirror",
                  LOG_SPAN("user", span_text(row->user)));

@@ -185,6 +185,7 @@ static void session_teardown_leave(struct session *s, enum session_end why)
     if (!s->frontend)
         im_worker_count(w, IM_GAUGE_DETACHED, -1);
     hashmap_remove(&w->sessions, session_info_id(s));
+    final_count_keep(&w->final_counts, &s->live);
     wheel_cancel(loop_wheel(w->loop), &s->timer);
     s->timer.expired = session_teardown_over;
     s->timer.arg = s;
@@ -333,16 +334,20 @@ void session_teardown_detach(struct session *s)
     session_teardown_wait(s);
 }
 
-void session_teardown_hand_over(struct session *s)
+void session_teardown_disconnect(struct session *s)
 {
     const struct frontend *frontend = s->frontend;
     void *arg = s->arg;
-    if (!session_teardown_may_move(s)) {
-        session_teardown_end(s, SESSION_END_SHUTDOWN);
-        return;
-    }
     session_teardown_detach(s);
     frontend->ended(arg, SESSION_END_ELSEWHERE);
+}
+
+void session_teardown_hand_over(struct session *s)
+{
+    if (session_teardown_may_move(s))
+        session_teardown_disconnect(s);
+    else
+        session_teardown_end(s, SESSION_END_SHUTDOWN);
 }
 
 /* ---- Scheduled close -------------------------------------------------------------------- */

@@ -29,6 +29,8 @@ void session_teardown_fence(struct session *s);
 
 /* Whether another node can resume it (SESSION_END_ELSEWHERE). */
 bool session_teardown_may_move(const struct session *s);
+/* Drops the connection of a session that has a client, so that the client tries to resume. */
+void session_teardown_disconnect(struct session *s);
 /* Disconnects the client while the node keeps running. The session waits here to be resumed
  * elsewhere, or ends with SESSION_END_SHUTDOWN if it is not resumable. */
 void session_teardown_hand_over(struct session *s);

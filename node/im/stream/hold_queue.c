@@ -135,8 +135,7 @@ static void hold_queue_reserve_overdue(struct wheel_timer *t, void *arg)
     session_input_continue(arg);
 }
 
-/* Behind other messages, marks share their commits, which costs less than asking for each. A
- * reservation may end as an early copy, so a message that the log would refuse gets none. */
+/* Behind other messages, marks share their commits, which costs less than asking for each. */
 static bool hold_queue_should_reserve(const struct pending_op *op)
 {
     const struct session *s = op->session;
@@ -159,8 +158,10 @@ static bool hold_queue_is_reserving(struct pending_op *op)
         return !s->is_ending && wheel_is_set(&op->reserving);
     struct actor_msg *msg = actor_msg_new(ACTOR_MSG_RESERVE);
     actor_msg_add_user(msg, op->target);
-    msg->packet = packet_new(op->packet);
-    msg->packet->bound_index = s->live.bound_index;
+    struct packet envelope = *op->packet;
+    envelope.body = SPAN("");
+    envelope.bound_index = s->live.bound_index;
+    msg->packet = packet_new(&envelope);
     msg->after_index =
         s->live.last_put > s->live.bound_index ? s->live.last_put : s->live.bound_index;
     if (actor_msg_post(w->im, w, msg) < 0) {

@@ -125,17 +125,19 @@ static bool progress_is_wanted(const struct session *s)
     return s->safe_wanted > known && s->inbound.safe > known;
 }
 
-/* Whether the safe count must be stored. Nobody reads it without stream management. */
-static bool progress_needs_safe(const struct session *s)
-{
-    return s->outbound.has_acks && s->inbound.safe > s->safe_stored &&
-           (s->inbound.safe > s->live.safe || progress_is_wanted(s));
-}
-
 /* Whether the client may know of a safe count that is not in the log. */
 static bool progress_is_told_ahead(const struct session *s)
 {
     return s->safe_wanted > s->safe_stored && s->inbound.safe > s->safe_stored;
+}
+
+/* Whether the safe count must be stored. Nobody reads it without stream management. A single
+ * node has no mirror that would keep an acknowledged count. */
+static bool progress_needs_safe(const struct session *s)
+{
+    return s->outbound.has_acks && s->inbound.safe > s->safe_stored &&
+           (s->inbound.safe > s->live.safe || progress_is_wanted(s) ||
+            (s->worker->is_alone && progress_is_told_ahead(s)));
 }
 
 void progress_safe_moved(struct session *s)

@@ -236,8 +236,7 @@ void sendmarks_done(struct sendmarks *m)
 
 /* ---- Reservations ----------------------------------------------------------------------- */
 
-struct sendmarks_mark sendmarks_reserve(struct session *s, struct packet *p,
-                                        enum packet_wrap wrap)
+struct sendmarks_mark sendmarks_reserve(struct session *s, struct packet *p)
 {
     struct sendmarks_reservation *r = &s->reservation;
     struct sendmarks_mark mark = {.epoch = s->live.epoch, .is_reserved = true};
@@ -246,8 +245,7 @@ struct sendmarks_mark sendmarks_reserve(struct session *s, struct packet *p,
         hashmap_count(&s->early.copies) == 0)
         mark.seq = outbound_queue_reserve(&s->outbound);
     if (mark.seq)
-        *r = (struct sendmarks_reservation){
-            .packet = packet_ref(p), .wrap = wrap, .was_used = true};
+        *r = (struct sendmarks_reservation){.packet = packet_ref(p), .was_used = true};
     return mark;
 }
 
@@ -316,20 +314,25 @@ void sendmarks_release(struct im_worker *w, const struct sendmarks_mark *mark)
     session_output_pump(s);
 }
 
-void sendmarks_degrade(struct session *s)
+bool sendmarks_degrade(struct session *s)
 {
     struct sendmarks_reservation *r = &s->reservation;
     if (!r->packet || s->outbound.is_frozen)
-        return;
+        return true;
     /* If the outcome of the message is known here, so is that of its mark. */
     const bool is_free =
         early_delivery_is_stored(s->worker, r->packet) && sendmarks_read_reserved(s) == 0;
+    if (!is_free && !r->item) {
+        const uint64_t now_ms = im_worker_now_ms(s->worker);
+        if (r->degraded_ms == 0)
+            r->degraded_ms = now_ms;
+        return !s->outbound.backlog.head || now_ms - r->degraded_ms < SENDMARKS_SPOOL_WAIT_MS;
+    }
     r->was_degraded = r->is_cancelling = true;
-    if (!is_free && !r->item)
-        session_output_packet(s, r->packet, r->wrap, false, false);
     struct outbound_queue_item *item = is_free ? NULL : r->item;
     sendmarks_end_reservation(s, item);
     if (item && item->message) /* a cancellation in flight may remove its mark */
         sendmarks_add_early(&s->worker->marks, s, item->seq, item->message);
     session_output_pump(s);
+    return true;
 }

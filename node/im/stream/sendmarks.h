@@ -7,8 +7,8 @@
  * reserve their next sequence numbers (hold_queue.h), and the MessagePut carries those marks.
  * That entry may commit at any later time, so a reserved number goes to no other stanza until a
  * cancellation is applied. The first other stanza that is queued proposes one. Without a quorum
- * nothing can be cancelled, so the message itself is written, as an early copy.
- * tests/model/receiver.pml has the rules. */
+ * nothing can be cancelled, so the session waits for the copy from the sender's spool, which
+ * takes the number. tests/model/receiver.pml has the rules. */
 #pragma once
 
 #include <stdbool.h>
@@ -25,6 +25,7 @@ struct outbound_queue_item;
 
 enum {
     SENDMARKS_BATCH_MAX = 1024,
+    SENDMARKS_SPOOL_WAIT_MS = 4000, /* the sender's node may notice the outage later */
     SENDMARKS_FLIGHTS_MAX = 4, /* batches; a slow disk makes them larger, not more numerous */
 };
 
@@ -36,8 +37,8 @@ struct sendmarks_mark {
 };
 
 struct sendmarks_reservation {
-    struct packet *packet; /* an early copy of the message; NULL: nothing is reserved */
-    enum packet_wrap wrap;
+    struct packet *packet; /* the message without its body; NULL: nothing is reserved */
+    uint64_t degraded_ms;  /* when it was first found without a quorum, or 0 */
     struct outbound_queue_item *item; /* the message, if it waits in the backlog */
     bool is_cancelling;
     bool was_used;     /* the session has had a reservation */
@@ -62,14 +63,15 @@ void sendmarks_done(struct sendmarks *m); /* nothing may be in flight */
 
 /* Reserves the session's next number for the message. Returns the mark for its MessagePut, with
  * seq 0 if the session is busy. */
-struct sendmarks_mark sendmarks_reserve(struct session *s, struct packet *p,
-                                        enum packet_wrap wrap);
+struct sendmarks_mark sendmarks_reserve(struct session *s, struct packet *p);
 /* Call when an item was added to the backlog of a session with a reservation. */
 void sendmarks_queued(struct session *s, struct outbound_queue_item *item);
 /* The message for a reservation never entered the log, so its number is free without a
  * cancellation, which a full disk would refuse too. The session may be on another node. */
 void sendmarks_release(struct im_worker *w, const struct sendmarks_mark *mark);
-/* Ends the session's reservation, if any, without a quorum. */
-void sendmarks_degrade(struct session *s);
+/* Call repeatedly while there is no quorum. Ends the session's reservation if it can. Returns
+ * false if stanzas wait behind a message that has not come within SENDMARKS_SPOOL_WAIT_MS: the
+ * stream cannot continue. */
+bool sendmarks_degrade(struct session *s);
 /* Drops the reservation, if any, of a session that has ended or has a new epoch. */
 void sendmarks_unreserve(struct session *s);

@@ -383,15 +383,13 @@ void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_
 }
 
 void live_send_reserve(struct im_worker *w, const struct live_session *to,
-                       const struct packet *p, enum packet_wrap wrap, size_t count,
-                       uint64_t after_index)
+                       const struct packet *p, size_t count, uint64_t after_index)
 {
     struct packet_row stanza;
     Live__Reserve m = LIVE__RESERVE__INIT;
     Live__Note note = LIVE__NOTE__INIT;
     packet_borrow_row(p, &stanza);
     m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)to->id};
-    m.wrap = (uint32_t)wrap;
     m.stanza = &stanza.message;
     m.count = (uint32_t)count;
     m.bound_index = p->bound_index;

@@ -94,8 +94,7 @@ void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_
 /* Asks a session on another node, one of `count`, to reserve a number for a message
  * (sendmarks.h); and answers the node that asked. */
 void live_send_reserve(struct im_worker *w, const struct live_session *to,
-                       const struct packet *p, enum packet_wrap wrap, size_t count,
-                       uint64_t after_index);
+                       const struct packet *p, size_t count, uint64_t after_index);
 void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p, size_t count,
                         struct sendmarks_mark by);
 /* Passes sendmarks_release() to the session's node. */

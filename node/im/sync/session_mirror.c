@@ -69,6 +69,7 @@ static struct user *session_mirror_remove(struct im_worker *w, struct live_sessi
 void session_mirror_drop(struct im_worker *w, struct live_session *l)
 {
     struct user *u = session_mirror_remove(w, l);
+    final_count_keep(&w->final_counts, l);
     session_mirror_free(l);
     availability_reveal(u);
     user_release(u);
@@ -358,21 +359,20 @@ static void session_mirror_receive_taken(struct im_worker *w, struct span user,
     degraded_send_taken(s, m->n, &by);
 }
 
-/* A node that lacks the sender's earlier messages refuses: an early copy would overtake them.
- */
+/* A node that lacks the sender's earlier messages refuses, because they must come first. */
 static void session_mirror_reserve(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
     const Live__Reserve *m = note->reserve;
     struct session *s =
         hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
     struct sendmarks_mark by = {0};
-    if (!m->stanza || m->wrap > PACKET_WRAP_CARBON_RECEIVED)
+    if (!m->stanza)
         return;
     struct packet *p = packet_of_row(m->stanza, 0);
     p->bound_index = m->bound_index;
     if (s && note->after_index <= w->feed.position && early_delivery_is(p) &&
         !user_blocks(s->user, p->from))
-        by = sendmarks_reserve(s, p, (enum packet_wrap)m->wrap);
+        by = sendmarks_reserve(s, p);
     live_send_reserved(w, from, p, m->count, by);
     packet_unref(p);
 }

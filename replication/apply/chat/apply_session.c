@@ -547,6 +547,16 @@ static void sessionrow_progress(struct apply *a, Store__SessionRow *row,
     apply_session_put(a, row);
 }
 
+/* An ended session's row answers a late resumption, so it still takes a higher safe count. */
+static void sessionrow_final_count(struct apply *a, const Store__SessionProgress *p)
+{
+    Store__SessionRow *row = apply_session_find(a, sessionrow_bytes(p->session_id));
+    if (!row || row->epoch != p->epoch || p->safe <= row->safe || !apply_has_level(a, 2))
+        return;
+    row->safe = p->safe;
+    apply_session_put(a, row);
+}
+
 void apply_session_progress(struct apply *a, const Store__Progress *c)
 {
     if (c->n_sessions > SESSION_MARKS_MAX) {
@@ -557,10 +567,12 @@ void apply_session_progress(struct apply *a, const Store__Progress *c)
     for (size_t i = 0; i < c->n_sessions; i++) {
         const Store__SessionProgress *p = c->sessions[i];
         Store__SessionRow *row = sessionrow_current(a, p->session_id, p->epoch);
-        if (row)
+        if (row) {
             sessionrow_progress(a, row, p);
-        else
+        } else {
+            sessionrow_final_count(a, p);
             outcomes[i] = STORE__RESULT__OUTCOME__STALE;
+        }
     }
     for (size_t i = 0; i < c->n_gates; i++)
         apply_message_taken(a, span_text(c->gates[i]->domain), c->gates[i]->last);

@@ -116,6 +116,7 @@ struct service_device {
     struct service_stanza *open; /* sent + 1 - told .. sent: not acknowledged */
     size_t open_count, open_capacity;
     uint64_t told_stored;    /* its last acknowledged stanza that is in the log */
+    uint64_t told_us;        /* when it sent its last acknowledged stanza */
     uint64_t shown_n;        /* its last presence that is acknowledged */
     uint64_t shown_us;       /* when that was said */
     bool is_shown_alone;     /* nodes were parted, so perhaps to one alone */
@@ -290,6 +291,9 @@ bool service_judge_is_content(struct service *s, struct strbuf *why);
 
 /* The device goes on at a node that shows it by this stanza, and not by its last presence. */
 void service_doubt(struct service_device *d, uint64_t presence_n);
+/* Whether a failed resumption may report this h although more was acknowledged: it omits only
+ * transient stanzas, and two nodes have lost their memory since. */
+bool service_doubt_allows_h(const struct service_device *d, uint64_t h);
 /* Whether nodes could not hear each other at some time since, or have just found each other. */
 bool service_doubt_were_parted(const struct service *s, uint64_t since_us);
 

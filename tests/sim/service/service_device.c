@@ -117,6 +117,7 @@ static void device_told(struct service_device *d, uint64_t h)
         service_judge_acknowledged(d, &d->open[i]);
         if (d->open[i].kind == SERVICE_MESSAGE)
             d->told_stored = d->told + i + 1;
+        d->told_us = d->open[i].said_us;
         if (d->open[i].kind == SERVICE_PRESENCE || d->open[i].kind == SERVICE_GONE) {
             d->shown_n = d->told + i + 1;
             d->shown_us = d->open[i].said_us;
@@ -251,8 +252,7 @@ static void device_refused(struct service_device *d, enum session_resumed outcom
     switch (outcome) {
     case SESSION_RESUME_FAILED:
         s->report->failed_resumes++;
-        /* Without a mirror, h may omit the transient stanzas after the last stored one. */
-        device_told(d, h < d->told && h >= d->told_stored ? d->told : h);
+        device_told(d, service_doubt_allows_h(d, h) ? d->told : h);
         device_forget_session(d);
         break;
     case SESSION_RESUME_UNKNOWN:

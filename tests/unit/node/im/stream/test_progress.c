@@ -88,6 +88,23 @@ static void an_older_node_needs_the_log(void **state)
     assert_int_equal(stored_h(t, &t->b), 2);
 }
 
+/* Bob has an acknowledgement that only the mirrors hold. His node fails, and a new login on the
+ * third node replaces the session. */
+static void an_ended_session_keeps_its_acknowledged_count(void **state)
+{
+    struct test *t = *state;
+    show_twice(t);
+    session_request_ack(t->b.session);
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 2);
+    assert_int_equal(stored_h(t, &t->b), 0);
+    imcluster_kill(&t->c, N2);
+    imcluster_sign_in(&t->c, &t->b2, N3, "bob", "y");
+    imclient_resume(&t->b3, &t->c.nodes[N1], &t->b, 0);
+    assert_int_equal(t->b3.resumed, SESSION_RESUME_FAILED);
+    assert_int_equal(t->b3.resumed_h, 2);
+    IMWORLD_UNTIL(&t->c.nodes[N1], stored_h(t, &t->b) == 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -98,6 +115,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_acknowledged_count_reaches_the_log_later,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_node_without_the_mirror_needs_the_log,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(an_ended_session_keeps_its_acknowledged_count,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(an_older_node_needs_the_log, imcluster_setup_upgrading,
                                         imcluster_teardown),

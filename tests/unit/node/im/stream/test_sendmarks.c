@@ -3,7 +3,9 @@
 #include "base/util/cleanup.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
+#include "node/im/message/degraded_send.h"
 #include "node/im/stream/sendmarks.h"
+#include "node/im/stream/session_output.h"
 #include "tests/support/imcluster.h"
 
 static uint64_t applied(const struct test *t)
@@ -104,13 +106,22 @@ static void another_stanza_cancels_the_reservation(void **state)
     imclient_await(&t->b2, "M " ALICE "/x m [late]");
 }
 
-static void without_a_quorum_the_message_takes_its_number(void **state)
+static void without_a_quorum_the_spooled_copy_takes_the_number(void **state)
 {
     struct test *t = *state;
     const uint64_t seq = reserve_and_stall(t);
-    session_write(t->b.session, SPAN("other"));
-    sendmarks_degrade(t->b.session);
-    assert_int_equal(session_sent(t->b.session), seq + 1);
+    struct session *s = t->b.session;
+    session_write(s, SPAN("other"));
+    assert_true(sendmarks_degrade(s));
+    assert_int_equal(session_sent(s), seq - 1);
+
+    struct packet fields = *s->reservation.packet;
+    fields.body = SPAN("m");
+    struct packet *copy = packet_new(&fields);
+    session_output_packet(s, copy, PACKET_WRAP_NONE, false, false);
+    packet_unref(copy);
+    assert_true(sendmarks_degrade(s));
+    assert_int_equal(session_sent(s), seq + 1);
     assert_string_equal(t->b.lines[t->b.count - 2], "M " ALICE "/x m");
     assert_string_equal(t->b.lines[t->b.count - 1], "other");
 
@@ -118,6 +129,21 @@ static void without_a_quorum_the_message_takes_its_number(void **state)
     imclient_say(&t->a, BOB, "next");
     imclient_await(&t->b, "M " ALICE "/x next");
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
+}
+
+static void without_a_quorum_or_the_message_the_stream_ends(void **state)
+{
+    struct test *t = *state;
+    const uint64_t seq = reserve_and_stall(t);
+    struct session *s = t->b.session;
+    assert_true(sendmarks_degrade(s));
+    s->reservation.degraded_ms -= SENDMARKS_SPOOL_WAIT_MS;
+    assert_true(sendmarks_degrade(s)); /* no stanza waits */
+    session_write(s, SPAN("other"));
+    degraded_send_session(s);
+    assert_null(s->frontend);
+    assert_false(s->is_ending);
+    assert_int_equal(session_sent(s), seq - 1);
 }
 
 static void a_message_that_the_log_refuses_releases_its_number(void **state)
@@ -144,7 +170,7 @@ static void a_late_answer_releases_its_number(void **state)
     struct test *t = *state;
     sign_in(t, N2);
     struct packet *p = packet_new(&(struct packet){.kind = PACKET_CHAT, .n = 9});
-    const struct sendmarks_mark mark = sendmarks_reserve(t->b.session, p, PACKET_WRAP_NONE);
+    const struct sendmarks_mark mark = sendmarks_reserve(t->b.session, p);
     packet_unref(p);
     assert_int_not_equal(mark.seq, 0);
     hold_queue_reserved(t->a.session->worker, session_info_id(t->a.session), 9, 1, &mark);
@@ -171,7 +197,8 @@ int main(void)
                                         imcluster_setup_upgrading, imcluster_teardown),
         CASE(a_received_message_is_not_repeated_after_two_takeovers),
         CASE(another_stanza_cancels_the_reservation),
-        CASE(without_a_quorum_the_message_takes_its_number),
+        CASE(without_a_quorum_the_spooled_copy_takes_the_number),
+        CASE(without_a_quorum_or_the_message_the_stream_ends),
         CASE(a_message_that_the_log_refuses_releases_its_number),
         CASE(a_late_answer_releases_its_number),
         CASE(an_unanswered_request_falls_back_to_a_separate_mark),

@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/stream/final_count.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/live_session.h"
+#include "node/im/stream/progress.h"
+#include "replication/read/read.h"
+
+struct final_count_entry {
+    char session_id[SESSION_ID_SIZE];
+    uint64_t epoch, safe;
+};
+
+static struct span final_count_id(const struct final_count_entry *e)
+{
+    return span_of(e->session_id, SESSION_ID_SIZE);
+}
+
+static bool final_count_is_missing(const struct im_worker *w, const struct final_count_entry *e)
+{
+    Store__SessionRow *row = NULL;
+    if (read_session(im_view(w->im), final_count_id(e), &row) < 1)
+        return false;
+    const bool is_missing = row->ended_us && row->epoch == e->epoch && row->safe < e->safe;
+    store__session_row__free_unpacked(row, NULL);
+    return is_missing;
+}
+
+static void final_count_schedule(struct final_count *f, uint64_t delay_ms)
+{
+    if (!f->is_proposing && !f->worker->is_closing && !wheel_is_set(&f->timer))
+        wheel_set(loop_wheel(f->worker->loop), &f->timer,
+                  im_worker_now_ms(f->worker) + delay_ms);
+}
+
+static void final_count_answered(struct proposal *p, void *owner)
+{
+    (void)owner;
+    struct final_count *f = (struct final_count *)p;
+    f->is_proposing = false;
+    final_count_schedule(f, p->rc < 0 ? PROGRESS_DELAY_MS : 0);
+    proposal_release(p);
+    f->worker->pending--;
+    im_worker_settled(f->worker);
+}
+
+static void final_count_propose(struct final_count *f, Store__Progress *body)
+{
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_PROGRESS;
+    command.progress = body;
+    proposal_fill(&f->proposal, &command);
+    f->proposal.home = f->worker->loop;
+    f->proposal.answered = final_count_answered;
+    f->is_proposing = true;
+    f->worker->pending++;
+    const int rc = replica_propose(im_replica(f->worker->im), &f->proposal);
+    if (rc < 0) {
+        f->proposal.rc = rc;
+        final_count_answered(&f->proposal, NULL);
+    }
+}
+
+/* Proposes the counts that the store still lacks, and forgets the others. */
+static void final_count_due(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    struct final_count *f = arg;
+    Store__SessionProgress parts[PROGRESS_SESSIONS_MAX], *list[PROGRESS_SESSIONS_MAX];
+    Store__Progress body = STORE__PROGRESS__INIT;
+    struct hashmap missing = {0};
+    void *value = NULL;
+    body.sessions = list;
+    for (size_t position = 0; hashmap_next(&f->counts, &position, NULL, &value);) {
+        struct final_count_entry *e = value;
+        if (!final_count_is_missing(f->worker, e)) {
+            free(e);
+            continue;
+        }
+        hashmap_set(&missing, final_count_id(e), e);
+        if (body.n_sessions == PROGRESS_SESSIONS_MAX)
+            continue;
+        Store__SessionProgress *part = &parts[body.n_sessions];
+        store__session_progress__init(part);
+        part->session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)e->session_id};
+        part->epoch = e->epoch;
+        part->safe = e->safe;
+        list[body.n_sessions++] = part;
+    }
+    hashmap_done(&f->counts);
+    f->counts = missing;
+    if (body.n_sessions && !f->worker->is_closing)
+        final_count_propose(f, &body);
+}
+
+void final_count_keep(struct final_count *f, const struct live_session *l)
+{
+    struct final_count_entry e = {.epoch = l->epoch, .safe = l->safe};
+    memcpy(e.session_id, l->id, SESSION_ID_SIZE);
+    if (e.safe == 0 || !final_count_is_missing(f->worker, &e))
+        return;
+    struct final_count_entry *kept = hashmap_find(&f->counts, final_count_id(&e));
+    if (kept && kept->safe >= e.safe)
+        return;
+    if (!kept)
+        kept = mem_zeroed(1, sizeof(*kept));
+    *kept = e;
+    hashmap_set(&f->counts, final_count_id(kept), kept);
+    final_count_schedule(f, 0);
+}
+
+uint64_t final_count_of(const struct final_count *f, const Store__SessionRow *row)
+{
+    const struct span id = span_of(row->session_id.data, row->session_id.len);
+    const struct final_count_entry *e = hashmap_find(&f->counts, id);
+    const struct live_session *mirror = hashmap_find(&f->worker->copies, id);
+    uint64_t safe = row->safe;
+    if (e && e->safe > safe)
+        safe = e->safe;
+    if (mirror && mirror->epoch == row->epoch && mirror->safe > safe)
+        safe = mirror->safe;
+    return safe;
+}
+
+void final_count_open(struct final_count *f, struct im_worker *w)
+{
+    f->worker = w;
+    f->timer = (struct wheel_timer){.expired = final_count_due, .arg = f};
+}
+
+void final_count_done(struct final_count *f)
+{
+    void *value = NULL;
+    wheel_cancel(loop_wheel(f->worker->loop), &f->timer);
+    for (size_t position = 0; hashmap_next(&f->counts, &position, NULL, &value);)
+        free(value);
+    hashmap_done(&f->counts);
+}
