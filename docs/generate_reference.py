@@ -170,25 +170,34 @@ def settings_page(program: Path, socket: Path) -> str:
         table(("Setting", "Default", "Range", "Description"), sorted(rows)))
 
 
-def described_gauges(sources: str) -> str:
-    """Gauges that need a peer cluster or a SIP trunk, in exposition format from their calls."""
-    call = (r'metric_gauge\(\s*"((?:peer|phone)_\w+)",\s*"([^"]*)"'
-            r'(?:,\s*"(\w+)",\s*\w+)?\)')
+def with_literal_metrics(source: str) -> str:
+    """Replaces the string constants that a file passes as a metric's name and help."""
+    constants = dict(re.findall(rf"static const char (\w+)\[\] =\s*({C_STRING});", source))
+    return re.sub(r"(metric_\w+\()\s*(\w+),\s*(\w+)",
+                  lambda m: f"{m[1]}{constants.get(m[2], m[2])}, {constants.get(m[3], m[3])}",
+                  source)
+
+
+def described_metrics(sources: str) -> str:
+    """Metrics that need a peer cluster or a SIP trunk, in exposition format from their calls."""
+    call = (r'metric_(counter|gauge)\(\s*"((?:peer|phone)_\w+)",\s*"([^"]*)"'
+            r'(?:,\s*"(\w+)",\s*"?\w+"?)?\)')
     return "".join(
-        f"# HELP presenced_{name} {text}\n# TYPE presenced_{name} gauge\n"
+        f"# HELP presenced_{name} {text}\n# TYPE presenced_{name} {kind}\n"
         + (f'presenced_{name}{{{label}=""}} 0\n' if label else "")
-        for name, text, label in re.findall(call, sources))
+        for kind, name, text, label in re.findall(call, sources))
 
 
 def scrape(socket: Path) -> str:
     """Waits until every metric that the sources name is exposed: some are registered late."""
     call = r'metric_(?:counter|gauge|histogram)(?:_fn)?\(\s*"(\w+)"'
-    sources = "".join(path.read_text() for layer in LAYERS for path in (ROOT / layer).rglob("*.c"))
+    sources = "".join(with_literal_metrics(path.read_text())
+                      for layer in LAYERS for path in (ROOT / layer).rglob("*.c"))
     wanted = set(re.findall(call, sources))
     deadline = time.monotonic() + LIMIT_S
     while True:
         text = run("curl", "-sSf", "--noproxy", "*", "--unix-socket", socket,
-                   "http://localhost/metrics") + described_gauges(sources)
+                   "http://localhost/metrics") + described_metrics(sources)
         missing = wanted - set(re.findall(r"(?m)^# TYPE (?:presenced_)?(\w+)", text))
         if not missing:
             return text
