@@ -102,7 +102,7 @@ verbs, _COMMAND_ *--help* a command's options, and *--help-all* every command.
 
 *group rebalance* [_NAME_] [--dry-run] [--include-unassigned] [--no-wait]
 	Undo explicit home node assignments, so that users follow their groups' modes. With _NAME_,
-	only the users of that group, who stay in it. Groups with the mode _none_ keep their users.
+	only the users of that group, who stay in it. Groups with the mode _manual_ keep their users.
 	Nobody is logged out.
 
 # USERS
@@ -465,7 +465,7 @@ PRESENCECTL_TOKEN
 # EXIT STATUS
 
 0 success, 1 refused, 2 usage error, 3 unreachable, 4 degraded (*cluster status*, *check*; files are
-missing from a *compliance export*).
+missing from a *compliance export*) or as the command says.
 
 # SEE ALSO
 
