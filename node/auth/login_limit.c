@@ -3,7 +3,13 @@
 
 #include <assert.h>
 
-enum { TOKEN = 1000 };
+enum {
+    TOKEN = 1000,
+    TICK_MS = 5,
+    /* On a busy machine, each wake-up adds run-queue delay. The bucket then holds one token, so
+     * the tick must divide the time between two tokens, or the remainder is lost. */
+    TICK_DELAYED_MS = 1000 / LOGIN_LIMIT_RATE_DELAYED / 2,
+};
 
 void login_limit_init(struct login_limit *p, uint64_t now_ms)
 {
@@ -21,9 +27,15 @@ bool login_limit_is_idle(const struct login_limit *p)
 
 /* ---- Tokens ----------------------------------------------------------------------------- */
 
-bool login_limit_is_delayed(const struct login_limit *p)
+/* Whether the budget for run-queue delay is spent. */
+static bool login_limit_is_delayed(const struct login_limit *p)
 {
     return p->delay_us > LOGIN_LIMIT_DELAY_FREE_US;
+}
+
+uint64_t login_limit_tick_ms(const struct login_limit *p)
+{
+    return login_limit_is_delayed(p) ? TICK_DELAYED_MS : TICK_MS;
 }
 
 static bool login_limit_take(struct login_limit *p, uint64_t now_ms)

@@ -103,7 +103,7 @@ bool login_limit_is_full(const struct login_limit *p);
 void login_limit_measure(struct login_limit *p, const struct login_limit_load *load,
                          uint64_t now_ms);
 
-/* Whether the budget for run-queue delay is spent. */
-bool login_limit_is_delayed(const struct login_limit *p);
+/* When to call login_limit_measure() and login_limit_next() again, in ms from now. */
+uint64_t login_limit_tick_ms(const struct login_limit *p);
 
 bool login_limit_is_idle(const struct login_limit *p); /* the queues are empty */

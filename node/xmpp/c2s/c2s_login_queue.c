@@ -12,9 +12,7 @@
 #include "node/xmpp/c2s/c2s_state.h"
 
 enum {
-    TURN_TICK_MS = 5,
-    TURN_TICK_DELAYED_MS = 20, /* on a busy machine, each wake-up adds run-queue delay */
-    TURN_CHAT_MS = 3000,       /* how long a message counts as recent */
+    TURN_CHAT_MS = 3000, /* how long a message counts as recent */
     /* Keep measuring this long after a step, whose CPU cost may come later. */
     TURN_WATCH_MS = 500,
 };
@@ -43,9 +41,8 @@ static void turn_go(struct c2s *c, enum login_limit_step step)
 
 static void turn_set_timer(struct c2s_service *s)
 {
-    const bool is_delayed = login_limit_is_delayed(&s->turns.pacing);
     wheel_set(loop_wheel(s->config.loop), &s->turns.timer,
-              loop_now_ms(s->config.loop) + (is_delayed ? TURN_TICK_DELAYED_MS : TURN_TICK_MS));
+              loop_now_ms(s->config.loop) + login_limit_tick_ms(&s->turns.pacing));
 }
 
 static void turn_measure(struct c2s_service *s)

@@ -120,6 +120,7 @@ static void simulate_storm(const struct machine *m)
     enum { TICK_US = 5000, TICKS = 2000, SECONDS = 10, COUNT = 10000 };
     static struct login_limit_place places[COUNT];
     struct login_limit p;
+    struct login_limit_load load = {.session_count = m->session_count, .has_chat = m->has_chat};
     uint64_t backlog_us = 0, backlog_max_us = 0, count = 0;
     memset(places, 0, sizeof(places));
     login_limit_init(&p, 0);
@@ -127,12 +128,12 @@ static void simulate_storm(const struct machine *m)
         (void)login_limit_join(&p, &places[i], LOGIN_LIMIT_HANDSHAKE, A, 0);
     for (uint64_t now_ms = 5; now_ms <= TICKS * 5UL; now_ms += 5) {
         backlog_us -= backlog_us < TICK_US ? backlog_us : TICK_US;
-        const struct login_limit_load load = {
-            .delayed_us =
-                backlog_us > TICK_US ? TICK_US * 9 / 10 : TICK_US * m->others_percent / 100,
-            .session_count = m->session_count,
-            .has_chat = m->has_chat};
+        load.delayed_us +=
+            backlog_us > TICK_US ? TICK_US * 9 / 10 : TICK_US * m->others_percent / 100;
+        if (now_ms < p.measured_ms + login_limit_tick_ms(&p))
+            continue; /* the worker's timer is not due */
         login_limit_measure(&p, &load, now_ms);
+        load.delayed_us = 0;
         for (; login_limit_next(&p, now_ms); count++)
             backlog_us += 1000000 / m->capacity;
         backlog_max_us = backlog_us > backlog_max_us ? backlog_us : backlog_max_us;
