@@ -15,6 +15,7 @@
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/im/mam_query.h"
 #include "replication/read/read_archive.h"
+#include "replication/read/read_room.h"
 #include "replication/replica.h"
 
 /* A query in progress. */
@@ -44,17 +45,18 @@ static int archive_refuse(struct archive_request *r, enum stanza_error_condition
 
 static void archive_find_room(struct archive_request *r)
 {
-    Store__RoomRow *own = NULL;
+    Store__RoomRow *row = NULL;
 
     r->is_of_room = rooms_is(im_worker_im(r->iq->worker), archive_owner(r));
     if (!r->is_of_room)
         return;
-    const Store__RoomRow *row = rooms_row(r->iq->worker, archive_owner(r), &own);
+    /* The worker's cached row may be older than a change that another client has seen. */
+    (void)read_room(xmpp_iq_view(r->iq), archive_owner(r), &row);
     r->shows_addresses = row && row->config && row->config->is_open;
     r->page.secret =
         row ? arena_copy(r->iq->arena, span_of(row->secret.data, row->secret.len)) : SPAN_NONE;
-    if (own)
-        store__room_row__free_unpacked(own, NULL);
+    if (row)
+        store__room_row__free_unpacked(row, NULL);
 }
 
 /* ---- Parsing the query ------------------------------------------------------------------- */
