@@ -463,10 +463,12 @@ static void feed_turn_discard(struct message *m)
     f->is_turn_asked = false;
 }
 
+/* feed_follow() may have read the rows already, but only a turn releases the notes that wait
+ * for them. */
 static void feed_woken(uint64_t value, void *arg)
 {
     struct feed *f = arg;
-    if (value > f->position)
+    if (value > f->position || f->wants_all)
         feed_ask(f);
 }
 
