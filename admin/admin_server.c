@@ -24,6 +24,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_module.h"
+#include "cluster/services/core/services_propose.h"
 #include "replication/raft/readindex.h"
 #include "replication/replica.h"
 
@@ -92,14 +93,23 @@ static void server_continue(struct rpc_call *call, int rc)
                       "this node cannot confirm that its state is current: %s", err_name(rc));
 }
 
-static void server_call_read(struct readindex_read *read, void *owner)
+static void server_call_current(void *arg)
 {
-    (void)owner;
-    server_continue(((struct server_call *)read)->call, read->rc);
+    server_continue(arg, 0);
 }
 
-/* Holds a call that needs a linearizable read until the local replica has every write that any
- * node has acknowledged. Returns false if the call can run at once. */
+static void server_call_read(struct readindex_read *read, void *owner)
+{
+    struct rpc_call *call = ((struct server_call *)read)->call;
+    (void)owner;
+    if (read->rc < 0)
+        server_continue(call, read->rc);
+    else
+        services_propose_await_workers(services_context_of(call), server_call_current, call);
+}
+
+/* Holds a call that needs a linearizable read until the local replica and the workers have
+ * every write that any node has acknowledged. Returns false if the call can run at once. */
 static bool server_call_holds(struct rpc_call *call, void *arg)
 {
     struct admin_server *s = arg;
@@ -221,6 +231,12 @@ static const char *server_listener_warning(const struct services_context *servic
     return hooks->listener_warning ? hooks->listener_warning(hooks->arg) : "";
 }
 
+static bool server_await_workers(const struct services_context *services, struct message *done)
+{
+    const struct admin_hooks *hooks = services->hooks;
+    return hooks->await_workers && hooks->await_workers(done, hooks->arg);
+}
+
 static void server_release(struct admin_server **s)
 {
     admin_server_free(*s);
@@ -247,6 +263,7 @@ int admin_server_open(const struct admin_server_config *config,
         .started_us = wallclock_us(),
         .released = server_holds_ended,
         .listener_warning = server_listener_warning,
+        .await_workers = server_await_workers,
     };
     admin_methods_register_modules();
     s->table = admin_methods_table(&s->methods);

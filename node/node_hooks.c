@@ -8,6 +8,7 @@
 #include "node/auth/auth_service.h"
 #include "node/auth/credentials.h"
 #include "node/calendar/calendar_thread.h"
+#include "node/im/sync/feed_barrier.h"
 #include "node/node_xep0227.h"
 #include "node/presence_node_core.h"
 #include "node/pws_server.h"
@@ -57,6 +58,15 @@ static int node_ask(struct admin_hooks_ask *ask, void *arg)
     if (node_phase_of(node) != NODE_SERVING)
         return ERR_CLOSED;
     return worker_set_ask(node->workers, ask);
+}
+
+static bool node_await_workers(struct message *done, void *arg)
+{
+    const struct presence_node *node = arg;
+    if (node_phase_of(node) != NODE_SERVING)
+        return false;
+    feed_barrier_wait(worker_set_im(node->workers), loop_current(), done);
+    return true;
 }
 
 static int node_trace(struct admin_hooks_trace *ask, void *arg)
@@ -138,6 +148,7 @@ struct admin_hooks node_hooks_make(struct presence_node *node)
 {
     return (struct admin_hooks){.arg = node,
                                 .ask = node_ask,
+                                .await_workers = node_await_workers,
                                 .session_count = node_session_count,
                                 .checks = node_checks,
                                 .listener_warning = node_listener_warning,

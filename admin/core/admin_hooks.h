@@ -56,7 +56,6 @@ enum admin_hooks_verb {
     ADMIN_HOOKS_END,    /* end and count each; the client may log in again */
     ADMIN_HOOKS_REVOKE, /* end each with not-authorized, and count it */
     ADMIN_HOOKS_COUNT,  /* count the matching users */
-    ADMIN_HOOKS_RELOAD, /* reload the cluster settings */
 };
 
 struct admin_hooks_ask {
@@ -181,6 +180,9 @@ struct admin_hooks {
     void *arg;
     /* Accepts the query and returns 0, or rejects it with a negative error. */
     int (*ask)(struct admin_hooks_ask *ask, void *arg);
+    /* Delivers done on this loop once all workers have followed the change feed up to what is
+     * applied now. Returns false, and does nothing, if the workers are not serving. */
+    bool (*await_workers)(struct message *done, void *arg);
     /* Counts this node's live sessions; *ret_clients of them are connected. */
     uint64_t (*session_count)(uint64_t *ret_clients, void *arg);
     /* Fills in at most max rows and returns their count. The node is ready if all are ok. */

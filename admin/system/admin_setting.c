@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "admin/core/admin_hooks.h"
 #include "admin/system/admin_component.h"
 #include "base/net/cidr.h"
 #include "base/sys/log.h"
@@ -145,32 +144,6 @@ void admin_setting_apply_log(const struct services_context *services)
                                                    (enum log_level)services->node->log.level));
 }
 
-struct setting_reload {
-    struct admin_hooks_ask ask; /* must stay first */
-    struct rpc_call *call;
-};
-
-/* ask->rc is ignored: the setting is stored, and the change feed also reaches every worker. */
-static void setting_reloaded(struct admin_hooks_ask *ask, void *owner)
-{
-    (void)owner;
-    struct rpc_call *call = ((struct setting_reload *)(void *)ask)->call;
-    setting_answer(call, call->user);
-}
-
-/* Answers once this node's workers use the new value. */
-static void setting_reload_workers(struct rpc_call *call)
-{
-    const struct services_context *services = services_context_of(call);
-    struct setting_reload *reload = arena_zeroed(&call->arena, sizeof(*reload));
-    reload->call = call;
-    reload->ask.home = services->loop;
-    reload->ask.verb = ADMIN_HOOKS_RELOAD;
-    reload->ask.answered = setting_reloaded;
-    if (!services->hooks->ask || services->hooks->ask(&reload->ask, services->hooks->arg) < 0)
-        setting_answer(call, call->user);
-}
-
 static void setting_set(struct rpc_call *call, const Store__Result *result)
 {
     const struct settings_key *key = call->user;
@@ -181,7 +154,7 @@ static void setting_set(struct rpc_call *call, const Store__Result *result)
     }
     if (strcmp(key->name, "log.level") == 0)
         admin_setting_apply_log(services_context_of(call));
-    setting_reload_workers(call);
+    setting_answer(call, key);
 }
 
 static bool setting_is_network(struct span word)

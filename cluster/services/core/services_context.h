@@ -15,6 +15,7 @@
 struct admin_hooks;
 struct cluster;
 struct loop;
+struct message;
 struct node_config;
 struct pool;
 struct replica;
@@ -40,6 +41,8 @@ struct services_context {
         struct services_context *services); /* set by the server; the last hold has ended */
     /* Set by the server. Names the default listeners that could not be opened; "" if none. */
     const char *(*listener_warning)(const struct services_context *services);
+    /* Set by the server; see services_propose_await_workers(). False: no worker is serving. */
+    bool (*await_workers)(const struct services_context *services, struct message *done);
     void **module_states; /* services_module.h */
 };
 

@@ -97,15 +97,54 @@ bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Resu
     return false;
 }
 
-static void pending_call_answered(struct proposal *p, void *owner)
+struct worker_wait {
+    struct message message; /* must stay first */
+    struct services_context *services;
+    void (*done)(void *arg);
+    void *arg;
+};
+
+static void worker_wait_ended(struct message *m, void *owner)
 {
-    struct pending_call *pending = (struct pending_call *)(void *)p;
-    struct services_context *services = pending->services;
+    const struct worker_wait wait = *(struct worker_wait *)m;
     (void)owner;
+    free(m);
+    wait.done(wait.arg);
+    services_context_release(wait.services);
+}
+
+void services_propose_await_workers(struct services_context *services, void (*done)(void *arg),
+                                    void *arg)
+{
+    struct worker_wait *wait = mem_zeroed(1, sizeof(*wait));
+    *wait = (struct worker_wait){.message = {.deliver = worker_wait_ended},
+                                 .services = services,
+                                 .done = done,
+                                 .arg = arg};
+    services_context_hold(services);
+    if (!services->await_workers || !services->await_workers(services, &wait->message))
+        worker_wait_ended(&wait->message, NULL);
+}
+
+static void pending_call_finish(void *arg)
+{
+    struct pending_call *pending = arg;
+    struct proposal *p = &pending->proposal;
+    struct services_context *services = pending->services;
     pending->done(p->rc < 0 ? p->rc : 0, p->rc < 0 ? NULL : p->result, pending->arg);
     proposal_release(p);
     free(pending);
     services_context_release(services);
+}
+
+static void pending_call_answered(struct proposal *p, void *owner)
+{
+    struct pending_call *pending = (struct pending_call *)(void *)p;
+    (void)owner;
+    if (p->rc < 0)
+        pending_call_finish(pending);
+    else
+        services_propose_await_workers(pending->services, pending_call_finish, pending);
 }
 
 void services_propose_for(struct services_context *services, const Store__Command *command,
@@ -122,7 +161,7 @@ void services_propose_for(struct services_context *services, const Store__Comman
     const int rc = replica_propose(services->replica, &pending->proposal);
     if (rc < 0) {
         pending->proposal.rc = rc;
-        pending_call_answered(&pending->proposal, NULL);
+        pending_call_finish(pending);
     }
 }
 

@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Proposes a command for an RPC, waits for the result, and turns failures into RPC errors.
+ * A command is reported as applied only after this node's workers have followed the change feed
+ * up to it, so a client's next stanza to this node sees its effect.
+ *
  * Threads: the admin loop only. */
 #pragma once
 
@@ -23,6 +26,11 @@ void services_propose(struct rpc_call *call, const Store__Command *command,
 typedef void (*services_propose_fn)(int rc, const Store__Result *result, void *arg);
 void services_propose_for(struct services_context *services, const Store__Command *command,
                           services_propose_fn done, void *arg);
+
+/* Calls done exactly once, when the workers have followed all entries that are applied now. If
+ * no worker is serving (a witness, startup, shutdown), that is before this returns. */
+void services_propose_await_workers(struct services_context *services, void (*done)(void *arg),
+                                    void *arg);
 
 /* Whether such a command was applied. If not, fails the call with the reason. */
 bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Result *result);

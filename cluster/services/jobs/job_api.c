@@ -40,13 +40,24 @@ void job_api_present(struct rpc_call *call, Presenced__Admin__V1__Job *job)
     object_value_clear(job, "lock");
 }
 
+static void job_reply_finished(void *arg)
+{
+    struct rpc_call *call = arg;
+    rpc_call_finish(call, call->user);
+}
+
+/* A job that is reported as finished has had its effect on this node's clients. */
 static void job_reply(struct rpc_call *call, const char *id)
 {
     Presenced__Admin__V1__Job *job = job_api_read(call, id);
     if (!job)
         return;
     job_api_present(call, job);
-    rpc_call_finish(call, &job->base);
+    call->user = &job->base;
+    if (job->finished_us)
+        services_propose_await_workers(services_context_of(call), job_reply_finished, call);
+    else
+        rpc_call_finish(call, &job->base);
 }
 
 void job_api_get(struct rpc_call *call, const ProtobufCMessage *request)

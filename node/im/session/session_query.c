@@ -11,7 +11,6 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/session/session_teardown.h"
-#include "node/im/sync/feed.h"
 
 /* A query in progress. It has its own message instead of using the request's, because deliver()
  * needs the struct im. */
@@ -89,11 +88,6 @@ static void session_query_count(struct admin_hooks_ask *ask, const struct user *
 
 static void session_query_worker(struct admin_hooks_ask *ask, struct im_worker *w)
 {
-    if (ask->verb == ADMIN_HOOKS_RELOAD) {
-        if (w->is_open)
-            feed_load_settings(w);
-        return;
-    }
     void *value = NULL;
     for (size_t position = 0; w->is_open && hashmap_next(&w->users, &position, NULL, &value);) {
         const struct user *u = value;

@@ -6,6 +6,5 @@ struct admin_hooks_ask;
 struct im;
 
 /* Takes ownership of the request. admin_hooks_answer() returns it after every worker has listed
- * or ended its sessions, or reloaded its settings. Any thread. ERR_FULL, ERR_CLOSED: not
- * accepted. */
+ * or ended its sessions. Any thread. ERR_FULL, ERR_CLOSED: not accepted. */
 int session_query_ask(struct im *im, struct admin_hooks_ask *ask);

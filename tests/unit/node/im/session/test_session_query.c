@@ -2,7 +2,6 @@
 #include "node/im/session/session_query.h"
 
 #include "admin/core/admin_hooks.h"
-#include "node/im/core/im_worker.h"
 #include "tests/support/imworld.h"
 
 #define BOB "bob@" IMWORLD_DOMAIN
@@ -75,23 +74,8 @@ static void sessions_are_listed_and_ended(void **state)
     imclient_free(&c);
 }
 
-static void every_worker_reloads_the_settings(void **state)
-{
-    (void)state;
-    static struct imworld w;
-    struct question q;
-    imworld_make(&w);
-    w.settings.roster_max = 7; /* without a log entry, so the change feed cannot report it */
-    put_question(&w, &q, ADMIN_HOOKS_RELOAD, NULL, NULL);
-    assert_true(w.im->config.worker_count > 1);
-    for (unsigned i = 0; i < w.im->config.worker_count; i++)
-        assert_int_equal(w.im->workers[i]->settings.roster_max, 7);
-    imworld_remove(&w);
-}
-
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(sessions_are_listed_and_ended),
-                                       cmocka_unit_test(every_worker_reloads_the_settings)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(sessions_are_listed_and_ended)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
