@@ -263,8 +263,7 @@ def without_a_majority():
     alice, bob = online(left[0], "alice", "a"), online(left[1], "bob", "b")
     sees(alice, bob.jid)
     alice.message(f"carol@{DOMAIN}", "kept for carol")
-    alice.send(f"<r xmlns='{SM_NS}'/>")
-    alice.until(lambda e: e.tag == SM + "a")
+    alice.wait_acknowledged(1)
     for node in gone:
         node.kill()
     bob.send("<presence><show>away</show></presence>")

@@ -257,7 +257,8 @@ def one_directory_roster_archive():
     dora.leave()
     bob.leave()
     third.ctl("setting", "set", "roster.max", "700")
-    expect("700" in first.ctl("setting", "get", "roster.max").stdout, "the setting is not there")
+    expect("700" in first.ctl("setting", "get", "roster.max", "--consistent").stdout,
+           "the setting is not there")
     second.ctl("setting", "set", "roster.max", "--default")
     first.ctl("user", "remove", "dora", "--yes")
 

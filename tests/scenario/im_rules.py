@@ -11,8 +11,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect
 from people import (STATE, answer_to, arriving, asked, bare, befriend, bodies, chat, close,
-                    condition, fence, line, online, people, presence_of, server, state, sync,
-                    with_settings)
+                    condition, fence, line, online, people, presence_of, server, settled, state,
+                    sync, with_settings)
 from server import DOMAIN
 from wire import CLIENT, LIMIT_S, SM, SM_NS, Wire, show, signed_in
 
@@ -138,14 +138,14 @@ def inbox_once_in_order_delayed():
     bob.send("<presence><priority>-1</priority></presence>")
     expect(not bodies(sync(bob)), "sent to a negative priority")
     bob.send("<presence/>")
-    came = [e for e in fence(alice, bob) if e.find(CLIENT + "body") is not None]
+    came = [e for e in settled(alice, bob) if e.find(CLIENT + "body") is not None]
     expect(bodies(came) == [str(i) for i in range(50)], bodies(came))
     for element in came:
         expect(element.find(DELAY).get("from") == DOMAIN, show(element))
         ids = [e.get("by") for e in element.iter("{urn:xmpp:sid:0}stanza-id")]
         expect(ids == [bare(b)], show(element))
     bob.leave()
-    expect(not bodies(fence(alice, arriving(b))), "a second time")
+    expect(not bodies(settled(alice, arriving(b))), "a second time")
 
 
 def stored(sender, name, count):
@@ -166,7 +166,7 @@ def inbox_before_anything_live():
     bob = arriving(b)
     for i in range(20, 40):
         chat(alice, bare(b), line(i))
-    came = bodies(fence(alice, bob))
+    came = bodies(settled(alice, bob))
     expect(came == [str(i) for i in range(40)], came)
 
 
@@ -239,10 +239,10 @@ def archive_first_clears_what_it_showed():
     bob = signed_in(server(), b, has_presence=False)
     expect(len(bob.archive()) == 5, "the archive")
     bob.send("<presence/>")
-    came = bodies(fence(alice, bob))
+    came = bodies(settled(alice, bob))
     expect(came == ["queued"], came)
     bob.leave()
-    expect(not bodies(fence(alice, arriving(b))), "came later")
+    expect(not bodies(settled(alice, arriving(b))), "came later")
 
 
 @case
@@ -253,7 +253,7 @@ def unacked_without_stream_management():
     chat(alice, bare(b), line("read me"))
     bob.wait_message("read me")
     bob.leave()
-    expect(not bodies(fence(alice, arriving(b))), "twice")
+    expect(not bodies(settled(alice, arriving(b))), "twice")
 
 
 @case
@@ -267,7 +267,7 @@ def unacked_waits_for_the_next():
     bob = arriving(b, "other")
     bob.wait_message("hold on")
     bob.leave()
-    came = bodies(fence(alice, arriving(b, "third")))
+    came = bodies(settled(alice, arriving(b, "third")))
     expect(came == [], came)
 
 
@@ -337,11 +337,10 @@ def write_to_the_deaf():
         flood(alice, b, i, 500)
     refused = total - 400  # but for what is on its way to Bob
     faults = gather(alice, refused - 256, is_fault)
-    faults += [e for e in sync(alice) if is_fault(e)]
+    rest = alice.wait_acknowledged(total + 2)  # with roster and presence; all are decided now
+    faults += [e for e in rest + sync(alice) if is_fault(e)]
     expect({condition(e) for e in faults} == {"service-unavailable"}, "not as over quota")
-    alice.send(f"<r xmlns='{SM_NS}'/>")
-    count = int(alice.until(lambda e: e.tag == SM + "a").get("h"))
-    expect(count == total + 3, "h stands at", count)  # roster, presence, ping
+    alice.wait_acknowledged(total + 3)  # the ping
     came = bodies(gather(bob, total - len(faults), is_line))
     told = {e.get("id") for e in faults}
     expect(came == [str(i) for i in range(total) if str(i) not in told], "not what was taken")
@@ -457,7 +456,7 @@ def routing_to_offline():
         expect(told(alice, to, line("e"), "error") == "", "error")
         expect(told(alice, to, line("g"), "groupchat") == "service-unavailable", "groupchat")
     expect(asked(alice, bare(b) + "/gone") == "service-unavailable", "iq")
-    came = bodies(fence(alice, arriving(b)))
+    came = bodies(settled(alice, arriving(b)))
     expect(sorted(came) == ["chat", "chat", "normal", "normal"], came)
 
 

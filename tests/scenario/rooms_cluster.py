@@ -16,7 +16,7 @@ from occupant import (MUC, Welcome, codes, create, entered, hear, item, new_room
                       told)
 from people import condition
 from roamer import Roamer
-from wire import CLIENT, SM, SM_NS, show
+from wire import CLIENT, SM, show
 
 
 def trio():
@@ -34,10 +34,11 @@ def trio():
     return nodes, room, wires
 
 
-def safe(wire):
-    """Everything that it said is committed."""
-    wire.send(f"<r xmlns='{SM_NS}'/>")
-    wire.until(lambda e: e.tag == SM + "a")
+def elements_until(wire, text):
+    """All that came up to the message with this text, which is the last."""
+    came = []
+    wire.until(lambda e: came.append(e) or e.findtext(CLIENT + "body") == text, 30)
+    return came
 
 
 def heard(wire, room, last):
@@ -74,9 +75,10 @@ def killed_node():
         say(alice, room, f"before {number}")
     before = heard(bob, room, "before 4")
     nodes[1].kill()
-    for number in range(20):
+    seen = []
+    for number in range(20):  # each is committed before the other sender writes
         say(alice if number % 2 else carol, room, f"while {number}")
-        safe(alice if number % 2 else carol)
+        seen += elements_until(alice if number % 2 else carol, f"while {number}")
     carol.send(f"<presence to='{room}/carol'><show>away</show></presence>")
     bob.cut()
     back, answer = resume(nodes[2], bob, "bob")
@@ -87,12 +89,10 @@ def killed_node():
     expect(missed == [f"while {n}" for n in range(20)] + ["after"], missed)
     say(back, room, "still bob")
     for wire in (alice, carol):
-        seen = []
-        message = wire.until(lambda e, seen=seen: seen.append(e) or
-                             e.findtext(CLIENT + "body") == "still bob", 30)
-        expect(message.get("from") == f"{room}/bob", show(message))
-        gone = [e for e in seen if e.tag == CLIENT + "presence" and e.get("type")]
-        expect(not gone, "somebody left:", *map(show, gone))
+        seen += elements_until(wire, "still bob")
+        expect(seen[-1].get("from") == f"{room}/bob", show(seen[-1]))
+    gone = [e for e in seen if e.tag == CLIENT + "presence" and e.get("type")]
+    expect(not gone, "somebody left:", *map(show, gone))
     nodes[1].start()
     cluster().wait_well()
     for wire in (alice, back, carol):

@@ -9,7 +9,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
 import cases
 from cases import case, expect
 from people import (answer_to, asked, bare, befriend, bodies, chat, close, condition,
-                    fence, line, online, people, presence_of, presences, server, state, sync)
+                    fence, line, online, people, presence_of, presences, server, settled, state,
+                    sync)
 from server import DOMAIN
 from wire import CLIENT, SM, SM_NS, Wire, show, signed_in, stream_error
 
@@ -259,7 +260,7 @@ def takeover_without_flicker():
     chat(bob, alice.jid, line("detached"))
     again = signed_in(server(), a, "phone", has_presence=False)
     again.send("<presence><status>back</status></presence>")
-    came = bodies(fence(bob, again))
+    came = bodies(settled(bob, again))
     expect(came == ["unacked", "detached"], came)
     seen = fence(again, bob)
     kinds = [(e.get("type"), e.findtext(CLIENT + "status")) for e in presences(seen, bare(a))]

@@ -82,6 +82,11 @@ def sync(wire):
         came.append(element)
 
 
+def settled(sender, receiver):
+    """A fence that cannot overtake what the receiver has sent, such as its initial presence."""
+    return sync(receiver) + fence(sender, receiver)
+
+
 def presences(elements, sender=None, kind=0):
     """Presence stanzas among elements; kind 0: any, None: available."""
     return [e for e in elements if e.tag == CLIENT + "presence"

@@ -187,6 +187,17 @@ class Wire:
         self.sm_id, self.is_counting, self.received = answer.get("id"), True, 0
         return answer
 
+    def wait_acknowledged(self, count, limit_s=LIMIT_S):
+        """Waits until h is the count of stanzas sent since <enable/>; returns what came before.
+        The first <a/> may have less: the server answers after 250 ms at the latest."""
+        self.send(f"<r xmlns='{SM_NS}'/>")
+        came = []
+        while (element := self.next(limit_s)).tag != SM + "a" or int(element.get("h")) < count:
+            self.answer(element)
+            came.append(element)
+        expect(int(element.get("h")) == count, "h is", element.get("h"), "and not", count)
+        return came
+
     def resume(self, sm_id, received):
         """<resumed/> or <failed/> of a stream that was signed in with login()."""
         self.received, self.is_counting = received, True
