@@ -23,6 +23,9 @@ enum {
     READ_CONTACT_GROUP_STEP_MAX = 1000, /* users per change */
 };
 
+/* Among the viewers of a ContactGroupEvent, it stands for all of them. */
+#define READ_CONTACT_GROUP_ALL_VIEWERS "*"
+
 /* Row types in the mentions family; part of the disk format. */
 enum read_contact_group_table {
     READ_CONTACT_GROUP_ROW = 'c',

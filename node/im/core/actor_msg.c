@@ -12,6 +12,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
+#include "node/im/core/session_state.h"
 #include "node/im/message/delivery.h"
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
@@ -47,6 +48,9 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
         break;
     case ACTOR_MSG_PROBE:
         availability_probed(w, user, n->presence->from, n->since_ms);
+        break;
+    case ACTOR_MSG_WITHDRAW:
+        group_backlog_withdraw(w, user, n->presence->from, n->after_index, n->since_ms);
         break;
     case ACTOR_MSG_EVENT:
         pep_notify_received(w, user, n->packet);
@@ -104,6 +108,20 @@ struct actor_msg *actor_msg_of_packet(struct packet *p)
     actor_msg_add_user(n, im_bare(p->to));
     n->packet = packet_ref(p);
     return n;
+}
+
+void actor_msg_ask_withdrawal(const struct session *s, struct span contact, uint64_t index,
+                              uint64_t since_ms)
+{
+    if (!s->live.is_available || !im_is_local(s->worker->im, contact))
+        return;
+    struct actor_msg *n = actor_msg_new(ACTOR_MSG_WITHDRAW);
+    actor_msg_add_user(n, contact);
+    n->presence = presence_new(
+        &(struct presence){.kind = PRESENCE_AVAILABLE, .from = session_info_address(s)});
+    n->after_index = index;
+    n->since_ms = since_ms;
+    actor_msg_send(s->worker, n);
 }
 
 void actor_msg_add_user(struct actor_msg *n, struct span user)

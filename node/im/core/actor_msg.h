@@ -27,6 +27,8 @@ enum actor_msg_kind {
     ACTOR_MSG_BOUNCE,   /* a packet from this user bounced; see reason */
     ACTOR_MSG_PRESENCE, /* another entity's presence */
     ACTOR_MSG_PROBE,    /* presence->from (full JID) probes this user */
+    ACTOR_MSG_WITHDRAW, /* presence->from (full JID) may have missed a revocation by this user
+                         */
     ACTOR_MSG_EVENT,    /* a PACKET_EVENT from a contact that this user is subscribed to */
     ACTOR_MSG_TAKEN,    /* a session was sent the early copy of this user's message */
     ACTOR_MSG_RESERVE,  /* asks the user's sessions to reserve a number for the packet */
@@ -75,6 +77,10 @@ int actor_msg_post(struct im *im, struct im_worker *from, struct actor_msg *n);
 
 /* Posts presence or a probe, and queues it for retry if the mailbox is full. */
 void actor_msg_send(struct im_worker *from, struct actor_msg *n);
+/* For a session that was taken over and may have missed the revocation at this index: has the
+ * contact's worker call group_backlog_withdraw(). */
+void actor_msg_ask_withdrawal(const struct session *s, struct span contact, uint64_t index,
+                              uint64_t since_ms);
 /* Retries the queued messages. Returns false if some remain. */
 bool actor_msg_flush(struct im_worker *from);
 

@@ -216,6 +216,7 @@ void live_session_pack(const struct live_session *l, const struct presence *left
     m.presence_n = l->presence_n;
     m.safe = l->safe;
     m.has_marks = l->has_marks;
+    m.group_index = l->group_index;
     uint64_t events[LIVE_SESSION_EVENTS_MAX], seqs[LIVE_SESSION_EVENTS_MAX];
     for (size_t i = 0; i < l->event_count; i++) {
         events[i] = l->events[i].number;
@@ -333,6 +334,7 @@ void live_session_take(struct live_session *l, const Live__Session *m)
     l->last_put = m->last_put;
     l->safe = m->safe;
     l->has_marks = m->has_marks;
+    l->group_index = m->group_index;
     l->has_client = m->has_client;
     l->is_receiver = m->is_receiver;
     l->has_carbons = m->has_carbons;

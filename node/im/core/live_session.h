@@ -34,17 +34,18 @@ struct live_session {
     struct presence *shown;       /* presence that contacts see, or NULL */
     uint64_t presence_n;          /* n of the stanza that set it */
     uint64_t safe;                /* a safe count that holds on a node with this record */
-    struct hashmap directed;      /* set of allocated JIDs that got directed presence */
-    struct hashmap watched;       /* bare JID to struct live_session_watch */
-    uint64_t changed_ms;          /* local loop time when `shown` changed */
-    uint64_t lost_ms;             /* local loop time of the disconnect; 0: never */
-    uint64_t spool_previous;      /* of a mirror: the last spooled message sent to it */
-    bool is_available;            /* set by its client; otherwise `shown` is inherited */
-    bool has_client;              /* false: its stream is lost */
-    bool is_replaced;             /* a newer session with the same JID will take over */
-    bool is_hidden;               /* contacts see another session with the same JID */
-    bool is_receiver;             /* takes messages without showing presence */
-    bool has_marks;               /* its messages need send marks */
+    uint64_t group_index;    /* oldest unconfirmed change of a group (group_push.h), or 0 */
+    struct hashmap directed; /* set of allocated JIDs that got directed presence */
+    struct hashmap watched;  /* bare JID to struct live_session_watch */
+    uint64_t changed_ms;     /* local loop time when `shown` changed */
+    uint64_t lost_ms;        /* local loop time of the disconnect; 0: never */
+    uint64_t spool_previous; /* of a mirror: the last spooled message sent to it */
+    bool is_available;       /* set by its client; otherwise `shown` is inherited */
+    bool has_client;         /* false: its stream is lost */
+    bool is_replaced;        /* a newer session with the same JID will take over */
+    bool is_hidden;          /* contacts see another session with the same JID */
+    bool is_receiver;        /* takes messages without showing presence */
+    bool has_marks;          /* its messages need send marks */
     bool has_carbons, wants_roster, wants_blocks;
     struct live_session_event *events; /* array of LIVE_SESSION_EVENTS_MAX, or NULL */
     size_t event_count;

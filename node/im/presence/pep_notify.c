@@ -315,11 +315,11 @@ static void pep_notify_send_last(struct session *s, struct span known)
     pep_notify_send_written(s);
 }
 
-void pep_notify_subscribed(struct user *u, struct span contact)
+void pep_notify_subscribed(struct session *s, struct span contact)
 {
-    for (struct session *s = u->sessions; s; s = s->next)
-        if (s->live.is_available && s->eventing.state == PEP_NOTIFY_ON)
-            pep_notify_send_last_of(s, contact, SPAN(""), true);
+    s->eventing.has_new_contact = s->eventing.state == PEP_NOTIFY_RESUMED;
+    if (s->live.is_available && s->eventing.state == PEP_NOTIFY_ON)
+        pep_notify_send_last_of(s, contact, SPAN(""), true);
 }
 
 /* ---- Resumption on this node ------------------------------------------------------------ */
@@ -358,8 +358,9 @@ static void pep_notify_replay_row(const Store__FeedRow *row, void *arg)
 static void pep_notify_replay(struct session *s)
 {
     if (!recent_changes_each_item(&s->worker->recent, s->eventing.since_index,
-                                  pep_notify_replay_row, s))
-        pep_notify_send_last(s, SPAN("")); /* the history is incomplete */
+                                  pep_notify_replay_row, s) ||
+        s->eventing.has_new_contact)
+        pep_notify_send_last(s, SPAN("")); /* the history is not enough */
 }
 
 void pep_notify_take_over(struct session *s, uint64_t bind_index, uint64_t since_ms)

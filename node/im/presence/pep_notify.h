@@ -48,6 +48,7 @@ struct pep_notify {
     uint64_t since_index; /* RESUMED: the client may lack events after this index */
     uint64_t resumed_h;   /* RESUMED: stanzas that the client has received */
     uint64_t told_number; /* events up to this number were handled */
+    bool has_new_contact; /* RESUMED: it is owed last items */
     bool is_untold;       /* written events are not yet reported to other nodes */
     bool is_telling;      /* more events are about to be written */
 };
@@ -79,8 +80,8 @@ void pep_notify_remote(struct im_worker *w, struct span to, const Peering__Event
 /* Sends last items to a remote JID. is_subscribed: it has just subscribed to the owner. */
 void pep_notify_answer_remote(struct im_worker *w, const Peering__LastItemsRequest *request,
                               bool is_subscribed);
-/* The user has gained a subscription to the contact's presence. */
-void pep_notify_subscribed(struct user *u, struct span contact);
+/* The session's user has gained a subscription to the contact's presence. */
+void pep_notify_subscribed(struct session *s, struct span contact);
 
 /* Whether the reader has access to a pubsub node with these options. */
 bool pep_notify_may_see(const struct statedb_view *view, struct span owner,

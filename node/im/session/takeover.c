@@ -16,6 +16,7 @@
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/room/room_catchup.h"
+#include "node/im/session/session_teardown.h"
 #include "node/im/stream/session_output.h"
 #include "replication/read/read.h"
 #include "replication/read/read_feed.h"
@@ -119,6 +120,7 @@ struct takeover_walk {
     struct session *session;
     const struct takeover_sent *sent;
     uint64_t position, limit;
+    uint64_t since_ms;           /* of takeover_catch_up() */
     uint64_t claimed_position;   /* sent carbons up to this index were delivered */
     bool is_behind;              /* also send inbox rows after `position` */
     struct room_catchup absence; /* missed room messages, merged in log order */
@@ -245,7 +247,10 @@ static bool takeover_change(uint64_t index, const Store__FeedRow *row,
     if (index > walk->limit)
         return false;
     if (row->contact_group)
-        group_backlog_replay(s, index, row->contact_group);
+        group_backlog_replay(s, index, row->contact_group, walk->since_ms);
+    if (row->kind == STORE__FEED_ROW__KIND__PRESENCE_REVOKED &&
+        span_is(s->live.bare, row->contact))
+        actor_msg_ask_withdrawal(s, span_text(row->user), index, walk->since_ms);
     if (!span_is(s->live.bare, row->user))
         return true;
     if (row->kind == STORE__FEED_ROW__KIND__ROSTER && s->live.wants_roster)
@@ -266,7 +271,10 @@ static void takeover_changes(struct session *s, uint64_t bind_index, uint64_t si
     const struct im_worker *w = s->worker;
     const uint64_t known = recent_changes_index(&w->recent, since_ms);
     const uint64_t after = known > bind_index ? known : bind_index;
-    struct takeover_walk walk = {.session = s, .limit = w->feed.position};
+    struct takeover_walk walk = {
+        .session = s, .limit = w->feed.position, .since_ms = since_ms ? since_ms : 1};
+    if (!group_backlog_take_over(s, after))
+        session_teardown_close_later(s, SESSION_END_OVERFLOW);
     if (s->user->changed_index <= after)
         return;
     if (read_feed(im_view(w->im), after, takeover_change, &walk) < 0)

@@ -124,7 +124,8 @@ static void feed_roster(struct user *u, uint64_t index, const Store__FeedRow *ro
         if (s->live.wants_roster)
             session_output_roster(s, contact, index);
     if (!could_see && user_contact(u, contact).is_to)
-        pep_notify_subscribed(u, contact);
+        for (struct session *s = u->sessions; s; s = s->next)
+            pep_notify_subscribed(s, contact);
     if (u->sessions && could_see && !user_contact(u, contact).is_to &&
         hashmap_count(&u->worker->peers) > 0)
         u->worker->has_lost_remote_contact = true;

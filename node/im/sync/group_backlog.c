@@ -2,9 +2,12 @@
 #include "node/im/sync/group_backlog.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/util/arena.h"
+#include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -47,6 +50,24 @@ static void backlog_add(struct im_worker *w, struct hashmap *queues, struct span
     wheel_set(loop_wheel(w->loop), &w->groups.timer, im_worker_now_ms(w));
 }
 
+/* Notes that the session's client lacks the change at this index. */
+static void backlog_await_client(struct session *s, uint64_t index)
+{
+    struct im_worker *w = s->worker;
+    uint64_t *oldest = hashmap_find(&w->groups.unconfirmed, session_info_id(s));
+
+    if (w->is_closing || (oldest && *oldest <= index))
+        return;
+    if (hashmap_count(&w->groups.unconfirmed) == 0)
+        wheel_set(loop_wheel(w->loop), &w->groups.mirror_timer,
+                  im_worker_now_ms(w) + GROUP_BACKLOG_MIRROR_MS);
+    if (!oldest) {
+        oldest = mem_zeroed(1, sizeof(*oldest));
+        (void)hashmap_set(&w->groups.unconfirmed, session_info_id(s), oldest);
+    }
+    *oldest = index;
+}
+
 static void backlog_free_first(struct group_backlog_queue *queue)
 {
     struct group_backlog_task *task = queue->first;
@@ -87,6 +108,13 @@ static void backlog_free_queues(struct hashmap *queues)
 
 void group_backlog_close(struct im_worker *w)
 {
+    void *oldest = NULL;
+
+    for (size_t at = 0; hashmap_next(&w->groups.unconfirmed, &at, NULL, &oldest);)
+        free(oldest);
+    hashmap_done(&w->groups.unconfirmed);
+    w->groups.unconfirmed = (struct hashmap){0};
+    wheel_cancel(loop_wheel(w->loop), &w->groups.mirror_timer);
     wheel_cancel(loop_wheel(w->loop), &w->groups.timer);
     backlog_free_queues(&w->groups.viewers);
     backlog_free_queues(&w->groups.members);
@@ -112,13 +140,18 @@ struct backlog_change {
     struct hashmap roles;       /* user to an element of `sets` */
     char sets[ROLE_SETS];       /* an element's position is a set of roles */
     unsigned next_roles;        /* for the users that are being read */
-    /* By the role that the users have, and by whether members are left out. */
-    struct group_backlog_names *names[ROLE_SETS][2];
+    bool names_all_viewers;
+    bool is_replayed;
+    uint64_t since_ms; /* of a replay */
+    /* By the role that the users have, and the one that they lack. */
+    struct group_backlog_names *names[ROLE_SETS][ROLE_SETS];
 };
 
 static unsigned backlog_roles(const struct backlog_change *c, const char *set)
 {
-    return set ? (unsigned)(set - c->sets) : 0;
+    const unsigned roles = set ? (unsigned)(set - c->sets) : 0;
+
+    return roles | (c->names_all_viewers && (roles & ROLE_VIEWER) ? ROLE_CHANGED_VIEWER : 0);
 }
 
 static bool backlog_note(struct span user, struct span name, void *arg)
@@ -138,7 +171,10 @@ static void backlog_note_event(struct backlog_change *c, const Store__ContactGro
         (void)backlog_note(span_text(event->members[i]), SPAN_NONE, c);
     c->next_roles = ROLE_VIEWER | (event == c->event ? ROLE_CHANGED_VIEWER : 0);
     for (size_t i = 0; i < event->n_viewers; i++)
-        (void)backlog_note(span_text(event->viewers[i]), SPAN_NONE, c);
+        if (strcmp(event->viewers[i], READ_CONTACT_GROUP_ALL_VIEWERS) != 0)
+            (void)backlog_note(span_text(event->viewers[i]), SPAN_NONE, c);
+        else if (event == c->event)
+            c->names_all_viewers = true;
 }
 
 static bool backlog_note_later(uint64_t index, const Store__FeedRow *row,
@@ -152,20 +188,20 @@ static bool backlog_note_later(uint64_t index, const Store__FeedRow *row,
     return index <= c->last_index;
 }
 
-/* Reads the group's row again after its users, because it may change meanwhile. */
-static void backlog_read_roles(struct backlog_change *c)
+/* Completes the users who have one of the wanted roles, ROLE_MEMBER and ROLE_VIEWER. Reads the
+ * group's row again after its users, because it may change meanwhile. */
+static void backlog_read_roles(struct backlog_change *c, unsigned wanted)
 {
     const struct statedb_view *view = im_view(c->worker->im);
     const uint64_t id = c->event->id;
     Store__ContactGroupRow *before = NULL, *after = NULL;
 
-    backlog_note_event(c, c->event);
     int rc = read_contact_group(view, id, &before);
     c->next_roles = ROLE_MEMBER | (before && before->options->is_shared ? ROLE_VIEWER : 0);
-    if (rc >= 0 && ((c->next_roles & ROLE_VIEWER) || c->event->n_viewers > 0))
+    if (rc >= 0 && (wanted & c->next_roles))
         rc = read_contact_group_users(view, READ_CONTACT_GROUP_MEMBERS, id, backlog_note, c);
     c->next_roles = ROLE_VIEWER;
-    if (rc >= 0)
+    if (rc >= 0 && (wanted & ROLE_VIEWER))
         rc = read_contact_group_users(view, READ_CONTACT_GROUP_WATCHERS, id, backlog_note, c);
     if (rc >= 0)
         rc = read_contact_group(view, id, &after);
@@ -178,11 +214,11 @@ static void backlog_read_roles(struct backlog_change *c)
     store__contact_group_row__free_unpacked(after, NULL);
 }
 
-/* The users with a role, borrowed from the change. role 0: none. */
+/* The users with a role but not another, borrowed from the change. role 0: none. */
 static struct group_backlog_names *backlog_names(struct backlog_change *c, unsigned role,
-                                                 bool omits_members)
+                                                 unsigned omitted)
 {
-    struct group_backlog_names **names = &c->names[role][omits_members];
+    struct group_backlog_names **names = &c->names[role][omitted];
     struct span user;
     void *set = NULL;
 
@@ -192,7 +228,7 @@ static struct group_backlog_names *backlog_names(struct backlog_change *c, unsig
     (*names)->references = 1;
     for (size_t at = 0; role && hashmap_next(&c->roles, &at, &user, &set);) {
         const unsigned roles = backlog_roles(c, set);
-        if (!(roles & role) || (omits_members && (roles & ROLE_MEMBER)))
+        if (!(roles & role) || (roles & omitted))
             continue;
         strbuf_add(&(*names)->text, user);
         strbuf_add_byte(&(*names)->text, '\0');
@@ -202,19 +238,18 @@ static struct group_backlog_names *backlog_names(struct backlog_change *c, unsig
 
 static void backlog_change_done(struct backlog_change *c)
 {
-    for (size_t role = 0; role < ROLE_SETS; role++) {
-        backlog_release(c->names[role][0]);
-        backlog_release(c->names[role][1]);
-    }
+    for (size_t role = 0; role < ROLE_SETS; role++)
+        for (size_t omitted = 0; omitted < ROLE_SETS; omitted++)
+            backlog_release(c->names[role][omitted]);
     hashmap_done(&c->roles);
 }
 
 /* The role of the members whose items have changed for a user with these roles; 0: none. */
-static unsigned backlog_changed_members(unsigned roles)
+static unsigned backlog_changed_members(const struct backlog_change *c, unsigned roles)
 {
     if (roles & ROLE_CHANGED_VIEWER)
         return ROLE_MEMBER;
-    return roles & ROLE_VIEWER ? ROLE_CHANGED_MEMBER : 0;
+    return (roles & ROLE_VIEWER) && c->event->n_members > 0 ? ROLE_CHANGED_MEMBER : 0;
 }
 
 /* The same for the viewers whose subscription to the user may have begun or ended. */
@@ -224,22 +259,86 @@ static unsigned backlog_changed_viewers(const struct backlog_change *c, unsigned
         return 0;
     if (roles & ROLE_CHANGED_MEMBER)
         return ROLE_VIEWER;
-    return roles & ROLE_MEMBER ? ROLE_CHANGED_VIEWER : 0;
+    return (roles & ROLE_MEMBER) && c->event->n_viewers > 0 ? ROLE_CHANGED_VIEWER : 0;
+}
+
+/* The roles of all users whom the change may concern. */
+static unsigned backlog_concerned_roles(const struct backlog_change *c)
+{
+    return (c->event->n_members > 0 || c->names_all_viewers ? ROLE_VIEWER : 0) |
+           (c->event->n_viewers > 0 ? ROLE_MEMBER : 0);
+}
+
+/* Whether the worker needs only the members who have temporary watchers, and they are few. That
+ * is the case when a user whom it does not serve adds or removes a large group. */
+static bool backlog_needs_few_members(const struct backlog_change *c)
+{
+    struct im_worker *w = c->worker;
+    Store__ContactGroupRow *row = NULL;
+
+    if (c->event->affects_presence)
+        return false;
+    for (size_t i = 0; i < c->event->n_viewers; i++) {
+        const struct user *u = user_find(w, span_text(c->event->viewers[i]));
+        if (u && u->sessions)
+            return false;
+    }
+    const bool are_few = read_contact_group(im_view(w->im), c->event->id, &row) == 1 &&
+                         hashmap_count(&w->leases.users) < row->member_count;
+    store__contact_group_row__free_unpacked(row, NULL);
+    return are_few;
+}
+
+static void backlog_note_watched_members(struct backlog_change *c)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    const struct statedb_view *view = im_view(c->worker->im);
+    struct span user;
+    char *name = NULL;
+
+    c->next_roles = ROLE_MEMBER;
+    for (size_t at = 0; hashmap_next(&c->worker->leases.users, &at, &user, NULL);)
+        if (read_contact_group_member(view, c->event->id, user, &arena, &name) != 0)
+            (void)backlog_note(user, SPAN_NONE, c);
 }
 
 /* ---- Following a change ----------------------------------------------------------------- */
 
+/* Whether the user's roster has not changed since before this index. */
+static bool backlog_is_roster_older(const struct user *u, uint64_t index)
+{
+    const struct statedb_view *view = im_view(u->worker->im);
+    Store__UserRow *row = NULL;
+    uint64_t version = 0;
+    const bool is_read = read_user(view, user_name(u), &row) == 1 &&
+                         read_roster_version(view, user_name(u), row, &version) == 0;
+
+    store__user_row__free_unpacked(row, NULL);
+    return is_read && version < index;
+}
+
+/* A push of an unchanged roster would give the client a version that the roster never had. */
 static void backlog_add_session(struct backlog_change *c, struct session *s, unsigned roles)
 {
     struct im_worker *w = c->worker;
+    const unsigned members = backlog_changed_members(c, roles);
+    const unsigned viewers = backlog_changed_viewers(c, roles);
+    const bool omits_all_members = viewers == ROLE_VIEWER && (roles & ROLE_VIEWER);
     struct group_backlog_task task = {.index = c->index, .skips_unlisted = true};
 
-    task.names = backlog_names(c, backlog_changed_viewers(c, roles), roles & ROLE_VIEWER);
+    if (!members && (!viewers || backlog_is_roster_older(s->user, c->index)))
+        return;
+    task.names = backlog_names(c, viewers, omits_all_members ? ROLE_MEMBER : members);
     backlog_add(w, &w->groups.viewers, session_info_id(s), task);
-    task.names = backlog_names(c, backlog_changed_members(roles), false);
+    task.names = backlog_names(c, members, 0);
     task.skips_unlisted = false;
     task.affects_presence = c->event->affects_presence;
+    task.is_replayed = c->is_replayed;
+    task.since_ms = c->since_ms;
     backlog_add(w, &w->groups.viewers, session_info_id(s), task);
+    backlog_await_client(s, c->index);
+    if (c->is_replayed && (!s->live.group_index || c->index < s->live.group_index))
+        s->live.group_index = c->index; /* the resumption's update mirrors it */
 }
 
 static bool backlog_is_removed(const struct user *u)
@@ -256,7 +355,7 @@ static void backlog_refresh(const struct backlog_change *c, struct user *u, unsi
 {
     const Store__ContactGroupEvent *event = c->event;
 
-    if (!(roles & (ROLE_CHANGED_MEMBER | ROLE_CHANGED_VIEWER)) &&
+    if (!(roles & (ROLE_CHANGED_MEMBER | ROLE_CHANGED_VIEWER)) && !c->names_all_viewers &&
         event->n_members + event->n_viewers <= BACKLOG_REFRESH_MAX) {
         for (size_t i = 0; i < event->n_members; i++)
             (void)user_refresh_contact(u, span_text(event->members[i]));
@@ -271,7 +370,7 @@ static void backlog_follow_user(struct backlog_change *c, struct span name, unsi
 {
     struct im_worker *w = c->worker;
     const unsigned viewers = backlog_changed_viewers(c, roles);
-    const bool has_changed = viewers || backlog_changed_members(roles);
+    const bool has_changed = viewers || backlog_changed_members(c, roles);
     struct user *u = user_find(w, name);
 
     if (has_changed || (roles & ROLE_MEMBER))
@@ -283,9 +382,9 @@ static void backlog_follow_user(struct backlog_change *c, struct span name, unsi
         backlog_refresh(c, u, roles);
     for (struct session *s = u->sessions; s; s = s->next)
         backlog_add_session(c, s, roles);
-    backlog_add(w, &w->groups.members, name,
-                (struct group_backlog_task){.names = backlog_names(c, viewers, false),
-                                            .index = c->index});
+    backlog_add(
+        w, &w->groups.members, name,
+        (struct group_backlog_task){.names = backlog_names(c, viewers, 0), .index = c->index});
 }
 
 void group_backlog_follow(struct im_worker *w, uint64_t index,
@@ -297,7 +396,13 @@ void group_backlog_follow(struct im_worker *w, uint64_t index,
     struct span user;
     void *set = NULL;
 
-    backlog_read_roles(&c);
+    backlog_note_event(&c, event);
+    unsigned wanted = backlog_concerned_roles(&c);
+    if ((wanted & ROLE_MEMBER) && backlog_needs_few_members(&c)) {
+        backlog_note_watched_members(&c);
+        wanted &= ~(unsigned)ROLE_MEMBER;
+    }
+    backlog_read_roles(&c, wanted);
     for (size_t at = 0; hashmap_next(&c.roles, &at, &user, &set);)
         backlog_follow_user(&c, user, backlog_roles(&c, set));
     if (event->affects_presence && hashmap_count(&w->peers) > 0)
@@ -305,12 +410,88 @@ void group_backlog_follow(struct im_worker *w, uint64_t index,
     backlog_change_done(&c);
 }
 
-void group_backlog_replay(struct session *s, uint64_t index,
-                          const Store__ContactGroupEvent *event)
-{
-    struct backlog_change c = {.worker = s->worker, .event = event, .index = index};
+/* ---- Takeover --------------------------------------------------------------------------- */
 
-    backlog_read_roles(&c);
-    backlog_add_session(&c, s, backlog_roles(&c, hashmap_find(&c.roles, s->live.bare)));
+/* Whether the user may have had a role at the event. Does not read the group's users. */
+static bool backlog_may_concern(struct backlog_change *c, struct span user)
+{
+    Store__UserContactGroupsRow *groups = NULL;
+    const int rc = read_contact_group_of(im_view(c->worker->im), user, &groups);
+    const bool has_role = read_contact_group_is_member(groups, c->event->id) ||
+                          read_contact_group_is_watcher(groups, c->event->id);
+
+    store__user_contact_groups_row__free_unpacked(groups, NULL);
+    if (rc < 0 || has_role)
+        return true;
+    backlog_read_roles(c, 0);
+    return hashmap_find(&c->roles, user) != NULL;
+}
+
+void group_backlog_replay(struct session *s, uint64_t index,
+                          const Store__ContactGroupEvent *event, uint64_t since_ms)
+{
+    struct backlog_change c = {.worker = s->worker,
+                               .event = event,
+                               .index = index,
+                               .is_replayed = true,
+                               .since_ms = since_ms};
+
+    backlog_note_event(&c, event);
+    if (backlog_may_concern(&c, s->live.bare)) {
+        backlog_read_roles(&c, backlog_concerned_roles(&c));
+        backlog_add_session(&c, s, backlog_roles(&c, hashmap_find(&c.roles, s->live.bare)));
+    }
     backlog_change_done(&c);
+}
+
+struct backlog_takeover {
+    struct session *session;
+    uint64_t last_index;
+};
+
+static bool backlog_replay_row(uint64_t index, const Store__FeedRow *row,
+                               const Store__MessageRow *message, void *arg)
+{
+    const struct backlog_takeover *takeover = arg;
+    (void)message;
+
+    if (index <= takeover->last_index && row->contact_group)
+        group_backlog_replay(takeover->session, index, row->contact_group, 0);
+    return index <= takeover->last_index;
+}
+
+static bool backlog_wants_no_message(uint64_t index, struct span from, struct span to,
+                                     void *arg)
+{
+    const struct backlog_takeover *takeover = arg;
+    (void)from;
+    (void)to;
+
+    return index > takeover->last_index; /* ends the walk */
+}
+
+bool group_backlog_take_over(struct session *s, uint64_t last_index)
+{
+    struct backlog_takeover takeover = {s, last_index};
+    const uint64_t oldest = s->live.group_index;
+
+    if (!oldest)
+        return true;
+    backlog_await_client(s, oldest);
+    return read_feed_wanted(im_view(s->worker->im), oldest - 1, backlog_wants_no_message,
+                            backlog_replay_row, &takeover) == 0;
+}
+
+void group_backlog_withdraw(struct im_worker *w, struct span user, struct span viewer,
+                            uint64_t index, uint64_t since_ms)
+{
+    struct group_backlog_names *names = mem_zeroed(1, sizeof(*names));
+
+    names->references = 1;
+    strbuf_add(&names->text, viewer);
+    strbuf_add_byte(&names->text, '\0');
+    backlog_add(
+        w, &w->groups.members, user,
+        (struct group_backlog_task){.names = names, .index = index, .since_ms = since_ms});
+    backlog_release(names);
 }

@@ -28,8 +28,10 @@ struct group_backlog_names {
 struct group_backlog_task {
     struct group_backlog_task *next;
     struct group_backlog_names *names;
-    size_t position; /* in names->text */
-    uint64_t index;  /* of the change */
+    size_t position;   /* in names->text */
+    uint64_t index;    /* of the change */
+    uint64_t since_ms; /* after a takeover; see below */
+    bool is_replayed;
     bool affects_presence;
     bool skips_unlisted; /* the contacts are not members, so most are not in the roster */
 };
@@ -45,18 +47,31 @@ struct group_backlog {
     struct hashmap members; /* user to a queue: users who may have lost their subscription */
     size_t viewer_position, member_position; /* where the next batch begins */
     struct wheel_timer timer;
+    /* Session id to an allocated log index: the oldest change that its client may lack. */
+    struct hashmap unconfirmed;
+    struct wheel_timer mirror_timer; /* set while that map has entries */
 };
+enum { GROUP_BACKLOG_MIRROR_MS = 1000 };
 
-/* Takes a CONTACT_GROUP row of the change feed. Calls reauthorize() for each member, and for
- * each other user whose roster has changed. */
+/* Takes a CONTACT_GROUP row of the change feed. Calls reauthorize() at least for each user
+ * whose roster has changed, and for each member with temporary watchers whose viewers have. */
 typedef void (*group_backlog_user_fn)(struct im_worker *w, struct span user,
                                       bool has_new_roster);
 void group_backlog_follow(struct im_worker *w, uint64_t index,
                           const Store__ContactGroupEvent *event,
                           group_backlog_user_fn reauthorize);
-/* The same for a row that a session has missed on another node. */
+/* The same for a row that a session may have missed on another node. since_ms: the loop time
+ * from which its client may have missed presence; 0 if the row is older than that. */
 void group_backlog_replay(struct session *s, uint64_t index,
-                          const Store__ContactGroupEvent *event);
+                          const Store__ContactGroupEvent *event, uint64_t since_ms);
+/* Replays the rows up to last_index whose pushes were still unconfirmed on the session's former
+ * node. Returns false if the feed no longer has them. */
+bool group_backlog_take_over(struct session *s, uint64_t last_index);
+
+/* Queues a revocation for one session (a full JID). Unless it is subscribed again, it gets
+ * unavailable presence from the user's resources, also those that left since since_ms. */
+void group_backlog_withdraw(struct im_worker *w, struct span user, struct span viewer,
+                            uint64_t index, uint64_t since_ms);
 
 /* The version for a roster push about the change at this index. While the session waits for
  * pushes, it is one that no complete roster has, so that a client that reconnects meanwhile

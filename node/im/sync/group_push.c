@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/sync/group_push.h"
 
+#include <stdlib.h>
+
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/im_worker.h"
@@ -9,6 +11,7 @@
 #include "node/im/presence/availability.h"
 #include "node/im/presence/pep_notify.h"
 #include "node/im/stream/session_output.h"
+#include "node/im/sync/live_send.h"
 #include "replication/read/read.h"
 
 enum {
@@ -20,23 +23,22 @@ enum {
     PUSH_LEFT_MS = 60 * 1000, /* far longer than a revocation waits */
 };
 
-static struct span push_next_name(struct group_backlog_task *task)
-{
-    const struct span name = span_text(task->names->text.data + task->position);
-
-    task->position += name.size + 1;
-    return name;
-}
-
-/* Moves the next batch of a queue into `names`, and returns the task that it is from. */
-static struct group_backlog_task push_take(struct group_backlog_queue *queue,
+/* Moves the next batch of a queue into `names`, and returns the task that it is from. Leaves
+ * out the queue's own user, so that the last batch ends with a contact. */
+static struct group_backlog_task push_take(struct group_backlog_queue *queue, struct span user,
                                            struct strbuf *names)
 {
     struct group_backlog_task *task = queue->first;
 
-    for (size_t n = 0; n < PUSH_BATCH && task->position < task->names->text.size; n++) {
-        strbuf_add(names, push_next_name(task));
-        strbuf_add_byte(names, '\0');
+    for (size_t count = 0; task->position < task->names->text.size;) {
+        const struct span name = span_text(task->names->text.data + task->position);
+        if (!span_equal(name, user)) {
+            if (count++ == PUSH_BATCH)
+                break;
+            strbuf_add(names, name);
+            strbuf_add_byte(names, '\0');
+        }
+        task->position += name.size + 1;
     }
     return *task;
 }
@@ -52,20 +54,37 @@ static bool push_is_listed(const struct session *s, struct span contact)
     return is_listed;
 }
 
+/* The former node may not have delivered the revocation. For an old change the resources that
+ * the client knows are no longer recorded, so the bare JID stands for all of them. */
+static void push_missed_revocation(struct session *s, const struct group_backlog_task *task,
+                                   struct span contact)
+{
+    if (task->since_ms) {
+        actor_msg_ask_withdrawal(s, contact, task->index, task->since_ms);
+    } else if (s->live.is_available && !user_blocks(s->user, contact)) {
+        struct presence *gone = presence_new(&(struct presence){
+            .kind = PRESENCE_UNAVAILABLE, .from = contact, .to = s->live.bare});
+        session_output_presence(s, gone);
+        presence_unref(gone);
+    }
+}
+
 static void push_contact(struct session *s, const struct group_backlog_task *task,
                          struct span contact, uint64_t version, struct actor_msg_fan *probes)
 {
-    if (s->is_ending || span_equal(contact, s->live.bare) ||
-        (task->skips_unlisted && !push_is_listed(s, contact)))
+    if (s->is_ending || (task->skips_unlisted && !push_is_listed(s, contact)))
         return;
     if (s->live.wants_roster)
         session_output_roster(s, contact, version);
-    if (s->is_ending || !task->affects_presence || !user_contact(s->user, contact).is_to)
+    if (s->is_ending || !task->affects_presence)
         return;
-    if (s->live.is_available && im_worker_reaches(s->worker, contact))
-        actor_msg_fan_add(probes, contact);
-    if (s == s->user->sessions) /* it serves all of them */
-        pep_notify_subscribed(s->user, contact);
+    if (user_contact(s->user, contact).is_to) {
+        if (s->live.is_available && im_worker_reaches(s->worker, contact))
+            actor_msg_fan_add(probes, contact);
+        pep_notify_subscribed(s, contact);
+    } else if (task->is_replayed) {
+        push_missed_revocation(s, task, contact);
+    }
 }
 
 /* Only the last push of a task has a version, because the roster is incomplete until then. */
@@ -91,7 +110,7 @@ static void push_to_session(struct session *s, const struct group_backlog_task *
 
 struct push_revocation {
     struct im_worker *worker;
-    struct span viewer;
+    struct span viewer; /* a bare or full JID */
 };
 
 static void push_unavailable(struct span address, void *arg)
@@ -99,7 +118,7 @@ static void push_unavailable(struct span address, void *arg)
     const struct push_revocation *r = arg;
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
 
-    actor_msg_add_user(n, r->viewer);
+    actor_msg_add_user(n, im_bare(r->viewer));
     n->presence = presence_new(
         &(struct presence){.kind = PRESENCE_UNAVAILABLE, .from = address, .to = r->viewer});
     n->is_directed = true;
@@ -113,23 +132,23 @@ static size_t push_revoke(struct im_worker *w, struct span member,
 {
     const struct statedb_view *view = im_view(w->im);
     const uint64_t now_ms = im_worker_now_ms(w);
+    const uint64_t usual_ms = now_ms > PUSH_LEFT_MS ? now_ms - PUSH_LEFT_MS : 1;
     struct user *u = user_find(w, member);
     size_t count = 0;
 
     for (size_t at = 0; at < names.size;) {
         struct push_revocation r = {w, span_text(names.ptr + at)};
         at += r.viewer.size + 1;
-        if ((!user_may_be_here(w->im, r.viewer) && im_is_local(w->im, r.viewer)) ||
-            span_equal(r.viewer, member))
+        const struct span bare = im_bare(r.viewer);
+        if (!user_may_be_here(w->im, bare) && im_is_local(w->im, bare))
             continue;
         count++;
-        if (read_roster_is_subscriber(view, member, r.viewer) ||
+        if (read_roster_is_subscriber(view, member, bare) ||
             read_is_blocked(view, member, r.viewer) != 0)
             continue;
         if (u)
             availability_revoked(u, r.viewer, task->index);
-        recent_changes_each_left(&w->recent, member,
-                                 now_ms > PUSH_LEFT_MS ? now_ms - PUSH_LEFT_MS : 1,
+        recent_changes_each_left(&w->recent, member, task->since_ms ? task->since_ms : usual_ms,
                                  push_unavailable, &r);
     }
     return count;
@@ -145,7 +164,7 @@ static bool push_serve(struct im_worker *w, struct hashmap *queues, struct span 
 
     if (s && s->outbound.other_count >= PUSH_QUEUED_MAX && queue->count <= PUSH_TASKS_MAX)
         return false;
-    const struct group_backlog_task task = push_take(queue, &names);
+    const struct group_backlog_task task = push_take(queue, s ? s->live.bare : key, &names);
     if (task.position == task.names->text.size || (is_session && !s))
         group_backlog_pop(queues, key);
     ++*count;
@@ -194,7 +213,57 @@ static void push_due(struct wheel_timer *timer, void *arg)
                   im_worker_now_ms(w) + (has_revoked || has_pushed ? 1 : PUSH_RETRY_MS));
 }
 
+/* ---- Mirroring what a client lacks ------------------------------------------------------ */
+
+static bool push_is_in_list(const struct outbound_queue_list *list)
+{
+    const struct outbound_queue_item *item = list->head;
+
+    while (item && !item->contact)
+        item = item->next;
+    return item != NULL;
+}
+
+/* Advances a session's oldest unconfirmed change, and tells the other nodes. Returns whether
+ * there still is one. */
+static bool push_mirror(struct session *s, uint64_t *oldest)
+{
+    const struct group_backlog_queue *queue =
+        hashmap_find(&s->worker->groups.viewers, session_info_id(s));
+
+    if (!push_is_in_list(&s->outbound.sent) && !push_is_in_list(&s->outbound.backlog))
+        *oldest = queue ? queue->first->index : 0;
+    if (*oldest != s->live.group_index) {
+        s->live.group_index = *oldest;
+        live_send_update(s, 0, NULL);
+    }
+    return *oldest != 0;
+}
+
+static void push_mirror_due(struct wheel_timer *timer, void *arg)
+{
+    struct im_worker *w = arg;
+    struct hashmap former = w->groups.unconfirmed;
+    struct span id;
+    void *oldest = NULL;
+
+    if (w->is_closing)
+        return;
+    w->groups.unconfirmed = (struct hashmap){0};
+    for (size_t at = 0; hashmap_next(&former, &at, &id, &oldest);) {
+        struct session *s = hashmap_find(&w->sessions, id);
+        if (s && !s->is_ending && push_mirror(s, oldest))
+            (void)hashmap_set(&w->groups.unconfirmed, id, oldest);
+        else
+            free(oldest);
+    }
+    hashmap_done(&former);
+    if (hashmap_count(&w->groups.unconfirmed) > 0)
+        wheel_set(loop_wheel(w->loop), timer, im_worker_now_ms(w) + GROUP_BACKLOG_MIRROR_MS);
+}
+
 void group_push_open(struct im_worker *w)
 {
-    w->groups = (struct group_backlog){.timer = {.expired = push_due, .arg = w}};
+    w->groups = (struct group_backlog){.timer = {.expired = push_due, .arg = w},
+                                       .mirror_timer = {.expired = push_mirror_due, .arg = w}};
 }

@@ -3,6 +3,10 @@
  * subscriptions, and unavailable presence for those that have ended. A session gets more only
  * while its client keeps up.
  *
+ * Pushes can therefore wait longer than the time that a takeover replays. Once a second, each
+ * session's oldest unconfirmed change goes into its mirror, from which the next owner
+ * continues.
+ *
  * Threads: the worker's. */
 #pragma once
 
