@@ -181,6 +181,24 @@ def a_user_adds_a_group() -> None:
 
 
 @case
+def closing_a_group_keeps_only_its_members() -> None:
+    unit = synced("closed", ["ida", "jon", "kim"], "--enterprise-groups", "--shared-contact-groups")
+    slapd().add(unit.group("Lab", "ida", "jon"))
+    unit.sync()
+    ida, kim = Client(node(), "ida"), Client(node(), "kim")
+    version = ida.version
+    kim.choose("add", "Lab (2)", search="lab")
+    kim.sees(dict.fromkeys(["ida", "jon"], ("to", ["Lab"])), "ida")
+    expect(ida.is_current(version), "the member's roster has not changed")
+
+    node().ctl("ldap", "update", unit.name, "--enterprise-groups=false")
+    unit.sync()
+    kim.sees({})
+    expect(not listed(node())["Lab"].get("addedBy"), listed(node()))
+    expect(list(contacts(node(), "ida")) == ["jon"], contacts(node(), "ida"))
+
+
+@case
 def sip_and_soap_show_the_group() -> None:
     unit = synced("phones", ["gus", "hal"], "--enterprise-groups")
     slapd().add(unit.group("Desk", "gus"))

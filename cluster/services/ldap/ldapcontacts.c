@@ -204,27 +204,63 @@ bool ldapcontacts_apply(struct ldapsync *s)
     return s->position == s->fetch.group_count;
 }
 
-/* ---- Groups that are gone --------------------------------------------------------------- */
+/* ---- Groups that are gone or closed ----------------------------------------------------- */
 
-static bool contacts_remove_if_gone(uint64_t id, const Store__ContactGroupRow *row, void *arg)
+struct contacts_outsiders {
+    struct job_run *run;
+    Store__ContactGroupChange *change;
+};
+
+static bool contacts_note_outsider(struct span user, struct span name, void *arg)
+{
+    const struct contacts_outsiders *outsiders = arg;
+    Store__ContactGroupChange *change = outsiders->change;
+    struct job_run *run = outsiders->run;
+    char *unused = NULL;
+    (void)name;
+    if (read_contact_group_member(run->view, change->id, user, &run->scratch, &unused) == 0)
+        change->leaving[change->n_leaving++] = arena_text(&run->scratch, user);
+    return change->n_leaving < READ_CONTACT_GROUP_STEP_MAX;
+}
+
+/* Takes a closed group from the next watchers who are not members. Returns their number. */
+static size_t contacts_send_outsiders(struct job_run *run, uint64_t id, const char *name)
+{
+    char *leaving[READ_CONTACT_GROUP_STEP_MAX];
+    Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
+    change.id = id;
+    change.leaving = leaving;
+    (void)read_contact_group_users(run->view, READ_CONTACT_GROUP_WATCHERS, id,
+                                   contacts_note_outsider,
+                                   &(struct contacts_outsiders){run, &change});
+    if (change.n_leaving > 0)
+        ldapcontacts_send(run, name, &change);
+    return change.n_leaving;
+}
+
+static bool contacts_withdraw_group(uint64_t id, const Store__ContactGroupRow *row, void *arg)
 {
     struct contacts_step *step = arg;
     struct ldapsync *s = step->sync;
     Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
-    if (strcmp(row->options->directory, s->source.directory->name) != 0 ||
-        hashmap_find(&s->contact_group_ids, span_of(&id, sizeof(id))))
+    if (strcmp(row->options->directory, s->source.directory->name) != 0)
         return true;
-    change.id = id;
-    change.is_removed = true;
-    ldapcontacts_send(s->run, row->options->name, &change);
-    step->changed += 1 + row->member_count + row->watcher_count;
+    if (!s->fetch.is_incomplete &&
+        !hashmap_find(&s->contact_group_ids, span_of(&id, sizeof(id)))) {
+        change.id = id;
+        change.is_removed = true;
+        ldapcontacts_send(s->run, row->options->name, &change);
+        step->changed += 1 + row->member_count + row->watcher_count;
+    } else if (!row->options->is_open && row->watcher_count > 0) {
+        step->changed += contacts_send_outsiders(s->run, id, row->options->name);
+    }
     return step->changed < READ_CONTACT_GROUP_STEP_MAX && !job_run_is_full(s->run);
 }
 
 bool ldapcontacts_remove(struct ldapsync *s)
 {
     struct contacts_step step = {.sync = s};
-    if (s->stores_groups_once && !s->run->job->dry_run && !s->fetch.is_incomplete)
-        (void)read_contact_group_search(s->run->view, SPAN(""), contacts_remove_if_gone, &step);
+    if (s->stores_groups_once && !s->run->job->dry_run)
+        (void)read_contact_group_search(s->run->view, SPAN(""), contacts_withdraw_group, &step);
     return step.changed == 0;
 }

@@ -5,7 +5,10 @@
 #include "replication/apply/user/rosterside.h"
 #include "replication/read/read_contact_group.h"
 
-enum { GROUP_TEXT_MAX = 1023 }; /* bytes of a name, as in a roster item */
+enum {
+    GROUP_TEXT_MAX = 1023,     /* bytes of a name, as in a roster item */
+    GROUP_PRESENCE_MAX = 2000, /* members of a group with presence; the sync enforces it */
+};
 
 struct group_names {
     char **names;
@@ -19,6 +22,7 @@ struct group {
     Store__ContactGroupRow *row;         /* NULL: there is none */
     struct group_names members, viewers; /* of the ContactGroupEvent */
     bool had_viewers, affects_presence;
+    bool keeps_version; /* each roster that has changed has a new version of its own */
 };
 
 static void group_note(struct apply *a, struct group_names *list, struct span user)
@@ -48,16 +52,18 @@ static struct group group_load(struct apply *a, uint64_t id)
         .a = a, .id = id, .row = row, .had_viewers = row && group_has_viewers(row)};
 }
 
+/* Once a group has had an event, each change has one, even without viewers: a worker that is
+ * behind learns from the later events who was a member at its position. */
 static void group_save(struct group *g)
 {
     struct apply *a = g->a;
     Store__ContactGroupEvent event = STORE__CONTACT_GROUP_EVENT__INIT;
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
 
-    if (g->members.count > 0 || g->affects_presence)
+    if (g->members.count > 0 || (g->affects_presence && !g->keeps_version))
         g->row->roster_index = a->index;
     if (g->members.count + g->viewers.count > 0 &&
-        (g->had_viewers || group_has_viewers(g->row))) {
+        (g->row->event_index || g->had_viewers || group_has_viewers(g->row))) {
         g->row->event_index = a->index;
         event.id = g->id;
         event.members = g->members.names;
@@ -156,7 +162,7 @@ static void group_place(struct group *g, struct span user, Store__UserContactGro
     if (is_watcher != was_watcher)
         group_set_row(g, READ_CONTACT_GROUP_WATCHERS, user, groups, is_watcher);
     group_put_user(g->a, user, groups);
-    if (is_member != was_member || (is_member && options->has_presence))
+    if (is_member != was_member)
         group_note(g->a, &g->members, user);
     if (was_viewer || read_contact_group_is_viewer(groups, g->id, options))
         group_note(g->a, &g->viewers, user);
@@ -197,28 +203,23 @@ static bool group_is_good(const Store__ContactGroupChange *c)
     return true;
 }
 
-/* Applies new options to the members, or to the watchers who are not members. */
-static void group_follow_options(struct group *g, enum read_contact_group_table table,
-                                 const Store__ContactGroupOptions *former)
+/* Only for a group that has or had presence, so there are at most GROUP_PRESENCE_MAX. */
+static void group_renew_members(struct group *g, const Store__ContactGroupOptions *former)
 {
-    const Store__ContactGroupOptions *options = g->row->options;
-    const struct apply_list users = group_list(g, table, SIZE_MAX);
+    const struct apply_list members = group_list(g, READ_CONTACT_GROUP_MEMBERS, SIZE_MAX);
 
-    for (size_t i = 0; i < users.count; i++) {
-        const struct span user = read_contact_group_key_user(users.rows[i].key);
+    for (size_t i = 0; i < members.count; i++) {
+        const struct span user = read_contact_group_key_user(members.rows[i].key);
         Store__UserContactGroupsRow *groups = group_of_user(g->a, user);
-        const bool is_member = read_contact_group_is_member(groups, g->id);
-        if (is_member != (table == READ_CONTACT_GROUP_MEMBERS))
-            continue;
         if (read_contact_group_is_viewer(groups, g->id, former) ||
-            read_contact_group_is_viewer(groups, g->id, options))
+            read_contact_group_is_viewer(groups, g->id, g->row->options))
             group_note(g->a, &g->viewers, user);
-        if (!is_member && !options->is_open)
-            group_set_row(g, READ_CONTACT_GROUP_WATCHERS, user, groups, false);
         group_put_user(g->a, user, groups);
     }
 }
 
+/* Reads and writes no row of a watcher, because their number has no limit. The group's version
+ * is part of theirs. */
 static void group_set_options(struct group *g, const Store__ContactGroupOptions *wanted)
 {
     const Store__ContactGroupOptions *former = g->row->options;
@@ -229,14 +230,13 @@ static void group_set_options(struct group *g, const Store__ContactGroupOptions 
     options->is_open = wanted->is_open;
     options->has_presence = wanted->has_presence;
     g->row->options = options;
-    const bool affects_members = options->is_shared != former->is_shared ||
-                                 options->has_presence != former->has_presence;
-    if (!affects_members && (options->is_open || !former->is_open))
+    if (options->is_shared == former->is_shared &&
+        options->has_presence == former->has_presence)
         return;
     g->affects_presence = former->has_presence || options->has_presence;
-    if (affects_members)
-        group_follow_options(g, READ_CONTACT_GROUP_MEMBERS, former);
-    group_follow_options(g, READ_CONTACT_GROUP_WATCHERS, former);
+    group_renew_members(g, former);
+    if (options->has_presence != former->has_presence && g->row->watcher_count > 0)
+        group_note(g->a, &g->viewers, SPAN(READ_CONTACT_GROUP_ALL_VIEWERS));
 }
 
 static void group_create(struct group *g, Store__ContactGroupOptions *options)
@@ -304,6 +304,32 @@ void apply_contact_group_change(struct apply *a, const Store__ContactGroupChange
 
 /* ---- A user's contact list -------------------------------------------------------------- */
 
+/* A watcher's subscriptions show only in the rosters of the members who list the watcher. Gives
+ * those a new version, so that the group can keep its own. Call while the user is no watcher.
+ */
+static void group_renew_listing_members(struct group *g, struct span watcher)
+{
+    struct apply *a = g->a;
+
+    if (!g->row->options->has_presence || g->row->member_count > GROUP_PRESENCE_MAX)
+        return;
+    const struct apply_list members =
+        group_list(g, READ_CONTACT_GROUP_MEMBERS, GROUP_PRESENCE_MAX);
+    for (size_t i = 0; i < members.count; i++) {
+        const struct span member = read_contact_group_key_user(members.rows[i].key);
+        const struct rosterside item = rosterside_load(a, member, watcher);
+        if (!(item.row.is_listed || item.supplied.is_listed) || item.row.is_from ||
+            item.supplied.is_from)
+            continue;
+        Store__UserRow *row = apply_user(a, member);
+        if (!row)
+            continue;
+        row->roster_index = a->index;
+        apply_user_put(a, member, row);
+    }
+    g->keeps_version = true;
+}
+
 void apply_contact_group_add(struct apply *a, struct span user, uint64_t id, uint32_t items_max)
 {
     struct group g = group_load(a, id);
@@ -321,6 +347,7 @@ void apply_contact_group_add(struct apply *a, struct span user, uint64_t id, uin
         apply_refuse(a, "over-quota");
         return;
     }
+    group_renew_listing_members(&g, user);
     group_place(&g, user, groups, is_member, true);
     group_save(&g);
 }
@@ -337,6 +364,7 @@ void apply_contact_group_remove(struct apply *a, struct span user, uint64_t id)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
     } else {
         group_place(&g, user, groups, is_member, false);
+        group_renew_listing_members(&g, user);
         group_save(&g);
     }
 }

@@ -12,6 +12,8 @@
 
 struct apply;
 
+/* Closing a group only stops other users from adding it. The watchers who are not members keep
+ * it until a change names them in `leaving`. */
 void apply_contact_group_change(struct apply *a, const Store__ContactGroupChange *c);
 
 /* Adds the group to a user's contact list. NOT_FOUND: no such user, or no such group that the

@@ -4,9 +4,11 @@
 
 #include "node/im/core/live_session.h"
 #include "node/im/core/recent_changes.h"
+#include "node/im/core/user.h"
 #include "node/im/presence/pep_notify.h"
 #include "proto/xmpp/core/disco.h"
 #include "proto/xmpp/ext/caps.h"
+#include "tests/support/imgroup.h"
 #include "tests/support/xmppworld.h"
 
 #define PUBSUB    "http://jabber.org/protocol/pubsub"
@@ -185,6 +187,56 @@ static void last_item_comes_with_the_first_presence(void **state)
     settle_all();
     assert_int_equal(times(&bob, ">last<"), 2);
     strbuf_done(&ver);
+}
+
+static void members_of_a_group_get_notifications(void **state)
+{
+    (void)state;
+    enter(&alice, "alice", "desk", "x");
+    enter(&carol, "carol", "x", "tune");
+    publish(&alice, "tune", "1", "before", NULL);
+    imgroup_change(&world, IMGROUP_SHARED, "ac", "");
+    xmppclient_wants(&carol, ">before<");
+    publish(&alice, "tune", "2", "during", NULL);
+    xmppclient_wants(&carol, ">during<");
+    imgroup_change(&world, IMGROUP_SHARED, "", "c");
+    publish(&alice, "tune", "3", "after", NULL);
+    settle_all();
+    assert_int_equal(times(&carol, ">before<"), 1);
+    assert_int_equal(times(&carol, ">after<"), 0);
+}
+
+static void a_group_without_presence_gives_no_access(void **state)
+{
+    (void)state;
+    imgroup_change(&world, IMGROUP_OPEN, "a", "");
+    imgroup_add(&world, CAROL);
+    enter(&alice, "alice", "desk", "x");
+    enter(&carol, "carol", "x", "tune");
+    publish(&alice, "tune", "1", "la", NULL);
+    settle_all();
+    assert_int_equal(times(&carol, ">la<"), 0);
+    imgroup_change(&world, IMGROUP_OPEN | IMGROUP_PRESENCE, "", "");
+    xmppclient_wants(&carol, ">la<");
+}
+
+/* The newest session acknowledges nothing, so its pushes wait. */
+static void a_stalled_session_delays_no_last_item_of_another(void **state)
+{
+    enum { QUEUE_FULL = 1000 };
+    (void)state;
+    enter(&carol, "carol", "x", "x");
+    publish(&carol, "tune", "1", "la", NULL);
+    enter(&alice, "alice", "desk", "tune");
+    enter(&phone, "alice", "phone", "tune");
+    struct session *stalled =
+        user_find(im_worker_of(world.im, SPAN(ALICE)), SPAN(ALICE))->sessions;
+    const bool is_phone = span_is(stalled->live.resource, "phone");
+    session_enable_acks(stalled, false);
+    for (int i = 0; i < QUEUE_FULL; i++)
+        session_write(stalled, SPAN("<message/>"));
+    imgroup_change(&world, IMGROUP_SHARED, "ac", "");
+    xmppclient_wants(is_phone ? &alice : &phone, ">la<");
 }
 
 static void subscriber_hears_of_an_open_node(void **state)
@@ -457,6 +509,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         EVENTING_TEST(contact_and_own_devices_hear_what_they_wish),
         EVENTING_TEST(last_item_comes_with_the_first_presence),
+        EVENTING_TEST(members_of_a_group_get_notifications),
+        EVENTING_TEST(a_group_without_presence_gives_no_access),
+        EVENTING_TEST(a_stalled_session_delays_no_last_item_of_another),
         EVENTING_TEST(subscriber_hears_of_an_open_node),
         EVENTING_TEST(old_clients_hear_of_rooms),
         EVENTING_TEST(server_asks_once),

@@ -226,7 +226,7 @@ static void a_user_adds_a_group(void **state)
     (void)store_subscribe(&s, CAROL, DAVE, ASK);
     ROSTER(DAVE, "alice:from (carol:none)");
 
-    (void)define(&s, RED, PRESENCE, "", "");
+    (void)define(&s, RED, PRESENCE, "", "a");
     ROSTER(ALICE, "dave:to[Blue]");
     assert_int_equal(drop(&s, ALICE, "", RED), NOT_FOUND);
     assert_int_equal(drop(&s, BOB, "", RED), DONE);
@@ -362,6 +362,114 @@ static void a_changed_roster_has_a_higher_version(void **state)
     store_close(&s);
 }
 
+static void adding_a_group_keeps_other_versions(void **state)
+{
+    static const struct {
+        const char *name;
+        unsigned flags;
+        const char *members, *changed; /* alice and bob view it; dave adds and removes it */
+    } rows[] = {
+        {"outsider, shared group", SHARED | OPEN, "abc", "d"},
+        {"outsider", PRESENCE | OPEN, "bc", "d"},
+        {"member", PRESENCE | OPEN, "bcd", "bd"},
+        {"member, large group", OPEN, "bcd", "d"},
+    };
+    (void)state;
+    for (size_t row = 0; row < COUNT_OF(rows); row++) {
+        struct store s;
+        begin(&s);
+        (void)define(&s, RED, rows[row].flags, rows[row].members, "");
+        assert_int_equal(add(&s, ALICE, RED, 0), DONE);
+        assert_int_equal(add(&s, BOB, RED, 0), DONE);
+        for (int step = 0; step < 2; step++) {
+            const uint64_t index = s.index;
+            assert_int_equal(step ? drop(&s, DAVE, "", RED) : add(&s, DAVE, RED, 0), DONE);
+            for (size_t i = 0; i < USERS; i++)
+                if ((check_roster(&s, users[i]) > index) !=
+                    (strchr(rows[row].changed, users[i][0]) != NULL))
+                    fail_msg("%s, step %d: %s", rows[row].name, step, users[i]);
+        }
+        store_close(&s);
+    }
+}
+
+/* ---- Many watchers ---------------------------------------------------------------------- */
+
+enum { WATCHERS = READ_CONTACT_GROUP_STEP_MAX + 50 };
+
+static void add_watchers(struct store *s, char **names)
+{
+    begin(s);
+    (void)define(s, RED, OPEN, "ab", "");
+    for (int i = 0; i < WATCHERS; i++) {
+        char name[64];
+        (void)snprintf(name, sizeof(name), "w%d@demo.example", i);
+        names[i] = store_text(s, name);
+        (void)store_user(s, name);
+        assert_int_equal(add(s, name, RED, 0), DONE);
+    }
+}
+
+/* The watchers whose own row was written after an index. */
+static size_t count_written(struct store *s, char **names, uint64_t index)
+{
+    size_t count = 0;
+    for (int i = 0; i < WATCHERS; i++) {
+        Store__UserRow *row = NULL;
+        assert_int_equal(read_user(store_view(s), span_text(names[i]), &row), 1);
+        count += row->roster_index > index;
+        store__user_row__free_unpacked(row, NULL);
+    }
+    return count;
+}
+
+static void new_options_write_no_watcher(void **state)
+{
+    struct store s;
+    char *names[WATCHERS];
+    Store__ContactGroupChange c = STORE__CONTACT_GROUP_CHANGE__INIT;
+    (void)state;
+    add_watchers(&s, names);
+    const uint64_t index = s.index;
+    (void)define(&s, RED, SHARED | OPEN, "", "");
+    ROSTER(names[0], "alice:to[Red] bob:to[Red]");
+    assert_int_equal(check_roster(&s, names[0]), s.index);
+    (void)define(&s, RED, SHARED, "", "");
+    assert_int_equal(count_written(&s, names, index), 0);
+    assert_int_equal(add(&s, CAROL, RED, 0), NOT_FOUND);
+
+    c.id = RED;
+    for (size_t done = 0; done < WATCHERS; done += c.n_leaving) {
+        c.leaving = names + done;
+        c.n_leaving = done ? WATCHERS - done : READ_CONTACT_GROUP_STEP_MAX;
+        assert_int_equal(change(&s, &c).outcome, DONE);
+    }
+    assert_int_equal(count_written(&s, names, index), WATCHERS);
+    ROSTER(names[0], "");
+    ROSTER(ALICE, "bob:both[Red]");
+    store_close(&s);
+}
+
+static void removal_takes_watchers_in_steps(void **state)
+{
+    struct store s;
+    char *names[WATCHERS];
+    Store__ContactGroupChange c = STORE__CONTACT_GROUP_CHANGE__INIT;
+    (void)state;
+    add_watchers(&s, names);
+    const uint64_t index = s.index;
+    c.id = RED;
+    c.is_removed = true;
+    assert_true(change(&s, &c).has_more);
+    assert_int_equal(count_written(&s, names, index), READ_CONTACT_GROUP_STEP_MAX);
+    assert_true(change(&s, &c).has_more);
+    assert_false(change(&s, &c).has_more);
+    for (int i = 0; i < WATCHERS; i++)
+        ROSTER(names[i], "");
+    assert_int_equal(store_count_keys(&s, "red"), 0);
+    store_close(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -370,6 +478,9 @@ int main(void)
         cmocka_unit_test(a_user_adds_a_group),
         cmocka_unit_test(migration_keeps_only_own_edits),
         cmocka_unit_test(a_changed_roster_has_a_higher_version),
+        cmocka_unit_test(adding_a_group_keeps_other_versions),
+        cmocka_unit_test(new_options_write_no_watcher),
+        cmocka_unit_test(removal_takes_watchers_in_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
