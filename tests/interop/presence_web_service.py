@@ -146,6 +146,8 @@ def presence_is_composed_and_overridden():
         ("AVAILABLE", "false", "AVAILABLE"),
         ("BUSY", "true", "AWAY"),
         ("UNAVAILABLE", "true", "UNAVAILABLE"),
+        ("DND", "true", "DND"),
+        ("UNAVAILABLE", "true", "UNAVAILABLE"),
         ("VACATION", "false", "AWAY"),
     ):
         alice.set(value, override)

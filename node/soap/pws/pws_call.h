@@ -25,6 +25,7 @@ struct pws_call {
     struct wheel_timer timer;
     const char *uid;
     unsigned attempt_count;
+    bool has_device;
 };
 
 struct pws_call *pws_call_new(struct httpd_request *http);

@@ -105,8 +105,9 @@ void pws_presence_withdraw(struct pws_service *service, const Live__PwsRecord *s
 
 /* ---- Setting ---------------------------------------------------------------------------- */
 
-void pws_presence_publish(struct pws_call *call, const struct pws_pidf_change *change,
-                          uint32_t lifetime_s, hub_publish_done_fn done)
+/* Publishes for the call's session, at most until it expires. done gets the call. */
+static void pws_presence_publish(struct pws_call *call, const struct pws_pidf_change *change,
+                                 uint32_t lifetime_s, hub_publish_done_fn done)
 {
     CLEANUP(strbuf_done) struct strbuf source = {0};
     struct presence_state *state = presence_state_new(&change->state);
@@ -152,11 +153,52 @@ static void pws_presence_published(void *arg, int rc, struct span etag)
         pws_call_done(call);
 }
 
-void pws_presence_set(struct pws_call *call)
+void pws_presence_publish_available(struct pws_call *call, hub_publish_done_fn done)
 {
-    if (call->request.presence.state.tuple_count > 0)
+    struct pws_pidf_change available;
+    (void)pws_pidf_read_basic(SPAN("AVAILABLE"), false, call->arena, &available);
+    pws_presence_publish(call, &available, UINT32_MAX, done);
+}
+
+static void pws_presence_publish_request(void *arg, int rc, struct span etag)
+{
+    struct pws_call *call = arg;
+    if (rc < 0)
+        pws_presence_published(call, rc, etag);
+    else
         pws_presence_publish(call, &call->request.presence, call->request.expiry_s,
                              pws_presence_published);
+}
+
+static void pws_presence_note_device(void *arg, const struct publication_info *info)
+{
+    struct pws_call *call = arg;
+    CLEANUP(strbuf_done) struct strbuf prefix = {0};
+    pws_presence_source(&prefix, &call->session);
+    if (info->origin == COMPOSITION_CLIENT &&
+        span_has_prefix(info->source, strbuf_span(&prefix)))
+        call->has_device = true;
+}
+
+/* An override counts only while the user has a device, and UNAVAILABLE removes the session's.
+ */
+static void pws_presence_override(void *arg)
+{
+    struct pws_call *call = arg;
+    if (call->has_device)
+        pws_presence_publish_request(call, 0, SPAN_NONE);
+    else
+        pws_presence_publish_available(call, pws_presence_publish_request);
+}
+
+void pws_presence_set(struct pws_call *call)
+{
+    const struct pws_pidf_change *change = &call->request.presence;
+    if (change->is_override && change->state.tuple_count > 0 && change->state.tuples->is_open)
+        hub_publish_list(call->service->hub, span_text(call->session.user),
+                         pws_presence_note_device, pws_presence_override, call);
+    else if (change->state.tuple_count > 0)
+        pws_presence_publish_request(call, 0, SPAN_NONE);
     else
         pws_presence_published(call, 0, SPAN_NONE);
 }

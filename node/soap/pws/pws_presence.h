@@ -9,9 +9,8 @@
 void pws_presence_set(struct pws_call *call);
 void pws_presence_poll(struct pws_call *call);
 
-/* Publishes for the call's session, at most until it expires. done gets the call. */
-void pws_presence_publish(struct pws_call *call, const struct pws_pidf_change *change,
-                          uint32_t lifetime_s, hub_publish_done_fn done);
+/* Gives the call's session an available device, until it expires. done gets the call. */
+void pws_presence_publish_available(struct pws_call *call, hub_publish_done_fn done);
 
 /* Withdraws a session's publications; for an application, those of its users. Then calls done,
  * which may be NULL, asynchronously. */

@@ -212,13 +212,10 @@ static void pws_session_published(void *arg, int rc, struct span etag)
 
 static void pws_session_stored(struct pws_call *call)
 {
-    struct pws_pidf_change available;
-    if (!call->session.user[0]) {
+    if (call->session.user[0])
+        pws_presence_publish_available(call, pws_session_published);
+    else
         pws_session_reply(call);
-        return;
-    }
-    (void)pws_pidf_read_basic(SPAN("AVAILABLE"), false, call->arena, &available);
-    pws_presence_publish(call, &available, UINT32_MAX, pws_session_published);
 }
 
 /* An end user's session is a child of the application's, which is in call->session. */
