@@ -287,8 +287,8 @@ def inbox_quota():
         server().ctl("setting", "set", "inbox.max", "10000")
 
 
-def flood(alice, b, first, count):
-    alice.send("".join(f"<message to='{bare(b)}' type='chat' id='{i}'>{line(i)}</message>"
+def flood(alice, b, first, count, extra=""):
+    alice.send("".join(f"<message to='{bare(b)}' type='chat' id='{i}'>{line(i)}{extra}</message>"
                        for i in range(first, first + count)))
 
 
@@ -310,15 +310,18 @@ def is_fault(element):
 
 def read_at_full_speed():
     total, window = 4000, 100
+    # Without stream management, delivery is confirmed in steps of up to 64 KiB. Those must be
+    # few messages beside this small inbox.
+    padding = f"<subject>{'x' * 2000}</subject>"
     for acks in (None, "on", "resume"):
         a, b = people("alice", "bob")
         alice, bob = online(a), online(b, acks=acks)
-        flood(alice, b, 0, window)
+        flood(alice, b, 0, window, padding)
         for i in range(0, total, window // 2):
             came = bodies(gather(bob, window // 2, is_line))
             expect(came == [str(n) for n in range(i, i + window // 2)], acks, i, came)
             if i + window < total:
-                flood(alice, b, i + window, window // 2)
+                flood(alice, b, i + window, window // 2, padding)
         came = [show(e) for e in sync(alice) if e.tag == CLIENT + "message"]
         expect(came == [], acks, "refused:", came[:1])
 
@@ -326,7 +329,8 @@ def read_at_full_speed():
 @case
 def inbox_of_who_reads_is_never_full():
     """Ten times what it holds, at full speed: what was delivered does not wait any more."""
-    with_settings({"inbox.max": "400"}, read_at_full_speed)
+    with_settings({"inbox.max": "400", "xmpp.rate": "1GiB", "xmpp.burst": "1GiB"},
+                  read_at_full_speed)
 
 
 def write_to_the_deaf():
