@@ -70,6 +70,7 @@ static void a_message_waits_for_who_is_away(void **state)
     imclient_say(&t->a, BOB, "two");
     imclient_say(&t->a, BOB "/gone", "three");
     imclient_hint(&t->a, BOB, "typing");
+    IMWORLD_UNTIL(&t->w, !t->a.session->ops); /* stanzas of two users have no order */
     imclient_bind(&t->b, &t->w, "bob", "y");
     imclient_show(&t->b, PRESENCE_AVAILABLE, -1, NULL);
     imclient_expect(&t->b, "P " BOB "/y available -1");
@@ -147,6 +148,7 @@ static void one_device_has_it_then_the_other_gets_what_it_missed(void **state)
     sign_in(&t->a, &t->w, "alice", "x");
     imclient_say(&t->a, BOB, "one");
     imclient_say(&t->a, BOB, "two");
+    IMWORLD_UNTIL(&t->w, !t->a.session->ops);
     sign_in(&t->b, &t->w, "bob", "phone");
     assert_string_equal(t->b.lines[1], "M " ALICE "/x two [late]");
     /* The second device signs in while the first has not confirmed: nothing is doubled. */
