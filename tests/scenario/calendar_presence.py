@@ -313,6 +313,11 @@ def configuration_and_provisioning():
 
 @case
 def throttling_and_token_expiry():
+    def throttled():
+        name = 'calendar_requests_total{result="throttled"}'
+        return sum(metric(n, name) for n in cluster().nodes)
+
+    before = throttled()
     for kind, status in ((Graph, "busy"), (Exchange, "Busy")):
         with scene() as s:
             (user,) = s.users
@@ -323,8 +328,7 @@ def throttling_and_token_expiry():
             s.sees(user, MEETING)
             expect(server.retried_at - server.refused_at >= 3, "it did not wait")
             expect(kind is Exchange or len(server.tokens) > 1, "the token was not renewed")
-    name = 'calendar_requests_total{result="throttled"}'
-    expect(sum(metric(n, name) for n in cluster().nodes) == 2)
+    expect(throttled() - before == 2, before, throttled())
 
 
 @case
