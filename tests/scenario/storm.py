@@ -376,9 +376,8 @@ def an_import_that_nobody_waits_for():
     command = [str(server.build / "presencectl"), "--socket", f"{server.folder}/run/admin.sock",
                "user", "import", str(server.folder / "many.csv")]
     for end in (signal.SIGINT, signal.SIGTERM):
-        client = subprocess.Popen(  # a shell's background jobs ignore SIGINT
-            command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
-            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+        client = subprocess.Popen(
+            command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
         time.sleep(0.7)
         if end == signal.SIGINT:
             client.send_signal(end)

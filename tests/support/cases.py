@@ -9,6 +9,7 @@ import asyncio
 import inspect
 import json
 import os
+import signal
 import sys
 import time
 import traceback
@@ -59,6 +60,8 @@ def main(done=None):
     """Runs the chosen cases; done() is called at the end, also after a failure, and is a case
     itself: what it raises (a sanitizer's report as a server ends) is a failure."""
     global is_long
+    # A shell's background jobs ignore SIGINT, and the programs under test would inherit that.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     arguments = sys.argv[1:]
     is_long = "--long" in arguments
     names = [a.rpartition(".")[2] for a in arguments if not a.startswith("--")]
