@@ -187,7 +187,7 @@ static void search_search(struct rpc_call *call, const ProtobufCMessage *request
 
     if (!search_take_job(call, &p->job) || !search_take_token(call, ask->page_token, &first) ||
         !compliance_query_of_call(&p->query, call, ask->criteria))
-        return;
+        return; /* NOLINT(clang-analyzer-unix.Malloc): CLEANUP() frees it */
     p->work = (struct compliance_work){.run = page_run, .done = page_done};
     p->call = call;
     p->scan = compliance_scan_new(services_context_of(call)->replica, first);

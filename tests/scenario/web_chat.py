@@ -437,6 +437,28 @@ def photos_history_notifications_and_invitations():
 
 
 @case
+def history_is_searched():
+    alice = signed_in(site().n1, "alice")
+    room = occupant.create(alice, "Alice")
+    for text in (html.escape(f"예산회의 {MARKUP}"), *(f"item {n}" for n in range(40))):
+        alice.message(BOB, text)
+        occupant.say(alice, room, text)
+    occupant.hear(alice, room, "item 39")
+    with page_of("bob") as page:
+        chat.open_chat(page, ALICE)
+        chat.search_history(page, "회의")
+        page.see("#history li p", MARKUP)
+        chat.picture(page, "history")
+        page.click("#history header button")
+        chat.join_room(page, room.partition("@")[0], room)
+        chat.search_history(page, "ITEM")
+        page.see("#history li:first-child", "item 39")
+        page.click("#history .more")
+        page.see("#history li:nth-child(40)", "item 0")
+    alice.leave()
+
+
+@case
 def a_lost_session_and_a_hung_node_lose_nothing():
     """It leaves a node drained, so it comes last."""
     s = whole_site()
@@ -472,28 +494,6 @@ def a_lost_session_and_a_hung_node_lose_nothing():
         last = bob.until(lambda e: e.findtext(CLIENT + "body") and e.get("type") == "chat", 60)
         expect(last.findtext(CLIENT + "body") == "after the drain", "a message came twice")
         expect(sessions("alice")[0][0] != node, "still at", node)
-
-
-@case
-def history_is_searched():
-    alice = signed_in(site().n1, "alice")
-    room = occupant.create(alice, "Alice")
-    for text in (html.escape(f"예산회의 {MARKUP}"), *(f"item {n}" for n in range(40))):
-        alice.message(BOB, text)
-        occupant.say(alice, room, text)
-    occupant.hear(alice, room, "item 39")
-    with page_of("bob") as page:
-        chat.open_chat(page, ALICE)
-        chat.search_history(page, "회의")
-        page.see("#history li p", MARKUP)
-        chat.picture(page, "history")
-        page.click("#history header button")
-        chat.join_room(page, room.partition("@")[0], room)
-        chat.search_history(page, "ITEM")
-        page.see("#history li:first-child", "item 39")
-        page.click("#history .more")
-        page.see("#history li:nth-child(40)", "item 0")
-    alice.leave()
 
 
 if __name__ == "__main__":

@@ -81,7 +81,8 @@ static void token_present_at_home(struct token_run *run, const telephony_cluster
 static void token_release(struct token_run *run)
 {
     /* Two clusters may have different people with one ID, so all must have answered. */
-    if (run->call_count == 1 && !run->home && run->claim_count == 1 && !run->has_failure)
+    if (run->request && run->call_count == 1 && !run->home && run->claim_count == 1 &&
+        !run->has_failure)
         token_present_at_home(run, run->claimant);
     if (--run->call_count > 0)
         return;

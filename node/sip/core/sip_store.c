@@ -38,6 +38,8 @@ void sip_store_propose(struct sip_context *context, const Store__Command *comman
 
 void sip_store_done(struct sip_context *context)
 {
-    while (context->proposals)
-        store_forget(&context->proposals->proposal, NULL);
+    for (struct sip_store_proposal *p = context->proposals, *next; p; p = next) {
+        next = p->next;
+        store_forget(&p->proposal, NULL);
+    }
 }

@@ -261,7 +261,7 @@ static const char *line_notifier_type(const struct sipmsg *message)
 }
 
 static struct line_dialog *line_dialog_new(struct line_notifier *n,
-                                           const struct sipmsg *message,
+                                           const struct sipmsg *message, const char *type,
                                            const struct phone_state_target *target)
 {
     struct line_dialog *d = mem_zeroed(1, sizeof(*d));
@@ -281,7 +281,7 @@ static struct line_dialog *line_dialog_new(struct line_notifier *n,
         .remote_uri = line_dialog_text(message->from.uri.text),
         .route = line_dialog_text(message->record_route),
         .event = strbuf_steal(&event),
-        .type = line_notifier_type(message),
+        .type = type,
         .is_central = sipmsg_header(message, PHONE_STATE_SCOPE_HEADER).size > 0,
         .flags = line_notifier_flags(replica_view(n->context->replica), target)};
     struct presence_state *calls =
@@ -305,6 +305,7 @@ static struct line_dialog *line_notifier_begin(struct line_notifier *n,
                                                struct sip_incoming *request)
 {
     const struct sipmsg *message = request->message;
+    const char *type = line_notifier_type(message);
     struct phone_state_target target = {0};
     struct span name;
 
@@ -317,12 +318,12 @@ static struct line_dialog *line_notifier_begin(struct line_notifier *n,
         sip_incoming_reply_status(request, 404, "no line has this user, number or device");
     else if (!target.is_published)
         sip_incoming_reply_status(request, 403, "the user does not publish phone presence");
-    else if (!line_notifier_type(message))
+    else if (!type)
         sip_incoming_reply_status(request, 406, "Accept has no type of this event package");
     else if (hashmap_count(&n->by_tag) >= LINE_DIALOGS_MAX)
         sip_incoming_reply_status(request, 503, "too many subscriptions");
     else
-        return line_dialog_new(n, message, &target);
+        return line_dialog_new(n, message, type, &target);
     return NULL;
 }
 
