@@ -143,15 +143,19 @@ def route_set_and_srv_failover():
     expect(notify.uri == strict and notify["Route"] == sender.contact, notify)
 
     dead.close()
+    plain = Agent(node(), "plain", port=5060)
     zone = [f"_sip._tcp.pbx.test 60 IN SRV 1 0 {dead.port} a.pbx.test",
             f"_sip._tcp.pbx.test 60 IN SRV 2 0 {proxy.port} b.pbx.test",
-            f"a.pbx.test 60 IN A {dead.address}", f"b.pbx.test 60 IN A {proxy.address}"]
+            f"a.pbx.test 60 IN A {dead.address}", f"b.pbx.test 60 IN A {proxy.address}",
+            f"no-srv.test 60 IN A {plain.address}"]
     with Dnsmasq(zone) as dns, setting(node(), "dns.servers", dns.server):
         sender.subscribe(alice, headers={"Contact": "<sip:blf@pbx.test>"})
         notify = proxy.receive("NOTIFY")
         expect(notify.uri == "sip:blf@pbx.test" and "/TCP" in notify["Via"], notify)
         sender.subscribe(alice, headers={"Contact": f"<sip:blf@b.pbx.test:{proxy.port}>"})
         expect(proxy.receive("NOTIFY").link is proxy.udp)
+        sender.subscribe(alice, headers={"Contact": "<sip:blf@no-srv.test>"})
+        expect(plain.receive("NOTIFY").link is plain.udp)
 
 
 @case

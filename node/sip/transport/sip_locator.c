@@ -105,7 +105,7 @@ static void locator_work(struct pool_job *job)
     const struct locator_request *q = &e->question;
     const uint64_t deadline_ms = monoclock_ms() + LOCATOR_WORK_MS;
     struct dns_lookup_services services;
-    for (uint16_t over = 0; over < SIP_HOP_TRANSPORTS && !q->has_port; over++) {
+    for (uint16_t over = 0; over <= SIP_HOP_TLS && !q->has_port; over++) {
         if (q->has_transport && over != q->hop.transport)
             continue;
         const int rc = dns_lookup_service(q->servers, names[over], q->host, &services);
