@@ -39,7 +39,6 @@ from xmpp import OUT, ended, line, say, tap, version
 
 CHAT_USERS = 200
 PARTS = ("latency", "marks", "ejabberd", "six", "scale")
-PEER_ROUNDS = 2  # at most, for ejabberd in `releases`
 
 
 class Room:
@@ -167,15 +166,14 @@ class Bench:
                 stack.callback(nodes.close)
                 stack.callback(nodes.kill)
                 clusters[server] = nodes, nodes.load
+            if any(row.has(ratios.EJABBERD) for row in rows.values()):
+                place = Place(self.folder, users, Path(self.arguments.build))
+                for storage in self.arguments.storages:
+                    say(f"{count} ejabberd nodes on {storage}")
+                    peer = EjabberdCluster(place, storage, count)
+                    stack.callback(peer.close)
+                    clusters[peer.name] = peer, Load(place, machine.CORES)
             self.measure_rows(rows, clusters, 1 if "idle" in rows else self.rounds)
-        if not any(row.has(ratios.EJABBERD) for row in rows.values()):
-            return
-        for storage in self.arguments.storages:
-            say(f"{count} ejabberd nodes on {storage}")
-            place = Place(self.folder, users, Path(self.arguments.build))
-            with contextlib.closing(EjabberdCluster(place, storage, count)) as peer:
-                self.measure_rows(rows, {peer.name: (peer, Load(place, machine.CORES))},
-                                  min(self.rounds, PEER_ROUNDS))
 
     def side(self, side):
         """One crowd on a new cluster; see baseline.py for the sides."""
