@@ -37,6 +37,7 @@ from slapd import GROUPS, SUFFIX, Slapd, group, person, person_dn
 from wire import CLIENT, Wire, signed_in
 
 PARTS = ("group", "contacts", "archive", "convert")
+RELEASE_BUILD = ROOT / "build" / "release"
 LIMIT_S = 1500
 FILL_BATCH = 200
 SHARED_MAX = 1000  # members; release 0.2.0 skips a larger group
@@ -82,7 +83,7 @@ class Site(Nodes):
         self.sizes, self.rows = options, []
 
         def make_load(nodes):
-            place = SimpleNamespace(folder=folder, build=Path(options.build), users=0,
+            place = SimpleNamespace(folder=folder, build=RELEASE_BUILD, users=0,
                                     ca=nodes.nodes[0].pki / "ca.pem")
             return Load(place, machine.CORES)
         # The group has its own users, because a sync deletes their local passwords.
@@ -126,6 +127,8 @@ class Site(Nodes):
             try:
                 wait_for("logins", lambda: holder.done() or
                          (phase.exists() and "ready" in phase.read_text()), LIMIT_S)
+                if holder.done():
+                    expect(False, "clients failed:", holder.result()["trouble"])
                 yield
             finally:
                 go.touch()
@@ -284,7 +287,8 @@ def parse():
                                 ("each", 10, "contacts of each converted user"),
                                 ("stall-ms", 250, "the highest latency that passes")):
         parser.add_argument(f"--{name}", type=int, default=default, help=f"{text} ({default})")
-    parser.add_argument("--build", default=str(ROOT / "build" / "release"))
+    parser.add_argument("--build", default=str(RELEASE_BUILD),
+                        help="of the nodes; the load generator is always this tree's")
     parser.add_argument("--folder", default="/var/tmp", help="for the nodes' data")
     parser.add_argument("--list", action="store_true")
     options = parser.parse_args()
