@@ -65,6 +65,8 @@ def install(folder: pathlib.Path, *options: str) -> pathlib.Path:
                 "npm",
                 "ci",
                 "--ignore-scripts",
+                # Debian's npm 9.2 would copy a linked folder of converse.js before unpacking it.
+                "--install-links=false",
                 "--no-audit",
                 "--no-fund",
                 "--no-update-notifier",
