@@ -116,7 +116,7 @@ static bool message_body_is_imdn(const struct stanza_payload_message *content, s
     return imdn_request_from_id(id, ret_imdn) && (ret_imdn->status &= status);
 }
 
-static struct span message_body_wrap(struct cpim *m, const struct message_body_envelope *e,
+static struct span message_body_wrap(struct cpim m, const struct message_body_envelope *e,
                                      struct strbuf *out)
 {
     CLEANUP(strbuf_done) struct strbuf id = {0};
@@ -124,12 +124,12 @@ static struct span message_body_wrap(struct cpim *m, const struct message_body_e
     struct tm parts = {0};
     char date[32];
     (void)gmtime_r(&seconds, &parts);
-    imdn_id_encode(m->notifications.size > 0 ? e->id : SPAN(""), e->salt, &id);
-    m->from = e->from;
-    m->to = e->to;
-    m->datetime = span_of(date, strftime(date, sizeof(date), "%Y-%m-%dT%H:%M:%SZ", &parts));
-    m->message_id = strbuf_span(&id);
-    cpim_render(out, m);
+    imdn_id_encode(m.notifications.size > 0 ? e->id : SPAN(""), e->salt, &id);
+    m.from = e->from;
+    m.to = e->to;
+    m.datetime = span_of(date, strftime(date, sizeof(date), "%Y-%m-%dT%H:%M:%SZ", &parts));
+    m.message_id = strbuf_span(&id);
+    cpim_render(out, &m);
     return SPAN(CPIM_TYPE);
 }
 
@@ -144,7 +144,7 @@ struct span message_body_write(const struct stanza_payload_message *content,
     if (envelope->accepts_cpim && message_body_is_imdn(content, envelope->id, &imdn)) {
         imdn_render(&xml, &imdn);
         return message_body_wrap(
-            &(struct cpim){.content_type = SPAN(IMDN_TYPE), .content = strbuf_span(&xml)},
+            (struct cpim){.content_type = SPAN(IMDN_TYPE), .content = strbuf_span(&xml)},
             envelope, out);
     }
     if (content->text.size == 0) {
@@ -158,7 +158,7 @@ struct span message_body_write(const struct stanza_payload_message *content,
         text.notifications =
             span_text(requests[content->wants_receipt + 2 * content->is_markable]);
     if (envelope->needs_cpim || (envelope->accepts_cpim && text.notifications.size > 0))
-        return message_body_wrap(&text, envelope, out);
+        return message_body_wrap(text, envelope, out);
     strbuf_add(out, content->text);
     return text.content_type;
 }
