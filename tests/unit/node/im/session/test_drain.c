@@ -43,6 +43,7 @@ static void clients_go_on_elsewhere(void **state)
     assert_int_equal(t->b.end, SESSION_END_ELSEWHERE);
     assert_int_equal(t->carol.end, SESSION_END_SHUTDOWN);
     imclient_say(&t->a, BOB, "on your way");
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->a.safe == 2); /* it is stored before Bob resumes */
 
     imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, (uint32_t)t->b.seqs[t->b.count - 1]);
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);

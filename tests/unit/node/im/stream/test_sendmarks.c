@@ -74,6 +74,27 @@ static void a_received_message_is_not_repeated_after_two_takeovers(void **state)
     assert_int_equal(imclient_times(&t->b3, "M " ALICE "/x m [late]"), 0);
 }
 
+/* The message and the claim may enter the log in either order. Only if the message is first
+ * does it get a delay stamp. */
+static void a_message_sent_during_a_takeover_arrives_once(void **state)
+{
+    struct test *t = *state;
+    sign_in(t, N2);
+    const uint32_t h = (uint32_t)session_sent(t->b.session);
+    session_detach(t->b.session);
+    t->c.is_deaf[N1][N2] = true; /* the message waits for a reservation */
+    imclient_say(&t->a, BOB, "m");
+    imclient_resume(&t->b2, &t->c.nodes[N3], &t->b, h);
+    assert_int_equal(t->b2.resumed, SESSION_RESUMED);
+    t->c.is_deaf[N1][N2] = false;
+    IMWORLD_UNTIL(&t->c.nodes[N1], t->a.safe == 2);
+    imclient_say(&t->a, BOB, "next");
+    imclient_await(&t->b2, "M " ALICE "/x next");
+    assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x m") +
+                         imclient_times(&t->b2, "M " ALICE "/x m [late]"),
+                     1);
+}
+
 /* Bob reserves a number for a message of Alice, whose node then stands still. */
 static uint64_t reserve_and_stall(struct test *t)
 {
@@ -196,6 +217,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(two_entries_beside_an_older_node,
                                         imcluster_setup_upgrading, imcluster_teardown),
         CASE(a_received_message_is_not_repeated_after_two_takeovers),
+        CASE(a_message_sent_during_a_takeover_arrives_once),
         CASE(another_stanza_cancels_the_reservation),
         CASE(without_a_quorum_the_spooled_copy_takes_the_number),
         CASE(without_a_quorum_or_the_message_the_stream_ends),
