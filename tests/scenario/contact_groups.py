@@ -199,6 +199,28 @@ def closing_a_group_keeps_only_its_members() -> None:
 
 
 @case
+def one_sync_closes_a_group_that_many_have_added() -> None:
+    """A step of the sync takes the group from 1,000 users."""
+    members, others = ["lou", "max"], [f"fan{n}" for n in range(1050)]
+    unit = synced("popular", members + others, "--enterprise-groups", "--shared-contact-groups")
+    slapd().add(unit.group("Board", *members))
+    unit.sync()
+    for name in others:
+        node().ctl("contact-group", "assign", "Board", name)
+    expect(listed(node())["Board"]["addedBy"] == len(others), listed(node()))
+    first, last = Client(node(), min(others)), Client(node(), max(others))
+    for client in (first, last):
+        client.sees(dict.fromkeys(members, ("to", ["Board"])))
+
+    node().ctl("ldap", "update", unit.name, "--enterprise-groups=false")
+    ended(unit.sync(), unchanged=len(members + others))
+    expect(not listed(node())["Board"].get("addedBy"), listed(node()))
+    for client in (first, last):
+        client.sees({})
+    expect(list(contacts(node(), "lou")) == ["max"], contacts(node(), "lou"))
+
+
+@case
 def sip_and_soap_show_the_group() -> None:
     unit = synced("phones", ["gus", "hal"], "--enterprise-groups")
     slapd().add(unit.group("Desk", "gus"))

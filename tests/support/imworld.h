@@ -126,7 +126,7 @@ static inline void imworld_answered(struct proposal *p, void *owner)
     free(p);
 }
 
-static inline void imworld_commit(struct imworld *w, const Store__Command *command)
+static inline void imworld_propose(struct imworld *w, const Store__Command *command)
 {
     struct imworld_proposal *mine = mem_zeroed(1, sizeof(*mine));
     struct proposal *p = &mine->proposal;
@@ -136,6 +136,11 @@ static inline void imworld_commit(struct imworld *w, const Store__Command *comma
     proposal_fill(p, command);
     w->open_count++;
     assert_int_equal(replica_propose(w->replica, p), 0);
+}
+
+static inline void imworld_commit(struct imworld *w, const Store__Command *command)
+{
+    imworld_propose(w, command);
     IMWORLD_UNTIL(w, w->open_count == 0);
 }
 

@@ -2,6 +2,7 @@
 /* The roster pushes and the presence that follow a change of a directory group. */
 #include "node/im/core/im_worker.h"
 #include "node/im/core/user.h"
+#include "replication/read/read_feed.h"
 #include "replication/read/read_roster.h"
 #include "tests/support/imcluster.h"
 #include "tests/support/imgroup.h"
@@ -140,6 +141,36 @@ static void takeover_sends_old_pushes_that_waited(void **state)
 static void takeover_sends_old_pushes_that_were_unconfirmed(void **state)
 {
     check_old_pushes(*state, 0);
+}
+
+/* Commits commands without effect until the change feed has lost the row at this index. */
+static void trim_feed_past(struct imworld *w, uint64_t index)
+{
+    Store__ContactGroupChange malformed = STORE__CONTACT_GROUP_CHANGE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE;
+    command.contact_group_change = &malformed;
+    for (uint64_t trimmed = 0; trimmed <= index;) {
+        for (int i = 0; i < 2000; i++)
+            imworld_propose(w, &command);
+        IMWORLD_UNTIL(w, w->open_count == 0);
+        assert_int_equal(read_feed_trimmed(im_view(w->im), &trimmed), 0);
+    }
+}
+
+/* The client must log in again, and then gets the whole roster. */
+static void takeover_ends_a_session_whose_pushes_are_too_old(void **state)
+{
+    struct test *t = *state;
+    struct imworld *next = &t->c.nodes[N3];
+    const uint64_t h = bob_sees_alice(t);
+    imgroup_change(&t->c.nodes[N1], IMGROUP_SHARED, "c", "a");
+    IMWORLD_UNTIL(next, mirrored_index(next, &t->b) > 0);
+    trim_feed_past(next, mirrored_index(next, &t->b));
+    imcluster_kill(&t->c, N2);
+    resume(&t->b2, next, &t->b, h);
+    IMWORLD_UNTIL(next, t->b2.is_ended);
+    assert_int_equal(t->b2.end, SESSION_END_OVERFLOW);
 }
 
 static void takeover_withdraws_the_presence_of_a_former_member(void **state)
@@ -301,6 +332,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         GROUP_TEST(takeover_sends_old_pushes_that_waited),
         GROUP_TEST(takeover_sends_old_pushes_that_were_unconfirmed),
+        GROUP_TEST(takeover_ends_a_session_whose_pushes_are_too_old),
         GROUP_TEST(takeover_withdraws_the_presence_of_a_former_member),
         GROUP_TEST(takeover_withdraws_the_presence_of_a_former_contact),
         GROUP_TEST(takeover_sends_the_last_items_of_a_new_member),
