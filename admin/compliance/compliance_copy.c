@@ -12,7 +12,6 @@ enum {
     COPY_DELAY_US = 10000000,   /* between a message's times in this cluster and at a peer */
     COPY_CLOCK_US = 2000000,    /* by which the times of two imported copies may differ */
     COPY_CANDIDATES_MAX = 1000, /* archived messages in that time */
-    COPY_LOOK_BACK = 1 << 14,   /* log entries from a request to a peer's room to its answer */
 };
 
 struct copy_search {
@@ -104,26 +103,6 @@ static int copy_find_by_time(const struct statedb_view *view, uint64_t position,
                : read_compliance_rows(view, range, copy_is_recorded, s);
 }
 
-/* A local user's message to a peer's room is recorded when it leaves, and archived when it
- * comes back. That usually takes a few entries, so the nearest are read first. */
-static int copy_find_in_record(const struct statedb_view *view, uint64_t position,
-                               struct copy_search *s)
-{
-    uint64_t last = position;
-    int rc = 0;
-
-    for (uint64_t distance = 16; rc >= 0 && !s->is_found && distance <= COPY_LOOK_BACK;
-         distance *= 4) {
-        const uint64_t after = position > distance ? position - distance : 0;
-        if (after < last)
-            rc = read_compliance_rows(view,
-                                      (struct read_compliance_range){after, last, SIZE_MAX},
-                                      copy_is_recorded, s);
-        last = after;
-    }
-    return rc;
-}
-
 /* Returns 1 with the present addresses of a party who has archived it and of the other one. */
 static int copy_find_owner(const struct statedb_view *view, uint64_t position,
                            const Store__MessageRow *m, struct arena *arena,
@@ -160,8 +139,6 @@ int compliance_copy_is_shown(const struct statedb_view *view, uint64_t position,
         return rc;
     if (m->is_past)
         rc = copy_find_by_time(view, position, &search);
-    else if (m->room && m->room->host_index)
-        rc = copy_find_in_record(view, position, &search);
     if (rc >= 0 && !search.is_found && m->is_past && !m->room && !span_equal(owner, other))
         rc = copy_find_in_archive(view, position, owner, other, &search);
     return rc < 0 ? rc : !search.is_found;

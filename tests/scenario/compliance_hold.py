@@ -142,13 +142,15 @@ def a_peers_room_records_only_what_it_delivers():
         number = uuid.uuid4().hex
         s.free.send(f"<message to='{to}' type='{kind}' id='{number}'><body>no</body></message>")
         expect(condition(receive(s.free, number)) == "not-acceptable", kind)
+    occupant.say(s.held, room, "archived and recorded")
+    receive(s.held, "archived and recorded")
     s.held.send(
         f"<message to='{room}' type='groupchat'><body>last words</body>{NO_STORE}</message>"
         f"<presence to='{room}/held' type='unavailable'/>"
     )
     receive(s.westerner, "last words")
     wait_drained(s.west)
-    expect(texts(s.node, "--room", room) == ["last words"])
+    expect(texts(s.node, "--room", room) == ["archived and recorded", "last words"])
 
 
 @case
