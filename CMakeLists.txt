@@ -56,7 +56,7 @@ endfunction()
 if(EXISTS ${PROJECT_SOURCE_DIR}/node/presenced_main.c)
     add_program(presenced node node/presenced_main.c)
     target_link_libraries(presenced PRIVATE build_version)
-    if(PRESENCED_JEMALLOC) # docs/adr/0013
+    if(PRESENCED_JEMALLOC) # docs/internals/adr/0013
         target_link_libraries(presenced PRIVATE PkgConfig::JEMALLOC)
     endif()
 endif()

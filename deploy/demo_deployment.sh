@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
 # The centralized deployment of ./deploy/demo, which sources this file: the LDAP and DNS servers,
-# and the commands of docs/centralized-deployment.md.
+# and the commands of docs/deploy/centralized-deployment.md.
 : "${state:?}" "${pki:?}" "${domain:?}" "${password:?}"
 
 ldap_port=1389

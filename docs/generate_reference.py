@@ -89,7 +89,7 @@ def node_file_page(keys: Sequence[NodeKey]) -> str:
         "The node file is one YAML mapping, read when the node starts. Dots in a key stand for\n"
         "nesting. `presenced --check-config FILE` validates it, and\n"
         "`presenced --print-config FILE` prints it with all defaults.\n"
-        "[Installation](../install.md#the-node-file) has an example.",
+        "[Installation](../start/install.md#the-node-file) has an example.",
         table(("Key", "Values", "Default", "Description"),
               [(code(k.name), k.values, code(k.default), prose(k.help)) for k in keys]))
 
@@ -118,7 +118,7 @@ def cli_page(program: Path) -> str:
             f"### {name}\n{prose(summary)}\n\n```\n{block}\n```")
     return page(
         "presencectl",
-        "See [Administration and roles](../administration.md) for how to connect.",
+        "See [Administration and roles](../operate/administration.md) for how to connect.",
         "```\n" + "\n\n".join(common) + "\n```",
         textwrap.fill(", ".join(f"[{noun}](#{noun})" for noun in nouns), 120),
         *(part for noun, parts in nouns.items() for part in (f"## {noun}", *parts)))
@@ -166,7 +166,7 @@ def settings_page(program: Path, socket: Path) -> str:
         "Settings are replicated and apply without a restart. Change one with\n"
         "`presencectl setting set NAME VALUE`, and reset it with `--default` in place of the\n"
         "value. `component.DOMAIN` holds the secret of an\n"
-        "[external component](../protocol/components.md).",
+        "[external component](protocol/components.md).",
         table(("Setting", "Default", "Range", "Description"), sorted(rows)))
 
 
@@ -215,7 +215,8 @@ def metrics_page(text: str) -> str:
         rows.append((code(name), kind, ", ".join(map(code, labels)), prose(helps[name])))
     return page(
         "Metrics",
-        "Each node serves its own metrics at `/metrics`; see [Monitoring](../monitoring.md).\n"
+        "Each node serves its own metrics at `/metrics`; see "
+        "[Monitoring](../operate/monitoring.md).\n"
         "Some appear only once the feature that they measure is in use.",
         table(("Metric", "Type", "Labels", "Description"), rows))
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# A trial cluster of three nodes on one host; docs/install.md has the steps.
+# A trial cluster of three nodes on one host; docs/start/install.md has the steps.
 name: presenced
 
 x-node: &node

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Intercluster peering on one worker (docs/peering.md).
+/* Intercluster peering on one worker (docs/deploy/peering.md).
  *
  *   session -> log (durable queue) -> link on the leader -> port 7400 of any node -> its log
  *   session -> gate (transient) ----^

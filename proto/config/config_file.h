@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the YAML file of `presencectl config`: one document for each cluster, with
- * its settings, redundancy groups and configuration objects (docs/configuration-file.md).
+ * its settings, redundancy groups and configuration objects
+ * (docs/operate/configuration-file.md).
  *
  * It checks names and types, and leaves values to the server. Pure: references to files and
  * environment variables are returned, not followed. Everything lives in the arena. */

@@ -12,8 +12,8 @@
 
 enum { ROCKS_TABLE_FORMAT = 5 };
 
-/* How a family's files are kept (docs/adr/0021-the-archive-stays-in-rocksdb.md). All but the
- * first are for families that grow for years. */
+/* How a family's files are kept (docs/internals/adr/0021-the-archive-stays-in-rocksdb.md). All
+ * but the first are for families that grow for years. */
 enum rocks_layout {
     ROCKS_PLAIN,     /* uncompressed, in levels */
     ROCKS_ASCENDING, /* new keys are above all others: compressed, in levels */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the compliance record (docs/adr/0022-the-compliance-record.md).
+/* Reads the compliance record (docs/internals/adr/0022-the-compliance-record.md).
  *
  * A row's position is the log index of its entry, so a message that is also in an archive has
  * the same number there. Rows appear in the order of their positions and of their stamp_us.

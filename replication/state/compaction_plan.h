@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Chooses the compactions of the archive that RocksDB would not start by itself
- * (docs/adr/0021-the-archive-stays-in-rocksdb.md): compressing the files of earlier releases,
- * dropping deleted rows, and merging small files. Pure. */
+ * (docs/internals/adr/0021-the-archive-stays-in-rocksdb.md): compressing the files of earlier
+ * releases, dropping deleted rows, and merging small files. Pure. */
 #pragma once
 
 #include <stdbool.h>

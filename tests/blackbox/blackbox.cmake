@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# What sees the store from outside alone (docs/replication.md): the judges of histories, which the
-# simulator uses too, and clients that write histories of real clusters.
+# What sees the store from outside alone (docs/internals/replication.md): the judges of
+# histories, which the simulator uses too, and clients that write histories of real clusters.
 add_library(judges STATIC tests/blackbox/judge.c tests/blackbox/ledger.c
             tests/blackbox/cause.c)
 target_compile_options(judges PRIVATE ${our_warnings})

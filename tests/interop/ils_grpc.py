@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""python3-grpcio as a caller of a hub's ILS port, written from ils.proto and docs/ils.md."""
+"""python3-grpcio as a caller of a hub's ILS port, written from ils.proto and
+docs/deploy/ils.md."""
 
 import contextlib
 import functools

@@ -59,10 +59,10 @@ def each_alert_fires_only_for_its_fault():
     promtool("test", "rules", ALERT_TESTS)
     tested = {check["alertname"] for test in yaml.safe_load(ALERT_TESTS.read_text())["tests"]
               for check in test["alert_rule_test"] if check.get("exp_alerts")}
-    manual = (ROOT / "docs/monitoring.md").read_text()
+    manual = (ROOT / "docs/operate/monitoring.md").read_text()
     for rule in rules():
         expect(rule["alert"] in tested, rule["alert"], "has no test")
-        expect(f"`{rule['alert']}`" in manual, rule["alert"], "is not in docs/monitoring.md")
+        expect(f"`{rule['alert']}`" in manual, rule["alert"], "is not in monitoring.md")
 
 
 @case

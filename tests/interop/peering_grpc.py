@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""python3-grpcio as a peer cluster, written from peering.proto and docs/peering.md alone."""
+"""python3-grpcio as a peer cluster, written from peering.proto and docs/deploy/peering.md
+alone."""
 
 import functools
 import itertools

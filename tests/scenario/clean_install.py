@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""docs/install.md and docs/upgrade.md on clean Debian systems, with the nodes under systemd.
+"""docs/start/install.md and docs/operate/upgrade.md on clean Debian systems, with the nodes
+under systemd.
 
 Runs only by name: ./tests/run scenario clean_install[.CASE]. The clone cases build HEAD.
 """
@@ -192,7 +193,7 @@ def manual(page):
 
 def install_step(number):
     """The commands of a numbered section of install.md, as (machine, command)."""
-    section = re.search(rf"(?ms)^## {number}\. .*?(?=^## )", manual("install.md"))[0]
+    section = re.search(rf"(?ms)^## {number}\. .*?(?=^## )", manual("start/install.md"))[0]
     commands = re.findall(r"(?m)^    (\w+)\$ ((?:.*\\\n)*.*)", section)
     expect(commands and not any(re.search(r"[|;&]", text) for _, text in commands), section)
     return commands
@@ -296,17 +297,18 @@ def check_operation(admin):
     said = first.run(install_step(3)[0][1].replace("sudo", "cd /root;") + " --password-stdin", "x")
     expect("keeps its password" in said, said)
     expect(first.run("stat -c '%U %G %a' /etc/presenced/im1.key") == "root presenced 640\n")
-    first.run("test -s /usr/share/doc/presenced/manual/docs/install.md")
-    said = admin.run_with_ssh(script_of("upgrade.md"))
+    first.run("test -s /usr/share/doc/presenced/manual/docs/start/install.md")
+    said = admin.run_with_ssh(script_of("operate/upgrade.md"))
     expect(said.count("serves its users again") == 3, said)
 
     before = admin.get(f"im1.dc.{DOMAIN}", 5443, "/chat/")
     admin.sign(first.path / "root/im1.csr", first.path / "root/fullchain.pem")
     first.run("cp /root/im1.key /root/privkey.pem; RENEWED_LINEAGE=/root\n"
-              + script_of("production.md"))
+              + script_of("start/production.md"))
     wait_for("renewal", lambda: admin.get(f"im1.dc.{DOMAIN}", 5443, "/chat/") != before)
 
-    move = re.search(r"(?s)## Move the data directory\n(.*?)\n\n`", manual("maintenance.md"))[1]
+    move = re.search(r"(?s)## Move the data directory\n(.*?)\n\n`",
+                     manual("operate/maintenance.md"))[1]
     edit = ("mkdir /etc/systemd/system/presenced@im2.service.d; printf '[Service]\\nReadWritePaths="
             "/srv/presenced\\n' >$_/override.conf; systemctl daemon-reload #")
     second.run(move.replace("sudo systemctl edit", edit) + "\npresencectl cluster wait")

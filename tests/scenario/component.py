@@ -280,7 +280,7 @@ def liars_are_turned_away():
 
 @case
 def s1_restricted_xml():
-    """The door without TLS is no other door (docs/protocol/hostile.md)."""
+    """The door without TLS is no other door (docs/reference/protocol/hostile.md)."""
     node = configured()[0]
     component(node).socket.close()
     for text in ("<!DOCTYPE a [<!ENTITY b 'c'>]>", "<!-- hello -->", "<?php echo 1 ?>"):

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """One user who does what is allowed, as fast as he can: others go on talking, and each limit that he
-meets has its word. Class S14 of docs/protocol/hostile.md."""
+meets has its word. Class S14 of docs/reference/protocol/hostile.md."""
 import pathlib
 import sys
 import time

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Users who reach for what is another's, or pass for the server, a room or somebody else. A case
-begins with its class in docs/protocol/hostile.md."""
+begins with its class in docs/reference/protocol/hostile.md."""
 import base64
 import hashlib
 import itertools

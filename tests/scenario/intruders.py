@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Who wants in without a right to, or as somebody else. A case begins with its class in
-docs/protocol/hostile.md."""
+docs/reference/protocol/hostile.md."""
 import base64
 import pathlib
 import socket

@@ -173,7 +173,7 @@ def a_credential_is_reported_before_it_expires():
 
 
 def restart(node):
-    """One round of the script in docs/upgrade.md. systemctl returns at READY=1."""
+    """One round of the script in docs/operate/upgrade.md. systemctl returns at READY=1."""
     node.ctl("cluster", "wait")
     node.ctl("node", "drain", node.name)
     expect(node.stop() == 0, node.tail())
@@ -376,7 +376,7 @@ def setup_refuses_before_it_changes_anything():
             says(node.ctl("setup", *arguments, may_fail=True), code, text)
 
 
-# ---- docs/maintenance.md
+# ---- docs/operate/maintenance.md
 
 
 @case

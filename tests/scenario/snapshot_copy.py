@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Nodes that join or return while clients write: one snapshot is enough, it survives
-interruptions, and a returning node gets the log instead (docs/replication.md). A low copy rate
-stands in for a large store."""
+interruptions, and a returning node gets the log instead (docs/internals/replication.md). A low
+copy rate stands in for a large store."""
 import base64
 import contextlib
 import os

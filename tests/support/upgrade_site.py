@@ -77,7 +77,7 @@ def objects_of(node):
     return found
 
 
-# docs/upgrade.md tells administrators of each.
+# docs/operate/upgrade.md tells administrators of each.
 CHANGED_DEFAULTS = {"sip.forward_subscription_requests": ("true", "false")}
 
 

@@ -279,10 +279,10 @@ def missing_proofs(page, text):
 
 
 def check_promised():
-    """docs/protocol: tests that are named exist; what compliance.md says is there is offered."""
-    for page in sorted((ROOT / "docs/protocol").glob("*.md")):
+    """docs/reference/protocol: tests that are named exist; listed features are offered."""
+    for page in sorted((ROOT / "docs/reference/protocol").glob("*.md")):
         yield from missing_proofs(page, page.read_text())
-    page = ROOT / "docs/protocol/compliance.md"
+    page = ROOT / "docs/reference/protocol/compliance-suites.md"
     rows = [[cell.strip() for cell in line.strip("|").split("|")]
             for line in (page.read_text() if page.exists() else "").splitlines()
             if line.startswith("|")]

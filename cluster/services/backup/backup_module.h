@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Scheduled backups (docs/backup.md): their API, runner, metrics and check. */
+/* Scheduled backups (docs/operate/backup.md): their API, runner, metrics and check. */
 #pragma once
 
 #include "cluster/services/core/services_module.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the directory shows of a user in XMPP clients, and to whom (docs/directory.md, "Names
- * and photos"). A colleague is a user of this cluster or of a peer cluster.
+/* What the directory shows of a user in XMPP clients, and to whom (docs/operate/directory.md,
+ * "Names and photos"). A colleague is a user of this cluster or of a peer cluster.
  *
  * The photo is stored as items of two internal nodes, in the format of XEP-0084, so it follows
  * a rename and goes with the account. These nodes stand in for the user's avatar nodes while

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Administration of the Intercluster Lookup Service (docs/ils.md). */
+/* Administration of the Intercluster Lookup Service (docs/deploy/ils.md). */
 #pragma once
 
 #include "cluster/services/core/services_module.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The stored state of the Intercluster Lookup Service (docs/ils.md).
+/* The stored state of the Intercluster Lookup Service (docs/deploy/ils.md).
  *
  * Each cluster of the network, including this one, has an IlsCluster row and up to 256
  * directory pages. A row and its pages change in one command, so the row's digests always

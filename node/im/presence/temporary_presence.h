@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Temporary presence subscriptions, the watcher's side: a session follows the presence of a
- * local user or a peer's user without a roster item (docs/temporary-presence.md).
+ * local user or a peer's user without a roster item (docs/integrate/temporary-presence.md).
  *
  * The subscriptions are part of the live record, so they survive a resumption on another node.
  * For each one, the session probes the presentity at intervals; that renews a lease there

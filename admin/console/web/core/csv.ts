@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Sends a CSV file in the layouts of docs/bulk-administration.md as a bulk job.
+// Sends a CSV file in the layouts of docs/operate/bulk-administration.md as a bulk job.
 import Papa from "papaparse";
 import { call, kindOf, Problem, type Values } from "./api";
 import { t } from "./i18n";

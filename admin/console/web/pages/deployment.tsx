@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steps of docs/centralized-deployment.md. Their state is read from the cluster.
+// The steps of docs/deploy/centralized-deployment.md. Their state is read from the cluster.
 import type { ComponentChildren } from "preact";
 import { kindOf, type Values } from "../core/api";
 import { t } from "../core/i18n";

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* xml_reader: what it lets through, what it refuses and why, however the bytes are cut. E1 to
- * E22 are the traps of its parser (docs/protocol/hostile.md); `test_xml_reader 'E6 *'` runs
- * one. */
+ * E22 are its parser's traps (docs/reference/protocol/hostile.md); `test_xml_reader 'E6 *'`
+ * runs one. */
 #include "tests/support/unit.h"
 
 #include <malloc.h>

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The fences around the core: what libraft would do wrong by itself (docs/adr/0007). */
+/* The fences around the core: what libraft would do wrong by itself
+ * (docs/internals/adr/0007). */
 #include "tests/support/consensusworld.h"
 
 static void fence_a_change_is_recorded_where_it_stands(void **state)
