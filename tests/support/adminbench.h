@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The admin server on a real replica: a fixture for tests. There is no cluster before
+/* Test fixture: the admin server on a real replica. The cluster exists only after
  * adminbench_initialise(). */
 #pragma once
 
@@ -22,7 +22,7 @@
 enum { ADMINBENCH_DEADLINE_MS = 20000 };
 
 struct adminbench {
-    struct loop *home; /* of who asks; the test turns it */
+    struct loop *home; /* the caller's loop, which the test runs */
     struct tempdir dir;
     struct node_config *node;
     struct replica *replica;
@@ -103,7 +103,8 @@ static inline void adminbench_answered(struct admin_local_call *q, void *owner)
     ((struct adminbench_call *)(void *)q)->is_answered = true;
 }
 
-/* method: "UserService/Create". The answer, if there is one, is of type and in the arena. */
+/* Calls a method such as "UserService/Create". If type is not NULL, the response is unpacked as
+ * that type into the arena. */
 static inline enum rpc_status adminbench_take(const struct adminbench *b, enum rpc_role role,
                                               const char *method,
                                               const ProtobufCMessage *request,
@@ -121,7 +122,7 @@ static inline enum rpc_status adminbench_take(const struct adminbench *b, enum r
     while (!call.is_answered) {
         (void)uv_run(loop_uv(b->home), UV_RUN_NOWAIT);
         if (monoclock_ms() > deadline_ms)
-            fail_msg("%s is not answered", method);
+            fail_msg("no response to %s", method);
     }
     const void *answer = type ? admin_local_call_take(&call.inquiry, type, arena) : NULL;
     if (type)

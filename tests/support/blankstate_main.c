@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* blankstate DIRECTORY: makes a state database without a row there, for quickdisk.c. */
+/* blankstate DIRECTORY: creates an empty state database in DIRECTORY, for quickdisk.c. */
 #include <stdio.h>
 
 #include "base/sys/dirtree.h"
@@ -11,7 +11,8 @@ int main(int argc, char **argv)
     struct strbuf why = {0};
     if (argc != 2 || dirtree_remove(argv[1]) < 0 ||
         statedb_disk_open(argv[1], true, &base, &why) < 0) {
-        (void)fprintf(stderr, "blankstate: %s\n", why.data ? why.data : "which directory?");
+        (void)fprintf(stderr, "blankstate: %s\n",
+                      why.data ? why.data : "expected one directory");
         return 1;
     }
     statedb_disk_close(base);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A small world for clients on real loopback sockets: a C2S service with TLS on the loops of
- * imworld.h, where alice has the password `secret`, and callers who talk to it. One thread
- * turns the server and plays the client. Nothing is shared between tests but the names. */
+/* Test fixture for clients on real loopback sockets: a C2S service with TLS on the loops of
+ * imworld.h, and a client (struct caller). alice has the password `secret`. One thread runs
+ * both the server and the client. Each test sets up the global variables again. */
 #pragma once
 
 #include <fcntl.h>
@@ -54,7 +54,7 @@ static struct credentials *credentials;
 static struct credentials_context *worker_credentials;
 static struct fast_token *tokens;
 static struct auth_penalty *penalty;
-static struct redirect redirect; /* of no nodes, until a test has some */
+static struct redirect redirect; /* empty until a test adds nodes */
 static struct redirect_guard redirect_guard;
 static struct register_limit register_limit;
 static struct testcert certificate;
@@ -75,7 +75,7 @@ static inline void c2s_test_ended(void *arg)
     ended_count++;
 }
 
-/* For clients of BOSH. */
+/* Admits every BOSH client. */
 static inline void *c2s_test_admit(const struct sockaddr_storage *peer, void *arg)
 {
     (void)peer;
@@ -221,7 +221,7 @@ static inline void caller_send(struct caller *c, const char *text)
     caller_send_bytes(c, span_text(text));
 }
 
-/* Takes what is there. */
+/* Runs the loops once and reads whatever has arrived. */
 static inline void caller_take(struct caller *c)
 {
     char bytes[4096];
@@ -248,7 +248,7 @@ static inline void caller_wants(struct caller *c, const char *text)
             return;
         }
         if (c->is_ended || monoclock_ms() > deadline_ms)
-            fail_msg("in vain: %s\nin: %s", text,
+            fail_msg("expected: %s\nreceived: %s", text,
                      c->in.size > c->read ? c->in.data + c->read : "");
         caller_take(c);
     }
@@ -277,7 +277,7 @@ static inline void caller_secure(struct caller *c)
     }
 }
 
-/* Up to the features under TLS. */
+/* Connects, negotiates STARTTLS and reads the stream features that follow. */
 static inline void caller_begin(struct caller *c)
 {
     caller_connect(c);
@@ -327,7 +327,8 @@ static inline void caller_leave(struct caller *c)
     assert_true(ended_count > 0);
 }
 
-/* Waits for the end of a service that was closed; there is another one for the teardown. */
+/* Waits until the service that the test closed has stopped, then opens a new one for the
+ * teardown to close. */
 static inline void c2s_test_reopen(void)
 {
     const struct c2s_config again = {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A state with some rows, and a checkpoint of it with its manifest. */
+/* Test fixture: a state database with a few rows, a checkpoint of it and the manifest. */
 #pragma once
 
 #include <stdio.h>
@@ -30,7 +30,7 @@ static inline void checkpointworld_parse(struct checkpointworld *w)
     w->reader = checkpoint_reader_new(w->copy, w->checkpoint, strbuf_span(&w->manifest));
 }
 
-/* Lists the files again, as this node would for a later checkpoint. */
+/* Rebuilds the manifest from the directory, as node_id would for a later checkpoint. */
 static inline void checkpointworld_list(struct checkpointworld *w, uint64_t node_id)
 {
     Store__Checkpoint about = *w->checkpoint;
@@ -41,7 +41,7 @@ static inline void checkpointworld_list(struct checkpointworld *w, uint64_t node
     checkpointworld_parse(w);
 }
 
-/* Makes the manifest a hashed one. */
+/* Adds each file's hash to the manifest. */
 static inline void checkpointworld_hash(struct checkpointworld *w)
 {
     for (size_t i = 0; i < w->checkpoint->n_files; i++)
@@ -82,7 +82,7 @@ static inline void checkpointworld_put(struct statedb *db, uint64_t index, const
     assert_int_equal(statedb_batch_commit(b, index, 1), 0);
 }
 
-/* Of a database at index; about, whose hash is wrong when is_false. */
+/* Builds the manifest for db at its applied index. is_false makes the state hash wrong. */
 static inline void checkpointworld_describe(struct checkpointworld *w, const struct statedb *db,
                                             bool is_false)
 {

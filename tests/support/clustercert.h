@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A cluster's own CA and the certificates of its nodes, as PEM text: subject UID = node id in
- * 16 hex digits, CN = node name, O = cluster id in 32. */
+/* A cluster CA and node certificates, as PEM text. The subject has UID=node id (16 hex digits),
+ * CN=node name and O=cluster id (32 hex digits). */
 #pragma once
 
 #include <inttypes.h>
@@ -38,7 +38,7 @@ static inline void clustercert_add(X509_NAME *subject, const char *type, const c
                      1);
 }
 
-/* issuer NULL: signs itself, and may sign others. Texts NULL: left out. */
+/* A NULL issuer makes a self-signed CA. NULL subject fields are omitted. */
 static inline X509 *clustercert_sign(EVP_PKEY *key, const struct clustercert_ca *issuer,
                                      const char *cluster, const char *name, const char *uid)
 {
@@ -108,7 +108,7 @@ static inline void clustercert_done(struct clustercert *c)
     strbuf_done(&c->key);
 }
 
-/* Borrowed from both. */
+/* The result points into c and ca. */
 static inline struct tlspem clustercert_pem(const struct clustercert *c,
                                             const struct clustercert_ca *ca)
 {

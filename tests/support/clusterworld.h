@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Nodes of a cluster in one process, without front ends: real replicas, links and threads on
- * loopback. The test's own thread is the home of its proposals. */
+/* Test fixture: the nodes of a cluster in one process, without front ends. The replicas,
+ * loopback links and threads are real. Proposals complete on the test's own thread. */
 #pragma once
 
 #include <poll.h>
@@ -47,7 +47,7 @@ struct clusterworld {
         while (!(condition)) {                                                                 \
             (void)uv_run(loop_uv((w)->home), UV_RUN_NOWAIT);                                   \
             if (monoclock_ms() > deadline_ms)                                                  \
-                fail_msg("in vain: %s", #condition);                                           \
+                fail_msg("timed out waiting for: %s", #condition);                             \
             (void)poll(NULL, 0, 1);                                                            \
         }                                                                                      \
     } while (0)
@@ -179,7 +179,7 @@ static inline void clusterworld_commit(struct clusterworld *w, size_t at,
     CLUSTERWORLD_UNTIL(w, w->is_answered);
 }
 
-/* The first node founds the cluster of sim.example. */
+/* The first node bootstraps a cluster for the domain sim.example. */
 static inline void clusterworld_found(struct clusterworld *w)
 {
     Store__Command command = STORE__COMMAND__INIT;
@@ -255,7 +255,7 @@ static inline void clusterworld_joined(struct cluster_join *join, void *owner)
     w->is_answered = true;
 }
 
-/* Node `at` asks the first one to let it in; the answer sets is_answered. */
+/* Node `at` sends a join request to the first node. The response sets is_answered. */
 static inline void clusterworld_knock(struct clusterworld *w, size_t at,
                                       const struct jointoken *token, struct cluster_join *join)
 {
@@ -294,14 +294,14 @@ static inline void clusterworld_add(struct clusterworld *w, size_t at)
     struct jointoken token;
     clusterworld_make_token(w, &token);
     const uint64_t deadline_ms = monoclock_ms() + CLUSTERWORLD_DEADLINE_MS;
-    do /* the first node may be about to sign itself */
+    do /* retry: the first node may not have issued its own certificate yet */
         clusterworld_join(w, at, &token);
     while (w->rc < 0 && monoclock_ms() < deadline_ms);
     if (w->rc < 0)
         fail_msg("n%zu does not join: %s", at + 1, w->why);
 }
 
-/* How many voters node `at` knows of, and has heard from. */
+/* The number of voters in node `at`'s table that it has received a message from. */
 static inline size_t clusterworld_voters(const struct clusterworld *w, size_t at)
 {
     struct cluster_nodes *nodes = cluster_nodes(w->nodes[at].cluster);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A log with every command in it, applied to a store on its way: what golden files are made of.
- * Append only: what is here has been written. */
+/* Applies a log that contains every command to a store. The golden files are made from it. Only
+ * append to it: the golden files record the existing entries. */
 #pragma once
 
 #include "tests/support/store.h"
@@ -82,7 +82,7 @@ static void add_deaths(struct store *s)
     up.boot_id = 7;
     (void)store_apply(s, STORE_COMMAND(NODE_UP, node_up, &up));
     (void)store_apply(s, STORE_COMMAND(NODE_DOWN, node_down, &down));
-    (void)store_apply(s, STORE_COMMAND(NODE_UP, node_up, &up)); /* it was only cut off */
+    (void)store_apply(s, STORE_COMMAND(NODE_UP, node_up, &up)); /* it was only partitioned */
     (void)store_apply(s, STORE_COMMAND(NODE_DOWN, node_down, &down));
 }
 
@@ -329,7 +329,7 @@ static void add_notes(struct store *s)
     (void)store_apply(s, STORE_COMMAND(ANNOUNCE, announce, &announce));
 }
 
-/* What came from another server, and how long it stays. */
+/* Data imported from another server, and its retention policy. */
 static void add_history(struct store *s)
 {
     char *users[] = {store_text(s, GOLDEN_ERIN)};
@@ -442,7 +442,7 @@ static void add_verdict(struct store *s)
 static void add_recovery(struct store *s)
 {
     Store__ClusterRecover recover = STORE__CLUSTER_RECOVER__INIT;
-    recover.node_id = 2; /* refused: that one was removed */
+    recover.node_id = 2; /* refused: that node was removed */
     (void)store_apply(s, STORE_COMMAND(CLUSTER_RECOVER, cluster_recover, &recover));
 }
 

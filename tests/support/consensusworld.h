@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Consensus cores of up to four nodes in one thread, with logs in memory, messages that arrive
- * when the test says so, and a clock that it turns. */
+/* Test fixture: the Raft cores of up to four nodes in one thread, with logs in memory. The test
+ * controls message delivery and the clock. */
 #pragma once
 
 #include "base/util/err.h"
@@ -11,14 +11,14 @@
 
 enum { NODES_MAX = 4, LOG_MAX = 4096, MAIL_MAX = 512, ELECTION_MS = 500, HEARTBEAT_MS = 100 };
 
-/* A node's disk is its log array: what is behind durable would be lost in a crash. */
+/* The log array stands for the node's disk. A crash loses the entries after `durable`. */
 struct node {
     struct consensus *core;
     struct consensus_entry log[LOG_MAX]; /* by index; payloads owned */
     uint64_t last, durable, generation;
     uint64_t term, voted_for;
     uint64_t applied;
-    bool is_slow; /* writes are not reported until the test does */
+    bool is_slow; /* the test itself reports writes as durable */
     uint64_t truncated_from;
     size_t sent_count;
 };
@@ -34,7 +34,7 @@ struct world {
     struct mail mail[MAIL_MAX];
     size_t mail_count, mail_read;
     uint64_t now_ms;
-    uint64_t cut_off; /* id of a node that neither sends nor gets */
+    uint64_t cut_off; /* id of a node whose messages are dropped, in both directions */
 };
 
 static inline void world_step(struct world *w, struct node *n, struct consensus_event event,
@@ -208,7 +208,7 @@ static inline void world_free(struct world *w)
     free(w);
 }
 
-/* Delivers all mail, answers included. */
+/* Delivers all queued messages, and the replies that they cause. */
 static inline void world_settle(struct world *w)
 {
     while (w->mail_read < w->mail_count) {
@@ -272,7 +272,7 @@ static inline struct consensus_event member(enum consensus_event_type type, uint
     return (struct consensus_event){.type = type, .member = id, .role = role};
 }
 
-/* A follower of node 2 in term 5 that has entries 2..last of term 5. */
+/* Three voters. Node 1 follows node 2 in term 5 and has entries 2..last of that term. */
 static inline struct world *follower_with(uint64_t last)
 {
     struct world *w = world_new(3);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* For fuzzers of what comes over a connection: cut anywhere, the same comes out. */
+/* For fuzzers of stream parsers: checks that the output is the same whether the input arrives
+ * at once or byte by byte. */
 #pragma once
 
 #include <assert.h>
@@ -8,7 +9,7 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 
-/* Feeds the bytes in pieces of step, and writes down what comes out. */
+/* Feeds the input in chunks of `step` bytes and appends the parser's output to log. */
 typedef void (*cuts_run_fn)(struct span in, size_t step, struct strbuf *log);
 
 static inline void cuts_check(struct span in, cuts_run_fn run)

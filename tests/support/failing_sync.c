@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A disk whose syncs fail, for a whole process that has this preloaded
- * (tests/scenario/crash.py). From the PRESENCED_SYNCS-th sync of the log's files on, each ends
- * with EIO, and what it should have brought to the disk is gone: Linux forgets pages that it
- * could not write. The file PRESENCED_SYNC_FAILED is told when the first did, in ms of the
- * monotonic clock.
+/* An LD_PRELOAD library that makes disk syncs fail (tests/scenario/crash.py). From sync number
+ * PRESENCED_SYNCS of the Raft log's files on, each sync fails with EIO and the unsynced data is
+ * lost, because Linux drops pages that it could not write. The time of the first failure, in ms
+ * of the monotonic clock, is written to the file PRESENCED_SYNC_FAILED.
  *
- * RocksDB syncs a log on one thread at a time, so nothing is locked here. */
+ * RocksDB syncs a log on one thread at a time, so no lock is needed. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -18,7 +17,7 @@
 
 static struct {
     long count;
-    ino_t file; /* synced last, up to size */
+    ino_t file; /* the file synced last, and its size then */
     off_t size;
 } synced;
 
@@ -37,7 +36,7 @@ static void tell_when(void)
     const char *path = getenv("PRESENCED_SYNC_FAILED");
     const int fd = path ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600) : -1;
     if (fd < 0)
-        return; /* it was told */
+        return; /* not requested, or already written */
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
     (void)dprintf(fd, "%lld\n", (long long)now.tv_sec * 1000 + now.tv_nsec / 1000000);
     (void)close(fd);
@@ -58,7 +57,7 @@ int fdatasync(int fd)
         return (int)syscall(SYS_fdatasync, fd);
     }
     if (ftruncate(fd, synced.size) != 0)
-        abort(); /* it is open for writing */
+        abort(); /* cannot happen: the file is open for writing */
     tell_when();
     errno = EIO;
     return -1;

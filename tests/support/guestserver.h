@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A server over base/net/bytestream.h that does what the first byte of each read says, and a
- * blocking client for it. The server ends when as many streams have closed as it was told;
- * what it noted down is read after the join. */
+/* A test server on base/net/bytestream.h, and a blocking client for it. The first byte of each
+ * read is a command. The server stops after a given number of streams have closed. Read its
+ * counters only after joining its thread. */
 #pragma once
 
 #include <arpa/inet.h>
@@ -23,19 +23,19 @@
 enum { BIG_SIZE = 3 << 20, CLIENT_WAIT_S = 20, RECORDS_MAX = 64 };
 enum { IDLE_CLIENTS = 60, IDLE_FIRST = 10 };
 
-/* The server does what the first byte of each read says. */
+/* For the commands, see guest_received(). */
 struct server {
     struct loop *loop;
     struct listener *listener;
     struct tlsctx *ctx;
     struct testcert cert;
     bool is_direct_tls;
-    bool has_small_buffer;   /* in the kernel, for what it sends */
+    bool has_small_buffer;   /* a small SO_SNDBUF */
     int closed[RECORDS_MAX]; /* return codes in order; read after the join */
     int closed_count;
     int came_count, opened_count, drained_count;
     uint64_t received_size;
-    size_t heap_size[2]; /* when the 11th and the last stream came */
+    size_t heap_size[2]; /* at the 11th and at the last accept */
     int streams_left;    /* stop when that many have closed */
 };
 
@@ -123,7 +123,7 @@ static inline void guest_received(struct span bytes, void *arg)
         assert_true(bytestream_is_closing(g->stream));
         break;
     case 'P':
-    case 'p': /* also tells the client */
+    case 'p': /* also notifies the client */
         if (bytes.ptr[0] == 'p')
             bytestream_write(g->stream, SPAN("paused"));
         bytestream_pause(g->stream);

@@ -111,7 +111,7 @@ static inline int32_t h2_peer_request(struct h2_peer *p, const char *method, con
                                   span_is_none(body) ? NULL : &provider, NULL);
 }
 
-/* What it wants to send, added to out. */
+/* Appends the session's pending output to out. */
 static inline void h2_peer_fetch(struct h2_peer *p, struct strbuf *out)
 {
     const uint8_t *bytes = NULL;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Three IM cores of one cluster in one thread: three imworlds over one replica, so that all
- * have applied the same, and live messages that arrive at once. A node that is dead is not
- * turned and hears nothing; it comes back as one that was cut off. */
+/* Test fixture: the IM cores of a three-node cluster in one thread. The three imworlds share
+ * one replica, so all have applied the same entries, and transient messages arrive at once. A
+ * dead node's loops do not run and it receives nothing. It returns as if after a partition. */
 #pragma once
 
 #include "cluster/cluster.h"
@@ -20,13 +20,13 @@ enum { N1, N2, N3, IMCLUSTER_NODES };
 struct imcluster {
     struct imworld nodes[IMCLUSTER_NODES];
     bool is_dead[IMCLUSTER_NODES];
-    bool is_deaf[IMCLUSTER_NODES][IMCLUSTER_NODES]; /* the one to the other; nobody knows */
-    bool is_slow;          /* what one node says to one other waits for imcluster_hurry() */
+    bool is_deaf[IMCLUSTER_NODES][IMCLUSTER_NODES]; /* [to][from]: silent loss */
+    bool is_slow;          /* unicast posts wait for imcluster_hurry() */
     bool is_upgrading;     /* the other nodes announce the previous command level */
-    struct strbuf waiting; /* the posts, in order */
+    struct strbuf waiting; /* the delayed posts, in order */
 };
 
-/* The cluster that a world is a node of. */
+/* The cluster that w is a node of. */
 static inline struct imcluster *imcluster_of(struct imworld *w)
 {
     struct imworld *first = w - (w->node_id - 1);
@@ -63,7 +63,7 @@ static inline void imcluster_carry(struct cluster_post *post, void *arg)
         taken_count++;
     }
     if (taken_count < (post->wants_all ? IMCLUSTER_NODES - 1 : 1))
-        post->to = UINT64_MAX; /* a mark for imcluster_returned() */
+        post->to = UINT64_MAX; /* tells imcluster_returned() that delivery failed */
     post->message.deliver = imcluster_returned;
     post->message.discard = imcluster_post_discard;
     loop_reply(post->home, &post->message);
@@ -84,7 +84,7 @@ static inline void imcluster_post(struct cluster_post *post, void *arg)
         imcluster_carry(post, arg);
 }
 
-/* The oldest of those that wait arrives. */
+/* Delivers the oldest delayed post. */
 static inline void imcluster_carry_one(struct imcluster *c)
 {
     struct imcluster_waiting waiting;
@@ -94,7 +94,7 @@ static inline void imcluster_carry_one(struct imcluster *c)
     imcluster_carry(waiting.post, waiting.arg);
 }
 
-/* All of them, and from here on each at once. */
+/* Delivers all delayed posts, and stops delaying new ones. */
 static inline void imcluster_hurry(struct imcluster *c)
 {
     c->is_slow = false;
@@ -134,7 +134,7 @@ static inline void imcluster_make(struct imcluster *c)
         up.node_name = i == 1 ? (char *)"n2" : (char *)"n3";
         up.epoch = 1;
         up.level = c->is_upgrading ? COMMAND_LEVEL - 1 : COMMAND_LEVEL;
-        up.boot_id = 7; /* so that the feed tells of it */
+        up.boot_id = 7; /* so that the change feed reports it */
         command.body_case = STORE__COMMAND__BODY_NODE_UP;
         command.node_up = &up;
         imworld_commit(&c->nodes[0], &command);
@@ -150,7 +150,7 @@ static inline void imcluster_make(struct imcluster *c)
     imcluster_link(c, 2, 1, true);
 }
 
-/* The ring of worlds that are turned, without the dead. */
+/* Links the nodes into the ring that imworld_turn() runs, skipping dead ones. */
 static inline void imcluster_ring(struct imcluster *c)
 {
     for (int i = 0; i < IMCLUSTER_NODES; i++) {
@@ -161,7 +161,7 @@ static inline void imcluster_ring(struct imcluster *c)
     }
 }
 
-/* From here on it does nothing, as if killed. */
+/* Stops running the node, as if it had been killed. */
 static inline void imcluster_kill(struct imcluster *c, int node)
 {
     c->is_dead[node] = true;
@@ -171,7 +171,7 @@ static inline void imcluster_kill(struct imcluster *c, int node)
             imcluster_link(c, i, node, false);
 }
 
-/* It was only cut off, and is back. */
+/* Brings a dead node back with its state intact, as after a partition. */
 static inline void imcluster_heal(struct imcluster *c, int node)
 {
     c->is_dead[node] = false;
@@ -191,7 +191,7 @@ static inline void imcluster_remove(struct imcluster *c)
     imworld_remove(&c->nodes[0]);
 }
 
-/* Binds, enables acknowledgements and says that it is available. */
+/* Binds a resource, enables acknowledgements and sends initial presence. */
 static inline void imcluster_sign_in(struct imcluster *c, struct imclient *client, int node,
                                      const char *user, const char *resource)
 {
@@ -204,8 +204,8 @@ static inline void imcluster_sign_in(struct imcluster *c, struct imclient *clien
     imclient_await(client, own);
 }
 
-/* The second node tells a world of a session that began there while no node led: the log does
- * not know it yet. It is newer than any other, and available. */
+/* Node 2 announces to w a session that began while there was no leader, so it is not in the log
+ * yet. The session is available, and newer than any other. */
 static inline void imcluster_hear_of(struct imworld *w, const char *user, const char *resource,
                                      int priority)
 {
@@ -231,7 +231,7 @@ static inline void imcluster_hear_of(struct imworld *w, const char *user, const 
 
 /* ---- The usual fixture ------------------------------------------------------------------ */
 
-/* A cluster, and clients of those who talk there; a zeroed one has not come yet. */
+/* A cluster and its clients. A zeroed client has not connected yet. */
 struct test {
     struct imcluster c;
     struct imclient a, a2, b, b2, b3, carol, carol2;

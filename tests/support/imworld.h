@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A small world for tests of the IM core: a real replica in a directory of its own, two
- * worker loops turned by the test's own thread, and fronts that write down what they are
- * told, one line a stanza:
+/* Test fixture for the IM core: a real replica in a temporary directory, two worker loops that
+ * the test's own thread runs, and a front end that records each stanza as one line:
  *
  *     M alice@d.example/a hello          a message or request: sender and body
- *       ... [sent] [received] [late]     a carbon; with a delay
+ *       ... [sent] [received] [late]     a carbon; a delayed delivery
  *     P alice@d.example/a available 0    presence
  *     R bob@d.example both               a roster push
  *     B +bob@d.example                   a block list push
- *     E hello service-unavailable        the error that answers a packet
+ *     E hello service-unavailable        the error reply to a packet
  *     W text                             what the front end wrote itself */
 #pragma once
 
@@ -42,19 +41,19 @@ enum {
 struct imworld {
     struct tempdir dir;
     struct replica *replica;
-    struct imworld *host; /* whose replica it is; NULL: its own */
-    struct imworld *next; /* turned with it: a node of the same cluster */
-    uint64_t node_id;     /* 0: 1 */
-    void (*post)(struct cluster_post *post, void *arg); /* to the other nodes; or NULL */
+    struct imworld *host; /* owner of the replica; NULL: this one */
+    struct imworld *next; /* next node of the cluster, run with this one */
+    uint64_t node_id;     /* 0 means 1 */
+    void (*post)(struct cluster_post *post, void *arg); /* sends to other nodes, or NULL */
     struct loop *loops[IMWORLD_WORKERS];
     struct im *im;
     struct im_settings settings;
     unsigned closed_count;
-    int open_count; /* proposals of the test */
+    int open_count; /* the test's pending proposals */
     Store__Result__Outcome outcome;
 };
 
-/* One stream of one client. Zeroed, with its world. */
+/* One stream of one client. Zero it before use; binding or resuming sets w. */
 struct imclient {
     struct imworld *w;
     struct session *session;
@@ -74,7 +73,7 @@ struct imclient {
     Store__Result__Outcome done_outcome;
 };
 
-/* ---- Turning the world ---------------------------------------------------------------- */
+/* ---- Running the loops ------------------------------------------------------------------- */
 
 static inline void imworld_turn(struct imworld *w)
 {
@@ -87,14 +86,14 @@ static inline void imworld_turn(struct imworld *w)
     } while (at && at != w);
 }
 
-/* Turns the loops until the condition holds. */
+/* Runs the loops until the condition holds. */
 #define IMWORLD_UNTIL(w, condition)                                                            \
     do {                                                                                       \
         const uint64_t deadline_ms = monoclock_ms() + IMWORLD_DEADLINE_MS;                     \
         while (!(condition)) {                                                                 \
             imworld_turn(w);                                                                   \
             if (monoclock_ms() > deadline_ms)                                                  \
-                fail_msg("in vain: %s", #condition);                                           \
+                fail_msg("timed out waiting for: %s", #condition);                             \
         }                                                                                      \
     } while (0)
 
@@ -155,7 +154,7 @@ static inline void imworld_add_user(struct imworld *w, const char *name)
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 
-/* A setting of the cluster changes: all workers read all of them again. */
+/* Changes a cluster setting, which makes every worker reload all settings. */
 static inline void imworld_set(struct imworld *w, const char *name, const char *value)
 {
     Store__SettingSet set = STORE__SETTING_SET__INIT;
@@ -181,7 +180,7 @@ static inline void imworld_init_cluster(struct imworld *w)
     imworld_commit(w, &command);
 }
 
-/* The IM core of a node, on loops of its own. */
+/* Starts a node's IM core on new worker loops. */
 static inline void imworld_open_im(struct imworld *w)
 {
     struct replica_status status;
@@ -202,7 +201,7 @@ static inline void imworld_open_im(struct imworld *w)
         assert_int_equal(im_lifecycle_open_worker(w->im, i), 0);
 }
 
-/* Opens what is in the directory, which imworld_make() made. */
+/* Opens the replica in the directory that imworld_make() created, and starts the IM core. */
 static inline void imworld_open(struct imworld *w)
 {
     static const struct replica_events events = {.failed = imworld_failed};
@@ -224,7 +223,7 @@ static inline void imworld_open(struct imworld *w)
     imworld_open_im(w);
 }
 
-/* A new directory, a cluster in it, users alice, bob and carol. */
+/* Creates a directory, a cluster in it, and the users alice, bob and carol. */
 static inline void imworld_make(struct imworld *w)
 {
     tempdir_make(&w->dir);
@@ -250,7 +249,7 @@ static inline void imworld_subscribe(struct imworld *w, const char *from, const 
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 
-/* Two users see each other. */
+/* Gives two users a mutual presence subscription. */
 static inline void imworld_befriend(struct imworld *w, const char *a, const char *b)
 {
     imworld_subscribe(w, a, b, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK);
@@ -295,7 +294,7 @@ static inline void imworld_remove(struct imworld *w)
     tempdir_remove(&w->dir);
 }
 
-/* ---- A recording front ---------------------------------------------------------------- */
+/* ---- A recording front end --------------------------------------------------------------- */
 
 static inline void imclient_describe(void *arg, struct frontend_description *about)
 {
@@ -456,7 +455,7 @@ static inline void imclient_send(struct imclient *c, struct packet fields)
     packet_unref(p);
 }
 
-/* A kept chat message. */
+/* Sends a persistent chat message. */
 static inline void imclient_say(struct imclient *c, const char *to, const char *text)
 {
     imclient_send(c, (struct packet){.kind = PACKET_CHAT,
@@ -469,7 +468,7 @@ static inline void imclient_say(struct imclient *c, const char *to, const char *
                                      .body = span_text(text)});
 }
 
-/* A lone chat state. */
+/* Sends a standalone chat state notification, which is transient. */
 static inline void imclient_hint(struct imclient *c, const char *to, const char *text)
 {
     imclient_send(c, (struct packet){.kind = PACKET_CHAT,
@@ -499,7 +498,7 @@ static inline void imclient_resumed(void *arg, enum session_resumed outcome, str
     c->safe = h;
 }
 
-/* c is a fresh stream of the client whose session has that id. */
+/* Resumes the session of `former` on the new stream c. */
 static inline void imclient_resume(struct imclient *c, struct imworld *w,
                                    const struct imclient *former, uint32_t h)
 {
@@ -542,7 +541,7 @@ static inline void imclient_expect(struct imclient *c, const char *line)
     c->read++;
 }
 
-/* Waits for a line, passing over others. */
+/* Waits for a line, skipping others. */
 static inline void imclient_await(struct imclient *c, const char *line)
 {
     for (;;) {
@@ -560,14 +559,14 @@ static inline void imclient_await(struct imclient *c, const char *line)
     }
 }
 
-/* Waits until the log has the client's last stanza. No worker looks meanwhile. */
+/* Waits until the client's last stanza is in the log, without running any worker loop. */
 static inline void imclient_await_stored(const struct imclient *c)
 {
     const uint64_t n = c->session->inbound.last_n;
     const uint64_t deadline_ms = monoclock_ms() + IMWORLD_DEADLINE_MS;
     uint64_t stored = 0;
     const struct pending_op *op = c->session->ops;
-    if (op) /* so none answers its request for reservations */
+    if (op) /* answer its reservation request, since no worker will */
         hold_queue_reserved(op->worker, session_info_id(c->session), op->n, 0,
                             &(struct sendmarks_mark){0});
     while (stored < n) {
@@ -579,7 +578,7 @@ static inline void imclient_await_stored(const struct imclient *c)
     }
 }
 
-/* How often a line came so far. */
+/* The number of times that a line has been received. */
 static inline unsigned imclient_times(const struct imclient *c, const char *line)
 {
     unsigned times = 0;

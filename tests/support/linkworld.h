@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Nodes of one cluster that talk over loopback, each on a loop of its own; the test runs the
- * loops in turn, on its own thread, until what it waits for has happened. */
+/* Test fixture: the nodes of a cluster, linked over loopback, each on its own loop. The test's
+ * thread runs the loops in turn until a condition holds. */
 #pragma once
 
 #include <grpc/health/v1/health.pb-c.h>
@@ -27,14 +27,15 @@ struct linkworld_node {
     struct clustercert cert;
     uint64_t id;
     uint16_t port;
-    uint64_t removed; /* id of a node that was of the cluster once */
-    bool is_lost;     /* that one was given up for lost */
+    uint64_t removed; /* id of a node that was removed from the cluster */
+    bool is_lost;     /* the removed node was also declared lost */
     bool is_frozen, is_closed;
-    int ups, downs, rc; /* of its links */
+    int ups, downs, rc; /* link changes, and the last error */
     char why[256];
     struct strbuf got; /* "from:message;" */
     size_t got_count, got_size;
-    /* Instead of that, and beside it; may be NULL. */
+    /* Optional hooks. received replaces the recording in `got`; changed runs as well as the
+     * counting above. */
     void (*received)(struct linkworld_node *n, uint64_t from, struct span message);
     void (*changed)(struct linkworld_node *n, uint64_t peer, bool is_up, int rc);
 };
@@ -45,7 +46,7 @@ struct linkworld {
     uint32_t ping_ms; /* of nodes started from now on; 0: LINKWORLD_PING_MS */
     int answers;
     enum rpc_status status;
-    char text[256]; /* of the last answer */
+    char text[256]; /* of the last RPC response */
 };
 
 static inline void linkworld_gone(struct rpc_call *call)
@@ -56,7 +57,7 @@ static inline void linkworld_gone(struct rpc_call *call)
 static inline void linkworld_ask(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Grpc__Health__V1__HealthCheckRequest *ask = (const void *)request;
-    if (ask->service[0] == '-') { /* is never answered */
+    if (ask->service[0] == '-') { /* gets no response */
         call->gone = linkworld_gone;
         return;
     }
@@ -163,7 +164,7 @@ static inline void linkworld_enroll(struct linkworld *w, size_t i)
     assert_int_equal(links_set_credentials(w->nodes[i].links, &pem, &why), 0);
 }
 
-/* Tells node i of node j. */
+/* Makes node j the only node that node i dials. */
 static inline void linkworld_introduce(struct linkworld *w, size_t i, size_t j)
 {
     static const char *const addresses[] = {"127.0.0.1"};

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Nodes of a cluster that are nothing but their live meshes (cluster/live/livemesh.h), with
- * links that the test cuts, slows and mends, and a clock that it turns. What the upper floors
- * are told is written down in a few letters a node. */
+/* Test fixture: cluster nodes that consist only of their live meshes (cluster/live/livemesh.h).
+ * The test cuts, stalls and restores the links, and advances the clock. Each node records its
+ * callbacks to the upper layer as short text. */
 #pragma once
 
 #include <stdio.h>
@@ -15,7 +15,7 @@
 
 enum { LIVEWORLD_NODES = 4, LIVEWORLD_TEXT = 4096 };
 
-/* A frame on its way. */
+/* A frame in flight. */
 struct liveworld_frame {
     struct liveworld_frame *next;
     size_t size;
@@ -24,19 +24,19 @@ struct liveworld_frame {
 
 struct liveworld_link {
     bool is_up;
-    bool is_stuck; /* takes frames, and delivers none */
-    bool is_full;  /* takes none */
+    bool is_stuck; /* accepts frames, but delivers none */
+    bool is_full;  /* refuses frames */
     struct liveworld_frame *first, **last;
 };
 
 struct liveworld_node {
     struct liveworld *world;
     uint64_t id, epoch;
-    bool is_dead, is_witness, is_old; /* old: it does not know this channel */
+    bool is_dead, is_witness, is_old; /* old: a version without this channel */
     struct livemesh mesh;
     char told[LIVEWORLD_TEXT]; /* "open 2/1;" "began 2/1;" "lost 2;" "gone 2;" "2:text;" */
     size_t returned_count, taken_count;
-    /* Instead of writing messages down. */
+    /* Optional hooks. received replaces the recording of messages. */
     void (*received)(struct liveworld_node *n, uint64_t from, struct span message);
     void (*opened)(struct liveworld_node *n, uint64_t to);
     void (*began)(struct liveworld_node *n, uint64_t from);
@@ -131,7 +131,7 @@ static inline void liveworld_drop(struct liveworld_link *link)
     link->last = &link->first;
 }
 
-/* What the node table says now. */
+/* Gives node `at` the current node table. */
 static inline void liveworld_look(struct liveworld *w, size_t at)
 {
     struct livemesh_node nodes[LIVEWORLD_NODES];
@@ -143,7 +143,7 @@ static inline void liveworld_look(struct liveworld *w, size_t at)
                        w->count, w->now_ms);
 }
 
-/* What a node says of its links, which the others hear if they have one. */
+/* Sends the list of nodes that `at` reaches to every node that it has a link to. */
 static inline void liveworld_report(struct liveworld *w, size_t at)
 {
     uint64_t reached[LIVEWORLD_NODES];
@@ -156,7 +156,7 @@ static inline void liveworld_report(struct liveworld *w, size_t at)
             livemesh_heard_reached(&w->nodes[i].mesh, at + 1, reached, count, w->now_ms);
 }
 
-/* One direction; is_refused: node `to` has gone. */
+/* Sets one direction of a link. is_refused: the process of node `to` has exited. */
 static inline void liveworld_link(struct liveworld *w, size_t from, size_t to, bool is_up,
                                   bool is_refused)
 {
@@ -199,7 +199,7 @@ static inline bool liveworld_deliver(struct liveworld *w, size_t from, size_t to
     return true;
 }
 
-/* Until nothing is under way. */
+/* Delivers frames until none is in flight. */
 static inline void liveworld_settle(struct liveworld *w)
 {
     bool is_busy;
@@ -245,7 +245,7 @@ static inline void liveworld_start(struct liveworld *w, size_t at)
     liveworld_look(w, at);
 }
 
-/* All know and reach each other, but nothing was said yet. */
+/* Starts a fully connected cluster. No frame has been delivered yet. */
 static inline void liveworld_open(struct liveworld *w, size_t count)
 {
     w->now_ms = 100000;
@@ -270,7 +270,7 @@ static inline void liveworld_close(struct liveworld *w)
             liveworld_drop(&w->links[i][j]);
 }
 
-/* Its connections end, and the others notice one after the other. */
+/* Kills a node. Its connections close, and the other nodes notice one after another. */
 static inline void liveworld_kill(struct liveworld *w, size_t at)
 {
     w->nodes[at].is_dead = true;
@@ -293,10 +293,10 @@ static inline void liveworld_post(struct liveworld_node *n, uint64_t to, bool wa
     livemesh_post(&n->mesh, post, n->world->now_ms);
 }
 
-/* And forgets it. */
+/* Compares the events recorded by node `at`, and clears them. */
 static inline void liveworld_expect(struct liveworld *w, size_t at, const char *told)
 {
     if (strcmp(w->nodes[at].told, told) != 0)
-        fail_msg("node %zu was told\n  %s\nand not\n  %s", at + 1, w->nodes[at].told, told);
+        fail_msg("node %zu recorded\n  %s\ninstead of\n  %s", at + 1, w->nodes[at].told, told);
     w->nodes[at].told[0] = '\0';
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Somebody who serves a domain outside, through a gate (node/im/remote/remote_domain.h). It
- * writes down what it is handed, one line a stanza:
+/* A fake server for a remote domain (node/im/remote/remote_domain.h). It records each stanza
+ * that it is given as one line:
  *
- *     M alice@d.example/a hello                        a message or request; behind it a
- * reason, when it comes back P alice@d.example/a x@gate.test available        presence, and
- * whom it is for */
+ *     M alice@d.example/a hello                    a message or request; a bounce adds a reason
+ *     P alice@d.example/a x@gate.test available    presence: sender, recipient and type */
 #pragma once
 
 #include "node/im/core/im_worker.h"
@@ -18,7 +17,7 @@
 struct outsider {
     struct imworld *w;
     struct gate *gate;
-    struct strbuf heard; /* lines that nobody has awaited; the first byte is a newline */
+    struct strbuf heard; /* lines not yet consumed; the first byte is a newline */
     bool is_replaced;
 };
 
@@ -67,7 +66,7 @@ static inline void outsider_close(struct outsider *o)
     *o = (struct outsider){0};
 }
 
-/* Forgets up to a line, if it has come. */
+/* If the line has arrived, consumes it and all lines before it. */
 static inline bool outsider_has_heard(struct outsider *o, const char *line)
 {
     char whole[300];
@@ -78,20 +77,20 @@ static inline bool outsider_has_heard(struct outsider *o, const char *line)
     return at != NULL;
 }
 
-/* Whether a line has come that nobody has awaited. */
+/* Whether the unconsumed lines contain the text. */
 static inline bool outsider_knows(const struct outsider *o, const char *line)
 {
     return strstr(o->heard.data, line) != NULL;
 }
 
-/* Waits for a line, passing over others. */
+/* Waits for a line, skipping others. */
 static inline void outsider_await(struct outsider *o, const char *line)
 {
     const uint64_t deadline_ms = monoclock_ms() + IMWORLD_DEADLINE_MS;
     while (!outsider_has_heard(o, line)) {
         imworld_turn(o->w);
         if (monoclock_ms() > deadline_ms)
-            fail_msg("outside nobody got: %s, but%s", line, o->heard.data);
+            fail_msg("the remote domain never got: %s, only%s", line, o->heard.data);
     }
 }
 
@@ -107,7 +106,8 @@ static inline void outsider_say(const struct outsider *o, enum packet_class clas
     packet_unref(p);
 }
 
-/* Presence of the contact's resource `phone`, or of the contact when it is about consent. */
+/* Sends presence from the contact's resource `phone`, or from the bare JID for a
+ * subscription. */
 static inline void outsider_show(const struct outsider *o, enum presence_kind kind,
                                  const char *to)
 {
@@ -119,7 +119,7 @@ static inline void outsider_show(const struct outsider *o, enum presence_kind ki
     presence_unref(p);
 }
 
-/* The administrator lets the domain connect. */
+/* Sets the domain's secret, which allows it to connect. */
 static inline void outsider_allow(struct imworld *w)
 {
     imworld_set(w, ROUTING_SETTING GATE, "secret");

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A job that keeps the only thread of a pool until it is let go: what a test hands to the
- * pool meanwhile waits in its queue. The test's thread; the job comes home to a loop that
- * it turns. */
+/* A job that occupies the only thread of a pool until it is released, so that other jobs wait
+ * in the queue. Use it on the test's thread. It completes on a loop that the test runs. */
 #pragma once
 
 #include "base/event/pool.h"
@@ -40,7 +39,7 @@ static inline void poolplug_hold(struct poolplug *plug, struct imworld *w, struc
     assert_int_equal(uv_sem_init(&plug->has_begun, 0), 0);
     assert_int_equal(uv_sem_init(&plug->may_end, 0), 0);
     assert_int_equal(pool_submit(pool, &plug->job), 0);
-    uv_sem_wait(&plug->has_begun); /* it waits in the queue no more */
+    uv_sem_wait(&plug->has_begun); /* the job has left the queue */
 }
 
 static inline void poolplug_release(struct poolplug *plug, struct imworld *w)

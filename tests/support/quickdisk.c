@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Quick disk: what thousands of unit tests need of a disk, without the waiting. Tests of what a
- * power cut leaves have a disk of their own (tests/sim/crash).
+/* Makes disk access fast for the unit tests. Power cuts are tested elsewhere (tests/sim/crash).
  *
- * A new state database is a copy of a blank one, for RocksDB needs up to a second to make its
- * many families. The linker sends the calls of rocks_open() here (tests/tests.cmake), and
- * blankstate_main.c makes the one to copy. Nothing waits until it is synced. */
+ * A new state database is a copy of an empty one, because RocksDB needs up to a second to
+ * create its many column families. The linker redirects calls of rocks_open() here
+ * (tests/tests.cmake), and blankstate_main.c creates the database to copy. Syncs do nothing. */
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,7 +55,7 @@ int __wrap_rocks_open(const struct rocks_config *config, struct rocks *ret_rocks
 
 /* NOLINTEND(readability-identifier-naming) */
 
-/* In place of the C library's, for RocksDB, too. */
+/* These override the C library's functions, for RocksDB too. */
 int fsync(int fd)
 {
     (void)fd;

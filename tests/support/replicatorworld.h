@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Replicators on two or three nodes in one thread: real databases, messages that arrive at once
- * unless a test loses them, and a clock that the test turns. */
+/* Test fixture: the replicators of two or three nodes in one thread, with real databases.
+ * Messages arrive at once unless the test drops them, and the test advances the clock. */
 #pragma once
 
 #include <stdio.h>
@@ -34,15 +34,15 @@ struct node {
     struct raftdb *raftdb;
     struct statedb *statedb;
     struct replicator_shared shared;
-    struct replicator *replicator; /* NULL: it is down */
+    struct replicator *replicator; /* NULL while the node is down */
     struct logwriter_request *writes[WRITES_MAX];
     size_t write_count;
     struct statedb_flush *flush;
     bool is_turn_asked, is_cut_off, is_full, is_stuck, is_flush_stuck, is_closed;
     uint64_t wake_ms;
-    uint64_t wanted_index; /* of a state; 0: none */
-    size_t wake_count;     /* ticks that happened */
-    size_t run_count;      /* applied since the last event */
+    uint64_t wanted_index; /* of a requested snapshot; 0: none */
+    size_t wake_count;     /* timer ticks so far */
+    size_t run_count;      /* entries applied in the last step */
     size_t run_count_max;
     size_t received_size; /* bytes of messages */
 };
@@ -58,21 +58,21 @@ struct world {
     struct node nodes[NODES_MAX]; /* id = position + 1 */
     struct letter mail[MAIL_MAX];
     size_t mail_count, mail_read;
-    enum peermessage_kind lost_kind; /* the next lost_count of them are lost */
+    enum peermessage_kind lost_kind; /* drop the next lost_count of this kind */
     size_t lost_count;
-    uint64_t last_round; /* of a question for a read index */
+    uint64_t last_round; /* of the last ReadIndex request */
     size_t answer_count;
     uint64_t loaded_max; /* as in struct raftdb_config */
-    int expected_rc;     /* a node is to fail with this; 0 when it has */
+    int expected_rc;     /* the expected node failure; 0 once it happened */
 };
 
-/* One call of a client. rc: OPEN until it is answered. */
+/* One client proposal. Its rc is OPEN until it completes. */
 struct call {
     struct proposal proposal; /* first */
-    size_t order;             /* of its answer, from 1 */
+    size_t order;             /* completion order, from 1 */
 };
 
-/* ---- What a replicator asks of its world ------------------------------------------------ */
+/* ---- The replicator's I/O interface ------------------------------------------------------ */
 
 static inline uint64_t w_now_ms(void *arg)
 {
@@ -158,7 +158,7 @@ static inline void w_answer(struct proposal *p, void *arg)
 
 static inline void w_answer_read(struct readindex_read *read, void *arg)
 {
-    (void)read, (void)arg; /* rc says it */
+    (void)read, (void)arg; /* the result is in read->rc */
 }
 
 static inline void w_applied(uint64_t index, void *arg)
@@ -212,7 +212,7 @@ static inline void node_start(struct world *w, uint64_t id, bool is_founder, uin
                                         .closed = w_closed,
                                         .arg = n};
     *n = (struct node){.world = w, .id = id, .wake_ms = UINT64_MAX};
-    const struct tempdir dir = w->dir; /* the node lies in the same world */
+    const struct tempdir dir = w->dir; /* a copy, since n->dir is part of *w too */
     (void)snprintf(n->dir, sizeof(n->dir), "%s/n%d", dir.path, (int)id);
     (void)snprintf(log_path, sizeof(log_path), "%s/n%d/raftdb", dir.path, (int)id);
     (void)snprintf(state_path, sizeof(state_path), "%s/n%d/statedb", dir.path, (int)id);
@@ -282,7 +282,7 @@ static inline void node_end_flush(struct node *n)
     replicator_flushed(n->replicator, rc);
 }
 
-/* One thing that is due, or false. */
+/* Runs one pending event of the node. Returns false if there is none. */
 static inline bool node_step(struct node *n)
 {
     n->run_count = 0;
@@ -305,7 +305,7 @@ static inline bool node_step(struct node *n)
     return true;
 }
 
-/* ---- The world -------------------------------------------------------------------------- */
+/* ---- The cluster ------------------------------------------------------------------------- */
 
 static inline bool world_deliver(struct world *w)
 {
@@ -323,7 +323,7 @@ static inline bool world_deliver(struct world *w)
     return true;
 }
 
-/* Lets time pass. A millisecond has room for much, but not for a machine that spins. */
+/* Advances the clock. Fails after 10,000 steps in one millisecond, to catch a busy loop. */
 static inline void world_pass(struct world *w, uint64_t ms)
 {
     for (const uint64_t end = w->now_ms + ms; w->now_ms < end; w->now_ms++) {
@@ -364,7 +364,7 @@ static inline void add_voter(struct world *w, uint64_t id)
     world_pass(w, 1000);
 }
 
-/* Node 1 founds a cluster, the others join it. */
+/* Node 1 bootstraps a cluster, and the others join it. */
 static inline struct world *world_new(uint64_t count)
 {
     struct world *w = mem_zeroed(1, sizeof(*w));
@@ -428,7 +428,7 @@ static inline void propose_many(struct world *w, struct node *n, size_t count)
     free(calls);
 }
 
-/* Brings what a node has asked for. */
+/* Gives node `to` the snapshot that it requested, taken from node `from`. */
 static inline void node_fetch(const struct node *to, const struct node *from)
 {
     char path[PATH_SIZE + 16];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One room of a test's store, told in rows: who does what there, what the feed says of it, and
- * who is inside afterwards. Sessions: a and d of alice, b of bob, c of carol; 0 is an
- * administrator. */
+/* Table-driven tests of one room in a test store. Each row has an action, the expected result,
+ * the expected change feed and the occupants afterwards. Sessions: a and d are alice's, b is
+ * bob's, c is carol's, and 0 is an administrator. */
 #pragma once
 
 #include "replication/read/read_room.h"
@@ -12,18 +12,18 @@
 
 enum roomcase_verb {
     ROOMCASE_ENTER, /* what: nick; value: password */
-    ROOMCASE_SHOW,  /* the same without the sign that the client knows rooms */
+    ROOMCASE_SHOW,  /* the same, without the MUC <x/> element */
     ROOMCASE_LEAVE, /* value: last presence */
-    ROOMCASE_END,   /* the session */
-    ROOMCASE_SAY,   /* what: behind the room's address, or another one; value: "subject", "ask",
-                    "queue", "unarchived" */
-    ROOMCASE_AFFILIATE, /* what: address; value: letter and, to be reserved, a nick */
+    ROOMCASE_END,   /* ends the session */
+    ROOMCASE_SAY, /* what: suffix of the room's JID, or another JID; value: "subject", "ask" (a
+                     voice request), "queue" or "unarchived" */
+    ROOMCASE_AFFILIATE, /* what: JID; value: letter, then any nick to reserve */
     ROOMCASE_ROLE,      /* what: nick; value: letter */
     ROOMCASE_REGISTER,  /* what: nick */
     ROOMCASE_UNREGISTER,
     ROOMCASE_RETRACT,   /* value: how many entries ago the message was */
-    ROOMCASE_CONFIGURE, /* what: letters of roomcase_config() */
-    ROOMCASE_DESTROY,   /* what: where to meet */
+    ROOMCASE_CONFIGURE, /* what: option letters, see roomcase_config() */
+    ROOMCASE_DESTROY,   /* what: the alternate venue */
     ROOMCASE_CREATE,    /* what: as in CONFIGURE */
 };
 
@@ -32,19 +32,19 @@ struct roomcase {
     char session;
     enum roomcase_verb verb;
     const char *what, *value;
-    const char *answer; /* "": done; else the reason, or the outcome's number */
+    const char *answer; /* "": success; else the reason, or the outcome's number */
     const char *feed;
-    const char *inside; /* "session=nick:rights", rights as below; NULL: no such room */
+    const char *inside; /* occupants as "session=nick:rights" (see below); NULL: no room */
 };
 
-/* What many tests begin with: alice makes the room, and bob comes. */
+/* Common first rows: alice creates the room, and bob joins. */
 #define ROOMCASE_MADE                                                                          \
     {                                                                                          \
         "made", 'a', ROOMCASE_SHOW, "Al", "", "", "entered:Al:oM!", "a=Al:oM"                  \
     }
 #define ROOMCASE_BOB_COMES                                                                     \
     {                                                                                          \
-        "bob comes", 'b', ROOMCASE_SHOW, "Bo", "", "", "entered:Bo:np", "a=Al:oM b=Bo:np"      \
+        "bob joins", 'b', ROOMCASE_SHOW, "Bo", "", "", "entered:Bo:np", "a=Al:oM b=Bo:np"      \
     }
 
 /* Affiliation: none, Outcast, member, admin, owner. Role: -, visitor, participant, Moderator.
@@ -83,8 +83,8 @@ static inline const char *roomcase_address(char session)
     }
 }
 
-/* p: persistent, m: for members, v: moderated, k: with the password "key", 2: for two, q:
- * nothing is archived, i: members invite, s: all set the subject. */
+/* Option letters. p: persistent, m: members-only, v: moderated, k: password "key", 2: at most
+ * two occupants, q: no archiving, i: members may invite, s: anyone may set the subject. */
 static inline Store__RoomConfig *roomcase_config(struct store *s, const char *letters)
 {
     Store__RoomConfig *c = arena_zeroed(&s->arena, sizeof(*c));
@@ -101,7 +101,7 @@ static inline Store__RoomConfig *roomcase_config(struct store *s, const char *le
     return c;
 }
 
-/* Limits: two rooms, three occupants, one room of a session. */
+/* Limits: two rooms, three occupants, and one room for each session. */
 static inline Store__Result roomcase_enter(struct store *s, const struct roomcase *c,
                                            const char *room)
 {
@@ -217,7 +217,7 @@ static inline Store__Result roomcase_do(struct store *s, const struct roomcase *
     return roomcase_change(s, c);
 }
 
-/* ---- What is there ---------------------------------------------------------------------- */
+/* ---- Describing the state ---------------------------------------------------------------- */
 
 static inline void roomcase_add_rights(struct strbuf *out, const Store__RoomOccupantRow *row)
 {
@@ -349,15 +349,15 @@ static inline void roomcase_run(struct store *s, const struct roomcase *cases, s
     }
 }
 
-/* The same in a new store. */
+/* Opens and populates a new store, then runs the rows. */
 static inline void roomcase_begin(struct store *s, const struct roomcase *cases, size_t count)
 {
     roomcase_populate(s);
     roomcase_run(s, cases, count);
 }
 
-/* Runs them in a store of their own. When the room is gone at the end, nothing is left of it.
- */
+/* Runs the rows in a temporary store. If the room is gone at the end, checks that none of its
+ * keys remain. */
 static inline void roomcase_run_alone(const struct roomcase *cases, size_t count)
 {
     struct store s;

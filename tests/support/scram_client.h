@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The client's side of SCRAM for tests: builds what an honest client sends. */
+/* The client side of SCRAM for tests: builds the messages of a correct client. */
 #pragma once
 
 #include "base/util/base64.h"

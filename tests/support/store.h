@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A state store for tests: a real database in a directory of its own, and commands that go
- * through the bytes of a log entry into it, one index each. Result memory lives until
- * store_close(). */
+/* A state store for tests: a real database in a temporary directory. Each command is encoded as
+ * a log entry and applied at the next index. Results stay valid until store_close(). */
 #pragma once
 
 #include <assert.h>
@@ -38,8 +37,8 @@ struct store {
     struct arena arena;
     uint64_t index;              /* of the last entry */
     uint64_t stamp_us;           /* of the next */
-    struct statedb_batch *batch; /* takes every entry, uncommitted; NULL: each is committed */
-    struct strbuf *log;          /* takes each entry as a line of hex; NULL: none is wanted */
+    struct statedb_batch *batch; /* collects all entries; NULL: commit each one */
+    struct strbuf *log;          /* gets each entry as a line of hex, or NULL */
 };
 
 static inline void store_add_hex(struct strbuf *out, struct span bytes)
@@ -116,7 +115,7 @@ static inline Store__Result store_apply_entry(struct store *s, struct span entry
     struct statedb_batch *batch = s->batch ? s->batch : statedb_batch_begin(s->db);
     if (applier_apply(batch, ++s->index, &header, command, &s->arena, &result) < 0)
         abort();
-    const Store__Result copy = store_copy(s, &result); /* it points into the command */
+    const Store__Result copy = store_copy(s, &result); /* result points into the command */
     if (!s->batch && statedb_batch_commit(batch, s->index, 1) < 0)
         abort();
     return copy;
@@ -139,7 +138,7 @@ static inline Store__Result store_apply_from(struct store *s, const Store__Comma
     return result;
 }
 
-/* Applies a command of nobody's proposing. */
+/* Applies a command without a proposer. */
 static inline Store__Result store_apply(struct store *s, const Store__Command *command)
 {
     return store_apply_from(s, command,
@@ -182,7 +181,7 @@ static inline Store__Result store_init(struct store *s)
     return store_apply(s, STORE_COMMAND(CLUSTER_INIT, cluster_init, &c));
 }
 
-/* The first node comes up in this version, so that commands of every level are applied. */
+/* Announces the first node at the current command level, which enables every command. */
 static inline Store__Result store_upgrade(struct store *s)
 {
     Store__NodeUp up = STORE__NODE_UP__INIT;
@@ -251,7 +250,7 @@ static inline Store__Result store_resume(struct store *s, char id, const char *u
     return store_apply(s, STORE_COMMAND(SESSION_CLAIM, session_claim, &c));
 }
 
-/* h < 0: none told. */
+/* h < 0: the client gave no h. */
 static inline Store__Result store_end(struct store *s, char id, uint64_t epoch, int h,
                                       bool is_resume_failed)
 {
@@ -279,7 +278,8 @@ static inline Store__Result store_mark(struct store *s, char id, uint64_t epoch,
     return store_apply(s, STORE_COMMAND(SEND_MARKS, send_marks, &c));
 }
 
-/* An <a h>: h of the client; delivered: a log index, for a session without marks, or 0. */
+/* Records an acknowledgement (<a h=/>). h: the client's count, or negative for none. delivered:
+ * a log index, for a session without send marks, or 0. */
 static inline Store__Result store_progress(struct store *s, char id, uint64_t epoch, int h,
                                            uint64_t delivered, uint64_t safe)
 {
@@ -298,13 +298,13 @@ static inline Store__Result store_progress(struct store *s, char id, uint64_t ep
     return store_apply(s, STORE_COMMAND(PROGRESS, progress, &c));
 }
 
-/* What a MessagePut of a test says; what is left out: no session, KEEP, no origin id. */
+/* The fields of a test's MessagePut. Defaults: no session, class KEEP, no origin id. */
 struct store_message {
     const char *from, *to;
     char session; /* 0: none */
     uint64_t epoch, n, prev, safe;
     const char *origin_id;
-    Store__SendMark *early; /* of who had the early copy; NULL: nobody */
+    Store__SendMark *early; /* the early copy's send mark, or NULL */
     bool is_queue;
 };
 
@@ -363,7 +363,7 @@ static inline Store__Result store_block(struct store *s, const char *user, const
     return store_apply(s, STORE_COMMAND(BLOCK_SET, block_set, &c));
 }
 
-/* A component has what waited for its domain, up to a log index. */
+/* Records that a component has received its domain's queue up to log index `last`. */
 static inline Store__Result store_taken(struct store *s, const char *domain, uint64_t last)
 {
     Store__GateProgress gate = STORE__GATE_PROGRESS__INIT;
@@ -396,7 +396,7 @@ static inline Store__Result store_remove(struct store *s, const char *user)
     return store_apply(s, STORE_COMMAND(USER_REMOVE, user_remove, &c));
 }
 
-/* Changes an account's address; the former one forwards for a minute. */
+/* Renames an account. The old address forwards for a minute. */
 static inline Store__Result store_rename_as(struct store *s, const char *from, const char *to,
                                             bool is_im_disabled)
 {
@@ -425,7 +425,7 @@ static inline Store__Result store_rename(struct store *s, const char *from, cons
     return store_rename_as(s, from, to, false);
 }
 
-/* A token whose hash is 32 times a letter. */
+/* Stores a join token whose hash is one letter, repeated 32 times. */
 static inline Store__Result store_token(struct store *s, char letter, uint64_t for_s)
 {
     char *hash = arena_zeroed(&s->arena, KEYSPACE_TOKEN_SIZE + 1);
@@ -437,7 +437,7 @@ static inline Store__Result store_token(struct store *s, char letter, uint64_t f
     return store_apply(s, STORE_COMMAND(JOIN_TOKEN_PUT, join_token_put, &c));
 }
 
-/* A client's token (XEP-0484): agent and key are letters. */
+/* Stores a FAST token (XEP-0484). The user agent id is one letter, repeated. */
 static inline Store__Result store_token_put(struct store *s, const char *user, char agent,
                                             uint64_t for_days)
 {
@@ -514,7 +514,7 @@ static inline Store__Result store_authority(struct store *s, const char *fingerp
     return store_apply(s, STORE_COMMAND(AUTHORITY_PUT, authority_put, &c));
 }
 
-/* ---- What is there ---------------------------------------------------------------------- */
+/* ---- Describing the state ---------------------------------------------------------------- */
 
 static inline bool store_inbox_number(uint64_t index, const Store__InboxRow *row, void *arg)
 {
@@ -535,7 +535,7 @@ static inline const char *store_inbox(struct store *s, const char *user)
     return text;
 }
 
-/* Feed kinds in short, in the order of the enum. */
+/* Appends "kind:user" for one feed row. words[] follows the order of the enum. */
 static inline bool store_feed_word(uint64_t index, const Store__FeedRow *row,
                                    const Store__MessageRow *message, void *arg)
 {
@@ -566,7 +566,7 @@ static inline const char *store_feed(struct store *s, uint64_t after)
     return text;
 }
 
-/* The keys of every family that hold a text. */
+/* Counts the keys that contain the text, in all column families. */
 static inline size_t store_count_keys(const struct store *s, const char *text)
 {
     size_t count = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Certificates made on the spot, in a directory of the test's own. */
+/* Certificates generated at run time, in a temporary directory. */
 #pragma once
 
 #include <openssl/pem.h>
@@ -39,7 +39,8 @@ static inline void testcert_write(const struct testcert *c, X509 *cert, EVP_PKEY
     }
 }
 
-/* A self-issued certificate for name, good from an hour ago until `until_s` from now. */
+/* An unsigned, self-issued certificate for name, valid from an hour ago until `until_s` seconds
+ * from now. */
 static inline X509 *testcert_unsigned(EVP_PKEY *key, const char *name, long until_s)
 {
     X509 *cert = X509_new();

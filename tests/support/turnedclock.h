@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A clock that a test turns forward, instead of sleeping: for its own thread the machine
- * seems to have been asleep. CLOCK_BOOTTIME, which base/sys/monoclock.h and with it every loop
- * of that thread goes by, has then moved on by more than CLOCK_MONOTONIC. Other threads see
- * the time as it is. Included by one file of a program. */
+/* Lets a test advance the clock instead of sleeping. To the calling thread the machine seems to
+ * have been suspended: CLOCK_BOOTTIME, which base/sys/monoclock.h and thus the thread's loops
+ * use, moves ahead of CLOCK_MONOTONIC. Other threads see the real time. Include it in only one
+ * file of a program. */
 #pragma once
 
 #include <stdint.h>
@@ -17,7 +17,8 @@ static inline void turnedclock_add(uint64_t ms)
     turnedclock_ms += ms;
 }
 
-/* In place of the C library's, whose declaration has names that are reserved to it. */
+/* Overrides the C library's function. The asm label avoids redeclaring it, which would need its
+ * reserved parameter names. */
 int turnedclock_gettime(clockid_t clock, struct timespec *ret_now) __asm__("clock_gettime");
 int turnedclock_gettime(clockid_t clock, struct timespec *ret_now)
 {

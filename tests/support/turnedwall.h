@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A calendar that a test turns, instead of waiting for years: for the whole process, OpenSSL
- * with its certificates too, it is some days later or earlier. Deadlines go by another clock
- * (base/sys/monoclock.h) and notice nothing. Included by one file of a program. */
+/* Lets a test shift the wall clock by whole days, for the whole process, including OpenSSL's
+ * certificate checks. Deadlines use another clock (base/sys/monoclock.h) and are not affected.
+ * Include it in only one file of a program. */
 #pragma once
 
 #include <stdatomic.h>
@@ -17,7 +17,8 @@ static inline void turnedwall_add_days(int days)
     atomic_fetch_add(&turnedwall_s, (int64_t)days * 24 * 3600);
 }
 
-/* In place of the C library's, whose declarations have names that are reserved to it. */
+/* These override the C library's functions. The asm labels avoid redeclaring them, which would
+ * need their reserved parameter names. */
 int turnedwall_gettime(clockid_t clock, struct timespec *ret_now) __asm__("clock_gettime");
 int turnedwall_gettime(clockid_t clock, struct timespec *ret_now)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* XML as text, both ways, for tests of what stands on xml_node. */
+/* Parses XML text into an xml_node and back, for tests. */
 #pragma once
 
 #include "tests/support/unit.h"
@@ -9,7 +9,7 @@
 #include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/stanza.h"
 
-/* The one element of the text, jabber:client by default. */
+/* Parses text with exactly one element. The default namespace is jabber:client. */
 static inline struct xml_node *xml_text_parse(struct arena *arena, const char *text)
 {
     struct xml_node *parent = NULL;
@@ -21,7 +21,7 @@ static inline struct xml_node *xml_text_parse(struct arena *arena, const char *t
     return parent->first_child;
 }
 
-/* The same as a stanza; it must be a valid one. */
+/* Parses text as a stanza, which must be valid. */
 static inline struct stanza xml_text_stanza(struct arena *arena, const char *text)
 {
     struct stanza s;
@@ -38,7 +38,7 @@ static inline void xml_text_assert(const struct xml_node *n, const char *want)
     strbuf_done(&out);
 }
 
-/* One cmocka test a row of a table whose rows begin with their name. */
+/* Adds one cmocka test for each row of a table. The rows need a `name` field. */
 #define XML_TEXT_ROWS(tests, n, rows, function)                                                \
     for (size_t row_ = 0; row_ < COUNT_OF(rows); row_++)                                       \
         (tests)[(n)++] = (struct CMUnitTest)                                                   \

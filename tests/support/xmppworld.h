@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* XMPP clients in the small world of imworld.h: the real front, intake and requests at the
- * upper end of a line; at its lower end, instead of a socket, a client that keeps what it
- * is sent as text. */
+/* XMPP clients for the fixture of imworld.h. The upper end of each stream channel is the real
+ * XMPP front end. The lower end is not a socket, but a client that keeps its input as text. */
 #pragma once
 
 #include "node/xmpp/core/stream_channel.h"
@@ -12,23 +11,23 @@
 #include "tests/support/imworld.h"
 #include "tests/support/xml_text.h"
 
-static struct pool *xmppclient_pool; /* a test that changes passwords makes one */
+static struct pool *xmppclient_pool; /* created by tests that change passwords */
 
 struct xmppclient {
     struct imworld *w;
     struct stream_channel *channel;
     char user[64];
-    struct strbuf wire; /* all that was written, stanzas behind each other */
+    struct strbuf wire; /* everything the server wrote, concatenated */
     size_t read;        /* bytes of it that the test has looked at */
-    uint64_t seq;       /* last one written */
+    uint64_t seq;       /* of the last stanza written */
     uint32_t h;
     char address[128];
-    char enabled[512]; /* by Bind 2 */
+    char enabled[512]; /* the features that Bind 2 enabled */
     enum stream_channel_answer_kind answer;
     int condition;
     unsigned answer_count;
     bool has_h, is_shut, is_released;
-    bool is_paused; /* it would be read no further */
+    bool is_paused; /* the server has paused reading */
     unsigned pause_count;
 };
 
@@ -79,7 +78,7 @@ static const struct stream_channel_lower xmppclient_lower = {.answered = xmppcli
                                                              .shut = xmppclient_shut,
                                                              .released = xmppclient_released};
 
-/* A signed-in connection without a session. */
+/* Opens an authenticated stream that has no session yet. */
 static inline void xmppclient_open(struct xmppclient *c, struct imworld *w, const char *user)
 {
     static struct xmpp_metrics metrics;
@@ -105,7 +104,7 @@ static inline void xmppclient_bind(struct xmppclient *c, const char *resource)
     IMWORLD_UNTIL(c->w, c->answer_count > before);
 }
 
-/* One element, jabber:client by default. */
+/* Sends one element. The default namespace is jabber:client. */
 static inline void xmppclient_send(struct xmppclient *c, const char *text)
 {
     struct arena arena = {0};
@@ -118,7 +117,7 @@ static inline void xmppclient_send(struct xmppclient *c, const char *text)
     assert_int_equal(rc, 0);
 }
 
-/* Waits until the text stands in what was not read yet; reads up to behind it. */
+/* Waits until the unread input contains the text, and consumes the input through it. */
 static inline void xmppclient_wants(struct xmppclient *c, const char *text)
 {
     const uint64_t deadline_ms = monoclock_ms() + IMWORLD_DEADLINE_MS;
@@ -128,17 +127,17 @@ static inline void xmppclient_wants(struct xmppclient *c, const char *text)
         if (c->wire.size > c->read)
             found = strstr(c->wire.data + c->read, text);
         if (!found && monoclock_ms() > deadline_ms)
-            fail_msg("in vain: %s\nin: %s", text,
+            fail_msg("expected: %s\nreceived: %s", text,
                      c->wire.size > c->read ? c->wire.data + c->read : "");
     }
     c->read = (size_t)(found - c->wire.data) + strlen(text);
 }
 
-/* What was not read yet holds no such text. */
+/* Fails if the unread input contains the text. */
 static inline void xmppclient_lacks(const struct xmppclient *c, const char *text)
 {
     if (c->wire.size > c->read && strstr(c->wire.data + c->read, text))
-        fail_msg("there: %s\nin: %s", text, c->wire.data + c->read);
+        fail_msg("unexpected: %s\nreceived: %s", text, c->wire.data + c->read);
 }
 
 static inline void xmppclient_forget(struct xmppclient *c)
@@ -146,7 +145,7 @@ static inline void xmppclient_forget(struct xmppclient *c)
     c->read = c->wire.size;
 }
 
-/* All sent so far has been dealt with: a ping comes back behind it. */
+/* Waits until everything sent so far has been processed, by a ping round trip. */
 static inline void xmppclient_settle(struct xmppclient *c)
 {
     xmppclient_send(c, "<iq type='get' id='settled'><ping xmlns='urn:xmpp:ping'/></iq>");
@@ -164,7 +163,7 @@ static inline void xmppclient_sign_in(struct xmppclient *c, struct imworld *w, c
     xmppclient_forget(c);
 }
 
-/* The socket is gone. */
+/* Simulates the closing of the socket. */
 static inline void xmppclient_leave(struct xmppclient *c, bool is_orderly)
 {
     if (c->channel) {
