@@ -207,11 +207,11 @@ def one_node_goes_on():
     for node in lost:  # both at once: they would be a majority
         node.spawn()
     for node in lost:
-        expect(node.process.wait(30) == DAMAGED, node.name, node.process.returncode, node.tail())
+        node.process.expect_end(DAMAGED)
         expect("this node was removed by a lost-majority recovery" in node.tail(), node.tail())
     left.kill()
     lost[0].spawn()  # also while nobody is there to tell it
-    expect(lost[0].process.wait(30) == DAMAGED, lost[0].process.returncode, lost[0].tail())
+    lost[0].process.expect_end(DAMAGED)
     left.start()
     for node in lost:
         shutil.rmtree(node.folder / "data")

@@ -389,7 +389,7 @@ def a_node_is_killed_after_every_step():
             del runner.environment["PRESENCED_FAULTS"]
             made.wait_well()
             name = ask(other, "backup", "run", "--no-wait")["backup"]
-            expect(runner.process.wait(60) == -signal.SIGKILL, runner.tail())
+            runner.process.expect_end(-signal.SIGKILL, 60)
             other.ctl("cluster", "verify", target, *PASSPHRASE)
             runner.start()
             wait_for("the backup", lambda: not status(other).get("run"), 60)

@@ -100,9 +100,8 @@ def directory_of_another():
         stranger.config.write_text(stranger.config.read_text().replace(
             f"{stranger.folder}/data", f"{node.folder}/data"))
         stranger.spawn()
-        expect(stranger.process.wait(30) == code, stranger.process.returncode, stranger.tail())
+        stranger.process.expect_end(code)
         expect(said(stranger, words), "does not say", words, stranger.tail())
-        stranger.process = None
     node.start()
     made.wait_well()
 
@@ -121,6 +120,7 @@ def sync_that_fails():
         made.wait_well()
         if leads:
             lead(made, node)
+        node.process.allow(WRITE_FAILED)
         code = write_until_end(made, node)
         expect(code == WRITE_FAILED, node.name, "ended with", code, node.tail())
         expect(said(node, "cannot write "), node.tail())  # an entry, or what lies beside them
@@ -170,7 +170,7 @@ def damaged_log():
         file.write(bytes([byte[0] ^ 0x40]))
     for _ in range(2):  # another try does not help
         node.spawn()
-        expect(node.process.wait(30) == DAMAGED, node.process.returncode, node.tail())
+        node.process.expect_end(DAMAGED)
     expect(said(node, "synced writes are damaged on disk") == 2, node.tail())
     other = made.living()[0]
     wait_for("word of it", lambda: f"node remove {node.name}" in told(other), 20)
@@ -186,12 +186,13 @@ def wrong_state():
     node = made.followers()[0]
     restart(node, "statedb.put=1")
     made.wait_well()
+    node.process.allow(DAMAGED)
     code = write_until_end(made, node)
     expect(code == DAMAGED, node.name, "ended with", code, node.tail())
     expect(said(node, "the state of this node diverged from the others"), node.tail())
     node.environment.pop("PRESENCED_FAULTS")
     node.spawn()
-    expect(node.process.wait(30) == DAMAGED, node.process.returncode, node.tail())
+    node.process.expect_end(DAMAGED)
     expect(said(node, "diverged from the others: remove it"), node.tail())
     replace(made, node)
 

@@ -257,7 +257,7 @@ def failed_syncs():
         sender.write(2000)
         waiting.join(10)
         expect(ends, "the process goes on", server.tail())
-        expect(server.process.returncode == WRITE_FAILED, server.process.returncode, server.tail())
+        server.process.expect_end(WRITE_FAILED)
         slowest = max(slowest, ends[0] - int(told.read_text()) / 1000)
         expect(slowest < 1, f"it ended {slowest:.1f} s after the sync had failed")
         for name in ("LD_PRELOAD", "PRESENCED_SYNCS", "PRESENCED_SYNC_FAILED"):

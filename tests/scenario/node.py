@@ -76,7 +76,7 @@ def port_taken():
     server = fresh(is_started=False)
     with socket.create_server((server.address, 5222)):
         server.spawn()
-        expect(server.process.wait(30) == 1, server.process.returncode, server.tail())
+        server.process.expect_end(1)
     expect("5222" in server.log.read_text(), server.tail())
 
 
@@ -99,7 +99,7 @@ def store_of_another():
     servers.append(other)
     shutil.copytree(server.folder / "data", other.folder / "data")
     other.spawn()
-    expect(other.process.wait(30) == 3, other.process.returncode, other.tail())
+    other.process.expect_end(3)
 
 
 @case
@@ -113,7 +113,7 @@ def store_damaged():
     for path in (server.folder / "data" / "raftdb").glob("*.sst"):
         path.unlink()
     server.spawn()
-    expect(server.process.wait(30) == 3, server.process.returncode, server.tail())
+    server.process.expect_end(3)
 
 
 @case

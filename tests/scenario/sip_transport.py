@@ -354,8 +354,8 @@ def taken_port():
             expect(other.stop() == 0)
             other.write_config("listeners: {sip: {port: 5060}}\n")
             other.spawn()
-            expect(other.process.wait(60) != 0 and "UDP port 5060" in other.tail(), other.tail())
-            other.process = None
+            other.process.expect_end(1, 60)
+            expect("UDP port 5060" in other.tail(), other.tail())
     finally:
         other.close()
 

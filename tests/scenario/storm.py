@@ -274,6 +274,7 @@ def a_disk_that_is_full_at_once():
         code = server.stop()
         expect(code in (0, 4) or "sync_without_flush_called_" in server.tail(), "ended with", code,
                server.tail())
+        server.process.allow(code)
         server.start()
         again = signed_in(server, "alice", has_presence=False)
         stored = [m.get("id") for _, m in again.archive(BOB)]

@@ -180,8 +180,8 @@ def check_no_downgrade(cluster, node, old, new, new_backup, why):
     node.build = old
     says(node.ctl("cluster", "verify", *new_backup, may_fail=True), REFUSED, why)
     node.spawn()
-    wait_for("end of the old program", lambda: node.process.poll() is not None, 60)
-    expect(node.process.returncode == STORE_DAMAGED and why in node.tail(), node.tail())
+    node.process.expect_end(STORE_DAMAGED, 60)
+    expect(why in node.tail(), node.tail())
     node.build = new
     node.start()
     cluster.wait_well()

@@ -81,8 +81,8 @@ def a_taken_default_port_is_skipped():
         node.stop()
         node.write_config("listeners:\n  services:\n    port: 8443\n")
         node.spawn()
-        expect(node.process.wait(60) != 0 and "port 8443" in node.tail(), node.tail())
-        node.process = None
+        node.process.expect_end(1, 60)
+        expect("port 8443" in node.tail(), node.tail())
 
 
 @case

@@ -6,6 +6,7 @@
 A case is a function or a coroutine function; it fails by raising, skips by Skip(why).
 """
 import asyncio
+import contextlib
 import inspect
 import json
 import os
@@ -18,6 +19,8 @@ from pathlib import Path
 NEEDS_ALL, BY_NAME = "only with --all", "only by name"  # how a left-out case's reason begins
 cases = []
 left_out = {}  # reasons by name: cases that are skipped unless they are named or --long is given
+after_each = []  # checks that run after every case; what they raise fails it
+at_end = []  # what fixtures do after the script's own done()
 is_long = False
 
 
@@ -56,6 +59,16 @@ def choose(names):
         c.__name__ == n or (n not in known and c.__name__.startswith(n + "_")) for n in names)]
 
 
+def run_case(one):
+    with contextlib.ExitStack() as stack:
+        for check in after_each:
+            stack.callback(check)
+        if inspect.iscoroutinefunction(one):
+            asyncio.get_event_loop().run_until_complete(one())
+        else:
+            one()
+
+
 def main(done=None):
     """Runs the chosen cases; done() is called at the end, also after a failure, and is a case
     itself: what it raises (a sanitizer's report as a server ends) is a failure."""
@@ -71,9 +84,11 @@ def main(done=None):
     left_out.update(json.loads(os.environ.pop("PRESENCED_OMIT", "{}")))  # tests/long_only.txt
     skipped = {} if names or is_long else left_out
     chosen = choose(names)
-    if done and any(c.__name__ not in skipped for c in chosen):
+    if (done or at_end) and any(c.__name__ not in skipped for c in chosen):
         def clean_end():
-            done()
+            with contextlib.ExitStack() as stack:
+                for step in filter(None, [*at_end, done]):
+                    stack.callback(step)
         chosen.append(clean_end)
     failed = 0
     print(f"1..{len(chosen)}", flush=True)
@@ -83,10 +98,7 @@ def main(done=None):
             continue
         begun = time.monotonic()
         try:
-            if inspect.iscoroutinefunction(one):
-                asyncio.get_event_loop().run_until_complete(one())
-            else:
-                one()
+            run_case(one)
             print(f"ok {number} - {one.__name__}", flush=True)
         except Skip as why:
             print(f"ok {number} - {one.__name__} # SKIP {why}", flush=True)

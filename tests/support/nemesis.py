@@ -156,10 +156,13 @@ class Nemesis:
     def disk(self, node, lasts_s):
         """There is no room on the disk of one that is small, or soon none; that node may end."""
         node = self.chance.choice([n for n in self.cluster.nodes if n.disk_mib])
+        node.process.allow(4)  # a write failed
         ballast = node.fill_disk(self.chance.choice((0, 64 << 20)))
         time.sleep(lasts_s)
         ballast.unlink()
         wait_for("word of the room", lambda: node.process.poll() is not None or node.ctl(
             "cluster", "status", may_fail=True).returncode == 0, 60)
         if node.process.poll() is not None:
+            if "sync_without_flush_called_" in node.tail():  # RocksDB's info log failed first
+                node.process.allow(-signal.SIGABRT)
             node.start()

@@ -15,18 +15,19 @@ import tempfile
 import time
 from pathlib import Path
 
-from cases import Skip, expect, wait_for
+from cases import Skip, at_end, expect, wait_for
+from node_process import SANITIZER_CODES, SANITIZER_OPTIONS, NodeProcess
 
 ROOT = Path(__file__).resolve().parents[2]
 DOMAIN = "im.test"
 PASSWORD = "secret-{}"  # of user NAME
 START_LIMIT_S = 60
 STOP_LIMIT_S = 60
-SANITIZER_CODES = (23, 66)  # exit statuses of the environment below
 ADMIN_PORT = 9443
 FAKETIME = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1"
 PORTS = (5222, 5223, 5443, ADMIN_PORT, 7500)
 WEB_PORTS = (8443, 6972)
+unclosed = []  # every Server until its close()
 
 
 def free_address():
@@ -81,9 +82,7 @@ class Server:
         self.notices = None  # what it tells its service manager, sd_notify(3)
         self.program = "presenced"
         self.is_formed = False
-        self.environment = {
-            "ASAN_OPTIONS": "detect_leaks=1:exitcode=23",
-            "TSAN_OPTIONS": "ignore_noninstrumented_modules=1:exitcode=66:history_size=4"}
+        self.environment = dict(SANITIZER_OPTIONS)
         if has_clock:
             self.give_clock()
         self.disk_mib = disk_mib
@@ -99,6 +98,7 @@ class Server:
                          f"IP:{self.address}")
         self.config = self.folder / "node.yaml"
         self.write_config(extra)
+        unclosed.append(self)
 
     def give_clock(self):
         if not os.path.exists(FAKETIME):
@@ -156,13 +156,16 @@ tls:
 {extra}""")
 
     def spawn(self):
+        if self.process:
+            self.process.check()
         self.is_stopping = self.is_serving = False
         for folder in ("data", "run"):
             (self.folder / folder).mkdir(exist_ok=True)
         self.open_notices()
         place = self.network.inside(self.address) if self.network else []
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen(
+            self.process = NodeProcess(
+                self.name, self.tail,
                 [*place, str(self.build / self.program), "--config", str(self.config)], stdout=log,
                 stderr=log, stdin=subprocess.DEVNULL,
                 env={**os.environ, **self.environment, "NOTIFY_SOCKET": f"{self.folder}/notify"})
@@ -242,6 +245,8 @@ tls:
             [str(self.build / "presencectl"), "--socket", f"{self.folder}/run/admin.sock",
              *map(str, arguments)], input=stdin, text=True, capture_output=True, timeout=120,
             env={**os.environ, **self.environment}, check=False)
+        expect(done.returncode >= 0 and done.returncode not in SANITIZER_CODES, "presencectl",
+               *arguments, "crashed with", done.returncode, done.stderr)
         if not may_fail:
             expect(done.returncode == 0, "presencectl", *arguments, "ended with",
                    done.returncode, done.stdout, done.stderr)
@@ -282,11 +287,7 @@ tls:
         """Clean stop; returns the exit code (sanitizers have a say in it)."""
         if self.process and self.process.poll() is None:
             self.begin_stop()
-            try:
-                self.process.wait(STOP_LIMIT_S)
-            except subprocess.TimeoutExpired:
-                self.kill()
-                return "no end after SIGTERM"
+            self.process.stop(STOP_LIMIT_S)
         return self.process.returncode if self.process else 0
 
     def tail(self, lines=30):
@@ -294,20 +295,35 @@ tls:
         return "\n".join(["", *text.splitlines()[-lines:]])
 
     def close(self):
-        """Ends it and removes its folder; prints the log's tail when it ended badly."""
+        """Ends it and removes its folder; fails if it ended badly (node_process.py)."""
+        if self in unclosed:
+            unclosed.remove(self)
         code = self.stop()
+        if self.process:
+            self.process.check()
         if self.notices:
             self.notices.close()
-        if code not in (0, -signal.SIGKILL):
-            print(f"# presenced ended with {code}{self.tail()}".replace("\n", "\n# "),
-                  flush=True)
         if self.disk_mib:
             subprocess.run(["umount", "-l", str(self.folder / "data")], capture_output=True,
                            check=False)
         if not os.environ.get("PRESENCED_KEEP"):
             shutil.rmtree(self.folder, ignore_errors=True)
-        expect(code not in SANITIZER_CODES, "a sanitizer had something to say")
+        expect(not (self.process and self.process.fault), self.name, "ended with", code)
         return code
+
+
+def close_all(nodes):
+    """Closes every one of them, also after one has ended badly."""
+    faults = []
+    for node in reversed(list(nodes)):
+        try:
+            node.close()
+        except AssertionError as fault:
+            faults.append(fault)
+    expect(not faults, "nodes ended badly:", faults)
+
+
+at_end.append(lambda: close_all(unclosed))
 
 
 class Cluster:
@@ -361,12 +377,4 @@ class Cluster:
                              == 0 for n in self.living()), limit_s)
 
     def close(self):
-        faults = []
-        for node in reversed(self.nodes):
-            try:
-                code = node.close()
-                if code not in (0, -signal.SIGKILL):
-                    faults.append((node.name, code))
-            except AssertionError as fault:
-                faults.append((node.name, fault))
-        expect(not faults, "nodes ended badly:", faults)
+        close_all(self.nodes)
