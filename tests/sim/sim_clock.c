@@ -13,7 +13,7 @@ void sim_clock_done(struct sim_clock *c)
     *c = (struct sim_clock){0};
 }
 
-/* ---- The heap: places count from 1, the children of n are 2n and 2n + 1 ---------------- */
+/* ---- The heap: positions count from 1, and the children of n are 2n and 2n + 1 ----------- */
 
 static bool is_before(const struct sim_clock_event *a, const struct sim_clock_event *b)
 {

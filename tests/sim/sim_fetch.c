@@ -18,13 +18,13 @@
 #include "replication/state/statedb_flush.h"
 
 enum {
-    PATIENCE_US = 200 * SIM_CLOCK_MS, /* until a question is asked again */
-    TRIES_MAX = 5,                    /* then another node is asked */
-    KEPT_US = 3000 * SIM_CLOCK_MS,    /* a checkpoint that nobody reads */
+    PATIENCE_US = 200 * SIM_CLOCK_MS, /* until a request is resent */
+    TRIES_MAX = 5,                    /* then the fetch is abandoned */
+    KEPT_US = 3000 * SIM_CLOCK_MS,    /* until an idle checkpoint is removed */
     PATH_SIZE = 300,
 };
 
-/* Messages: one of these, then numbers, then bytes. */
+/* A message is one of these type bytes, then numbers, then data. */
 enum { ASK_OPEN = 'O', ASK_CHUNK = 'R', SAY_OPEN = 'M', SAY_CHUNK = 'C', SAY_GONE = 'N' };
 
 struct sim_fetch {
@@ -32,13 +32,13 @@ struct sim_fetch {
     struct replicator *replicator; /* NULL: the node does not run */
     struct statedb *statedb;
 
-    /* Getting. */
+    /* Fetching. */
     struct sim_clock_event patience;
     size_t source, tries;
-    uint64_t wanted, id; /* wanted 0: nothing */
+    uint64_t wanted, id; /* wanted 0: no fetch is running */
     struct checkpoint_receive *arrival;
 
-    /* Giving. */
+    /* Serving. */
     struct sim_clock_event expiry;
     char path[PATH_SIZE];
     struct strbuf manifest; /* empty: there is no checkpoint */
@@ -57,7 +57,7 @@ static uint64_t fetch_u64(struct cursor *c)
     return high << 32 | cursor_u32be(c);
 }
 
-/* ---- Giving ----------------------------------------------------------------------------- */
+/* ---- Serving ----------------------------------------------------------------------------- */
 
 static void drop_checkpoint(struct sim_fetch *f)
 {
@@ -81,14 +81,14 @@ static int fetch_make_checkpoint(struct sim_fetch *f)
 {
     Store__Checkpoint about;
     if (statedb_flush_is_busy(f->statedb))
-        return ERR_FULL; /* it is asked again */
+        return ERR_FULL; /* the other node will retry */
     if (f->manifest.size > 0)
         expiry_happens(&f->expiry, f);
     replicator_describe_state(f->replicator, &about);
     (void)snprintf(f->path, PATH_SIZE, "%s/checkpoint-%" PRIu64, f->config.dir, about.index);
     int rc = statedb_flush_all(f->statedb);
     if (rc == 0 && statedb_get_flushed(f->statedb)->index != about.index) {
-        replicator_log_expect_flush(f->replicator); /* its log is behind */
+        replicator_log_expect_flush(f->replicator); /* the durable log lags behind the state */
         return ERR_FULL;
     }
     if (rc == 0)
@@ -137,7 +137,7 @@ static void give_chunk(struct sim_fetch *f, size_t to, struct cursor *c, struct 
     fetch_send(f, to, answer);
 }
 
-/* ---- Getting ---------------------------------------------------------------------------- */
+/* ---- Fetching ---------------------------------------------------------------------------- */
 
 static void give_up(struct sim_fetch *f)
 {
@@ -172,7 +172,7 @@ static void patience_ends(struct sim_clock_event *event, void *arg)
     if (++f->tries < TRIES_MAX)
         ask(f);
     else
-        give_up(f); /* the leader will want it again */
+        give_up(f); /* the leader will trigger a new fetch */
 }
 
 static void go_on(struct sim_fetch *f)
@@ -188,7 +188,7 @@ static void go_on(struct sim_fetch *f)
     }
     if (checkpoint_receive_finish(f->arrival, &base, &why) == 0) {
         if (f->config.is_witness && statedb_disk_reduce(base) < 0)
-            abort(); /* no disk fails so soon */
+            abort(); /* no disk fault is injected this early */
         Store__Checkpoint *about = checkpoint_receive_take_checkpoint(f->arrival);
         replicator_fetched(f->replicator, about, base);
         ++*f->config.fetched_count;
@@ -216,7 +216,7 @@ static void take_chunk(struct sim_fetch *f, struct cursor *c)
     if (!f->arrival || id != f->id ||
         !checkpoint_receive_next(f->arrival, &next_file, &next_offset) || file != next_file ||
         offset != next_offset)
-        return; /* a copy, or late */
+        return; /* a duplicate, or late */
     if (checkpoint_receive_take(f->arrival, span_of(c->pos, cursor_left(c)), crc) == 0)
         go_on(f);
 }
@@ -261,7 +261,7 @@ void sim_fetch_received(struct sim_fetch *f, size_t from, struct span message)
     }
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 struct sim_fetch *sim_fetch_new(const struct sim_fetch_config *config)
 {
@@ -282,7 +282,7 @@ void sim_fetch_start(struct sim_fetch *f, struct replicator *replicator,
 void sim_fetch_crash(struct sim_fetch *f)
 {
     give_up(f);
-    drop_checkpoint(f); /* its files stay, for the next start to sweep */
+    drop_checkpoint(f); /* the next start removes its files */
     f->replicator = NULL;
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How a simulated node gets the state of another one, and gives its own: the real checkpoints
- * and the real arrival, whose chunks travel over the simulated network, are lost, come late,
- * and may find that the node which had them has died.
+/* Snapshot transfer between simulated nodes. It uses the real checkpoint and receive code. The
+ * chunks travel over the simulated network, so they can be lost or late, and the serving node
+ * can crash.
  *
  * Single-threaded. */
 #pragma once
@@ -12,8 +12,8 @@
 struct sim_fetch;
 
 struct sim_fetch_config {
-    const char *dir; /* the node's */
-    size_t number;   /* in the network */
+    const char *dir; /* the node's directory */
+    size_t number;   /* its index in the network */
     bool is_witness;
     struct sim_clock *clock;
     struct sim_net *net;
@@ -24,7 +24,7 @@ struct sim_fetch_config {
 struct sim_fetch *sim_fetch_new(const struct sim_fetch_config *config);
 void sim_fetch_free(struct sim_fetch *f);
 
-/* The node runs, from now until the crash. */
+/* Call when the node starts, and sim_fetch_crash() when it stops. */
 void sim_fetch_start(struct sim_fetch *f, struct replicator *replicator,
                      struct statedb *statedb);
 void sim_fetch_crash(struct sim_fetch *f);

@@ -37,7 +37,7 @@ void sim_history_broken(struct sim_history *h, const char *format, ...)
     strbuf_add_text(&h->breach, text);
 }
 
-/* Makes room for the place at, zeroed. */
+/* Grows the array, zero-filled, so that it has the index `at`. */
 static void *history_room(void *items, size_t *count, uint64_t at, size_t item_size)
 {
     if (at < *count)
@@ -94,7 +94,7 @@ void sim_history_message(struct sim_history *h, size_t number, enum sim_history_
     h->messages[number] = (uint8_t)what;
 }
 
-/* Counts each message of a state; returns for how many numbers there is room. */
+/* Counts the rows of each message number in a state. Returns the length of *ret_seen. */
 static size_t history_count(struct sim_history *h, const struct statedb *state, uint64_t node,
                             uint8_t **ret_seen)
 {

@@ -1,20 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What must hold in every life of a cluster, held against what its nodes and clients see:
+/* The invariants of every run, checked against what the nodes and clients see:
  *
- * - one leader a term, and no node votes for two (election safety);
- * - a leader counts copies of what it has begun itself only; one step moves one vote at most,
- *   and who gets one has what was committed; in the end all count the same members;
- * - equal states at equal indexes (log matching, state machine safety, the applier's
- *   determinism), by the state's hash chain;
- * - the state never goes back, but for what a crash took, and never runs ahead of the log,
- *   whose terms never fall on the disk;
- * - an operation that begins after another has ended comes behind it in the log: all states
- *   being equal, the log's order is a witness that the history is linearizable. What a read
- *   really saw is held against that of the clients alone (tests/blackbox/judge.h);
- * - one node's proposals are answered in the order of their calls;
- * - each proposal has its effect once; for good when it was acknowledged, never when refused.
+ * - Election Safety: there is at most one leader in a term, and no node votes for two.
+ * - A leader commits by counting replicas only for entries of its own term. A membership change
+ *   affects at most one voter, and a new voter has the committed entries. At the end, all nodes
+ *   have the same configuration.
+ * - States are equal at equal indexes, by their hash chains (Log Matching, State Machine
+ *   Safety, and the applier's determinism).
+ * - The state goes back only through a crash, and never runs ahead of the log. Terms never
+ *   decrease along the log on disk.
+ * - An operation that begins after another has ended follows it in the log. As all states are
+ *   equal, the log's order proves that the history is linearizable. The values that reads
+ *   return are checked separately, from the clients' view alone (tests/blackbox/judge.h).
+ * - One node's proposals complete in the order in which they were made.
+ * - A proposal takes effect at most once: permanently if it was acknowledged, and never if it
+ *   was refused.
  *
- * The first breach is kept as a sentence. Single-threaded, plain data; zeroed is ready. */
+ * The first violation is kept as a message. Single-threaded plain data; ready when zeroed. */
 #pragma once
 
 #include <stdbool.h>
@@ -25,7 +27,7 @@
 struct statedb;
 
 enum sim_history_message {
-    SIM_HISTORY_UNKNOWN, /* there or not */
+    SIM_HISTORY_UNKNOWN, /* may or may not be stored */
     SIM_HISTORY_ACKNOWLEDGED,
     SIM_HISTORY_REFUSED,
 };
@@ -49,26 +51,27 @@ struct sim_history {
 
 void sim_history_done(struct sim_history *h);
 
-/* Notes a breach; only the first is kept. */
+/* Records a violation. Only the first is kept. */
 void sim_history_broken(struct sim_history *h, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 void sim_history_leader(struct sim_history *h, uint64_t term, uint64_t node);
 
-/* Somebody was told that this node has voted so; a candidate votes for itself. */
+/* Records a vote seen on the network. A RequestVote counts as the candidate's vote for
+ * itself. */
 void sim_history_voted(struct sim_history *h, uint64_t voter, uint64_t term,
                        uint64_t candidate);
 
-/* A node's state after a run of entries. */
+/* Records a node's state hash after a batch of entries. */
 void sim_history_applied(struct sim_history *h, uint64_t index, uint64_t hash);
 
-/* An operation that began when `completed` stood at began has ended at this index. */
+/* An operation has ended at this index. began: the value of `completed` when it began. */
 void sim_history_ended(struct sim_history *h, uint64_t began, uint64_t index);
 
-/* How a message ended for its sender. Numbers from 0. */
+/* Records the outcome that a message's sender saw. Numbers start at 0. */
 void sim_history_message(struct sim_history *h, size_t number, enum sim_history_message what);
 
-/* Messages are rows whose id is their number as text: each is there at most once, the
- * acknowledged ones are, the refused ones are not. */
+/* Checks the stored messages, whose ids are their numbers as text. None may be stored twice,
+ * acknowledged ones must be present, and refused ones absent. */
 void sim_history_check_messages(struct sim_history *h, const struct statedb *state,
                                 uint64_t node);

@@ -14,9 +14,9 @@
 
 enum {
     DISK_FAULTS_MAX = 4, /* one for each database, twice */
-    LEADER_S = 5,        /* virtual, after all faults: until something is committed, ... */
-    HEALING_S = 60,      /* ... until all is well */
-    /* Bytes that stand in such messages (peer.proto: fields 6 and 7). */
+    LEADER_S = 5,        /* virtual time after the faults end, until a commit */
+    HEALING_S = 60,      /* the same, until full recovery */
+    /* Protobuf tags of RequestVote and its result (fields 6 and 7 of a Raft message). */
     PEER_VOTE_TAG = 6 << 3 | 2,
     PEER_RESULT_TAG = 7 << 3 | 2,
 };
@@ -39,10 +39,10 @@ static void life_trace(struct sim_life *l, uint64_t number)
     l->report->trace.hash ^= l->report->trace.hash >> 32;
 }
 
-/* ---- What nodes report ------------------------------------------------------------------ */
+/* ---- Callbacks from nodes ---------------------------------------------------------------- */
 
-/* Copies commit only what a leader has begun itself: a later one may lack older entries that a
- * majority has (Raft, 5.4.2). */
+/* A leader may commit by counting replicas only for entries of its own term. A later leader may
+ * lack an older entry even though a majority has it (Raft paper, section 5.4.2). */
 static void life_check_commit(struct sim_life *l, const struct sim_node *node)
 {
     const struct sim_life_machine *m = &l->machines[sim_node_number(node)];
@@ -52,7 +52,7 @@ static void life_check_commit(struct sim_life *l, const struct sim_node *node)
     if (atomic_cell_get(&s->is_leader) && m->led_term == term && commit > m->led_from &&
         raftdb_read(sim_node_log(node), commit, &l->entry, &record) == 0 && record.term != term)
         sim_history_broken(&l->history,
-                           "node %" PRIu64 " leads term %" PRIu64 " and commits %" PRIu64
+                           "node %" PRIu64 " is leader of term %" PRIu64 " and commits %" PRIu64
                            " of term %" PRIu64,
                            l->ids[sim_node_number(node)], term, commit, record.term);
 }
@@ -65,14 +65,14 @@ static void life_applied(struct sim_node *node, void *arg)
     life_check_commit(l, node);
     if (!l->machines[sim_node_number(node)].is_witness)
         sim_history_applied(&l->history, applied->index, applied->hash);
-    /* Not what the node believes: what is there. Deferred entries are applied, but not flushed.
-     */
+    /* Check against the log on disk. Entries that are not durable yet may be applied, but not
+     * flushed. */
     if (applied->index > replicator_durable(sim_node_replicator(node)))
         applied = statedb_get_flushed(sim_node_state(node));
     if (applied->index < atomic_cell_get(&sim_node_shared(node)->first_index))
         return; /* nothing yet, or an installed snapshot */
     struct logrecord record = {.term = 0};
-    uint64_t taken_over = 0; /* the log begins behind it */
+    uint64_t taken_over = 0; /* index of a staged snapshot; the log starts after it */
     if (raftdb_get_aside(sim_node_log(node), &taken_over) == 0 && taken_over == applied->index)
         return;
     if (raftdb_read(sim_node_log(node), applied->index, &l->entry, &record) < 0 ||
@@ -83,7 +83,8 @@ static void life_applied(struct sim_node *node, void *arg)
     else if (raftdb_read(sim_node_log(node), applied->index + 1, &l->entry, &record) == 0 &&
              record.term < applied->term)
         sim_history_broken(&l->history,
-                           "node %" PRIu64 " has an old entry behind %" PRIu64 " on its disk",
+                           "node %" PRIu64 " has an entry of an older term after %" PRIu64
+                           " on its disk",
                            l->ids[sim_node_number(node)], applied->index);
 }
 
@@ -108,7 +109,7 @@ static void life_changed(struct sim_node *node, void *arg)
     m->led_term = term;
 }
 
-/* Votes are few and small; all else is not worth reading here. */
+/* Records the votes on the network. Size and tag tests avoid parsing most other messages. */
 static void life_watch_votes(struct sim_life *l, uint64_t from, uint64_t to,
                              struct span message)
 {
@@ -158,10 +159,10 @@ void sim_life_start(struct sim_life *l, size_t machine)
     if (sim_node_is_running(m->node))
         return;
     SIM_LIFE_TELL(l, "n%" PRIu64 " starts", l->ids[machine]);
-    sim_rocksdb_limit_space(m->dir, UINT64_MAX); /* somebody has made room */
+    sim_rocksdb_limit_space(m->dir, UINT64_MAX); /* the operator has freed disk space */
     int rc = sim_node_start(m->node, &why);
     for (int tries = 0; rc == ERR_STORAGE && tries < DISK_FAULTS_MAX; tries++) {
-        strbuf_clear(&why); /* a sync that was to fail was waiting */
+        strbuf_clear(&why); /* an injected sync failure was still pending */
         rc = sim_node_start(m->node, &why);
     }
     if (rc < 0)
@@ -170,7 +171,7 @@ void sim_life_start(struct sim_life *l, size_t machine)
     strbuf_done(&why);
 }
 
-/* A node that was never there. Only the first of all founds the cluster. */
+/* Installs a node with a new id. Only the very first node bootstraps the cluster. */
 static void life_install(struct sim_life *l, size_t machine)
 {
     struct sim_life_machine *m = &l->machines[machine];
@@ -200,7 +201,7 @@ static void life_install(struct sim_life *l, size_t machine)
 
 void sim_life_replace(struct sim_life *l, size_t machine)
 {
-    SIM_LIFE_TELL(l, "n%" PRIu64 " is gone for good", l->ids[machine]);
+    SIM_LIFE_TELL(l, "n%" PRIu64 " is removed permanently", l->ids[machine]);
     sim_life_crash(l, machine, false);
     sim_node_free(l->machines[machine].node);
     sim_rocksdb_wipe(l->machines[machine].dir);
@@ -223,7 +224,7 @@ size_t sim_life_leader(const struct sim_life *l)
     return leader;
 }
 
-/* ---- From birth to the last look -------------------------------------------------------- */
+/* ---- The phases of a run ----------------------------------------------------------------- */
 
 static void life_begin(struct sim_life *l)
 {
@@ -250,7 +251,7 @@ static void life_begin(struct sim_life *l)
     sim_life_fault_begin(l);
 }
 
-/* False when something was broken. */
+/* Advances the simulation. Returns false if an invariant was violated. */
 static bool life_run(struct sim_life *l, uint64_t duration_us)
 {
     const uint64_t until_us = l->clock.now_us + duration_us;
@@ -262,7 +263,7 @@ static bool life_run(struct sim_life *l, uint64_t duration_us)
     return l->history.breach.size == 0;
 }
 
-/* All nodes are members, have applied all there is, and nobody waits. */
+/* Whether all nodes are members and have applied the whole log, and no operation is pending. */
 static bool life_is_settled(const struct sim_life *l)
 {
     const size_t leader = sim_life_leader(l);
@@ -292,12 +293,13 @@ static void life_tell_all(const struct sim_life *l)
     }
 }
 
-/* All faults end: soon the cluster must work, every node get there, every operation end. */
+/* Ends all faults. The cluster must soon commit again, every node must catch up, and every
+ * operation must end. */
 static void life_heal(struct sim_life *l)
 {
     const struct sim_node_weather calm = {
         .sync_max_us = 300, .flush_max_us = 5000, .clock_rate = SIM_NET_ALWAYS};
-    SIM_LIFE_TELL(l, "all is well from here on");
+    SIM_LIFE_TELL(l, "the faults end");
     l->is_healing = true;
     sim_clock_cancel(&l->clock, &l->nemesis);
     sim_clock_cancel(&l->clock, &l->relapse);
@@ -312,7 +314,7 @@ static void life_heal(struct sim_life *l)
     if (!life_run(l, LEADER_S * SIM_LIFE_SECOND_US))
         return;
     if (l->report->committed == committed)
-        sim_history_broken(&l->history, "nothing was committed for %d s after all was well",
+        sim_history_broken(&l->history, "nothing was committed for %d s after the faults ended",
                            LEADER_S);
     sim_clock_cancel(&l->clock, &l->work);
     const uint64_t deadline_us = l->clock.now_us + HEALING_S * SIM_LIFE_SECOND_US;
@@ -320,7 +322,7 @@ static void life_heal(struct sim_life *l)
         if (!life_run(l, SIM_LIFE_SECOND_US / 10))
             return;
     if (!life_is_settled(l))
-        sim_history_broken(&l->history, "not settled %d s after all was well", HEALING_S);
+        sim_history_broken(&l->history, "not settled %d s after the faults ended", HEALING_S);
     else
         sim_life_plan_check_members(l);
 }

@@ -9,7 +9,7 @@
 #include "replication/state/statedb.h"
 #include "tests/sim/sim_life_core.h"
 
-enum { OPEN_MAX = 16 /* operations of a machine, at a time */ };
+enum { OPEN_MAX = 16 /* pending operations for each machine */ };
 
 enum op_kind { OP_SETUP, OP_MESSAGE, OP_WRITE, OP_READ };
 
@@ -18,12 +18,12 @@ struct sim_life_op {
     struct proposal proposal; /* first */
     struct readindex_read read;
     struct sim_life *life;
-    struct sim_life_op *next; /* open ones of the machine */
+    struct sim_life_op *next; /* the machine's pending operations */
     size_t machine;
     enum op_kind kind;
     size_t number;             /* of the message, or the value */
     size_t at;                 /* register */
-    uint64_t began, completed; /* the moment, and history.completed then */
+    uint64_t began, completed; /* logical time and history.completed at the start */
 };
 
 static void op_free(struct sim_life_op *op)
@@ -130,7 +130,7 @@ void sim_life_client_read_ready(struct readindex_read *read, void *arg)
 
 /* ---- Calls ------------------------------------------------------------------------------ */
 
-/* The domain and two users; proposed again until each is there. */
+/* Creates the domain and two users. Each command is proposed until it commits. */
 static void client_set_up(struct sim_life *l, size_t machine)
 {
     static const char *const users[] = {"a@sim.example", "b@sim.example"};
@@ -194,7 +194,7 @@ static void client_read(struct sim_life *l, size_t machine)
     replicator_read(sim_node_replicator(l->machines[machine].node), &op->read);
 }
 
-/* Every few milliseconds somebody somewhere does something. */
+/* Every few milliseconds, starts a random operation on a random machine. */
 static void work_happens(struct sim_clock_event *event, void *arg)
 {
     struct sim_life *l = arg;

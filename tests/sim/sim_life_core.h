@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the files sim_life*.c share; nobody else includes it. */
+/* Private header of the files sim_life*.c. */
 #pragma once
 
 #include <stdio.h>
@@ -22,17 +22,17 @@ enum {
 
 struct sim_life_op;
 
-/* A machine, and the node that lives on it. */
+/* A machine, and the node that runs on it. */
 struct sim_life_machine {
     struct sim_node *node;
     bool is_witness; /* it has no clients */
     char dir[SIM_LIFE_PATH_SIZE];
-    struct sim_life_op *open; /* what its clients wait for */
+    struct sim_life_op *open; /* its clients' pending operations */
     size_t open_count;
-    uint64_t last_answer; /* log index of this process's last answer to a proposal */
-    uint64_t term;        /* highest that was seen here */
-    uint64_t led_term;    /* the last in which it led, ... */
-    uint64_t led_from;    /* ... and what was committed when that began */
+    uint64_t last_answer; /* log index of this process's last completed proposal */
+    uint64_t term;        /* highest term seen on this node */
+    uint64_t led_term;    /* the last term in which it was leader */
+    uint64_t led_from;    /* its commit index when it became leader */
 };
 
 struct sim_life {
@@ -49,23 +49,24 @@ struct sim_life {
     uint64_t ids[SIM_LIFE_NODES_MAX]; /* of the node on each machine */
     uint64_t last_id;
 
-    /* What clients do, and what must hold. */
+    /* The workload and the invariants. */
     struct sim_clock_event work;
     struct sim_history history;
-    struct strbuf entry; /* of a log, while it is looked at */
-    struct arena arena;  /* the same for a message */
+    struct strbuf entry; /* buffer for reading a log entry */
+    struct arena arena;  /* memory for parsing a message */
     struct judge registers[SIM_LIFE_REGISTERS];
-    uint64_t moment; /* counts beginnings and ends of operations */
+    uint64_t moment; /* logical time: counts starts and ends of operations */
     size_t message_count, setup_done;
 
     struct sim_clock_event nemesis, relapse, reunion;
-    size_t relapsing; /* the machine that is struck then */
+    size_t relapsing; /* the machine that `relapse` will restart */
 
-    /* The table of nodes, as an administrator has it, and the plan the leader makes of it. */
+    /* The node table as an administrator keeps it, from which the leader plans membership
+     * changes. */
     struct sim_clock_event plan;
     struct voterplan_node table[SIM_LIFE_NODES_MAX]; /* by machine */
-    uint64_t removed_term, removed_index; /* the leader has no removed node in its log then */
-    uint64_t wanted[SIM_LIFE_NODES_MAX];  /* by machine: what its node must have for a vote */
+    uint64_t removed_term, removed_index;            /* when the leader's log lost the member */
+    uint64_t wanted[SIM_LIFE_NODES_MAX]; /* by machine: the index it needs to vote */
 };
 
 #define SIM_LIFE_TELL(l, ...)                                                                  \
@@ -80,13 +81,13 @@ struct sim_life {
 /* ---- sim_life.c ------------------------------------------------------------------------- */
 
 uint64_t sim_life_below(struct sim_life *l, uint64_t bound);
-/* Whether this life has such faults, now. */
+/* Whether this kind of fault is enabled now. */
 bool sim_life_may(const struct sim_life *l, enum sim_life_fault fault);
 void sim_life_start(struct sim_life *l, size_t machine);
 void sim_life_crash(struct sim_life *l, size_t machine, bool is_power_cut);
-/* The machine gets a blank disk and a node of a new id. */
+/* Gives the machine an empty disk and a node with a new id. */
 void sim_life_replace(struct sim_life *l, size_t machine);
-/* Whose node leads in the highest term; machine_count: nobody's. */
+/* Returns the machine of the leader of the highest term, or machine_count if there is none. */
 size_t sim_life_leader(const struct sim_life *l);
 
 /* ---- sim_life_client.c ------------------------------------------------------------------ */
@@ -94,23 +95,23 @@ size_t sim_life_leader(const struct sim_life *l);
 void sim_life_client_begin(struct sim_life *l);
 void sim_life_client_answered(struct proposal *p, void *arg);
 void sim_life_client_read_ready(struct readindex_read *read, void *arg);
-/* The clients of a machine will never know. */
+/* Drops the machine's pending operations. Their outcome stays unknown. */
 void sim_life_client_forget(struct sim_life *l, size_t machine);
-/* Looks at all that was written, on every node. */
+/* Checks the stored messages on every node, and the history of every register. */
 void sim_life_client_check(struct sim_life *l);
 
 /* ---- sim_life_fault.c ------------------------------------------------------------------- */
 
 void sim_life_fault_begin(struct sim_life *l);
-/* The machine's node is in a new term. */
+/* Called when the machine's node enters a new term. */
 void sim_life_fault_elected(struct sim_life *l, size_t machine);
 
 /* ---- sim_life_plan.c -------------------------------------------------------------------- */
 
 void sim_life_plan_begin(struct sim_life *l);
-/* A node is to leave for good; its machine comes back as another. */
+/* Starts removing a node. Its machine then rejoins with a new id. */
 void sim_life_plan_remove(struct sim_life *l, size_t machine);
-/* Nobody is on the way out or in. */
+/* Whether no node is joining or being removed. */
 bool sim_life_plan_is_settled(const struct sim_life *l);
-/* All nodes count the same members, whatever changes were begun and lost. */
+/* Checks that all nodes have the same configuration, whatever changes were begun and lost. */
 void sim_life_plan_check_members(struct sim_life *l);

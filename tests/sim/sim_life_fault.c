@@ -12,7 +12,8 @@ static void fault_kill(struct sim_life *l, size_t machine)
         sim_life_crash(l, machine, is_power_cut);
 }
 
-/* Alone, or with one follower: the cases in which an old leader does most harm. */
+/* Partitions the leader, alone or with one follower. These are the cases in which a deposed
+ * leader does most harm. */
 static void fault_isolate(struct sim_life *l, size_t leader)
 {
     uint32_t side = 1U << leader;
@@ -22,8 +23,8 @@ static void fault_isolate(struct sim_life *l, size_t leader)
     sim_net_split(&l->net, side);
     if (!sim_life_may(l, SIM_LIFE_DISKS) || sim_life_below(l, 2))
         return;
-    /* It comes back to a new leader, who cuts its log while the disk still writes the old one.
-     */
+    /* The node then rejoins under a new leader, which truncates its log while the slow disk is
+     * still writing the old entries. */
     const struct sim_node_weather slow = {.sync_max_us = 4 * SIM_LIFE_SECOND_US,
                                           .flush_max_us = 5000,
                                           .clock_rate = SIM_NET_ALWAYS};
@@ -38,7 +39,7 @@ static void fault_reunites(struct sim_clock_event *event, void *arg)
     sim_net_heal(&((struct sim_life *)arg)->net, false);
 }
 
-/* Slow and full disks, syncs that fail, clocks that go astray. */
+/* Slow and full disks, failing syncs, and clock drift and jumps. */
 static void fault_weather(struct sim_life *l, size_t machine)
 {
     struct sim_life_machine *m = &l->machines[machine];
@@ -54,9 +55,9 @@ static void fault_weather(struct sim_life *l, size_t machine)
         weather.flush_max_us = 1 + sim_life_below(l, 200ULL * SIM_CLOCK_MS);
     }
     if (sim_life_may(l, SIM_LIFE_FULL_DISKS) && sim_life_below(l, 3) == 0) {
-        SIM_LIFE_TELL(l, "m%zu has hardly any room left", machine + 1);
+        SIM_LIFE_TELL(l, "m%zu is almost out of disk space", machine + 1);
         weather.is_full = true;
-        if (sim_life_below(l, 3) == 0) /* and others take that */
+        if (sim_life_below(l, 3) == 0) /* other programs use up the rest */
             sim_rocksdb_limit_space(m->dir, sim_life_below(l, 4096));
     }
     sim_node_set_weather(m->node, &weather);
@@ -116,7 +117,8 @@ static void fault_happens(struct sim_clock_event *event, void *arg)
     }
 }
 
-/* Promises are young around an election, and logs are cut: a restart does most harm then. */
+/* Sometimes restarts a node just after its term changes. A restart does most harm then, because
+ * votes have just been cast and logs truncated. */
 void sim_life_fault_elected(struct sim_life *l, size_t machine)
 {
     if (l->relapse.place || sim_life_below(l, 8) > 0)

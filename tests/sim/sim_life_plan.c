@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who belongs to the cluster. The table of nodes stands outside of the store here; what the
- * leader makes of it is cluster/voterplan's, as in a real cluster. */
+/* Cluster membership. In the simulation the node table is outside the store, but the leader
+ * plans its changes with cluster/voterplan, as in a real cluster. */
 #include <inttypes.h>
 
 #include "replication/state/statedb.h"
@@ -27,7 +27,8 @@ static uint64_t last_index(const struct sim_life *l, size_t machine)
     return atomic_cell_get(&sim_node_shared(l->machines[machine].node)->last_index);
 }
 
-/* What the leader knows of the others: who answers, since when, and who has all it has. */
+/* Updates the leader's view of each node: whether it is reachable, since when, and whether it
+ * has caught up. */
 static void plan_look(struct sim_life *l, size_t leader, const struct replica_group *group)
 {
     for (size_t i = 0; i < l->machine_count; i++) {
@@ -50,8 +51,8 @@ static void plan_look(struct sim_life *l, size_t leader, const struct replica_gr
     }
 }
 
-/* A node that was removed may go for good when the log says so for ever: when what the leader
- * had in its log without that member is committed. */
+/* Replaces a removed node once its removal is committed, that is, once the leader has applied
+ * the log that it had when its configuration no longer held that member. */
 static void plan_let_go(struct sim_life *l, size_t leader, const struct membership *members)
 {
     const struct sim_life_machine *m = &l->machines[leader];
@@ -72,8 +73,8 @@ static void plan_let_go(struct sim_life *l, size_t leader, const struct membersh
     }
 }
 
-/* Who gets a vote has what was committed when it was last a matter of its log: without that, a
- * majority may be one in name only. */
+/* Checks that a promoted node has every entry that was committed when it was last added or told
+ * to catch up. Otherwise a majority might lack committed entries. */
 static void plan_check_vote(struct sim_life *l, size_t leader,
                             const struct voterplan_step *step)
 {
@@ -90,11 +91,12 @@ static void plan_check_vote(struct sim_life *l, size_t leader,
     if (step->action == VOTERPLAN_PROMOTE && m && m->role == MEMBERSHIP_VOTER &&
         sim_node_is_running(l->machines[i].node) &&
         replicator_durable(sim_node_replicator(l->machines[i].node)) < l->wanted[i])
-        sim_history_broken(&l->history, "node %" PRIu64 " votes and has not entry %" PRIu64,
+        sim_history_broken(&l->history, "node %" PRIu64 " is a voter but lacks entry %" PRIu64,
                            step->node, l->wanted[i]);
 }
 
-/* Two majorities meet when at most one vote was given or taken in between. */
+/* Checks that at most one voter was added or removed, so that the old and new majorities
+ * overlap. */
 static void plan_check_overlap(struct sim_life *l, const struct membership *from,
                                const struct membership *to)
 {
@@ -109,9 +111,9 @@ static void plan_check_overlap(struct sim_life *l, const struct membership *from
         sim_history_broken(&l->history, "one step changes the votes of %zu nodes", changed);
 }
 
-/* ---- In time ---------------------------------------------------------------------------- */
+/* ---- The periodic step ------------------------------------------------------------------- */
 
-/* What a supervisor does with a process that ends by itself. */
+/* Restarts nodes that failed by themselves, as a supervisor would. */
 static void plan_restart_failed(struct sim_life *l)
 {
     for (size_t i = 0; i < l->machine_count; i++)
@@ -167,7 +169,7 @@ void sim_life_plan_remove(struct sim_life *l, size_t machine)
     for (size_t i = 0; i < l->machine_count; i++)
         if (l->table[i].is_removed)
             return;
-    SIM_LIFE_TELL(l, "n%" PRIu64 " is to leave", l->ids[machine]);
+    SIM_LIFE_TELL(l, "n%" PRIu64 " is being removed", l->ids[machine]);
     l->table[machine].is_removed = true;
 }
 
@@ -197,7 +199,8 @@ void sim_life_plan_check_members(struct sim_life *l)
             is_same = is_same && m && m->role == members.members[k].role;
         }
         if (!is_same)
-            sim_history_broken(&l->history, "node %" PRIu64 " counts other members than all",
+            sim_history_broken(&l->history,
+                               "node %" PRIu64 " has a different configuration from the leader",
                                l->ids[i]);
     }
 }

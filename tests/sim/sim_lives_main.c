@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sim_lives: lives of simulated clusters, one a seed (sim_life.h). */
+/* sim_lives: simulates clusters, one run for each seed (sim_life.h). */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -28,7 +28,7 @@ static void lives_print_sum(void)
 {
     (void)printf("%" PRIu64 " steps, %" PRIu64 " committed, %" PRIu64 " reads, %" PRIu64
                  " refused, %" PRIu64 " unknown, %" PRIu64 " crashes, %" PRIu64
-                 " states fetched",
+                 " snapshots fetched",
                  all.trace.steps, all.committed, all.reads, all.refused, all.unknown,
                  all.crashes, all.fetched);
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Mutants: bugs that are planted on purpose, to see that the simulator finds them. The program
- * is one; what a mutant breaks is a call between two files of replication/, which the linker
- * leads through here (--wrap). So the code under test has no trace of them.
+/* Mutants are deliberately planted bugs, which show that the simulator can find them. One
+ * program contains them all. Each changes a call between two files of replication/, which the
+ * linker redirects (--wrap), so the code under test has no hooks for them.
  *
- * sim_mutant.c is the list; sim_mutant_core.c breaks consensus, sim_mutant_disk.c what is
- * written, sim_mutant_entry.c proposals, entries and reads.
+ * sim_mutant.c lists them. sim_mutant_core.c breaks consensus, sim_mutant_disk.c storage, and
+ * sim_mutant_entry.c proposals, entries and reads.
  *
- * Single-threaded; at most one is alive. */
+ * Single-threaded; at most one mutant is active. */
 #pragma once
 
 #include <stdbool.h>
@@ -46,11 +46,11 @@ enum sim_mutant_bug {
     SIM_MUTANT_EARLY_READ,
 };
 
-/* By enum sim_mutant_bug; ends with one whose name is NULL. */
+/* Indexed by enum sim_mutant_bug; ends with a NULL name. */
 extern const struct sim_mutant sim_mutant_table[];
 
 /* See struct sim_program. */
 bool sim_mutant_plant(const char *name, const char *dir);
 bool sim_mutant_is(enum sim_mutant_bug which);
-/* Above the databases of all nodes. */
+/* The directory that contains the databases of all nodes. */
 const char *sim_mutant_dir(void);

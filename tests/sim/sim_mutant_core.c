@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Mutants of consensus and of its members. Some are rules of libraft's, and what our fences
- * (replication/consensus*.c) keep from it: those change its state behind the step. */
+/* Mutants of consensus and membership. Some break a rule that libraft itself, or one of our
+ * workarounds for it (replication/raft/consensus*.c), enforces. Those change libraft's state
+ * after its step. */
 #include "replication/raft/consensus_core.h"
 #include "replication/raft/consensus_member.h"
 #include "replication/raft/consensus_peer.h"
@@ -8,10 +9,10 @@
 
 enum { PIECES_MAX = 16384 };
 
-/* Whose change of members takes a vote, too; NULL: nobody's. */
+/* The core whose current promotion also demotes a voter, or NULL. */
 static const struct consensus *swapped;
 
-/* How far the log is on the disks of as many members as a majority of the voters has. */
+/* The highest index stored by as many members as make a majority of the voters. */
 static uint64_t mutant_copied(const struct consensus *c)
 {
     const struct membership *members = consensus_membership(c);
@@ -42,8 +43,8 @@ static void mutant_commit(struct consensus *c)
     c->raft.commit_index = c->commit = index;
 }
 
-/* Large messages go out in pieces, which may be lost one by one (consensus_core_append());
- * those of a short life are never so large. */
+/* Splits each AppendEntries into messages of one entry, which can be lost separately.
+ * consensus_core_append() splits large messages, but a short run has none that large. */
 static void mutant_split(struct consensus_update *u)
 {
     static struct consensus_message pieces[PIECES_MAX];
@@ -53,7 +54,7 @@ static void mutant_split(struct consensus_update *u)
         size_t from = 0;
         do {
             if (count == PIECES_MAX)
-                return; /* as they are */
+                return; /* leave them unsplit */
             struct consensus_message *piece = &pieces[count++];
             *piece = *m;
             if (m->type != CONSENSUS_APPEND || m->entry_count == 0)
@@ -71,7 +72,7 @@ static void mutant_split(struct consensus_update *u)
     u->message_count = count;
 }
 
-/* ---- The calls that lead through here --------------------------------------------------- */
+/* ---- Wrapped calls ----------------------------------------------------------------------- */
 
 /* NOLINTBEGIN(readability-identifier-naming,bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp):
  * ld names them. */
@@ -105,7 +106,7 @@ int __wrap_consensus_step(struct consensus *c, const struct consensus_event *eve
 {
     struct consensus_event changed = *event;
     if (sim_mutant_is(SIM_MUTANT_OLD_WRITE) && event->type == CONSENSUS_DURABLE) {
-        /* A report of nothing changes nothing, and tells the generation of the log. */
+        /* An empty durable report has no effect, and returns the log's generation. */
         const struct consensus_event nothing = {.type = CONSENSUS_DURABLE};
         (void)__real_consensus_step(c, &nothing, ret_update);
         changed.generation = ret_update->generation;
@@ -118,7 +119,7 @@ int __wrap_consensus_step(struct consensus *c, const struct consensus_event *eve
     return rc;
 }
 
-/* The replicator takes all of the log for written when it flushes the state. */
+/* Makes the replicator treat the whole log as durable when it flushes the state. */
 uint64_t __real_consensus_durable(const struct consensus *c);
 uint64_t __wrap_consensus_durable(const struct consensus *c);
 uint64_t __wrap_consensus_durable(const struct consensus *c)

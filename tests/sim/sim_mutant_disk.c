@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Mutants of what nodes write, and when. */
+/* Mutants that change what nodes write to disk, and when. */
 #include <rocksdb/c.h>
 
 #include "replication/log/raftdb.h"
@@ -9,17 +9,20 @@
 #include "tests/sim/sim_mutant.h"
 #include "tests/sim/sim_rocksdb.h"
 
-enum { LOGS_MAX = 16, RESULT_KEY_SIZE = 28 /* keyspace_proposal(): no other row has it */ };
+enum {
+    LOGS_MAX = 16,
+    RESULT_KEY_SIZE = 28 /* keyspace_proposal(): no other key has this size */
+};
 
-/* What a log has yet to be told. */
+/* The writes to one log that a mutant has postponed. */
 static struct mutant_log {
     const struct raftdb *db; /* NULL: free */
     struct logrecord_vote vote;
-    uint64_t term; /* that it knows */
+    uint64_t term; /* of the last vote */
     bool has_vote, has_cut, is_cut_due;
 } logs[LOGS_MAX];
 
-static rocksdb_writebatch_t *applied; /* what a flush says of itself, on its own */
+static rocksdb_writebatch_t *applied; /* the applied index, split from its flush */
 
 static struct mutant_log *mutant_log_of(const struct raftdb *db)
 {
@@ -34,7 +37,7 @@ static struct mutant_log *mutant_log_of(const struct raftdb *db)
     return free_one;
 }
 
-/* ---- The calls that lead through here --------------------------------------------------- */
+/* ---- Wrapped calls ----------------------------------------------------------------------- */
 
 /* NOLINTBEGIN(readability-identifier-naming,bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp):
  * ld names them. */

@@ -9,9 +9,10 @@
 #include "replication/replicator.h"
 #include "tests/sim/sim_mutant.h"
 
-static void (*answer)(struct proposal *p, void *arg); /* of all worlds */
+static void (*answer)(struct proposal *p,
+                      void *arg); /* the real callback, equal on all nodes */
 
-static uint64_t clock_us; /* no two nodes look at it at the same time */
+static uint64_t clock_us; /* advances at each use, so nodes disagree */
 
 static void answer_surely(struct proposal *p, void *arg)
 {
@@ -20,7 +21,7 @@ static void answer_surely(struct proposal *p, void *arg)
     answer(p, arg);
 }
 
-/* ---- The calls that lead through here --------------------------------------------------- */
+/* ---- Wrapped calls ----------------------------------------------------------------------- */
 
 /* NOLINTBEGIN(readability-identifier-naming,bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp):
  * ld names them. */
@@ -71,7 +72,7 @@ int __wrap_applier_apply(struct statedb_batch *batch, uint64_t index,
 {
     struct command_header changed = *header;
     if (sim_mutant_is(SIM_MUTANT_COPIES))
-        changed.proposer_node = 0; /* nobody's: not numbered */
+        changed.proposer_node = 0; /* no proposer, so no deduplication */
     if (sim_mutant_is(SIM_MUTANT_OWN_CLOCK))
         changed.stamp_us += ++clock_us;
     return __real_applier_apply(batch, index, &changed, command, arena, ret_result);

@@ -22,13 +22,13 @@ static bool net_happens(struct sim_net *net, uint32_t rate)
     return rate > 0 && prng_below(&net->prng, SIM_NET_ALWAYS) < rate;
 }
 
-/* Even over 0 .. max. */
+/* Uniform over 0 .. max. */
 static uint64_t net_draw(struct sim_net *net, uint64_t max)
 {
     return prng_below(&net->prng, max + 1);
 }
 
-/* ---- Weather -------------------------------------------------------------------------- */
+/* ---- Network conditions ------------------------------------------------------------------ */
 
 static void net_draw_links(struct sim_net *net)
 {
@@ -83,7 +83,7 @@ void sim_net_heal(struct sim_net *net, bool is_lasting)
         sim_clock_cancel(net->clock, &net->epoch);
 }
 
-/* ---- Life ----------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 void sim_net_init(struct sim_net *net, struct sim_clock *clock, uint64_t seed,
                   size_t node_count, const struct sim_net_weather *weather,
@@ -139,7 +139,7 @@ static void message_arrives(struct sim_clock_event *event, void *arg)
     free(m);
 }
 
-/* Never before the one that was sent before it. */
+/* Schedules a message, never before the previous one on its connection. */
 static void message_start(struct sim_net *net, size_t from, size_t to,
                           enum sim_net_connection connection, struct span bytes)
 {

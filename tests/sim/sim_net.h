@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The network between simulated nodes: it delays, loses and doubles messages, and cuts nodes
- * off from each other.
+/* The network between simulated nodes. It delays, loses and duplicates messages, and partitions
+ * nodes.
  *
- * Between two nodes there are as many connections as there are between real ones: each node
- * dials the other, and either sends on both. Messages of one connection arrive in the order
- * they were sent, those of two in any. A message is whole or not there.
+ * As in a real cluster, two nodes have two connections: each node dials the other, and either
+ * can send on both. Messages are ordered within a connection, but not across connections. A
+ * message arrives whole or not at all.
  *
- * The weather changes in epochs of random length: each draws new rates for every link, cuts
- * some in one direction and now and then splits the nodes. Between epochs the simulator's own
- * nemesis may cut and heal as it likes.
+ * The network conditions ("weather") change in epochs of random length. Each epoch draws new
+ * rates for every link, cuts some links in one direction, and sometimes partitions the nodes.
+ * Between epochs, the fault injector may cut and heal links too.
  *
- * All is drawn from one seed, and happens on the clock. Single-threaded. */
+ * Everything is drawn from one seed and runs on the virtual clock. Single-threaded. */
 #pragma once
 
 #include "base/sys/prng.h"
@@ -28,13 +28,14 @@ enum sim_net_connection {
     SIM_NET_CONNECTIONS,
 };
 
-/* The worst there may be; a simulation draws its own, so that each seed meets other faults. */
+/* Bounds for the network conditions. Each epoch draws the actual values, so that each seed
+ * meets different faults. */
 struct sim_net_weather {
-    uint64_t epoch_min_us, epoch_max_us; /* max 0: the weather stays */
+    uint64_t epoch_min_us, epoch_max_us; /* max 0: conditions never change */
     uint64_t delay_min_us, delay_max_us;
-    uint32_t loss_max, doubling_max; /* of messages */
-    uint32_t cut_chance;             /* of each direction of a link, an epoch */
-    uint32_t split_chance;           /* an epoch */
+    uint32_t loss_max, doubling_max; /* message loss and duplication rates */
+    uint32_t cut_chance;             /* for each link direction and epoch */
+    uint32_t split_chance;           /* of a partition, for each epoch */
 };
 
 struct sim_net_link {
@@ -65,21 +66,22 @@ void sim_net_init(struct sim_net *net, struct sim_clock *clock, uint64_t seed,
                                   struct span message, void *arg),
                   void *arg);
 
-/* What is on its way is lost. Before the clock's own end. */
+/* Drops the messages in flight. Call it before sim_clock_done(). */
 void sim_net_done(struct sim_net *net);
 
 /* Copies the message. */
 void sim_net_send(struct sim_net *net, size_t from, size_t to,
                   enum sim_net_connection connection, struct span message);
 
-/* One direction; what is on its way through a cut is lost. */
+/* Cuts or restores one direction. Messages that arrive during a cut are lost. */
 void sim_net_cut(struct sim_net *net, size_t from, size_t to, bool is_cut);
 
-/* Both directions between the nodes whose bit is set and the others; other cuts stay. */
+/* Partitions the nodes whose bit is set from the others, in both directions. Other cuts
+ * remain. */
 void sim_net_split(struct sim_net *net, uint32_t side);
 
-/* Nothing is cut, lost or doubled; delays stay, and so do epochs unless is_lasting. */
+/* Ends all cuts, loss and duplication. Delays remain, and epochs continue unless is_lasting. */
 void sim_net_heal(struct sim_net *net, bool is_lasting);
 
-/* The node crashed: what is on its way from and to it is lost. */
+/* The node crashed: drops the messages in flight to and from it. */
 void sim_net_forget_node(struct sim_net *net, size_t node);

@@ -30,7 +30,7 @@ struct sim_node {
     struct replicator_shared shared;
     bool has_failed;
 
-    /* Its time: so much had passed when the simulation's clock stood there. */
+    /* The node's clock read local_us when the simulation's clock read since_us. */
     uint64_t local_us, since_us;
 
     struct sim_clock_event turn, tick, sync, flushed;
@@ -51,7 +51,7 @@ static uint64_t node_local_us(const struct sim_node *n)
     return n->local_us + passed * n->weather.clock_rate / SIM_NET_ALWAYS;
 }
 
-/* ---- Its world -------------------------------------------------------------------------- */
+/* ---- The replicator's I/O interface ------------------------------------------------------ */
 
 static uint64_t sim_now_ms(void *arg)
 {
@@ -97,7 +97,7 @@ static void tick_happens(struct sim_clock_event *event, void *arg)
     replicator_tick(((struct sim_node *)arg)->replicator);
 }
 
-/* One sync for all that has gathered, as the log writer does it. */
+/* Group commit: one sync for all queued requests, as in the log writer. */
 static void begin_sync(struct sim_node *n)
 {
     if (n->syncing_count > 0 || n->request_count == 0)
@@ -111,7 +111,7 @@ static void sim_append(struct logwriter_request *request, void *arg)
 {
     struct sim_node *n = arg;
     if (n->request_count == REQUESTS_MAX)
-        abort(); /* a life is smaller */
+        abort(); /* no run queues this many */
     n->requests[n->request_count++] = request;
     begin_sync(n);
 }
@@ -223,7 +223,7 @@ static void sim_failed(int rc, const char *why, void *arg)
     ((struct sim_node *)arg)->has_failed = true;
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 struct sim_node *sim_node_new(const struct sim_node_config *config)
 {
@@ -327,7 +327,7 @@ void sim_node_crash(struct sim_node *n, bool is_power_cut)
     sim_clock_cancel(n->config.clock, &n->sync);
     sim_clock_cancel(n->config.clock, &n->flushed);
     if (n->syncing_count > 0 && node_below(n, 2))
-        (void)write_log(n, &generation, &index); /* it got there, and nobody was told */
+        (void)write_log(n, &generation, &index); /* written, but never reported */
     if (n->flush && node_below(n, 2))
         (void)end_flush(n);
     sim_rocksdb_crash(n->config.dir, is_power_cut ? n->config.prng : NULL);

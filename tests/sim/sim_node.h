@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One node of a simulated cluster: the real replicator and the real storage code, in a world
- * of virtual time. Writes take a while and may be cut short by a crash; its clocks are its
- * own.
+/* One node of a simulated cluster: the real replicator and storage code on virtual time. Writes
+ * take time, and a crash may interrupt them. Each node has its own clocks.
  *
  * Single-threaded. */
 #pragma once
@@ -12,18 +11,18 @@
 struct sim_node;
 
 struct sim_node_config {
-    const char *dir;     /* empty or not there before the first start */
-    size_t number;       /* in the network */
-    const uint64_t *ids; /* of the nodes there today, by number; lives as long */
+    const char *dir;     /* empty or absent before the first start */
+    size_t number;       /* its index in the network */
+    const uint64_t *ids; /* current node ids, by index; must outlive the node */
     bool is_founder, is_witness;
     struct sim_clock *clock;
     struct sim_net *net;
     struct prng *prng; /* of the simulation */
-    /* The sizes of a small life: see struct replica_config. */
+    /* See replica_config. Runs are short, so these are small. */
     uint64_t flush_size, keep_entries, compact_after;
-    uint64_t *fetched_count; /* goes up with each state got from another node */
-    /* Called after each run of entries, each change of role, term or leader, and for each
-     * proposal or read that ends. */
+    uint64_t *fetched_count; /* incremented for each snapshot fetched */
+    /* Called after each batch of entries is applied, after each change of role, term or leader,
+     * and when a proposal or read completes. */
     void (*applied)(struct sim_node *node, void *arg);
     void (*changed)(struct sim_node *node, void *arg);
     void (*answered)(struct proposal *p, void *arg);
@@ -31,12 +30,12 @@ struct sim_node_config {
     void *arg;
 };
 
-/* How this node's disk and clocks are today. */
+/* The current behavior of the node's disk and clocks. */
 struct sim_node_weather {
-    uint64_t sync_max_us, flush_max_us; /* a write takes up to so long */
+    uint64_t sync_max_us, flush_max_us; /* longest duration of a write */
     int64_t wall_offset_us;
-    uint32_t clock_rate; /* thousandths: how fast its time passes */
-    bool is_full;        /* no room for proposals */
+    uint32_t clock_rate; /* clock speed, in thousandths */
+    bool is_full;        /* no disk space for proposals */
 };
 
 struct sim_node *sim_node_new(const struct sim_node_config *config);
@@ -44,18 +43,18 @@ void sim_node_free(struct sim_node *node); /* running or not; NULL is fine */
 
 void sim_node_set_weather(struct sim_node *node, const struct sim_node_weather *weather);
 
-/* Opens what is on its disk. Returns 0, or why it refuses: after a fault of the disk alone. */
+/* Starts the node from its disk. Returns 0 or an error; only a disk fault should cause one. */
 int sim_node_start(struct sim_node *node, struct strbuf *why);
 
-/* is_power_cut: what was not synced may be gone; else only the process dies. */
+/* is_power_cut: unsynced data may be lost. Otherwise only the process dies. */
 void sim_node_crash(struct sim_node *node, bool is_power_cut);
 
-/* Its process stands still until then; what the disk has begun is noticed after it. */
+/* Pauses the process until that time. Disk writes in progress complete afterwards. */
 void sim_node_pause(struct sim_node *node, uint64_t until_us);
 
 bool sim_node_is_running(const struct sim_node *node);
 size_t sim_node_number(const struct sim_node *node);
-/* Its store has failed: it is to be crashed, and started again. */
+/* Whether its store has failed. The caller must then crash and restart it. */
 bool sim_node_has_failed(const struct sim_node *node);
 /* NULL while it does not run. */
 struct replicator *sim_node_replicator(const struct sim_node *node);

@@ -27,19 +27,19 @@ static const char usage[] =
     "  --mutants       all that can be found, one after the other, each with up to N lives\n"
     "exit status: 0 every life was good (a mutant: one was not), 1 not so, 2 usage\n";
 
-struct lives {
+struct runner {
     const struct sim_program *program;
     struct sim_config config;
     uint64_t from, count;
     bool is_twice, are_mutants;
     const char *seeds, *mutant; /* NULL: none */
-    uint64_t lived, bad;
-    struct strbuf why; /* of the last bad one */
+    uint64_t run_count, failed_count;
+    struct strbuf why; /* of the last failed run */
 };
 
-/* ---- Lives ------------------------------------------------------------------------------ */
+/* ---- Runs -------------------------------------------------------------------------------- */
 
-static void print_command(const struct lives *l)
+static void print_command(const struct runner *l)
 {
     const struct sim_config *c = &l->config;
     (void)printf("  again: %s --from %" PRIu64 " --faults %#x", l->program->name, c->seed,
@@ -65,26 +65,26 @@ static void report_abort(int number)
         return; /* abort() ends the process either way */
 }
 
-/* One life; false when it was broken. */
-static bool live(struct lives *l)
+/* Performs one run. Returns false if it failed. */
+static bool live(struct runner *l)
 {
     struct sim_trace one, again;
     abort_text_size = (size_t)snprintf(abort_text, sizeof(abort_text),
                                        "seed %" PRIu64 ": aborted\n", l->config.seed);
     strbuf_clear(&l->why);
     bool is_good = l->program->live(&l->config, &one, &l->why) == 0;
-    l->lived++;
+    l->run_count++;
     if (is_good && l->is_twice) {
         is_good = l->program->live(&l->config, &again, &l->why) == 0 &&
                   again.hash == one.hash && again.steps == one.steps;
         if (!is_good && l->why.size == 0)
-            strbuf_add_text(&l->why, "the same seed made another life");
+            strbuf_add_text(&l->why, "the same seed gave a different run");
     }
-    l->bad += !is_good;
+    l->failed_count += !is_good;
     return is_good;
 }
 
-static void live_told(struct lives *l)
+static void run_and_report(struct runner *l)
 {
     if (live(l))
         return;
@@ -93,15 +93,15 @@ static void live_told(struct lives *l)
     (void)fflush(stdout);
 }
 
-static void live_range(struct lives *l)
+static void run_range(struct runner *l)
 {
     for (uint64_t i = 0; i < l->count; i++) {
         l->config.seed = l->from + i;
-        live_told(l);
+        run_and_report(l);
     }
 }
 
-static bool live_list(struct lives *l)
+static bool run_list(struct runner *l)
 {
     char line[256];
     FILE *file = fopen(l->seeds, "re");
@@ -113,7 +113,7 @@ static bool live_list(struct lives *l)
         if (end == line)
             continue;
         l->config.faults = (uint32_t)strtoul(end, NULL, 0);
-        live_told(l);
+        run_and_report(l);
     }
     (void)fclose(file);
     return true;
@@ -121,8 +121,8 @@ static bool live_list(struct lives *l)
 
 /* ---- Mutants ---------------------------------------------------------------------------- */
 
-/* True when one of the lives shows the bug, and is good without it. */
-static bool hunt(struct lives *l, const char *name)
+/* Returns true if some run fails with the mutant and passes without it. */
+static bool find_mutant(struct runner *l, const char *name)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     bool is_caught = false;
@@ -141,45 +141,45 @@ static bool hunt(struct lives *l, const char *name)
     if (is_caught)
         (void)printf("%-15s seed %-5" PRIu64 " %s\n", name, l->config.seed, why.data);
     else
-        (void)printf("%-15s NOT CAUGHT in %" PRIu64 " lives\n", name, l->count);
+        (void)printf("%-15s NOT CAUGHT in %" PRIu64 " runs\n", name, l->count);
     (void)fflush(stdout);
     l->config.faults = faults;
     return is_caught;
 }
 
-static bool hunt_all(struct lives *l)
+static bool find_all_mutants(struct runner *l)
 {
     bool are_caught = true;
     for (const struct sim_mutant *m = &l->program->mutants[1]; m->name; m++)
-        are_caught &= hunt(l, m->name);
+        are_caught &= find_mutant(l, m->name);
     return are_caught;
 }
 
 /* ---- The program ------------------------------------------------------------------------ */
 
-static int run(struct lives *l)
+static int run(struct runner *l)
 {
     const clock_t began = clock();
     (void)log_set_level(NULL, l->config.is_told ? LOG_LEVEL_DEBUG : LOG_LEVEL_ERROR);
     if (l->are_mutants)
-        return hunt_all(l) ? 0 : 1;
+        return find_all_mutants(l) ? 0 : 1;
     if (l->mutant && !l->config.is_told)
-        return hunt(l, l->mutant) ? 0 : 1;
-    if (!l->program->plant(l->mutant, l->config.dir) || (l->seeds && !live_list(l))) {
+        return find_mutant(l, l->mutant) ? 0 : 1;
+    if (!l->program->plant(l->mutant, l->config.dir) || (l->seeds && !run_list(l))) {
         (void)fprintf(stderr, "%s: there is no %s\n", l->program->name,
                       l->seeds ? l->seeds : l->mutant);
         return 2;
     }
     if (!l->seeds)
-        live_range(l);
-    (void)printf("%" PRIu64 " lives, %" PRIu64 " bad: %.0f s, ", l->lived, l->bad,
-                 (double)(clock() - began) / CLOCKS_PER_SEC);
+        run_range(l);
+    (void)printf("%" PRIu64 " runs, %" PRIu64 " failed: %.0f s, ", l->run_count,
+                 l->failed_count, (double)(clock() - began) / CLOCKS_PER_SEC);
     l->program->print_sum();
     (void)putchar('\n');
-    return l->bad > 0;
+    return l->failed_count > 0;
 }
 
-static bool take_option(struct lives *l, int option)
+static bool take_option(struct runner *l, int option)
 {
     const uint64_t number = optarg ? strtoull(optarg, NULL, 0) : 0;
     switch (option) {
@@ -231,7 +231,7 @@ int sim_program_run(const struct sim_program *program, int argc, char **argv)
         {"tell", no_argument, NULL, 't'},         {"twice", no_argument, NULL, '2'},
         {"seeds", required_argument, NULL, 'l'},  {"mutant", required_argument, NULL, 'm'},
         {"mutants", no_argument, NULL, 'a'},      {NULL, 0, NULL, 0}};
-    struct lives l = {
+    struct runner l = {
         .program = program, .config = {.faults = program->faults}, .from = 1, .count = 1};
     for (int option; (option = getopt_long(argc, argv, "", options, NULL)) != -1;)
         if (!take_option(&l, option)) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The command line of a simulator: lives from a range of seeds or a list of them, told or
- * twice, and the hunt for bugs that are planted on purpose. What a life is the program says. */
+/* The command line of the simulators: runs from a range or a list of seeds, optionally traced
+ * or repeated, and the search for planted bugs (mutants). Each program defines what a run
+ * does. */
 #pragma once
 
 #include <stdbool.h>
@@ -9,39 +10,39 @@
 #include "base/util/strbuf.h"
 
 struct sim_config {
-    const char *dir; /* not there, or empty; left empty */
+    const char *dir; /* absent or empty; left empty */
     uint64_t seed;
-    uint32_t faults;     /* of which a life draws its own; 0: none ever */
-    uint32_t node_count; /* 0: drawn */
-    uint32_t seconds;    /* of virtual time until all is well; 0: drawn */
-    bool is_strict;      /* shows what is known to be open, too: README.md */
-    bool is_told;        /* writes down what happens */
+    uint32_t faults;     /* mask from which a run draws its faults; 0: none */
+    uint32_t node_count; /* 0: random */
+    uint32_t seconds;    /* virtual time until the faults end; 0: random */
+    bool is_strict;      /* also reports the known faults in README.md */
+    bool is_told;        /* prints a trace */
 };
 
-/* Two lives of one seed agree in it. */
+/* Equal for two runs with the same seed. */
 struct sim_trace {
-    uint64_t steps; /* events that happened */
-    uint64_t hash;  /* of what was said and done, in its order */
+    uint64_t steps; /* number of events */
+    uint64_t hash;  /* of the events, in order */
 };
 
 struct sim_mutant {
     const char *name;
     const char *what;
-    uint32_t faults; /* in which it shows, besides the usual ones */
+    uint32_t faults; /* extra faults needed to expose it */
 };
 
 struct sim_program {
     const char *name;
-    uint32_t faults; /* the usual ones */
-    /* Returns 0; or ERR_CORRUPT and a sentence in why. */
+    uint32_t faults; /* the default mask */
+    /* Performs one run. Returns 0, or ERR_CORRUPT with a message in why. */
     int (*live)(const struct sim_config *config, struct sim_trace *ret_trace,
                 struct strbuf *why);
-    void (*print_sum)(void);          /* of all lives until now, without an end of line */
-    const struct sim_mutant *mutants; /* the first is none; ends with one without a name */
-    /* From now on. name NULL: none any more. dir: above the databases of all nodes; borrowed.
-     * False when there is none of that name. */
+    void (*print_sum)(void);          /* totals of all runs so far, without a newline */
+    const struct sim_mutant *mutants; /* starts with "none"; ends with a NULL name */
+    /* Activates the named mutant, or none if name is NULL. dir: contains the databases of all
+     * nodes; borrowed. Returns false for an unknown name. */
     bool (*plant)(const char *name, const char *dir);
 };
 
-/* Does what the arguments say. Returns the exit status. */
+/* Parses the arguments and performs the runs. Returns the exit status. */
 int sim_program_run(const struct sim_program *program, int argc, char **argv);

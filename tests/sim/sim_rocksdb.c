@@ -19,7 +19,7 @@ struct rocksdb_checkpoint_t {
     rocksdb_t *db;
 };
 
-/* The disks of all machines. RocksDB's interface leaves no other place for them. */
+/* The disks of all machines. They are global because RocksDB's API has no context argument. */
 static struct {
     pthread_mutex_t lock;
     struct sim_rocksdb_database **databases;
@@ -179,7 +179,8 @@ static bool is_named(const char *name, int count, const char *const *names)
     return false;
 }
 
-/* All families must be opened, and none that is not there unless it may be made. */
+/* As in RocksDB, every existing column family must be named, and a missing one only if it may
+ * be created. */
 static bool check_families(const struct sim_store *s, bool may_create, int count,
                            const char *const *names, struct strbuf *why)
 {
@@ -196,7 +197,7 @@ static bool check_families(const struct sim_store *s, bool may_create, int count
     return why->size == 0;
 }
 
-/* Who had the path before has moved away, or its directory is gone. */
+/* Records the database's path. Any earlier database at that path has been moved or deleted. */
 static void settle_at(struct sim_rocksdb_database *d, const char *path)
 {
     for (size_t i = 0; i < disk.database_count; i++) {
@@ -363,7 +364,7 @@ void rocksdb_checkpoint_create(rocksdb_checkpoint_t *checkpoint, const char *che
     sim_store_copy(&d->store, &disk.checkpoints[disk.checkpoint_count++]);
 }
 
-/* ---- What the simulator does ---------------------------------------------------------- */
+/* ---- Fault injection --------------------------------------------------------------------- */
 
 static bool is_below(const struct sim_rocksdb_database *d, const char *path)
 {

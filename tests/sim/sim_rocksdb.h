@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* RocksDB in memory, for the simulator: a program that links sim_rocksdb.c and
- * sim_rocksdb_options.c runs the real storage code over an imaginary disk that can crash,
- * fill up, fail and lie. The rocksdb_*() functions that replication/ calls are there, with
- * the meaning <rocksdb/c.h> gives them; this header is what the simulator itself calls.
+/* RocksDB in memory, for the simulator. A program that links sim_rocksdb*.c runs the real
+ * storage code on a simulated disk that can crash, fill up, fail, and ignore syncs. It
+ * implements the rocksdb_*() functions that replication/ calls, as <rocksdb/c.h> defines them.
+ * This header declares the functions that the simulator itself calls.
  *
- * Where a database is: its directory is a real one and holds one small file, CURRENT, which
- * names the rows in memory. So a database moves with its directory and goes when that is
- * removed; the one file of a checkpoint can be read, sent to another node of the same process
- * and opened there. The files mean nothing to another process, nor after sim_rocksdb_reset():
- * begin each life with empty directories.
+ * A database has a real directory with one small file, CURRENT, which identifies the rows in
+ * memory. So a database moves with its directory, and disappears when that is removed. A
+ * checkpoint's one file can be read, sent to another node in the same process and opened there.
+ * The files are invalid in another process and after sim_rocksdb_reset(), so start each run
+ * with empty directories.
  *
- * A `path` below is a database's directory as it was last opened, or one above it, a node's
- * say: then every database below is meant, in the order they were made.
+ * A `path` below is the directory in which a database was last opened, or a parent such as a
+ * node's directory. A parent selects every database below it, in order of creation.
  *
- * Threads: any, one lock for all. Nothing here reads a clock or draws numbers of its own. */
+ * Thread-safe, with one global lock. Nothing here reads a clock or has its own random
+ * numbers. */
 #pragma once
 
 #include <stdbool.h>
@@ -22,33 +23,33 @@
 #include "base/sys/prng.h"
 #include "base/util/span.h"
 
-/* The machine loses power: of what was not synced a random prefix stays, whole batches over
- * all families. prng NULL: only its process dies, and everything written stays. What has the
- * databases open keeps its handles, which fail from now on, and closes them as ever, before or
- * after they are opened again. */
+/* Simulates a power cut: a random prefix of the unsynced batches survives, each atomic over all
+ * column families. With a NULL prng only the process dies, and all written data survives. Open
+ * handles fail from now on. They must still be closed, before or after the databases are
+ * reopened. */
 void sim_rocksdb_crash(const char *path, struct prng *prng);
 
-/* The disk is gone: the databases are blank, their directories stay. */
+/* Simulates the loss of the disk: empties the databases, but keeps their directories. */
 void sim_rocksdb_wipe(const char *path);
 
 /* Forgets every database and checkpoint. None may be open. */
 void sim_rocksdb_reset(void);
 
 /* ---- Faults --------------------------------------------------------------------------- */
-/* Of the databases that are there: one that is made later is sound. */
+/* These affect only existing databases. One that is created later has no faults. */
 
-/* The next sync fails, and then every write until the database is opened again. Whether the
- * batch that failed is there then, is open. */
+/* The next sync fails, and so does every later write until the database is reopened. The failed
+ * batch may or may not be present then. */
 void sim_rocksdb_fail_sync(const char *path);
 
-/* Each database may write so many bytes more; UINT64_MAX: no limit. The first write beyond
- * fails, and then every one until the database is opened again. */
+/* Lets each database write `size` more bytes; UINT64_MAX: no limit. The first write beyond that
+ * fails, and so does every later one until the database is reopened. */
 void sim_rocksdb_limit_space(const char *path, uint64_t size);
 
-/* While a disk lies, a sync succeeds and makes nothing durable. */
+/* While is_lying is set, syncs succeed but make nothing durable. */
 void sim_rocksdb_lie(const char *path, bool is_lying);
 
-/* Damages the row's bytes where they lie. is_noticed: a checksum of RocksDB's finds it, and
- * reading the row fails; otherwise the last byte of the value has become another. Returns
- * false when there is no such row (or, unnoticed, no byte). */
+/* Corrupts a row in place. If is_noticed, RocksDB's checksum detects it and reading the row
+ * fails. Otherwise the last byte of the value changes silently. Returns false if there is no
+ * such row or, in the silent case, its value is empty. */
 bool sim_rocksdb_damage(const char *path, const char *family, struct span key, bool is_noticed);

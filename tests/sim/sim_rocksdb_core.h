@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the files of sim_rocksdb share: the types that <rocksdb/c.h> leaves open, and the lock.
- * sim_rocksdb.c has directories, opening, checkpoints and what the simulator calls;
- * sim_rocksdb_rows.c reads and writes; sim_rocksdb_options.c takes the settings. */
+/* Private header of sim_rocksdb: the opaque types of <rocksdb/c.h>, and the lock. sim_rocksdb.c
+ * implements directories, opening, checkpoints and fault injection, sim_rocksdb_rows.c reads
+ * and writes, and sim_rocksdb_options.c the options. */
 #pragma once
 
 #include <rocksdb/c.h>
@@ -13,10 +13,10 @@
 struct sim_rocksdb_database {
     struct sim_store store;
     char *path;       /* where it was last opened; NULL: never was */
-    bool is_moved;    /* another has been opened there since */
+    bool is_moved;    /* another database has been opened there since */
     uint64_t number;  /* in its CURRENT */
     ino_t inode;      /* of its CURRENT */
-    rocksdb_t *owner; /* who has it open; NULL: nobody */
+    rocksdb_t *owner; /* the open handle, or NULL */
 };
 
 struct rocksdb_t {
@@ -42,12 +42,13 @@ struct rocksdb_writeoptions_t {
 
 #define SIM_ROCKSDB_CRASHED "IO error: the machine has crashed"
 
-/* Holds the disk until the end of the scope. */
+/* Holds the global lock until the end of the scope. */
 #define SIM_ROCKSDB_LOCKED                                                                     \
     CLEANUP(sim_rocksdb_core_unlock) const int locked_ = sim_rocksdb_core_lock()
 
 int sim_rocksdb_core_lock(void);
 void sim_rocksdb_core_unlock(const int *locked);
 
-/* As RocksDB does it: a former error is replaced, success (NULL) leaves it. */
+/* Sets an error as RocksDB does: it replaces an earlier one, and success (NULL) leaves that in
+ * place. */
 void sim_rocksdb_core_error(char **error, const char *text);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Options, caches, filters and thread pools: they tune, and a database in memory has nothing
- * to tune. Those that change what a call does are kept (sim_rocksdb_core.h). */
+/* Options, caches, filters and thread pools. Most are for tuning, and are ignored. Those that
+ * change what a call does are stored (sim_rocksdb_core.h). */
 #include "base/util/mem.h"
 #include "tests/sim/sim_rocksdb_core.h"
 
@@ -18,7 +18,7 @@ void rocksdb_block_based_options_set_filter_policy(rocksdb_block_based_table_opt
                                                    rocksdb_filterpolicy_t *filter_policy)
 {
     (void)options;
-    free(filter_policy); /* it would be the options' now */
+    free(filter_policy); /* the options take ownership of it */
 }
 
 void rocksdb_block_based_options_set_no_block_cache(

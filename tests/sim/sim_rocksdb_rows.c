@@ -15,9 +15,9 @@ struct rocksdb_pinnableslice_t {
 };
 
 struct rocksdb_iterator_t {
-    struct sim_table *rows; /* as they were */
+    struct sim_table *rows; /* snapshot at the iterator's creation */
     size_t from, to;        /* within its bounds */
-    size_t at;              /* from - 1 (which may wrap) or to: beyond them */
+    size_t at;              /* out of bounds: from - 1 (which may wrap) or to */
     const char *error;
 };
 

@@ -9,7 +9,7 @@ struct operation {
     uint32_t kind, family, key_size, value_size;
 };
 
-/* ---- Life ----------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 void sim_store_init(struct sim_store *s)
 {
@@ -17,7 +17,7 @@ void sim_store_init(struct sim_store *s)
     sim_store_add_family(s, "default");
 }
 
-/* What was done is not undone any more. */
+/* Drops the undo log, which makes the changes permanent. */
 static void store_forget_changes(struct sim_store *s)
 {
     for (size_t i = 0; i < s->change_count; i++) {
@@ -96,7 +96,7 @@ static bool store_next(struct span *batch, struct operation *ret_o, struct span 
     return true;
 }
 
-/* Notes what changed, if it may have to be undone. Takes over the reference to before. */
+/* Adds a change to the undo log. Takes over the reference to before. */
 static void store_note(struct sim_store *s, uint32_t family, struct sim_table_row *before,
                        struct sim_table_row *after)
 {
@@ -189,7 +189,7 @@ const char *sim_store_write(struct sim_store *s, const struct strbuf *batch, boo
     if (s->space_left != UINT64_MAX)
         s->space_left -= batch->size;
     if (is_synced && sim_store_sync(s)) {
-        strbuf_add(&s->limbo, strbuf_span(batch)); /* it was written before it was synced */
+        strbuf_add(&s->limbo, strbuf_span(batch)); /* written, although its sync failed */
         return s->failure;
     }
     store_apply(s, strbuf_span(batch), is_synced && !s->is_sync_lying);
@@ -238,7 +238,7 @@ void sim_store_crash(struct sim_store *s, struct prng *prng)
         strbuf_clear(&s->limbo);
     while (s->batch_count > kept)
         store_undo_batch(s);
-    store_forget_changes(s); /* what is there after a power cut is on the disk */
+    store_forget_changes(s); /* whatever survived is durable now */
 }
 
 const char *sim_store_recover(struct sim_store *s)

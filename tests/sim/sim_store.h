@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One database of the imaginary disk: column families, and what a power cut would take.
+/* One database of the simulated disk: its column families, and what a power cut would lose.
  *
- * Memory holds the newest state. Of each batch that was not synced the store keeps what it
- * replaced, so a crash undoes the last ones, batch by batch over all families: what stays is
- * a prefix, as point-in-time recovery gives it. A sync forgets what could be undone.
+ * Memory holds the newest state, and an undo log holds what each unsynced batch replaced. A
+ * crash undoes the last batches, each over all column families, so a prefix survives, as with
+ * RocksDB's point-in-time recovery. A sync clears the undo log.
  *
- * Errors are constant texts in RocksDB's words; NULL is success. The first failed write or
- * sync is the answer to all that follow, until the database is opened again.
+ * Errors are constant strings in RocksDB's wording; NULL is success. After a write or sync
+ * fails, all later ones return the same error until the database is reopened.
  *
  * Threads: one at a time (sim_rocksdb.c has the lock). */
 #pragma once
@@ -20,12 +20,12 @@ struct sim_store_family {
     struct sim_table *rows;
     uint64_t flushed_size;   /* bytes of rows when they were last written as tables */
     uint64_t unflushed_size; /* bytes put since */
-    bool is_dropped;         /* its place is not used again: batches name it by position */
+    bool is_dropped;         /* its slot is not reused: batches refer to it by position */
 };
 
 /* One row changed by a batch that is not synced. */
 struct sim_store_change {
-    struct sim_table_row *before, *after; /* NULL: was not there, is not there */
+    struct sim_table_row *before, *after; /* NULL: the row is absent */
     uint32_t family;
     bool is_first; /* of its batch */
 };
@@ -36,31 +36,31 @@ struct sim_store {
 
     struct sim_store_change *changes;
     size_t change_count, change_capacity;
-    size_t batch_count;  /* that are not synced and changed something */
-    struct strbuf limbo; /* batch whose sync failed: the next opening may find it or not */
+    size_t batch_count;  /* unsynced batches that changed something */
+    struct strbuf limbo; /* batch whose sync failed; may be found on reopening */
 
-    const char *failure; /* what all further writes say; NULL: none */
+    const char *failure; /* the error of all further writes, or NULL */
     uint64_t space_left; /* bytes; UINT64_MAX: no limit */
     bool is_sync_failing, is_sync_lying;
 };
 
 enum sim_store_kind { SIM_STORE_PUT, SIM_STORE_DELETE, SIM_STORE_DELETE_RANGE };
 
-/* Adds an operation to a batch. value: for a range the key behind its last. */
+/* Adds an operation to a batch. For a range, value is the exclusive end key. */
 void sim_store_add(struct strbuf *batch, enum sim_store_kind kind, uint32_t family,
                    struct span key, struct span value);
 
 void sim_store_init(struct sim_store *s);
 void sim_store_done(struct sim_store *s);
 
-/* The state as it is, synced, without faults; ret_copy: not initialised. */
+/* Copies the current state as synced and without faults. ret_copy need not be initialized. */
 void sim_store_copy(const struct sim_store *s, struct sim_store *ret_copy);
 
 /* Returns the family's position, or family_count. */
 uint32_t sim_store_find_family(const struct sim_store *s, const char *name);
 void sim_store_add_family(struct sim_store *s, const char *name);
 
-/* What opening does: takes the log in, and what was recovered is on the disk. */
+/* Does what opening does: replays the write-ahead log and makes the result durable. */
 const char *sim_store_recover(struct sim_store *s);
 
 const char *sim_store_write(struct sim_store *s, const struct strbuf *batch, bool is_synced);
@@ -69,6 +69,6 @@ const char *sim_store_sync(struct sim_store *s);
 /* Writes the family as tables, which syncs the log first. */
 const char *sim_store_flush(struct sim_store *s, uint32_t family);
 
-/* A power cut: a random prefix of what was not synced stays. prng NULL: only the process
- * died, and all that was written stays, unsynced as it was. */
+/* Simulates a power cut: a random prefix of the unsynced batches survives. With a NULL prng
+ * only the process dies, and everything written survives, still unsynced. */
 void sim_store_crash(struct sim_store *s, struct prng *prng);

@@ -36,7 +36,7 @@ static size_t table_row_size(const struct sim_table_row *row)
     return (size_t)row->key_size + row->value_size;
 }
 
-/* ---- Life ----------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 struct sim_table *sim_table_new(void)
 {
@@ -61,7 +61,7 @@ void sim_table_unref(struct sim_table *t)
     free(t);
 }
 
-/* Makes *t a table that nobody else sees. */
+/* Copy on write: makes *t an unshared table. */
 static void table_own(struct sim_table **t)
 {
     struct sim_table *shared = *t;
@@ -82,7 +82,7 @@ static void table_own(struct sim_table **t)
 size_t sim_table_seek(const struct sim_table *t, struct span key)
 {
     size_t from = 0, to = t->count;
-    /* A log grows at its end. */
+    /* Fast path for appending to a log. */
     if (to > 0 && span_compare(sim_table_key(t->rows[to - 1]), key) < 0)
         return to;
     while (from < to) {

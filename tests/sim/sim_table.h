@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rows in the order of their keys, for the imaginary disk. A row never changes, and a table
- * that more than one looks at is copied before it changes: so an iterator, a checkpoint and
- * what a crash brings back cost a reference each. An array: best for a few thousand rows.
+/* Rows sorted by key, for the simulated disk. Rows are immutable and shared tables are copied
+ * on write, so an iterator, a checkpoint or an undo record costs only a reference. A table is
+ * an array, which suits a few thousand rows.
  *
  * Threads: one at a time (sim_rocksdb.c has the lock). */
 #pragma once
@@ -50,8 +50,8 @@ size_t sim_table_seek(const struct sim_table *t, struct span key);
 /* NULL when it is not there. Borrowed. */
 struct sim_table_row *sim_table_find(const struct sim_table *t, struct span key);
 
-/* Takes over the reference to the row and returns what it replaces, the caller's now, or
- * NULL. Here and below *t is exchanged when somebody else looks at it. */
+/* Takes over the reference to the row. Returns the row that it replaces, which the caller then
+ * owns, or NULL. Here and below, a shared *t is replaced by a copy. */
 struct sim_table_row *sim_table_put(struct sim_table **t, struct sim_table_row *row);
 
 /* Removes the rows at from .. to - 1. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Linked into a unit test that is built again over the imaginary disk: leaves out the tests
- * whose names match SKIPPED_TESTS, because they need what is not there. */
+/* Linked into a unit test that is rebuilt over the simulated disk. Skips the tests whose names
+ * match SKIPPED_TESTS, which need real files or processes. */
 #include "tests/support/unit.h"
 
 __attribute__((constructor)) static void skip_tests(void)

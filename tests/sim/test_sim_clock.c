@@ -9,9 +9,9 @@ enum { EVENTS = 200 };
 struct world {
     struct sim_clock clock;
     struct sim_clock_event events[EVENTS];
-    size_t happened[EVENTS]; /* in this order */
+    size_t happened[EVENTS]; /* event indexes, in the order they ran */
     size_t count;
-    uint64_t again_us; /* the event that happens sets itself again, so much later; 0: not */
+    uint64_t again_us; /* each event sets itself again after this; 0: never */
 };
 
 static void event_happens(struct sim_clock_event *event, void *arg)
@@ -31,7 +31,7 @@ static void world_init(struct world *w)
         w->events[i] = (struct sim_clock_event){.happens = event_happens, .arg = w};
 }
 
-static void time_then_order(void **state)
+static void events_run_by_time_then_by_order_set(void **state)
 {
     (void)state;
     struct world w;
@@ -40,10 +40,10 @@ static void time_then_order(void **state)
     sim_clock_set(&w.clock, &w.events[1], 10);
     sim_clock_set(&w.clock, &w.events[2], 30);
     sim_clock_set(&w.clock, &w.events[3], 10);
-    sim_clock_set(&w.clock, &w.events[0], 30); /* moved: now behind 2 */
+    sim_clock_set(&w.clock, &w.events[0], 30); /* moved: now after 2 */
     sim_clock_run(&w.clock, 20);
     assert_int_equal(w.clock.now_us, 20);
-    sim_clock_set(&w.clock, &w.events[4], 5); /* past: happens now */
+    sim_clock_set(&w.clock, &w.events[4], 5); /* in the past: runs now */
     while (sim_clock_step(&w.clock))
         continue;
     static const size_t expected[] = {1, 3, 4, 2, 0};
@@ -65,7 +65,7 @@ static void an_event_may_set_itself(void **state)
     sim_clock_done(&w.clock);
 }
 
-/* Sets, moves and cancels at random; what is left comes in order and is complete. */
+/* Sets, moves and cancels events at random. All remaining events must run, in order. */
 static void the_queue_stays_in_order(void **state)
 {
     (void)state;
@@ -100,7 +100,7 @@ static void the_queue_stays_in_order(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(time_then_order),
+        cmocka_unit_test(events_run_by_time_then_by_order_set),
         cmocka_unit_test(an_event_may_set_itself),
         cmocka_unit_test(the_queue_stays_in_order),
     };

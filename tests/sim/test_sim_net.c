@@ -7,13 +7,13 @@
 
 enum { NODES = 5, MESSAGES = 2000 };
 
-/* Calm: a fixed delay and nothing else. */
+/* A fixed delay, and no faults. */
 static const struct sim_net_weather calm = {.delay_min_us = 100, .delay_max_us = 100};
 
 struct world {
     struct sim_clock clock;
     struct sim_net net;
-    struct strbuf story; /* a line a message that arrived */
+    struct strbuf trace; /* one line for each message that arrived */
     uint32_t last[NODES][NODES][SIM_NET_CONNECTIONS];
     size_t arrived_count, doubled_count, late_count; /* late: overtaken by another connection */
     uint32_t newest;
@@ -33,7 +33,7 @@ static void message_arrived(size_t from, size_t to, enum sim_net_connection conn
     w->late_count += number < w->newest;
     w->newest = number > w->newest ? number : w->newest;
     w->arrived_count++;
-    strbuf_printf(&w->story, "%llu %zu>%zu.%d %u\n", (unsigned long long)w->clock.now_us, from,
+    strbuf_printf(&w->trace, "%llu %zu>%zu.%d %u\n", (unsigned long long)w->clock.now_us, from,
                   to, (int)connection, number);
 }
 
@@ -47,7 +47,7 @@ static void world_done(struct world *w)
 {
     sim_net_done(&w->net);
     sim_clock_done(&w->clock);
-    strbuf_done(&w->story);
+    strbuf_done(&w->trace);
 }
 
 static void send_number(struct world *w, size_t from, size_t to, uint32_t number)
@@ -57,7 +57,7 @@ static void send_number(struct world *w, size_t from, size_t to, uint32_t number
 }
 
 /* A message every 50 microseconds, between nodes in turn. */
-static void chatter(struct world *w)
+static void send_traffic(struct world *w)
 {
     for (uint32_t i = 1; i <= MESSAGES; i++) {
         send_number(w, i % NODES, (i + 1 + i / NODES % (NODES - 1)) % NODES, i);
@@ -66,12 +66,12 @@ static void chatter(struct world *w)
     sim_clock_run(&w->clock, w->clock.now_us + 1000 * (uint64_t)SIM_CLOCK_MS);
 }
 
-static void calm_weather_delivers_all(void **state)
+static void a_healthy_network_delivers_everything(void **state)
 {
     (void)state;
     struct world w;
     world_init(&w, 1, &calm);
-    chatter(&w);
+    send_traffic(&w);
     assert_int_equal(w.arrived_count, MESSAGES);
     assert_int_equal(w.doubled_count + w.late_count, 0);
     world_done(&w);
@@ -86,12 +86,12 @@ static const struct sim_net_weather storm = {.epoch_min_us = 1000,
                                              .cut_chance = 50,
                                              .split_chance = 200};
 
-static void a_storm_loses_doubles_and_reorders(void **state)
+static void a_faulty_network_loses_duplicates_and_reorders(void **state)
 {
     (void)state;
     struct world w;
     world_init(&w, 1, &storm);
-    chatter(&w);
+    send_traffic(&w);
     assert_in_range(w.arrived_count, MESSAGES / 2, MESSAGES - 1);
     assert_in_range(w.doubled_count, MESSAGES / 100, MESSAGES / 10);
     assert_true(w.late_count > MESSAGES / 10);
@@ -100,27 +100,27 @@ static void a_storm_loses_doubles_and_reorders(void **state)
     const size_t before = w.arrived_count;
     w.newest = 0;
     memset(w.last, 0, sizeof(w.last));
-    chatter(&w);
+    send_traffic(&w);
     assert_int_equal(w.arrived_count - before, MESSAGES);
     world_done(&w);
 }
 
-static void one_seed_is_one_story(void **state)
+static void the_same_seed_gives_the_same_trace(void **state)
 {
     (void)state;
     struct world worlds[3];
     for (size_t i = 0; i < COUNT_OF(worlds); i++) {
         world_init(&worlds[i], i == 2 ? 8 : 7, &storm);
-        chatter(&worlds[i]);
+        send_traffic(&worlds[i]);
     }
-    assert_true(span_equal(strbuf_span(&worlds[0].story), strbuf_span(&worlds[1].story)));
-    assert_false(span_equal(strbuf_span(&worlds[0].story), strbuf_span(&worlds[2].story)));
+    assert_true(span_equal(strbuf_span(&worlds[0].trace), strbuf_span(&worlds[1].trace)));
+    assert_false(span_equal(strbuf_span(&worlds[0].trace), strbuf_span(&worlds[2].trace)));
     for (size_t i = 0; i < COUNT_OF(worlds); i++)
         world_done(&worlds[i]);
 }
 
-/* Everybody sends to everybody, and the pairs that were heard are counted. */
-static size_t heard_pairs(struct world *w)
+/* Every node sends to every other. Returns how many messages arrived. */
+static size_t count_reachable_pairs(struct world *w)
 {
     static uint32_t number;
     const size_t before = w->arrived_count;
@@ -138,19 +138,19 @@ static void cuts_have_a_direction(void **state)
     (void)state;
     struct world w;
     world_init(&w, 1, &calm);
-    assert_int_equal(heard_pairs(&w), 20);
+    assert_int_equal(count_reachable_pairs(&w), 20);
     sim_net_cut(&w.net, 0, 1, true);
-    assert_int_equal(heard_pairs(&w), 19);
+    assert_int_equal(count_reachable_pairs(&w), 19);
     sim_net_split(&w.net, 0x3); /* 0 and 1 | 2, 3 and 4 */
-    assert_int_equal(heard_pairs(&w), 1 + 6);
+    assert_int_equal(count_reachable_pairs(&w), 1 + 6);
     sim_net_cut(&w.net, 0, 1, false);
-    assert_int_equal(heard_pairs(&w), 2 + 6);
+    assert_int_equal(count_reachable_pairs(&w), 2 + 6);
     sim_net_heal(&w.net, false);
-    assert_int_equal(heard_pairs(&w), 20);
+    assert_int_equal(count_reachable_pairs(&w), 20);
     world_done(&w);
 }
 
-static void what_is_on_its_way_is_lost(void **state)
+static void cuts_and_crashes_drop_messages_in_flight(void **state)
 {
     (void)state;
     struct world w;
@@ -161,22 +161,22 @@ static void what_is_on_its_way_is_lost(void **state)
     sim_net_cut(&w.net, 0, 1, true);
     sim_net_forget_node(&w.net, 2);
     sim_clock_run(&w.clock, 200);
-    assert_string_equal(w.story.data, "100 0>3.1 1\n");
-    send_number(&w, 2, 0, 2); /* of its next life */
+    assert_string_equal(w.trace.data, "100 0>3.1 1\n");
+    send_number(&w, 2, 0, 2); /* from its next incarnation */
     sim_clock_run(&w.clock, 300);
     assert_int_equal(w.arrived_count, 2);
     send_number(&w, 0, 4, 3);
-    world_done(&w); /* with one still on its way */
+    world_done(&w); /* with one message still in flight */
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(calm_weather_delivers_all),
-        cmocka_unit_test(a_storm_loses_doubles_and_reorders),
-        cmocka_unit_test(one_seed_is_one_story),
+        cmocka_unit_test(a_healthy_network_delivers_everything),
+        cmocka_unit_test(a_faulty_network_loses_duplicates_and_reorders),
+        cmocka_unit_test(the_same_seed_gives_the_same_trace),
         cmocka_unit_test(cuts_have_a_direction),
-        cmocka_unit_test(what_is_on_its_way_is_lost),
+        cmocka_unit_test(cuts_and_crashes_drop_messages_in_flight),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

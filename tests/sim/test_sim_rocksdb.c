@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a crash takes and what faults do, seen through the rocksdb_*() functions. */
+/* The effects of crashes and disk faults, seen through the rocksdb_*() functions. */
 #include "tests/support/unit.h"
 
 #include <rocksdb/c.h>
@@ -14,7 +14,7 @@
 #include "tests/sim/sim_rocksdb.h"
 #include "tests/support/tempdir.h"
 
-enum { FAMILIES = 2, PATH_SIZE = 96, LIVES = 300 };
+enum { FAMILIES = 2, PATH_SIZE = 96, ROUNDS = 300 };
 
 struct fixture {
     struct tempdir dir;
@@ -126,7 +126,8 @@ static int get(struct fixture *f, int family)
     return is_error(error, NULL) ? number : -1;
 }
 
-/* Both families tell the same number, and the log has the keys 1 .. number and "n". */
+/* Returns the number, after checking that both families agree on it and that the log has the
+ * keys 1 .. number and "n". */
 static int get_whole(struct fixture *f)
 {
     const int number = get(f, 0);
@@ -146,9 +147,9 @@ static void a_crash_keeps_a_prefix(void **state)
 {
     struct fixture *f = *state;
     bool is_seen[9] = {false};
-    for (int life = 0; life < LIVES; life++) {
+    for (int round = 0; round < ROUNDS; round++) {
         for (unsigned char n = 1; n <= 3; n++)
-            assert_true(put(f, n, n == 3, NULL)); /* a sync takes those before along */
+            assert_true(put(f, n, n == 3, NULL)); /* a sync also covers earlier writes */
         for (unsigned char n = 4; n <= 8; n++)
             assert_true(put(f, n, false, NULL));
         sim_rocksdb_crash(f->path, &f->prng);
@@ -168,11 +169,11 @@ static void a_crash_keeps_a_prefix(void **state)
         assert_true(is_seen[n]);
 }
 
-static void what_was_replaced_and_deleted_comes_back(void **state)
+static void a_crash_undoes_unsynced_overwrites_and_deletes(void **state)
 {
     struct fixture *f = *state;
     int undone = 0;
-    for (int life = 0; life < 20; life++) {
+    for (int round = 0; round < 20; round++) {
         for (unsigned char n = 1; n <= 5; n++)
             assert_true(put(f, n, true, NULL));
         rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
@@ -200,7 +201,7 @@ static void a_killed_process_loses_nothing(void **state)
     for (unsigned char n = 1; n <= 5; n++)
         assert_true(put(f, n, false, NULL));
     sim_rocksdb_crash(f->dir.path, NULL);
-    assert_int_equal(get(f, 0), -1); /* its handles are dead */
+    assert_int_equal(get(f, 0), -1); /* its handles fail */
     assert_true(put(f, 6, false, "IO error"));
     char *error = NULL;
     rocksdb_flush_wal(f->db, 1, &error);
@@ -214,7 +215,7 @@ static void each_machine_crashes_alone(void **state)
     struct fixture *f = *state;
     struct fixture other = *f;
     char path[PATH_SIZE + 8];
-    (void)snprintf(path, sizeof(path), "%s2", f->path); /* not below the path, only like it */
+    (void)snprintf(path, sizeof(path), "%s2", f->path); /* a sibling with the same prefix */
     assert_null(open_at(&other, path));
     assert_true(put(&other, 1, false, NULL));
     sim_rocksdb_crash(f->path, &f->prng);
@@ -225,22 +226,22 @@ static void each_machine_crashes_alone(void **state)
 
 /* ---- Faults --------------------------------------------------------------------------- */
 
-static void a_failed_sync_is_the_last(void **state)
+static void writes_fail_after_a_failed_sync(void **state)
 {
     struct fixture *f = *state;
     bool is_seen[4] = {false};
-    for (int life = 0; life < LIVES; life++) {
+    for (int round = 0; round < ROUNDS; round++) {
         assert_true(put(f, 1, true, NULL));
         assert_true(put(f, 2, false, NULL));
         sim_rocksdb_fail_sync(f->path);
         assert_true(put(f, 3, true, "IO error"));
-        assert_true(put(f, 3, false, "IO error")); /* the fault is over */
+        assert_true(put(f, 3, false, "IO error")); /* though only one sync was to fail */
         assert_int_equal(get_whole(f), 2);
-        if (life % 2)
+        if (round % 2)
             sim_rocksdb_crash(f->path, &f->prng);
         reopen(f);
         const int kept = get_whole(f);
-        assert_in_range(kept, life % 2 ? 1 : 3, 3);
+        assert_in_range(kept, round % 2 ? 1 : 3, 3);
         is_seen[kept] = true;
         assert_true(put(f, (unsigned char)(kept + 1), true, NULL));
         close_db(f);
@@ -250,7 +251,7 @@ static void a_failed_sync_is_the_last(void **state)
     assert_true(is_seen[1] && is_seen[2] && is_seen[3]);
 }
 
-static void a_full_disk_takes_whole_batches(void **state)
+static void a_full_disk_rejects_whole_batches(void **state)
 {
     struct fixture *f = *state;
     assert_true(put(f, 1, false, NULL));
@@ -264,11 +265,11 @@ static void a_full_disk_takes_whole_batches(void **state)
     assert_true(put(f, 3, false, NULL));
 }
 
-static void a_lying_disk_loses_what_was_synced(void **state)
+static void ignored_syncs_lose_data(void **state)
 {
     struct fixture *f = *state;
     int lost = 0;
-    for (int life = 0; life < 20; life++) {
+    for (int round = 0; round < 20; round++) {
         sim_rocksdb_lie(f->path, true);
         assert_true(put(f, 1, true, NULL));
         reopen(f);
@@ -283,13 +284,13 @@ static void a_lying_disk_loses_what_was_synced(void **state)
     sim_rocksdb_lie(f->path, true);
     assert_true(put(f, 1, true, NULL));
     sim_rocksdb_lie(f->path, false);
-    assert_true(put(f, 2, true, NULL)); /* an honest sync covers all */
+    assert_true(put(f, 2, true, NULL)); /* a real sync covers earlier writes */
     sim_rocksdb_crash(f->path, &f->prng);
     reopen(f);
     assert_int_equal(get_whole(f), 2);
 }
 
-static void damage_is_noticed_or_not(void **state)
+static void corruption_is_detected_or_silent(void **state)
 {
     struct fixture *f = *state;
     assert_true(put(f, 1, true, NULL));
@@ -335,7 +336,7 @@ static void copy_directory(const char *from, const char *to)
 }
 
 /* As a node pulls a snapshot: reads the file, writes it elsewhere, moves the directory. */
-static void a_checkpoint_travels_as_a_file(void **state)
+static void a_checkpoint_is_copied_as_a_file(void **state)
 {
     struct fixture *f = *state;
     char from[PATH_SIZE + 16], pulled[PATH_SIZE + 16], moved[PATH_SIZE + 16];
@@ -363,7 +364,7 @@ static void a_checkpoint_travels_as_a_file(void **state)
     reopen(f);
     assert_int_equal(get_whole(f), 2);
 
-    /* As a follower takes a pulled snapshot: the path is another database's now. */
+    /* As when a follower installs a snapshot: another database takes over the path. */
     close_db(f);
     char aside[PATH_SIZE + 16];
     (void)snprintf(aside, sizeof(aside), "%s/aside", f->dir.path);
@@ -374,7 +375,7 @@ static void a_checkpoint_travels_as_a_file(void **state)
     assert_true(sim_rocksdb_damage(f->path, "log", SPAN("\3"), true));
 }
 
-static void a_database_goes_with_its_directory(void **state)
+static void a_database_is_removed_with_its_directory(void **state)
 {
     struct fixture *f = *state;
     assert_true(put(f, 1, true, NULL));
@@ -384,7 +385,7 @@ static void a_database_goes_with_its_directory(void **state)
     assert_int_equal(get_whole(f), 0);
 }
 
-static void a_copied_or_cut_file_is_refused(void **state)
+static void a_copied_or_truncated_file_is_refused(void **state)
 {
     struct fixture *f = *state;
     char copy[PATH_SIZE + 16];
@@ -405,16 +406,16 @@ int main(void)
 #define WITH_DB(test) cmocka_unit_test_setup_teardown(test, db_setup, db_teardown)
     const struct CMUnitTest tests[] = {
         WITH_DB(a_crash_keeps_a_prefix),
-        WITH_DB(what_was_replaced_and_deleted_comes_back),
+        WITH_DB(a_crash_undoes_unsynced_overwrites_and_deletes),
         WITH_DB(a_killed_process_loses_nothing),
         WITH_DB(each_machine_crashes_alone),
-        WITH_DB(a_failed_sync_is_the_last),
-        WITH_DB(a_full_disk_takes_whole_batches),
-        WITH_DB(a_lying_disk_loses_what_was_synced),
-        WITH_DB(damage_is_noticed_or_not),
-        WITH_DB(a_checkpoint_travels_as_a_file),
-        WITH_DB(a_database_goes_with_its_directory),
-        WITH_DB(a_copied_or_cut_file_is_refused),
+        WITH_DB(writes_fail_after_a_failed_sync),
+        WITH_DB(a_full_disk_rejects_whole_batches),
+        WITH_DB(ignored_syncs_lose_data),
+        WITH_DB(corruption_is_detected_or_silent),
+        WITH_DB(a_checkpoint_is_copied_as_a_file),
+        WITH_DB(a_database_is_removed_with_its_directory),
+        WITH_DB(a_copied_or_truncated_file_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

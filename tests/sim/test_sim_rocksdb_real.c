@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The database in memory against the real one: the same random calls to both, each telling
- * what it was answered, must make the same story. */
+/* Differential test of the simulated RocksDB against the real one: the same random calls to
+ * both must give the same transcript of results. */
 #include "tests/support/unit.h"
 
 #include <dlfcn.h>
@@ -24,7 +24,7 @@ enum {
 
 static const char *const family_names[FAMILIES] = {"default", "log", "meta"};
 
-/* Each function that the story needs, as `name` in struct api. */
+/* Each function that the test calls, as the field `name` of struct api. */
 #define EACH_FUNCTION(F)                                                                       \
     F(options_create)                                                                          \
     F(options_destroy)                                                                         \
@@ -82,10 +82,10 @@ struct api {
 #undef FIELD
 };
 
-static const struct api imaginary = {
-#define IMAGINARY(name) .name = rocksdb_##name,
-    EACH_FUNCTION(IMAGINARY)
-#undef IMAGINARY
+static const struct api simulated = {
+#define SIMULATED(name) .name = rocksdb_##name,
+    EACH_FUNCTION(SIMULATED)
+#undef SIMULATED
 };
 
 static void load_real(struct api *ret_api)
@@ -99,10 +99,10 @@ static void load_real(struct api *ret_api)
 #undef REAL
 }
 
-struct teller {
+struct recorder {
     const struct api *api;
     struct prng prng;
-    struct strbuf *story;
+    struct strbuf *transcript;
     struct tempdir dir;
     char path[PATH_SIZE];
     rocksdb_options_t *options;
@@ -114,36 +114,36 @@ struct teller {
     unsigned checkpoint_count;
 };
 
-/* ---- What is told --------------------------------------------------------------------- */
+/* ---- Recording results ------------------------------------------------------------------- */
 
-static void tell_bytes(struct teller *t, const char *bytes, size_t size)
+static void record_bytes(struct recorder *t, const char *bytes, size_t size)
 {
     for (size_t i = 0; i < size; i++)
-        strbuf_printf(t->story, "%02x", (unsigned char)bytes[i]);
+        strbuf_printf(t->transcript, "%02x", (unsigned char)bytes[i]);
 }
 
-/* The kind of error; what follows names files and threads. */
-static void tell_error(struct teller *t, char *error)
+/* Records only the kind of error, since the rest names files and threads. */
+static void record_error(struct recorder *t, char *error)
 {
     if (!error)
         return;
-    strbuf_printf(t->story, " error(%.*s)", (int)strcspn(error, ":"), error);
+    strbuf_printf(t->transcript, " error(%.*s)", (int)strcspn(error, ":"), error);
     t->api->free(error);
 }
 
-static void tell_row(struct teller *t, const rocksdb_iterator_t *it)
+static void record_row(struct recorder *t, const rocksdb_iterator_t *it)
 {
-    strbuf_add_byte(t->story, ' ');
+    strbuf_add_byte(t->transcript, ' ');
     if (!t->api->iter_valid(it)) {
-        strbuf_add_byte(t->story, '-');
+        strbuf_add_byte(t->transcript, '-');
         return;
     }
     size_t size = 0;
     const char *bytes = t->api->iter_key(it, &size);
-    tell_bytes(t, bytes, size);
-    strbuf_add_byte(t->story, '=');
+    record_bytes(t, bytes, size);
+    strbuf_add_byte(t->transcript, '=');
     bytes = t->api->iter_value(it, &size);
-    tell_bytes(t, bytes, size);
+    record_bytes(t, bytes, size);
 }
 
 /* ---- Steps ---------------------------------------------------------------------------- */
@@ -153,8 +153,8 @@ struct key {
     size_t size;
 };
 
-/* Few enough that ranges and deletions hit. */
-static struct key draw_key(struct teller *t)
+/* The key space is small, so that ranges and deletions hit existing rows. */
+static struct key draw_key(struct recorder *t)
 {
     static const char letters[] = {'\0', 'a', 'b', 'c', '\xff'};
     struct key key = {.size = prng_below(&t->prng, KEY_SIZE_MAX + 1)};
@@ -163,12 +163,12 @@ static struct key draw_key(struct teller *t)
     return key;
 }
 
-static rocksdb_column_family_handle_t *draw_family(struct teller *t)
+static rocksdb_column_family_handle_t *draw_family(struct recorder *t)
 {
     return t->families[prng_below(&t->prng, FAMILIES)];
 }
 
-static void step_write(struct teller *t)
+static void step_write(struct recorder *t)
 {
     const uint64_t count = prng_below(&t->prng, 6);
     for (uint64_t i = 0; i < count; i++) {
@@ -190,35 +190,35 @@ static void step_write(struct teller *t)
     char *error = NULL;
     t->api->write(t->db, t->writing[prng_below(&t->prng, 40) == 0], t->batch, &error);
     t->api->writebatch_clear(t->batch);
-    strbuf_add_text(t->story, "write");
-    tell_error(t, error);
+    strbuf_add_text(t->transcript, "write");
+    record_error(t, error);
 }
 
-static void step_get(struct teller *t)
+static void step_get(struct recorder *t)
 {
     rocksdb_column_family_handle_t *family = draw_family(t);
     const struct key key = draw_key(t);
     char *error = NULL;
     size_t size = 0;
-    strbuf_add_text(t->story, "get ");
+    strbuf_add_text(t->transcript, "get ");
     char *value = t->api->get_cf(t->db, t->reading, family, key.bytes, key.size, &size, &error);
-    tell_bytes(t, value ? value : "none", value ? size : strlen("none"));
-    tell_error(t, error);
+    record_bytes(t, value ? value : "none", value ? size : strlen("none"));
+    record_error(t, error);
     if (value)
         t->api->free(value);
 
     error = NULL;
     rocksdb_pinnableslice_t *slice =
         t->api->get_pinned_cf(t->db, t->reading, family, key.bytes, key.size, &error);
-    strbuf_add_text(t->story, slice ? " pinned " : " none");
+    strbuf_add_text(t->transcript, slice ? " pinned " : " none");
     const char *pinned = t->api->pinnableslice_value(slice, &size);
-    step_write(t); /* what is pinned stays */
-    tell_bytes(t, pinned, pinned ? size : 0);
+    step_write(t); /* must not change the pinned value */
+    record_bytes(t, pinned, pinned ? size : 0);
     t->api->pinnableslice_destroy(slice);
-    tell_error(t, error);
+    record_error(t, error);
 }
 
-static void iterator_move(struct teller *t, rocksdb_iterator_t *it)
+static void iterator_move(struct recorder *t, rocksdb_iterator_t *it)
 {
     const struct key key = draw_key(t);
     const uint64_t kind = prng_below(&t->prng, 8);
@@ -234,7 +234,7 @@ static void iterator_move(struct teller *t, rocksdb_iterator_t *it)
         t->api->iter_seek(it, "", 0);
 }
 
-static void step_iterate(struct teller *t)
+static void step_iterate(struct recorder *t)
 {
     const struct key lower = draw_key(t), upper = draw_key(t);
     rocksdb_readoptions_t *options = t->api->readoptions_create();
@@ -243,45 +243,45 @@ static void step_iterate(struct teller *t)
     if (prng_below(&t->prng, 2))
         t->api->readoptions_set_iterate_upper_bound(options, upper.bytes, upper.size);
     rocksdb_iterator_t *it = t->api->create_iterator_cf(t->db, options, draw_family(t));
-    strbuf_printf(t->story, "iterate %d", t->api->iter_valid(it));
+    strbuf_printf(t->transcript, "iterate %d", t->api->iter_valid(it));
     for (uint64_t n = prng_below(&t->prng, MOVES_MAX); n > 0; n--) {
         iterator_move(t, it);
-        tell_row(t, it);
+        record_row(t, it);
         if (prng_below(&t->prng, 4) == 0)
-            step_write(t); /* which it does not see */
+            step_write(t); /* invisible to the iterator */
     }
     char *error = NULL;
     t->api->iter_get_error(it, &error);
-    tell_error(t, error);
+    record_error(t, error);
     t->api->iter_destroy(it);
     t->api->readoptions_destroy(options);
 }
 
-static void notify_all(struct teller *t, rocksdb_t *db,
-                       rocksdb_column_family_handle_t **families)
+static void record_all_rows(struct recorder *t, rocksdb_t *db,
+                            rocksdb_column_family_handle_t **families)
 {
     for (int i = 0; i < FAMILIES; i++) {
-        strbuf_printf(t->story, "\n  %s:", family_names[i]);
+        strbuf_printf(t->transcript, "\n  %s:", family_names[i]);
         rocksdb_iterator_t *it = t->api->create_iterator_cf(db, t->reading, families[i]);
         for (t->api->iter_seek(it, "", 0); t->api->iter_valid(it); t->api->iter_next(it))
-            tell_row(t, it);
+            record_row(t, it);
         t->api->iter_destroy(it);
     }
 }
 
-static rocksdb_t *open_path(struct teller *t, const char *path, int family_count,
+static rocksdb_t *open_path(struct recorder *t, const char *path, int family_count,
                             rocksdb_column_family_handle_t **families)
 {
     const rocksdb_options_t *options[FAMILIES] = {t->options, t->options, t->options};
     char *error = NULL;
     rocksdb_t *db = t->api->open_column_families(t->options, path, family_count, family_names,
                                                  options, families, &error);
-    strbuf_add_text(t->story, db ? " open" : " closed");
-    tell_error(t, error);
+    strbuf_add_text(t->transcript, db ? " open" : " closed");
+    record_error(t, error);
     return db;
 }
 
-static void close_path(struct teller *t, rocksdb_t *db, int family_count,
+static void close_path(struct recorder *t, rocksdb_t *db, int family_count,
                        rocksdb_column_family_handle_t **families)
 {
     for (int i = 0; i < family_count; i++)
@@ -289,92 +289,92 @@ static void close_path(struct teller *t, rocksdb_t *db, int family_count,
     t->api->close(db);
 }
 
-static void step_reopen(struct teller *t)
+static void step_reopen(struct recorder *t)
 {
     rocksdb_column_family_handle_t *others[FAMILIES];
-    strbuf_add_text(t->story, "reopen");
+    strbuf_add_text(t->transcript, "reopen");
     assert_null(open_path(t, t->path, FAMILIES, others)); /* it is locked */
     close_path(t, t->db, FAMILIES, t->families);
     assert_null(open_path(t, t->path, FAMILIES - 1, others)); /* a family is missing */
     t->db = open_path(t, t->path, FAMILIES, t->families);
-    notify_all(t, t->db, t->families);
+    record_all_rows(t, t->db, t->families);
 }
 
-static void step_checkpoint(struct teller *t)
+static void step_checkpoint(struct recorder *t)
 {
     char path[PATH_SIZE + 16];
     (void)snprintf(path, sizeof(path), "%s/copy%u", t->dir.path, t->checkpoint_count++);
     char *error = NULL;
     rocksdb_checkpoint_t *checkpoint = t->api->checkpoint_object_create(t->db, &error);
-    strbuf_add_text(t->story, "checkpoint");
+    strbuf_add_text(t->transcript, "checkpoint");
     t->api->checkpoint_create(checkpoint, path, 0, &error);
-    tell_error(t, error);
+    record_error(t, error);
     error = NULL;
-    t->api->checkpoint_create(checkpoint, path, 0, &error); /* is there already */
-    tell_error(t, error);
+    t->api->checkpoint_create(checkpoint, path, 0, &error); /* already exists */
+    record_error(t, error);
     t->api->checkpoint_object_destroy(checkpoint);
-    step_write(t); /* which it does not have */
+    step_write(t); /* not in the checkpoint */
     rocksdb_column_family_handle_t *families[FAMILIES];
     rocksdb_t *copy = open_path(t, path, FAMILIES, families);
-    notify_all(t, copy, families);
+    record_all_rows(t, copy, families);
     close_path(t, copy, FAMILIES, families);
 }
 
-static void tell_families(struct teller *t, const char *path)
+static void record_families(struct recorder *t, const char *path)
 {
     size_t count = 0;
     char *error = NULL;
     char **names = t->api->list_column_families(t->options, path, &count, &error);
     for (size_t i = 0; i < count; i++)
-        strbuf_printf(t->story, " %s", names[i]);
-    tell_error(t, error);
+        strbuf_printf(t->transcript, " %s", names[i]);
+    record_error(t, error);
     t->api->list_column_families_destroy(names, count);
 }
 
-/* Drops a family and uses it after; opening makes it anew, empty. */
-static void step_drop(struct teller *t)
+/* Drops a column family and then uses it. Reopening creates it again, empty. */
+static void step_drop(struct recorder *t)
 {
     char *error = NULL;
-    strbuf_add_text(t->story, "drop");
+    strbuf_add_text(t->transcript, "drop");
     t->api->drop_column_family(t->db, t->families[1], &error);
-    tell_error(t, error);
-    tell_families(t, t->path);
+    record_error(t, error);
+    record_families(t, t->path);
     for (int i = 0; i < 4; i++) {
         error = NULL;
         t->api->writebatch_put_cf(t->batch, t->families[i % 2], "k", 1, "v", 1);
         t->api->write(t->db, t->writing[0], t->batch, &error);
         t->api->writebatch_clear(t->batch);
-        tell_error(t, error);
-        strbuf_add_byte(t->story, ',');
+        record_error(t, error);
+        strbuf_add_byte(t->transcript, ',');
     }
     close_path(t, t->db, FAMILIES, t->families);
     t->db = open_path(t, t->path, FAMILIES, t->families);
-    tell_families(t, t->path);
-    notify_all(t, t->db, t->families);
+    record_families(t, t->path);
+    record_all_rows(t, t->db, t->families);
 }
 
-static void step_flush(struct teller *t)
+static void step_flush(struct recorder *t)
 {
     char *error = NULL;
     rocksdb_flushoptions_t *options = t->api->flushoptions_create();
-    strbuf_add_text(t->story, "flush");
+    strbuf_add_text(t->transcript, "flush");
     t->api->flush_wal(t->db, (unsigned char)prng_below(&t->prng, 2), &error);
-    tell_error(t, error);
+    record_error(t, error);
     error = NULL;
     rocksdb_column_family_handle_t *family = draw_family(t);
     t->api->flush_cf(t->db, options, family, &error);
-    tell_error(t, error);
+    record_error(t, error);
     t->api->flushoptions_destroy(options);
     uint64_t number = 0;
     strbuf_printf(
-        t->story, " %d %d",
+        t->transcript, " %d %d",
         t->api->property_int_cf(t->db, family, "rocksdb.total-sst-files-size", &number),
         t->api->property_int_cf(t->db, family, "rocksdb.no-such-thing", &number));
 }
 
-/* ---- The story ------------------------------------------------------------------------ */
+/* ---- The transcript ---------------------------------------------------------------------- */
 
-static void teller_begin(struct teller *t)
+static void recorder_begin(struct recorder *t)
 {
     tempdir_make(&t->dir);
     (void)snprintf(t->path, sizeof(t->path), "%s/db", t->dir.path);
@@ -386,7 +386,7 @@ static void teller_begin(struct teller *t)
         t->api->writeoptions_set_sync(t->writing[i], (unsigned char)i);
     }
     t->batch = t->api->writebatch_create();
-    tell_families(t, t->path);
+    record_families(t, t->path);
     assert_null(open_path(t, t->path, FAMILIES, t->families)); /* may not create */
     t->api->options_set_create_if_missing(t->options, 1);
     t->db = open_path(t, t->path, 1, t->families);
@@ -396,7 +396,7 @@ static void teller_begin(struct teller *t)
     t->db = open_path(t, t->path, FAMILIES, t->families);
 }
 
-static void teller_end(struct teller *t)
+static void recorder_end(struct recorder *t)
 {
     close_path(t, t->db, FAMILIES, t->families);
     t->api->writebatch_destroy(t->batch);
@@ -407,14 +407,14 @@ static void teller_end(struct teller *t)
     tempdir_remove(&t->dir);
 }
 
-static void tell(const struct api *api, uint64_t seed, struct strbuf *ret_story)
+static void record_run(const struct api *api, uint64_t seed, struct strbuf *ret_transcript)
 {
-    struct teller t = {.api = api, .story = ret_story};
+    struct recorder t = {.api = api, .transcript = ret_transcript};
     prng_seed(&t.prng, seed);
-    teller_begin(&t);
+    recorder_begin(&t);
     for (int step = 0; step < STEPS; step++) {
         const uint64_t kind = prng_below(&t.prng, 1000);
-        strbuf_printf(ret_story, "\n%d ", step);
+        strbuf_printf(ret_transcript, "\n%d ", step);
         if (kind < 3)
             step_reopen(&t);
         else if (kind < 4)
@@ -430,23 +430,23 @@ static void tell(const struct api *api, uint64_t seed, struct strbuf *ret_story)
         else
             step_write(&t);
     }
-    teller_end(&t);
+    recorder_end(&t);
 }
 
 /* Prints the first lines that differ. */
-static void assert_same_story(struct span real, struct span other)
+static void assert_same_transcript(struct span real, struct span other)
 {
     while (real.size > 0 || other.size > 0) {
         const struct span a = span_first(real, span_index(real, '\n'));
         const struct span b = span_first(other, span_index(other, '\n'));
         if (!span_equal(a, b))
-            fail_msg("real:      %.*s\nimaginary: %.*s", SPAN_ARG(a), SPAN_ARG(b));
+            fail_msg("real:      %.*s\nsimulated: %.*s", SPAN_ARG(a), SPAN_ARG(b));
         real = span_from(real, a.size + 1);
         other = span_from(other, b.size + 1);
     }
 }
 
-static void answers_like_the_real_one(void **state)
+static void behaves_like_the_real_rocksdb(void **state)
 {
     (void)state;
     struct api real;
@@ -454,15 +454,15 @@ static void answers_like_the_real_one(void **state)
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         CLEANUP(strbuf_done) struct strbuf a = {0};
         CLEANUP(strbuf_done) struct strbuf b = {0};
-        tell(&real, seed, &a);
-        tell(&imaginary, seed, &b);
-        assert_same_story(strbuf_span(&a), strbuf_span(&b));
+        record_run(&real, seed, &a);
+        record_run(&simulated, seed, &b);
+        assert_same_transcript(strbuf_span(&a), strbuf_span(&b));
         assert_true(a.size > STEPS);
     }
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(answers_like_the_real_one)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(behaves_like_the_real_rocksdb)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,17 +12,17 @@
 
 enum { PAGE_SIZE = 4096 };
 
-/* What becomes of the pages that were not synced. */
+/* What a power cut does to the pages that were not synced. */
 enum disk_loss {
     DISK_NOTHING_LOST,
     DISK_ALL_LOST,
-    DISK_TORN,   /* up to a page */
-    DISK_ZEROED, /* the same, and the size is there */
-    DISK_MIXED,  /* any of them */
+    DISK_TORN,   /* kept up to a random page */
+    DISK_ZEROED, /* the same, but zero-filled to the full size */
+    DISK_MIXED,  /* each page is kept or lost at random */
     DISK_LOSSES,
 };
 
-/* ---- Names ------------------------------------------------------------------------------ */
+/* ---- Directory entries ------------------------------------------------------------------- */
 
 static struct crash_disk_name *names_find(const struct crash_disk_names *n, const char *path)
 {
@@ -51,7 +51,7 @@ static void names_drop(struct crash_disk_names *n, const char *path)
     *found = n->names[--n->count];
 }
 
-/* A directory takes all that is in it along. */
+/* Renames a path. Renaming a directory also renames everything below it. */
 static void names_move(struct crash_disk_names *n, const char *path, const char *to)
 {
     const size_t size = strlen(path);
@@ -100,7 +100,7 @@ static void names_done(struct crash_disk_names *n)
     free(n->names);
 }
 
-/* ---- What happens to it ----------------------------------------------------------------- */
+/* ---- Replaying the journal --------------------------------------------------------------- */
 
 static struct crash_disk_file *disk_file(struct crash_disk *d, uint32_t number)
 {
@@ -200,7 +200,7 @@ void crash_disk_done(struct crash_disk *d)
 
 /* ---- After a power cut ------------------------------------------------------------------ */
 
-/* Whether the page came to the disk; torn_at: the first that did not. */
+/* Whether the page reached the disk. torn_at: the first page that did not. */
 static bool loss_spares(enum disk_loss loss, struct prng *prng, uint64_t page, uint64_t torn_at)
 {
     return loss == DISK_MIXED ? prng_below(prng, 2) : page < torn_at;
@@ -212,7 +212,7 @@ static void disk_leave(const struct crash_disk_file *f, enum disk_loss loss, str
     const uint64_t size = f->now.size, first = f->changed / PAGE_SIZE;
     const uint64_t torn_at = first + prng_below(prng, size / PAGE_SIZE - first + 1);
     strbuf_add(ret_bytes, strbuf_span(&f->synced));
-    uint64_t end = f->synced.size; /* of what is there */
+    uint64_t end = f->synced.size; /* end of the surviving data */
     for (uint64_t page = first; page * PAGE_SIZE < size; page++) {
         if (!loss_spares(loss, prng, page, torn_at))
             continue;
@@ -241,7 +241,7 @@ static void disk_write(const struct crash_disk_file *f, enum disk_loss loss, str
         abort();
 }
 
-/* Parents come first: whatever order the names are in. */
+/* Creates missing parents too, so the names may come in any order. */
 static void disk_make_directory(const char *dir, const char *path)
 {
     CLEANUP(strbuf_done) struct strbuf whole = {0};

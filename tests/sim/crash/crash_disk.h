@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A machine's disk, made again from the journal (crash_journal.h), and what a power cut may
- * leave of it. The rules are those of a file system with a journal, ext4 or XFS:
+/* A machine's disk, rebuilt from the journal (crash_journal.h), and what a power cut may leave
+ * of it. The rules are those of a journaling file system such as ext4 or XFS:
  *
- * - What stands in a file since its last sync is there or not, page by page and in any order;
- *   behind what is missing the file ends, or has zeros. Pages are 4 KiB.
- * - Names (made, given, taken) since the last commit are there up to one of them: their order
- *   stays. A sync commits when there is something about its file, or its directory, to write.
+ * - Data written since a file's last sync survives or is lost page by page (4 KiB), in any
+ *   order. Where a page is lost, the file ends or reads as zeros.
+ * - Of the directory changes (create, link, rename, remove) since the last commit, a prefix
+ *   survives. Syncing a directory commits them, as does syncing a file whose names or size have
+ *   changed.
  *
- * Single-threaded, plain data; zeroed is an empty disk. */
+ * Single-threaded plain data. A zeroed struct is an empty disk. */
 #pragma once
 
 #include <stdbool.h>
@@ -18,8 +19,8 @@
 
 struct crash_disk_file {
     struct strbuf now, synced;
-    uint64_t changed; /* since its last sync nothing before it was */
-    bool is_named;    /* its names or its size have changed since a commit */
+    uint64_t changed; /* lowest offset written since the last sync */
+    bool is_named;    /* has a directory change that is not committed */
 };
 
 struct crash_disk_name {
@@ -36,17 +37,17 @@ struct crash_disk {
     struct crash_disk_file *files; /* by number */
     size_t file_count;
     struct crash_disk_names now, committed;
-    const struct crash_journal_item **open; /* what happened to names between these two */
+    const struct crash_journal_item **open; /* directory changes not yet committed */
     size_t open_count, open_capacity;
 };
 
 void crash_disk_done(struct crash_disk *d);
 
-/* The next item of this machine's; borrowed as long as the disk is used. */
+/* Applies this machine's next journal item, which must outlive the disk. */
 void crash_disk_take(struct crash_disk *d, const struct crash_journal_item *item);
 
-/* All that was done so far is on the disk. */
+/* Makes everything so far durable. */
 void crash_disk_settle(struct crash_disk *d);
 
-/* Makes a directory with what the machine finds after a power cut right now. */
+/* Fills dir with what the machine would find after a power cut now. */
 void crash_disk_cut(const struct crash_disk *d, struct prng *prng, const char *dir);

@@ -13,25 +13,25 @@
 #include "base/event/rwlock.h"
 #include "base/util/mem.h"
 
-/* A file that was made while the journal was kept. */
+/* A file created while the journal was recording. */
 struct journal_file {
-    ino_t inode; /* may be used again: the last one counts */
+    ino_t inode; /* may be reused: the newest file wins */
     uint32_t machine;
-    char *path; /* when it was made */
+    char *path; /* at creation */
 };
 
 static struct {
     struct rwlock lock;
-    const char *root; /* NULL: nothing is noted */
+    const char *root; /* NULL: not recording */
     size_t root_size;
     struct crash_journal_item *items;
     size_t count, capacity;
-    struct journal_file *files; /* file n is the n-th, from 1 on */
+    struct journal_file *files; /* file n is files[n - 1] */
     size_t file_count, file_capacity;
     const char *unsynced; /* see crash_journal_skip_syncs() */
 } journal = {.lock = {PTHREAD_RWLOCK_INITIALIZER}};
 
-/* ---- Noting ----------------------------------------------------------------------------- */
+/* ---- Recording --------------------------------------------------------------------------- */
 
 uint32_t crash_journal_machine(const char *path, const char **ret_path)
 {
@@ -69,7 +69,7 @@ static void journal_note_names(enum crash_journal_kind kind, const char *path, c
     const char *below = NULL, *to_below = NULL;
     const uint32_t machine = crash_journal_machine(path, &below);
     if (to && crash_journal_machine(to, &to_below) != machine)
-        abort(); /* a disk ends at its machine */
+        abort(); /* no link or rename crosses machines */
     if (machine)
         journal_note(&(struct crash_journal_item){.kind = kind,
                                                   .machine = machine,
@@ -97,7 +97,7 @@ static void journal_note_new_file(int fd, const char *path)
                                               .path = (char *)(uintptr_t)below});
 }
 
-/* The number of an open file; 0: it is none of ours. */
+/* The journal's number for an open file, or 0 if it is not tracked. */
 static uint32_t journal_file_of(int fd)
 {
     struct stat st;
@@ -138,7 +138,7 @@ static void journal_note_sync(int fd)
         journal_note_names(CRASH_JOURNAL_SYNC, target, NULL);
 }
 
-/* ---- What is asked of it ---------------------------------------------------------------- */
+/* ---- Interface --------------------------------------------------------------------------- */
 
 void crash_journal_begin(const char *root)
 {
@@ -180,7 +180,7 @@ void crash_journal_skip_syncs(const char *part)
     journal.unsynced = part;
 }
 
-/* ---- The calls -------------------------------------------------------------------------- */
+/* ---- Intercepted libc calls -------------------------------------------------------------- */
 
 /* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name,cert-dcl37-c): libc has
  * declared them. */
@@ -197,7 +197,7 @@ int open(const char *path, int flags, ...)
     rwlock_write(&journal.lock);
     const bool is_ours = crash_journal_machine(path, NULL) != 0;
     if (is_ours && strstr(path, "/OPTIONS-")) {
-        /* RocksDB does without this file, which nobody reads; making it is half of a start. */
+        /* RocksDB works without this file, and writing it takes half of the startup time. */
         rwlock_leave(&journal.lock);
         errno = EACCES;
         return -1;
@@ -247,7 +247,7 @@ int ftruncate(int fd, off_t size)
     return rc;
 }
 
-/* Blocks that are set aside behind a file's end change nothing that anybody reads. */
+/* Preallocating blocks past the end of a file has no visible effect. */
 int fallocate(int fd, int mode, off_t offset, off_t size)
 {
     (void)fd, (void)offset, (void)size;
@@ -269,14 +269,14 @@ int fsync(int fd)
     return fdatasync(fd);
 }
 
-/* Starts the writing, and promises nothing. */
+/* Only starts writeback and guarantees nothing, so it is not recorded. */
 int sync_file_range(int fd, off_t offset, off_t size, unsigned flags)
 {
     (void)fd, (void)offset, (void)size, (void)flags;
     return 0;
 }
 
-/* One call that changes names, done and noted. */
+/* Records a directory change if it succeeded, and releases the lock. */
 static int journal_name(int rc, enum crash_journal_kind kind, const char *path, const char *to)
 {
     const int error = errno;

@@ -15,7 +15,7 @@
 #include "tests/sim/crash/crash_disk.h"
 #include "tests/sim/crash/crash_ledger.h"
 
-/* What a start has opened, in the order of replica_open(). */
+/* What a starting node opens, in the order of replica_open(). */
 struct judge_node {
     struct raftdb *raftdb;
     struct statedb *statedb;
@@ -29,8 +29,9 @@ static void judge_close(struct judge_node *n)
     raftdb_close(n->raftdb);
 }
 
-/* dir: the machine's; at: how far the journal was when it lost power; left: what the log may
- * hold besides, and then what this start has made of it. */
+/* Starts the storage code on a machine's directory and checks its contents. at: the journal
+ * position of the power cut. left: on input, one more log digest to accept; on output, the
+ * log's digest after this start. */
 static int judge_start(const struct crash_judge *judge, const char *dir, uint32_t machine,
                        size_t at, uint64_t *left, struct strbuf *why)
 {
@@ -58,7 +59,8 @@ static int judge_start(const struct crash_judge *judge, const char *dir, uint32_
     return rc < 0 ? rc : replicaboot_load(n.raftdb, n.statedb, &n.image, why);
 }
 
-/* The machine starts, and loses power again while it does, or soon after. */
+/* Cuts the power and restarts the machine, then does so again during or soon after that
+ * start. */
 static int judge_relapse(const struct crash_judge *judge, const struct crash_disk *disk,
                          uint32_t machine, size_t at, struct prng *prng, struct strbuf *why)
 {
@@ -73,7 +75,7 @@ static int judge_relapse(const struct crash_judge *judge, const struct crash_dis
     const size_t found = crash_journal_count();
     int rc = judge_start(judge, first.data, machine, at, &left, why);
     crash_journal_end();
-    /* The log's part comes first, and matters most. */
+    /* Favor early cuts: the log is recovered first, and matters most. */
     const size_t cut =
         found + prng_below(prng, prng_below(prng, crash_journal_count() - found + 1) + 1);
     for (size_t i = before; i < found; i++)
@@ -87,7 +89,7 @@ static int judge_relapse(const struct crash_judge *judge, const struct crash_dis
         crash_disk_cut(&again, prng, first.data);
         rc = judge_start(judge, first.data, machine, at, &left, why);
         if (rc < 0)
-            strbuf_printf(why, " (after another one %zu steps into the start)", cut - found);
+            strbuf_printf(why, " (after a second cut, %zu steps into the start)", cut - found);
     }
     crash_journal_cut(before);
     return rc;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Judge: looks at every machine's disk as a power cut may leave it at many moments of a life,
- * and starts our storage code on each: it must open, with all that was promised and nothing
- * else. Then comes another power cut, while the machine starts or soon after. crash_disk.h says
- * what may be lost, crash_ledger.h what was promised. */
+/* The crash checker. For many moments of a run, it rebuilds each machine's disk as a power cut
+ * might leave it, and starts our storage code on it. The storage must open, and hold all
+ * acknowledged data and nothing that was not written. A second power cut follows during or soon
+ * after that start. crash_disk.h defines what may be lost, and crash_ledger.h what must
+ * survive. */
 #pragma once
 
 #include <stdint.h>
@@ -10,13 +11,13 @@
 #include "base/util/strbuf.h"
 
 struct crash_judge {
-    const char *dir;     /* not there; for one disk at a time */
-    const uint64_t *ids; /* of the nodes, by machine from 1 on */
+    const char *dir;     /* scratch directory; must not exist */
+    const uint64_t *ids; /* machine n has node ids[n - 1] */
     uint32_t machine_count;
     uint64_t seed;
-    uint64_t states; /* power cuts, of all machines; they are spread over the journal */
+    uint64_t states; /* total number of power cuts, spread over the journal */
 };
 
-/* Returns 0; or ERR_CORRUPT and a sentence in why, and the directory is left as it was judged.
- */
+/* Returns 0, or ERR_CORRUPT with a message in why. After a failure, the directory is kept for
+ * inspection. */
 int crash_judge_all(const struct crash_judge *judge, struct strbuf *why);

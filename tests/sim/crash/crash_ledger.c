@@ -12,14 +12,14 @@
 #include "tests/sim/crash/crash_journal.h"
 
 enum {
-    OPEN_MAX = 64,                  /* databases: of seven nodes, and those on their way */
-    WRITE_BUFFER_SIZE_MIN = 1 << 16 /* RocksDB's least: tables are written in a short life */
+    OPEN_MAX = 64,                  /* databases: of seven nodes, plus snapshots in transfer */
+    WRITE_BUFFER_SIZE_MIN = 1 << 16 /* RocksDB's minimum, so short runs write tables */
 };
 
-/* One of a log: it holds this from a moment between these two on. */
+/* One write to a Raft log. The log took on this digest at some point between begun and done. */
 struct ledger_write {
     uint32_t machine;
-    size_t begun, done; /* places in the journal */
+    size_t begun, done; /* journal positions */
     uint64_t digest;
 };
 
@@ -64,10 +64,10 @@ uint64_t crash_ledger_digest(const char *path)
     for (size_t i = 0; i < OPEN_MAX; i++)
         if (ledger.open[i].path && strcmp(ledger.open[i].path, path) == 0)
             return ledger_digest(&ledger.open[i].rocks);
-    abort(); /* it is open */
+    abort(); /* the caller must have the database open */
 }
 
-/* ---- Noting ----------------------------------------------------------------------------- */
+/* ---- Recording --------------------------------------------------------------------------- */
 
 void crash_ledger_begin(void)
 {
@@ -105,7 +105,7 @@ static void ledger_note(const char *path, const struct rocks *r, size_t begun)
         .machine = machine, .begun = begun, .done = crash_journal_count(), .digest = digest};
 }
 
-/* ---- Asking ----------------------------------------------------------------------------- */
+/* ---- Checking ---------------------------------------------------------------------------- */
 
 bool crash_ledger_check_log(uint32_t machine, size_t at, uint64_t digest, struct strbuf *why)
 {
@@ -128,7 +128,7 @@ bool crash_ledger_check_log(uint32_t machine, size_t at, uint64_t digest, struct
             why, "the log is as it was after the write at %zu, and has lost the one at %zu",
             former->done, last->done);
     else
-        strbuf_add_text(why, "the log has rows that were never there together");
+        strbuf_add_text(why, "the log matches no state that it ever had");
     return false;
 }
 
@@ -137,11 +137,11 @@ bool crash_ledger_check_state(uint64_t digest, struct strbuf *why)
     for (size_t i = 0; i < ledger.state_count; i++)
         if (ledger.states[i] == digest)
             return true;
-    strbuf_add_text(why, "the state has rows that were never there together");
+    strbuf_add_text(why, "the database matches no state that it ever had");
     return false;
 }
 
-/* ---- The calls that lead through here --------------------------------------------------- */
+/* ---- Wrapped calls ----------------------------------------------------------------------- */
 
 /* NOLINTBEGIN(readability-identifier-naming,bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp):
  * ld names them. */

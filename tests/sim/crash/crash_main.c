@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sim_crash: clusters live over the real RocksDB, on disks whose every write is kept; then each
- * machine loses power at many moments of that life (crash_judge.h). */
+/* sim_crash: runs clusters on the real RocksDB and journals every file operation. Then it
+ * simulates power cuts on each machine at many moments of that run (crash_judge.h). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,11 +16,11 @@
 
 enum {
     PATH_SIZE = 256,
-    LIFE_STATES = 120, /* power cuts of one life */
+    LIFE_STATES = 120, /* power cuts for each run */
     LIFE_NODES = 3,
     LIFE_SECONDS = 4,
-    /* Of the process only: the disks are cut apart afterwards. Who leaves for good would take
-     * his promises along. */
+    /* Only processes crash during the run; the power cuts are simulated afterwards. No node is
+     * removed, since its disk and its acknowledged writes would go with it. */
     LIFE_FAULTS = SIM_LIFE_CRASHES | SIM_LIFE_WEATHER | SIM_LIFE_LEADERS | SIM_LIFE_TRANSFERS |
                   SIM_LIFE_SMALL_LOGS,
 };
@@ -29,11 +29,11 @@ static struct {
     uint64_t states, items, fetched;
 } all;
 
-/* ---- The disk of sim_node.c, which is a real one here ----------------------------------- */
+/* ---- The disk interface of sim_node.c, over real files ----------------------------------- */
 
 void sim_rocksdb_crash(const char *path, struct prng *prng)
 {
-    (void)path, (void)prng; /* what a process has written stays */
+    (void)path, (void)prng; /* a process crash loses no written data */
 }
 
 void sim_rocksdb_wipe(const char *path)
@@ -51,7 +51,7 @@ void sim_rocksdb_fail_sync(const char *path)
     (void)path;
 }
 
-/* The life is over, and nobody has its databases open. */
+/* Called at the end of a run, when all its databases are closed. */
 void sim_rocksdb_reset(void)
 {
     crash_ledger_end();
@@ -64,7 +64,7 @@ static const struct sim_mutant mutants[] = {
     {"none", "every sync is made", 0},
     {"log", "the write-ahead logs are not synced", 0},
     {"tables", "tables are not synced", 0},
-    {"manifest", "the lists of tables are not synced", 0},
+    {"manifest", "the MANIFEST files are not synced", 0},
     {NULL, NULL, 0},
 };
 
@@ -83,7 +83,7 @@ static bool crash_plant(const char *name, const char *dir)
 
 /* ---- The program ------------------------------------------------------------------------ */
 
-/* A life and its end, below a directory that is there. */
+/* Performs one run and checks its power cuts. dir must exist. */
 static int crash_live(const struct sim_config *config, const char *dir,
                       struct sim_life_report *ret_report, struct strbuf *why)
 {
@@ -111,13 +111,13 @@ static int crash_live(const struct sim_config *config, const char *dir,
 static int crash_run(const struct sim_config *config, struct sim_trace *ret_trace,
                      struct strbuf *why)
 {
-    char dir[PATH_SIZE] = "/dev/shm/presenced-crash-XXXXXX"; /* in memory: there are many */
+    char dir[PATH_SIZE] = "/dev/shm/presenced-crash-XXXXXX"; /* tmpfs, for speed */
     struct sim_life_report report;
     if (!mkdtemp(dir))
         (void)snprintf(dir, sizeof(dir), "%s", config->dir);
     const int rc = crash_live(config, dir, &report, why);
     if (rc < 0 && config->is_told)
-        (void)printf("what the machine found is in %s\n", dir);
+        (void)printf("the rebuilt disk is in %s\n", dir);
     else
         (void)dirtree_remove(dir);
     *ret_trace = report.trace;
@@ -129,8 +129,8 @@ static int crash_run(const struct sim_config *config, struct sim_trace *ret_trac
 
 static void crash_print_sum(void)
 {
-    (void)printf("%" PRIu64 " power cuts, %" PRIu64 " writes, syncs and names, %" PRIu64
-                 " states fetched",
+    (void)printf("%" PRIu64 " power cuts, %" PRIu64 " file operations, %" PRIu64
+                 " snapshots fetched",
                  all.states, all.items, all.fetched);
 }
 

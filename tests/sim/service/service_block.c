@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Blocks: the first device of each user blocks others now and then, and lets them in again.
- * What is to change is one number: the other user, twice, and one more to block him. */
+/* Blocking (XEP-0191): each user's first device occasionally blocks and unblocks other users. A
+ * change is encoded as one number: 2 * the other user, plus 1 to block. */
 #include <inttypes.h>
 
 #include "node/im/session/session.h"
 #include "tests/sim/service/service_core.h"
 
 enum {
-    AGAIN_US = 1000 * SIM_CLOCK_MS, /* an answer may be lost with its node */
-    UNSURE_US =
-        8000 * SIM_CLOCK_MS, /* until all devices know, also at a node that stood still */
+    AGAIN_US = 1000 * SIM_CLOCK_MS,  /* retry: a crashed node loses the response */
+    UNSURE_US = 8000 * SIM_CLOCK_MS, /* until all devices know, even on a paused node */
 };
 
 /* ---- The device ------------------------------------------------------------------------- */
@@ -18,7 +17,7 @@ static void block_ask(struct service_device *d, size_t other, bool is_closed)
 {
     struct service *s = d->service;
     struct service_block *b = &s->blocks[d->user][other];
-    SERVICE_TELL(s, "%s %s u%zu", d->address, is_closed ? "blocks" : "lets in", other);
+    SERVICE_TELL(s, "%s %s u%zu", d->address, is_closed ? "blocks" : "unblocks", other);
     b->state = SERVICE_BLOCK_ASKED;
     b->asked = 2 * other + is_closed;
     b->asked_us = s->clock.now_us;
@@ -67,7 +66,7 @@ static void block_answered(struct session *session, struct span ticket, int rc,
                            const Store__Result *result)
 {
     (void)result;
-    if (rc == 0) /* else nothing has changed, and it is asked for again */
+    if (rc == 0) /* otherwise nothing changed, and the device retries */
         session_write(session, ticket);
 }
 
@@ -85,7 +84,7 @@ void service_block_serve(struct session *session, uint64_t number)
                   block_answered);
 }
 
-/* ---- The judge -------------------------------------------------------------------------- */
+/* ---- The checker ------------------------------------------------------------------------- */
 
 static bool block_is_unsure(const struct service *s, const struct service_block *b)
 {
@@ -99,7 +98,9 @@ bool service_block_is_between(const struct service *s, size_t user, size_t other
            block_is_unsure(s, &s->blocks[other][user]);
 }
 
-/* Presence never waits for a majority: a node that is behind for long shows what it hears. */
+/* Checks that blocked presence is not delivered. Runs in which nodes can lag are exempt:
+ * presence does not wait for a quorum, so a lagging node forwards it without knowing of the
+ * block. */
 void service_block_judge(const struct service_device *d, const struct service_device *of,
                          uint64_t presence)
 {
@@ -107,6 +108,7 @@ void service_block_judge(const struct service_device *d, const struct service_de
     const struct service_block *b = &s->blocks[of->user][d->user];
     if (b->state == SERVICE_BLOCK_CLOSED && presence > b->seen[of->number] &&
         !(s->faults & SERVICE_FAULT_ROUGH))
-        sim_history_broken(&s->history, "%s is shown presence %" PRIu64 " of %s, who blocks it",
+        sim_history_broken(&s->history,
+                           "%s is shown presence %" PRIu64 " of %s, which blocks it",
                            d->address, presence, of->address);
 }

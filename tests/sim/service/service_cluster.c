@@ -82,7 +82,7 @@ void service_cluster_received(struct service_cluster *c, uint64_t from,
                               enum link_batch_channel channel, struct span message)
 {
     if (c->is_closed)
-        return; /* the thread hung, and its process is dead */
+        return; /* the process crashed while this thread was hung */
     if (channel == LINK_BATCH_STREAM)
         livemesh_received(livelink_mesh(&c->live), from, message, cluster_now_ms(c));
     else
@@ -101,7 +101,7 @@ void service_cluster_link_changed(struct service_cluster *c, uint64_t peer, bool
         service_cluster_hurry(c);
 }
 
-/* ---- Live messages ---------------------------------------------------------------------- */
+/* ---- Transient messages ------------------------------------------------------------------ */
 
 static void service_cluster_post_came(struct message *m, void *owner)
 {
@@ -121,7 +121,7 @@ void service_cluster_set_live(struct service_cluster *c, const struct cluster_li
     livelink_set_live(&c->live, c->loop, live);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 void service_cluster_open(struct service_cluster *c)
 {

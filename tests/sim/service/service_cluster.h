@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a node's cluster thread does for node/im, over simulated links: live messages, and the
- * leases by which the log learns who is down. The parts are the real ones of cluster/; here
- * they are put together as in cluster.c, without credentials and elections of voters.
+/* The part of a node's cluster thread that node/im needs, over simulated links: transient
+ * messages, and the leases that record failed nodes in the log. The components are the real
+ * ones of cluster/, wired as in cluster.c, but without certificates or voter selection.
  *
- * Everything on the cluster's own loop. */
+ * Everything runs on the cluster's own loop. */
 #pragma once
 
 #include "cluster/cluster.h"
@@ -27,16 +27,16 @@ struct service_cluster {
     bool is_closed;
 };
 
-/* self, loop, links, replica and node are set. */
+/* The caller has set self, loop, links, replica and node. */
 void service_cluster_open(struct service_cluster *c);
 void service_cluster_close(struct service_cluster *c);
 
 void service_cluster_set_live(struct service_cluster *c, const struct cluster_live *live);
 
-/* Any loop. */
+/* May be called from any loop. */
 void service_cluster_post(struct service_cluster *c, struct cluster_post *post);
 
-/* From the links. */
+/* Callbacks from the links. */
 void service_cluster_received(struct service_cluster *c, uint64_t from,
                               enum link_batch_channel channel, struct span message);
 void service_cluster_link_changed(struct service_cluster *c, uint64_t peer, bool is_up,

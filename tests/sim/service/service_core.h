@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the files service_*.c of a life share; nobody else includes it.
+/* Private header of the files service_*.c.
  *
- *     device --stream--> node/im of a node --> replica --> sim_node     each node the same
+ *     device --stream--> node/im of a node --> replica --> sim_node     (on every node)
  *                            └── service_cluster --> service_links */
 #pragma once
 
@@ -23,10 +23,10 @@ enum {
     SERVICE_NODES_MAX = 5,
     SERVICE_WORKERS = 2,
     SERVICE_USERS = 3,
-    SERVICE_DEVICES = 5, /* of all users */
+    SERVICE_DEVICES = 5, /* in total, over all users */
     SERVICE_PATH_SIZE = 256,
     SERVICE_ADDRESS_SIZE = 40,
-    SERVICE_WINDOW_MS = 12000, /* for a resume */
+    SERVICE_WINDOW_MS = 12000, /* resumption window */
 };
 
 /* ---- Nodes ------------------------------------------------------------------------------ */
@@ -36,16 +36,16 @@ struct service_node {
     size_t number;
     char dir[SERVICE_PATH_SIZE];
     struct sim_node *node;
-    /* Of the process that runs: */
+    /* The running process: */
     struct replica *replica;
     struct loop *loops[SERVICE_WORKERS + 1]; /* the last is the cluster's */
     struct service_cluster cluster;
     struct sim_clock_event look;
-    struct im *im;      /* NULL: it serves nobody yet */
-    uint64_t life;      /* counts its processes */
-    uint64_t served_us; /* since when there is its IM core */
+    struct im *im;      /* NULL until the node serves clients */
+    uint64_t life;      /* incarnation: counts process starts */
+    uint64_t served_us; /* when its IM core started */
     uint64_t paused_until_us;
-    uint64_t hung_until_us; /* its cluster thread, last */
+    uint64_t hung_until_us; /* end of the cluster thread's last hang */
     bool is_running, has_told;
     unsigned closed_count;
     bool is_closed;
@@ -62,36 +62,36 @@ enum service_stanza_kind {
 };
 
 struct service_message {
-    enum service_stanza_kind kind; /* MESSAGE or HINT */
+    enum service_stanza_kind kind; /* MESSAGE, or HINT (a chat state) */
     uint8_t from, to_user;         /* device, user */
-    int to_device;                 /* -1: to all of them */
+    int to_device;                 /* -1: the bare JID */
     bool is_acknowledged, is_refused;
-    bool may_repeat; /* its sender could not know whether it had arrived */
+    bool may_repeat; /* resent without knowing whether it had arrived */
     uint64_t sent_us;
-    uint64_t sent_session;                 /* of its sender, so is the next */
-    uint64_t sent_moves;                   /* of its sender, at that time */
-    uint64_t early_moves[SERVICE_DEVICES]; /* of who got an early copy; 0: nobody did */
+    uint64_t sent_session;                 /* the sender's session counter then */
+    uint64_t sent_moves;                   /* the sender's stream counter then */
+    uint64_t early_moves[SERVICE_DEVICES]; /* stream counter at an early copy; 0: none */
     uint8_t got[SERVICE_DEVICES], copies[SERVICE_DEVICES];
     bool had_carbon[SERVICE_DEVICES];
-    bool may_return[SERVICE_DEVICES]; /* nobody knows whether the log heard that it has it */
+    bool may_return[SERVICE_DEVICES]; /* the device may legitimately get it again */
 };
 
 /* ---- Devices ---------------------------------------------------------------------------- */
 
 enum service_state {
-    SERVICE_AWAY,   /* without a stream */
-    SERVICE_ASKING, /* to be let in, or to go on */
+    SERVICE_AWAY,   /* disconnected */
+    SERVICE_ASKING, /* binding or resuming */
     SERVICE_ONLINE,
-    SERVICE_LEFT, /* for good */
+    SERVICE_LEFT, /* permanently */
 };
 
 struct service_stanza {
     enum service_stanza_kind kind;
-    size_t number; /* of the message or presence; of a block: service_block.c */
+    size_t number; /* of the message or presence; for a block see service_block.c */
     uint64_t said_us;
 };
 
-/* What a device sees of another one. */
+/* One device's view of another device's presence. */
 struct service_sight {
     bool is_available;
     uint64_t session, presence;
@@ -108,39 +108,38 @@ struct service_device {
     /* Its session, as the client knows it. */
     char id[SESSION_ID_SIZE];
     bool has_id;
-    uint64_t session;         /* counts sign-ins */
-    uint64_t moves;           /* counts streams, in vain or not */
-    uint64_t moved_us;        /* when it was last let in */
-    uint64_t told, sent, has; /* the counts of XEP-0198 */
+    uint64_t session;         /* counts logins */
+    uint64_t moves;           /* counts connections, successful or not */
+    uint64_t moved_us;        /* time of the last bind or resume */
+    uint64_t told, sent, has; /* XEP-0198 counts: acked, sent, received */
     uint64_t answered;
-    struct service_stanza *open; /* sent + 1 - told .. sent: not acknowledged */
+    struct service_stanza *open; /* the sent - told stanzas that are not acknowledged */
     size_t open_count, open_capacity;
-    uint64_t told_stored;    /* its last acknowledged stanza that is in the log */
+    uint64_t told_stored;    /* count at the last acknowledged persistent message */
     uint64_t told_us;        /* when it sent its last acknowledged stanza */
-    uint64_t shown_n;        /* its last presence that is acknowledged */
-    uint64_t shown_us;       /* when that was said */
-    bool is_shown_alone;     /* nodes were parted, so perhaps to one alone */
-    bool is_doubted;         /* its node does not know that one; it is to say again how it is */
-    uint64_t presence;       /* counts what it said of itself */
-    bool is_available;       /* it has said so */
-    uint64_t there_since;    /* everybody knows; UINT64_MAX: not so */
-    uint64_t there_n;        /* when this stanza is acknowledged */
-    uint64_t gone_session;   /* in which it has said that it goes, last */
-    uint64_t missed_session; /* in which somebody was shown that it is gone, though it is not */
+    uint64_t shown_n;        /* count at the last acknowledged presence */
+    uint64_t shown_us;       /* when that presence was sent */
+    bool is_shown_alone;     /* sent in a partition, so maybe only one node has it */
+    bool is_doubted;         /* its node lacks that presence, so it must resend */
+    uint64_t presence;       /* counts the presence updates it sent */
+    bool is_available;       /* according to its last presence */
+    uint64_t there_since;    /* since when availability is acked; or UINT64_MAX */
+    uint64_t there_n;        /* the stanza whose ack sets there_since */
+    uint64_t gone_session;   /* last session in which it went unavailable */
+    uint64_t missed_session; /* session in which it was wrongly shown as offline */
     struct service_sight sights[SERVICE_DEVICES];
-    size_t last_message[SERVICE_DEVICES]; /* that came from each device; 0: none */
+    size_t last_message[SERVICE_DEVICES]; /* highest number from each device; 0: none */
 };
 
 /* Whether one user blocks another. */
 struct service_block {
     enum { SERVICE_BLOCK_OPEN, SERVICE_BLOCK_ASKED, SERVICE_BLOCK_CLOSED } state;
-    uint64_t asked; /* the last change that was asked for */
+    uint64_t asked; /* the last requested change */
     uint64_t asked_us, changed_us;
-    uint64_t
-        seen[SERVICE_DEVICES]; /* presences that each device had said before it was closed */
+    uint64_t seen[SERVICE_DEVICES]; /* each device's presence counter at the last change */
 };
 
-/* ---- The life --------------------------------------------------------------------------- */
+/* ---- The run ----------------------------------------------------------------------------- */
 
 struct service {
     const struct sim_config *config;
@@ -152,23 +151,23 @@ struct service {
     struct sim_history history;
     uint32_t faults;
     uint64_t crashes_max;
-    bool are_parted;    /* some nodes cannot hear each other */
-    uint64_t parted_us; /* until when it was so, last; 0: never */
+    bool are_parted;    /* the network is partitioned */
+    uint64_t parted_us; /* end of the last partition or pause; 0: none */
     bool is_healing, is_quiet;
 
     size_t node_count;
     uint64_t ids[SERVICE_NODES_MAX];
     struct service_node nodes[SERVICE_NODES_MAX];
     struct sim_clock_event plan, nemesis, watchdog;
-    size_t hanging;                        /* the last node of which a thread did */
-    uint64_t hung_since_us, hung_until_us; /* some thread, without a pause */
+    size_t hanging;                        /* the last node with a hung thread */
+    uint64_t hung_since_us, hung_until_us; /* last unbroken period of hangs */
     size_t setup_count, setup_done;
     uint64_t setup_index;
 
     struct service_device devices[SERVICE_DEVICES];
     struct service_block blocks[SERVICE_USERS][SERVICE_USERS];
     struct service_stream *streams;
-    struct service_message *messages; /* from 1 on */
+    struct service_message *messages; /* indexed from 1 */
     size_t message_count, message_capacity;
 };
 
@@ -196,10 +195,10 @@ void service_node_install(struct service *s, size_t number);
 void service_node_start(struct service_node *n);
 void service_node_crash(struct service_node *n, bool is_power_cut);
 void service_node_pause(struct service_node *n, uint64_t until_us);
-/* Its cluster thread alone stands still. */
+/* Stalls only the node's cluster thread. */
 void service_node_hang(struct service_node *n, uint64_t until_us);
 void service_node_done(struct service_node *n);
-/* Who leads in the highest term; node_count: nobody. */
+/* Returns the leader of the highest term, or node_count if there is none. */
 size_t service_node_leader(const struct service *s);
 void service_node_arrived(size_t from, size_t to, enum sim_net_connection connection,
                           struct span message, void *arg);
@@ -207,47 +206,47 @@ struct service_cluster *service_node_cluster(size_t node, void *arg);
 
 /* ---- service_setup.c -------------------------------------------------------------------- */
 
-/* Makes the nodes a cluster, with a domain and users who see each other. */
+/* Forms a cluster of the nodes, with a domain and mutually subscribed users. */
 void service_setup_begin(struct service *s);
 bool service_setup_is_done(const struct service *s);
 void service_setup_answered(struct service *s, struct proposal *p);
 
 /* ---- service_stream.c ------------------------------------------------------------------- */
 
-/* What goes up from a device, and what comes down to it. */
+/* The events of a stream: UP goes from the device to the node, DOWN the other way. */
 enum service_word {
     SERVICE_UP_BIND,
     SERVICE_UP_RESUME,   /* number: h */
-    SERVICE_UP_MESSAGE,  /* number: of the message; so for a hint */
+    SERVICE_UP_MESSAGE,  /* number: of the message or chat state */
     SERVICE_UP_PRESENCE, /* number: of the presence */
-    SERVICE_UP_GONE,     /* unavailable; the same */
-    SERVICE_UP_BLOCK,    /* number: what is to change */
+    SERVICE_UP_GONE,     /* unavailable; number: of the presence */
+    SERVICE_UP_BLOCK,    /* number: the encoded change */
     SERVICE_UP_ANSWER,   /* number: h */
     SERVICE_UP_CLOSE,
-    SERVICE_UP_LOST,      /* the node notices that the client has gone */
-    SERVICE_DOWN_STANZA,  /* number: its place, text: what it is */
+    SERVICE_UP_LOST,      /* the node detects the disconnect */
+    SERVICE_DOWN_STANZA,  /* number: its count; text: its content */
     SERVICE_DOWN_TOLD,    /* number: h */
     SERVICE_DOWN_BOUND,   /* number: -rc, text: session id */
-    SERVICE_DOWN_RESUMED, /* number: h; other: which stanza it was last shown by */
+    SERVICE_DOWN_RESUMED, /* number: h; other: count of the last known presence */
     SERVICE_DOWN_REFUSED, /* number: enum session_resumed; other: h */
     SERVICE_DOWN_ENDED,   /* number: enum session_end */
-    SERVICE_DOWN_LOST,    /* the device notices that the node has gone */
+    SERVICE_DOWN_LOST,    /* the device detects the node's crash */
 };
 
-/* A connection of a device to a node; NULL: nobody listens there. */
+/* Connects a device to a node. Returns NULL if the node is not serving. */
 struct service_stream *service_stream_open(struct service_device *d, size_t node);
 void service_stream_say(struct service_stream *stream, enum service_word word, uint64_t number);
-/* The device has no use for it any more; the node notices after a while. */
+/* The device drops the connection. The node notices after a delay. */
 void service_stream_leave(struct service_stream *stream);
 size_t service_stream_node(const struct service_stream *stream);
-/* The process of a node dies, and its connections with it. */
+/* Breaks all connections of a node whose process has crashed. */
 void service_stream_crash(struct service_node *n);
 void service_stream_done(struct service *life);
 
 /* ---- service_device.c ------------------------------------------------------------------- */
 
 void service_device_begin(struct service *s);
-/* From its present stream. */
+/* Handles an event from the device's current stream. */
 void service_device_hear(struct service_device *d, enum service_word word, uint64_t number,
                          uint64_t other, struct span text);
 void service_device_done(struct service_device *d);
@@ -256,17 +255,18 @@ void service_device_send(struct service_device *d, enum service_stanza_kind kind
 
 /* ---- service_block.c -------------------------------------------------------------------- */
 
-/* The device changes its mind about somebody. */
+/* The device blocks or unblocks a random user. */
 void service_block_change(struct service_device *d);
-/* Its user is to block nobody any more; false: it is so. */
+/* Requests the removal of the user's blocks. Returns false if none is left. */
 bool service_block_open(struct service_device *d);
-/* At the node. */
+/* Performs the change on the node. */
 void service_block_serve(struct session *session, uint64_t number);
-/* The device hears that it is done. */
+/* The device receives the result of a change. */
 void service_block_done(struct service_device *d, uint64_t number);
-/* Whether two users may or may not see each other, for one blocks the other, or did. */
+/* Whether either user blocks the other, or recently did, so that their presence is
+ * undefined. */
 bool service_block_is_between(const struct service *s, size_t user, size_t other);
-/* The device was shown the presence of another. */
+/* Checks a presence that device d received from device `of`. */
 void service_block_judge(const struct service_device *d, const struct service_device *of,
                          uint64_t presence);
 
@@ -274,27 +274,31 @@ void service_block_judge(const struct service_device *d, const struct service_de
 
 size_t service_judge_sent(struct service *s, const struct service_message *m);
 void service_judge_acknowledged(struct service_device *d, const struct service_stanza *stanza);
-/* It will never know what it has sent in vain, and sends it again. */
+/* The device cannot learn which unacknowledged messages arrived, so resending may duplicate
+ * them. */
 void service_judge_lost_count(struct service_device *d);
-/* It ends its session of itself, and does not wait for the log to hear of it. */
+/* The device logs out, without waiting for that to be committed. */
 void service_judge_signed_out(struct service_device *d);
-/* Its initial presence fetches the inbox, which may hold what it has seen as a carbon. */
+/* Initial presence flushes the inbox, which may hold messages that the device has seen as
+ * carbons. */
 void service_judge_available(struct service_device *d);
-/* A stanza has come to the device. */
+/* Checks a stanza that the device received. */
 void service_judge_got(struct service_device *d, struct span text);
-/* The session of the device goes on over another stream, with the presence of that stanza. */
+/* The device resumed its session. presence_n: the count of the last presence that the node
+ * knows. */
 void service_judge_resumed(struct service_device *d, uint64_t presence_n);
-/* Whether all is as it should be in the end; or a sentence of what is not. */
+/* Whether the final invariants hold. If not, why describes the first violation. */
 bool service_judge_is_content(struct service *s, struct strbuf *why);
 
 /* ---- service_doubt.c -------------------------------------------------------------------- */
 
-/* The device goes on at a node that shows it by this stanza, and not by its last presence. */
+/* The device resumed on a node that knows only an older presence: the stanza with count
+ * presence_n. */
 void service_doubt(struct service_device *d, uint64_t presence_n);
 /* Whether a failed resumption may report this h although more was acknowledged: it omits only
  * transient stanzas, and two nodes have lost their memory since. */
 bool service_doubt_allows_h(const struct service_device *d, uint64_t h);
-/* Whether nodes could not hear each other at some time since, or have just found each other. */
+/* Whether the network was partitioned at any time since since_us, or shortly before. */
 bool service_doubt_were_parted(const struct service *s, uint64_t since_us);
 
 /* ---- service_fault.c -------------------------------------------------------------------- */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Devices: clients that do what XEP-0198 asks of them. They talk, say how they are, get lost,
- * go on at any node with the exact count, give up and go elsewhere, and sign in anew when their
- * session is over, sending again what was not acknowledged. */
+/* Devices are simulated XEP-0198 clients. They send messages and presence, lose their
+ * connections, resume on any node with the exact count, and try another node after a timeout.
+ * When a session has ended, they log in again and resend what was not acknowledged. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,10 +11,10 @@
 
 enum {
     ACT_US = 300 * SIM_CLOCK_MS,
-    ANSWER_US = 250 * SIM_CLOCK_MS, /* until what came is acknowledged */
+    ANSWER_US = 250 * SIM_CLOCK_MS, /* longest delay of an acknowledgement */
     AWAY_US = 600 * SIM_CLOCK_MS,
-    PATIENCE_US = 6000 * SIM_CLOCK_MS, /* with a node that does not answer */
-    HURRY_US = 30 * SIM_CLOCK_MS,      /* the same, of who is in a hurry */
+    PATIENCE_US = 6000 * SIM_CLOCK_MS, /* timeout for a bind or resume */
+    HURRY_US = 30 * SIM_CLOCK_MS,      /* the same, for an impatient client */
     AGAIN_US = 200 * SIM_CLOCK_MS,
     BURST_MAX = 8,
 };
@@ -93,26 +93,27 @@ static void device_talk(struct service_device *d)
     const size_t number = service_judge_sent(s, &m);
     char user[SERVICE_ADDRESS_SIZE];
     service_user_name(m.to_user, user);
-    SERVICE_TELL(s, "%s says %zu to %s", d->address, number,
+    SERVICE_TELL(s, "%s sends %zu to %s", d->address, number,
                  m.to_device < 0 ? user : s->devices[to].address);
     service_device_send(d, m.kind, number);
 }
 
 /* ---- Acknowledgements ------------------------------------------------------------------- */
 
-/* The node vouches for all up to h. */
+/* The node acknowledges the stanzas up to h. */
 static void device_told(struct service_device *d, uint64_t h)
 {
     struct service *s = d->service;
     if (h < d->told || h > d->sent) {
         sim_history_broken(&s->history,
-                           "%s was told %" PRIu64 " after %" PRIu64 ", and has sent %" PRIu64,
+                           "%s got h=%" PRIu64 " after %" PRIu64 ", and has sent %" PRIu64,
                            d->address, h, d->told, d->sent);
         return;
     }
     const size_t count = h - d->told;
     if (count > 0)
-        SERVICE_TELL(s, "%s was heard up to %" PRIu64 " of %" PRIu64, d->address, h, d->sent);
+        SERVICE_TELL(s, "%s is acknowledged up to %" PRIu64 " of %" PRIu64, d->address, h,
+                     d->sent);
     for (size_t i = 0; i < count; i++) {
         service_judge_acknowledged(d, &d->open[i]);
         if (d->open[i].kind == SERVICE_MESSAGE)
@@ -156,7 +157,7 @@ static void device_received(struct service_device *d, uint64_t place, struct spa
         sim_clock_set(&s->clock, &d->answer, s->clock.now_us + service_below(s, ANSWER_US));
 }
 
-/* ---- Coming ----------------------------------------------------------------------------- */
+/* ---- Connecting -------------------------------------------------------------------------- */
 
 static void patience_ends(struct sim_clock_event *event, void *arg)
 {
@@ -175,8 +176,8 @@ static void device_come(struct service_device *d)
         device_wait(d, AGAIN_US);
         return;
     }
-    SERVICE_TELL(s, "%s comes to n%zu and %s", d->address, service_stream_node(d->stream) + 1,
-                 d->has_id ? "wants to go on" : "signs in");
+    SERVICE_TELL(s, "%s connects to n%zu and %s", d->address,
+                 service_stream_node(d->stream) + 1, d->has_id ? "resumes" : "signs in");
     d->state = SERVICE_ASKING;
     d->moves++;
     service_stream_say(d->stream, d->has_id ? SERVICE_UP_RESUME : SERVICE_UP_BIND, d->has);
@@ -185,8 +186,8 @@ static void device_come(struct service_device *d)
                   s->clock.now_us + (is_hurried ? service_below(s, HURRY_US) : PATIENCE_US));
 }
 
-/* Its session is over. What was neither acknowledged nor refused is sent again in the next one.
- */
+/* The session has ended. Messages that were neither acknowledged nor refused are resent in the
+ * next one. */
 static void device_forget_session(struct service_device *d)
 {
     const struct service_message *messages = d->service->messages;
@@ -233,7 +234,7 @@ static void device_bound(struct service_device *d, uint64_t rc, struct span id)
 static void device_resumed(struct service_device *d, uint64_t h, uint64_t presence_n)
 {
     struct service *s = d->service;
-    SERVICE_TELL(s, "%s goes on at n%zu: %" PRIu64 " of %" PRIu64, d->address,
+    SERVICE_TELL(s, "%s resumed at n%zu: %" PRIu64 " of %" PRIu64, d->address,
                  service_stream_node(d->stream) + 1, h, d->sent);
     s->report->resumes++;
     d->moved_us = s->clock.now_us;
@@ -248,7 +249,7 @@ static void device_resumed(struct service_device *d, uint64_t h, uint64_t presen
 static void device_refused(struct service_device *d, enum session_resumed outcome, uint64_t h)
 {
     struct service *s = d->service;
-    SERVICE_TELL(s, "%s cannot go on: %d, %" PRIu64, d->address, (int)outcome, h);
+    SERVICE_TELL(s, "%s cannot resume: %d, %" PRIu64, d->address, (int)outcome, h);
     switch (outcome) {
     case SESSION_RESUME_FAILED:
         s->report->failed_resumes++;
@@ -261,8 +262,8 @@ static void device_refused(struct service_device *d, enum session_resumed outcom
         device_forget_session(d);
         break;
     case SESSION_RESUME_BAD_COUNT:
-        sim_history_broken(&s->history, "%s has %" PRIu64 ", which n%zu does not believe",
-                           d->address, d->has, service_stream_node(d->stream) + 1);
+        sim_history_broken(&s->history, "%s sent h=%" PRIu64 ", which n%zu rejects", d->address,
+                           d->has, service_stream_node(d->stream) + 1);
         break;
     case SESSION_RESUME_BUSY:
     case SESSION_RESUMED:
@@ -294,7 +295,7 @@ void service_device_hear(struct service_device *d, enum service_word word, uint6
     case SERVICE_DOWN_REFUSED:
         device_refused(d, (enum session_resumed)number, other);
         break;
-    default: /* it is over, or the node has gone */
+    default: /* the session ended, or the node crashed */
         SERVICE_TELL(s, "%s loses its stream: %s %" PRIu64, d->address,
                      word == SERVICE_DOWN_ENDED ? "ended" : "broken", number);
         device_leave(d);
@@ -303,9 +304,10 @@ void service_device_hear(struct service_device *d, enum service_word word, uint6
     }
 }
 
-/* ---- What it does of itself ------------------------------------------------------------- */
+/* ---- Random actions ---------------------------------------------------------------------- */
 
-/* All is well: everybody is there, and talks for a while. */
+/* After the faults end: the device unblocks everybody, becomes available and chats for a
+ * while. */
 static void device_settle(struct service_device *d)
 {
     const struct service *s = d->service;
@@ -320,7 +322,7 @@ static void device_settle(struct service_device *d)
 static void device_sign_out(struct service_device *d)
 {
     SERVICE_TELL(d->service, "%s signs out", d->address);
-    service_stream_say(d->stream, SERVICE_UP_ANSWER, d->has); /* or it all comes again */
+    service_stream_say(d->stream, SERVICE_UP_ANSWER, d->has); /* or the node redelivers them */
     service_stream_say(d->stream, SERVICE_UP_CLOSE, 0);
     d->gone_session = d->session;
     service_judge_signed_out(d);
@@ -335,7 +337,7 @@ static void device_act(struct service_device *d)
     const uint64_t choice = service_below(s, 100);
     if (choice < 60) {
         device_talk(d);
-    } else if (choice < 70) { /* all at once: it must stay in order */
+    } else if (choice < 70) { /* a burst, which must stay in order */
         for (uint64_t i = 1 + service_below(s, BURST_MAX); i > 0; i--)
             device_talk(d);
     } else if (choice < 85) {
@@ -368,7 +370,7 @@ static void act_happens(struct sim_clock_event *event, void *arg)
     }
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 void service_device_begin(struct service *s)
 {

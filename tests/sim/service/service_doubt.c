@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Doubts: a client goes on at a node that does not know how it has shown itself last, though it
- * was told that it was heard. That is allowed when two nodes were lost at once, for two at
- * least had it in memory: then messages may pass it by until it says again how it is. */
+/* A doubt: a client resumes on a node that does not know its last presence, although that
+ * stanza was acknowledged. At least two nodes hold an acknowledged presence in memory, so a
+ * doubt is allowed when two nodes were lost at once. Messages may then bypass the client until
+ * it sends presence again. */
 #include <inttypes.h>
 
 #include "node/im/core/im_worker.h"
@@ -9,7 +10,7 @@
 #include "node/im/sync/live_receive.h"
 #include "tests/sim/service/service_core.h"
 
-enum { PARTED_US = 2000 * SIM_CLOCK_MS }; /* until nodes that were parted know each other */
+enum { PARTED_US = 2000 * SIM_CLOCK_MS }; /* time to resynchronize after a partition */
 
 static struct im_worker *doubt_worker(const struct service_node *n,
                                       const struct service_device *d)
@@ -40,7 +41,8 @@ bool service_doubt_were_parted(const struct service *s, uint64_t since_us)
     return s->are_parted || (s->parted_us && since_us < s->parted_us + PARTED_US);
 }
 
-/* Whether the node could have known it, or another ought to. */
+/* Whether the doubt is a bug: the node could have learned the presence from another node, or no
+ * node has it although fewer than two were lost. */
 static bool doubt_is_wrong(const struct service_device *d, const struct service_node *here)
 {
     const struct service *s = d->service;
@@ -72,12 +74,12 @@ void service_doubt(struct service_device *d, uint64_t presence_n)
 {
     struct service *s = d->service;
     const struct service_node *here = &s->nodes[service_stream_node(d->stream)];
-    SERVICE_TELL(s, "%s said last how it is with %" PRIu64 ", n%zu knows %" PRIu64, d->address,
-                 d->shown_n, here->number + 1, presence_n);
+    SERVICE_TELL(s, "%s sent its last presence as stanza %" PRIu64 ", n%zu knows %" PRIu64,
+                 d->address, d->shown_n, here->number + 1, presence_n);
     s->report->doubts++;
     if (s->config->is_strict || doubt_is_wrong(d, here))
-        sim_history_broken(&s->history, "n%zu does not know how %s was last", here->number + 1,
-                           d->address);
+        sim_history_broken(&s->history, "n%zu does not know the last presence of %s",
+                           here->number + 1, d->address);
     d->is_doubted = true;
     d->there_since = UINT64_MAX;
     d->there_n = 0;

@@ -7,7 +7,7 @@ static bool may(const struct service *s, enum service_fault fault)
     return s->faults & (uint32_t)fault;
 }
 
-/* The one that does most harm: who leads, or who serves a device, or any. */
+/* Picks the node for a fault: the leader, a node that serves a device, or any node. */
 static size_t fault_target(struct service *s)
 {
     const size_t leader = service_node_leader(s);
@@ -68,14 +68,14 @@ static void fault_pause(struct service *s, size_t node)
     const uint64_t pause_us = service_below(s, 4 * SERVICE_SECOND_US);
     if (!may(s, SERVICE_FAULT_PAUSES))
         return;
-    SERVICE_TELL(s, "n%zu stands still for %d ms", node + 1, (int)(pause_us / SIM_CLOCK_MS));
+    SERVICE_TELL(s, "n%zu pauses for %d ms", node + 1, (int)(pause_us / SIM_CLOCK_MS));
     service_node_pause(&s->nodes[node], s->clock.now_us + pause_us);
     if (s->parted_us < s->clock.now_us + pause_us)
         s->parted_us = s->clock.now_us + pause_us;
 }
 
-/* The cluster thread alone: the log goes on, and no other node hears anything. Its watchdog may
- * kill the process for that. */
+/* Stalls only the cluster thread: the log continues, but the node sends no transient messages
+ * or reports. The watchdog may kill the process for that. */
 static void fault_hang(struct service *s, size_t node)
 {
     const uint64_t hang_us = 1 + service_below(s, SERVICE_SECOND_US);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What must hold, as devices see it:
+/* The invariants, as the devices see them:
  *
- * - what was acknowledged gets to the user's devices, to those that were there all along each;
- *   nothing comes twice to a device, and what one device says comes to another in its order;
- * - counts never go back (service_device.c), and are those of the other end;
- * - who resumes was never shown as gone;
- * - in the end everybody sees who is there, and how; no inbox holds what a device has; the log
- *   knows the sessions that there are, and all nodes have the same state. */
+ * - An acknowledged message reaches the user, and each device that was available throughout. No
+ *   device gets a message twice, and the messages from one device to another stay in order.
+ * - XEP-0198 counts never decrease (service_device.c), and match those of the other end.
+ * - A device that resumes was never shown as offline.
+ * - At the end, every device sees every current presence, the inboxes are empty, the log holds
+ *   exactly the existing sessions, and all nodes have the same state. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,16 +61,16 @@ void service_judge_available(struct service_device *d)
         s->messages[i].may_return[d->number] |= s->messages[i].had_carbon[d->number];
 }
 
-/* Whether a device was to be sent a message when that was sent. */
+/* Whether the device was a recipient, and available when the message was sent. */
 static bool judge_was_there(const struct service_device *d, const struct service_message *m)
 {
     const bool is_meant = m->to_device < 0 || (size_t)m->to_device == d->number;
     return is_meant && d->there_since < m->sent_us;
 }
 
-/* The one repetition that is allowed: since an early copy was given both ends have moved, or
- * its sender had to sign in anew: it says it again then, and nothing was stored that would
- * tell. */
+/* Whether a duplicate is allowed because the device had an early copy. It is if both ends have
+ * reconnected since (without --strict, either end), or the sender had to log in again. The
+ * sender then resends the message, and nothing was stored that could identify the duplicate. */
 static bool judge_was_early(const struct service_device *d, const struct service_message *m)
 {
     const struct service_device *from = &d->service->devices[m->from];
@@ -82,7 +82,8 @@ static bool judge_was_early(const struct service_device *d, const struct service
            (!d->service->config->is_strict && (has_moved || has_from_moved));
 }
 
-/* No message waits for chat states for so long. */
+/* Whether threads have hung for about as long as the ordering barrier holds a message behind
+ * chat states. */
 static bool judge_is_slow(const struct service *s)
 {
     const uint64_t limit_us = ORDER_BARRIER_MS * (uint64_t)SIM_CLOCK_MS;
@@ -98,14 +99,14 @@ static void judge_message(struct service_device *d, size_t number, bool is_early
     s->report->received++;
     const bool is_strict =
         m->kind == SERVICE_MESSAGE && !m->may_repeat && !judge_was_early(d, m);
-    /* What is not stored overtakes stored messages when the node is behind for long: presence
-     * and talk never wait for a majority. */
+    /* Transient stanzas and early copies do not wait for a quorum, so on a lagging node they
+     * overtake stored messages. */
     const bool is_stored = m->kind == SERVICE_MESSAGE && !is_early;
     if (is_early)
         m->early_moves[d->number] = d->moves;
     if (m->got[d->number]++ && is_strict && !m->may_return[d->number])
         sim_history_broken(&s->history, "%s gets message %zu twice", d->address, number);
-    /* Its sender says it again when it goes on elsewhere. */
+    /* A chat state can be out of order when its sender reconnects and resends it. */
     const bool is_hint_in_order =
         m->kind != SERVICE_MESSAGE && !(s->faults & SERVICE_FAULT_ROUGH) &&
         s->devices[m->from].moves == m->sent_moves && !judge_is_slow(s);
@@ -140,12 +141,14 @@ static void judge_gone(struct service_device *d, struct service_device *of,
     const bool is_wrong = sight->is_available && sight->session == of->session && of->has_id &&
                           of->gone_session != of->session;
     sight->is_available = false;
-    /* Who has just come to a node that was cut off is told what that knows, and then better. */
+    /* A device that has just connected to a partitioned node first gets that node's stale
+     * presence. */
     if (!is_wrong || s->clock.now_us - d->moved_us < MOVED_US ||
         service_block_is_between(s, of->user, d->user))
         return;
     if (of->state == SERVICE_ONLINE)
-        sim_history_broken(&s->history, "%s sees %s go, who is there", d->address, of->address);
+        sim_history_broken(&s->history, "%s sees %s go offline, but it is online", d->address,
+                           of->address);
     of->missed_session = of->session;
 }
 
@@ -171,7 +174,7 @@ void service_judge_resumed(struct service_device *d, uint64_t presence_n)
     if (presence_n < d->shown_n)
         service_doubt(d, presence_n);
     if (d->missed_session == d->session)
-        sim_history_broken(&d->service->history, "%s goes on, and was shown as gone",
+        sim_history_broken(&d->service->history, "%s resumes, but was shown as offline",
                            d->address);
 }
 
@@ -184,7 +187,7 @@ void service_judge_got(struct service_device *d, struct span text)
                               : 0;
     if (*line == 'R')
         d->service->messages[number].had_carbon[d->number] = true;
-    if (*line == 'M' || *line == 'R') /* itself, or a copy of what another device is sent */
+    if (*line == 'M' || *line == 'R') /* the message, or a received carbon */
         judge_message(d, number, strstr(line, "@0") != NULL);
     else if (*line == 'S')
         judge_copy(d, number);
@@ -196,10 +199,10 @@ void service_judge_got(struct service_device *d, struct span text)
         service_block_done(d, strtoull(line + 2, NULL, 10));
 }
 
-/* ---- The end ---------------------------------------------------------------------------- */
+/* ---- Final checks ------------------------------------------------------------------------ */
 
-/* Its sender writes it again. Who got a copy of it while no node led has seen it all the same.
- */
+/* The sender will resend a refused message, so no device may have received it, except as an
+ * early copy. */
 static void judge_refused(struct service *s, size_t number)
 {
     const struct service_message *m = &s->messages[number];
@@ -209,7 +212,8 @@ static void judge_refused(struct service *s, size_t number)
                                s->devices[i].address, number);
 }
 
-/* Whether it may have been refused, and its sender signed out before it was told. */
+/* Whether the message may have been refused after its sender logged out, so that the error was
+ * not seen. */
 static bool judge_may_be_refused(const struct service *s, const struct service_message *m)
 {
     return s->faults & (SERVICE_FAULT_INBOXES | SERVICE_FAULT_BLOCKS) &&
@@ -251,7 +255,7 @@ static bool judge_blocks(const struct service *s, struct strbuf *why)
     for (size_t i = 0; i < SERVICE_USERS; i++)
         for (size_t k = 0; k < SERVICE_USERS; k++)
             if (s->blocks[i][k].state != SERVICE_BLOCK_OPEN) {
-                strbuf_printf(why, "u%zu may block u%zu", i, k);
+                strbuf_printf(why, "u%zu may still block u%zu", i, k);
                 return false;
             }
     return true;
@@ -263,7 +267,7 @@ static bool judge_devices(const struct service *s, struct strbuf *why)
         const struct service_device *d = &s->devices[i];
         if (d->state != SERVICE_ONLINE || d->open_count > 0) {
             strbuf_printf(why, "%s %s, %zu stanzas are not acknowledged", d->address,
-                          d->state == SERVICE_ONLINE ? "is there" : "is not there",
+                          d->state == SERVICE_ONLINE ? "is online" : "is offline",
                           d->open_count);
             return false;
         }
@@ -273,10 +277,11 @@ static bool judge_devices(const struct service *s, struct strbuf *why)
             if (sight->is_available && sight->session == of->session &&
                 sight->presence == of->presence)
                 continue;
-            strbuf_printf(
-                why, "%s sees %s as %s %" PRIu64 ".%" PRIu64 ", who is %" PRIu64 ".%" PRIu64,
-                d->address, of->address, sight->is_available ? "available" : "gone",
-                sight->session, sight->presence, of->session, of->presence);
+            strbuf_printf(why,
+                          "%s sees %s as %s %" PRIu64 ".%" PRIu64 ", but it is at %" PRIu64
+                          ".%" PRIu64,
+                          d->address, of->address, sight->is_available ? "available" : "gone",
+                          sight->session, sight->presence, of->session, of->presence);
             return false;
         }
     }
@@ -296,7 +301,7 @@ static bool judge_session_row(const Store__SessionRow *row, void *arg)
     return true;
 }
 
-/* Of all rows of a family: what is there, not what a chain of hashes says. */
+/* Hashes the actual rows of a column family, independently of the state's hash chain. */
 static uint64_t judge_content(const struct service_node *n, enum keyspace_cf cf)
 {
     const struct statedb_view *view = statedb_view(sim_node_state(n->node));
@@ -330,7 +335,7 @@ static bool judge_stores(struct service *s, struct strbuf *why)
     size_t sessions = 0;
     for (size_t i = 1; i < s->node_count; i++)
         if (statedb_index(sim_node_state(s->nodes[i].node)) != applied) {
-            strbuf_printf(why, "the nodes have not applied the same");
+            strbuf_printf(why, "the nodes have different applied indexes");
             return false;
         }
     if (!judge_contents(s))
@@ -357,7 +362,7 @@ bool service_judge_is_content(struct service *s, struct strbuf *why)
     strbuf_clear(why);
     for (size_t i = 0; i < s->node_count; i++)
         if (!s->nodes[i].im) {
-            strbuf_printf(why, "n%zu serves nobody", i + 1);
+            strbuf_printf(why, "n%zu is not serving", i + 1);
             return false;
         }
     return judge_blocks(s, why) && judge_messages(s, why) && judge_devices(s, why) &&

@@ -12,8 +12,8 @@
 
 enum {
     SETUP_S = 20,
-    TALK_MS = 1500, /* all is well, and devices go on talking */
-    HEALING_S = 90, /* until all must be well */
+    TALK_MS = 1500, /* devices keep chatting after the faults end */
+    HEALING_S = 90, /* deadline for recovery */
     LOOK_US = 100 * SIM_CLOCK_MS,
 };
 
@@ -36,7 +36,7 @@ static void life_begin(struct service *s)
     service_setup_begin(s);
 }
 
-/* False when something was broken. */
+/* Advances the simulation. Returns false if an invariant was violated. */
 static bool life_run(struct service *s, uint64_t duration_us)
 {
     const uint64_t until_us = s->clock.now_us + duration_us;
@@ -65,15 +65,15 @@ static bool life_set_up(struct service *s)
         if (!life_run(s, LOOK_US))
             return false;
     if (!life_all_serve(s))
-        sim_history_broken(&s->history, "the cluster was not there after %d s", SETUP_S);
+        sim_history_broken(&s->history, "the cluster had not formed after %d s", SETUP_S);
     return life_all_serve(s);
 }
 
-/* All faults end: soon everybody must have everything. */
+/* Ends all faults. The final invariants must then hold within HEALING_S. */
 static void life_heal(struct service *s)
 {
     struct strbuf why = {0};
-    SERVICE_TELL(s, "all is well from here on");
+    SERVICE_TELL(s, "the faults end");
     service_fault_end(s);
     s->is_healing = true;
     const uint64_t began_us = s->clock.now_us;
@@ -83,7 +83,7 @@ static void life_heal(struct service *s)
            s->clock.now_us < began_us + HEALING_S * SERVICE_SECOND_US)
         is_good = life_run(s, LOOK_US);
     if (why.size > 0)
-        sim_history_broken(&s->history, "%d s after all was well %s", HEALING_S, why.data);
+        sim_history_broken(&s->history, "%d s after the faults ended: %s", HEALING_S, why.data);
     const uint64_t took_ms = (s->clock.now_us - began_us) / SIM_CLOCK_MS;
     if (took_ms > s->report->settled_ms)
         s->report->settled_ms = took_ms;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One life of the whole service, from a seed: nodes that run the real node/im over the real
- * replication and cluster/livemesh, and devices that talk, move, get lost and come back, while
- * what can go wrong does. In the end all is well again, and everybody must have all that was
- * said to them, once and in order, and see who is there. service_judge.c is the judge. */
+/* One run of the whole service, determined by a seed. The nodes run the real node/im over the
+ * real replication and cluster/livemesh. Devices chat, disconnect and resume elsewhere while
+ * faults are injected. After the faults end, every device must have all its messages, once and
+ * in order, and the current presence of the others. service_judge.c checks that. */
 #pragma once
 
 #include <stdbool.h>
@@ -11,19 +11,19 @@
 #include "tests/sim/sim_program.h"
 
 enum service_fault {
-    SERVICE_FAULT_CRASHES = 1 << 0,    /* processes die, and come back */
-    SERVICE_FAULT_POWER_CUTS = 1 << 1, /* what was not synced is gone, too */
-    SERVICE_FAULT_CUTS = 1 << 2,       /* links and nodes are cut off from each other */
-    SERVICE_FAULT_PAUSES = 1 << 3,     /* processes stand still for a while */
-    SERVICE_FAULT_DISKS = 1 << 4,      /* slow ones */
-    SERVICE_FAULT_TRANSFERS = 1 << 5,  /* of leadership */
-    SERVICE_FAULT_SMALL_LOGS = 1 << 6, /* who is behind gets the state as a whole */
-    SERVICE_FAULT_STREAMS = 1 << 7,    /* of clients are lost */
-    SERVICE_FAULT_HANGS = 1 << 8,      /* of threads: replication's mailbox, the cluster's */
-    SERVICE_FAULT_INBOXES = 1 << 9,    /* that are soon full */
-    SERVICE_FAULT_BLOCKS = 1 << 10, /* people do not want to hear of each other for a while */
+    SERVICE_FAULT_CRASHES = 1 << 0,    /* processes crash and restart */
+    SERVICE_FAULT_POWER_CUTS = 1 << 1, /* unsynced data is lost too */
+    SERVICE_FAULT_CUTS = 1 << 2,       /* network partitions */
+    SERVICE_FAULT_PAUSES = 1 << 3,     /* processes pause for a while */
+    SERVICE_FAULT_DISKS = 1 << 4,      /* slow disks */
+    SERVICE_FAULT_TRANSFERS = 1 << 5,  /* leadership transfers */
+    SERVICE_FAULT_SMALL_LOGS = 1 << 6, /* lagging nodes need a snapshot */
+    SERVICE_FAULT_STREAMS = 1 << 7,    /* clients lose their connections */
+    SERVICE_FAULT_HANGS = 1 << 8,      /* the replication or cluster thread hangs */
+    SERVICE_FAULT_INBOXES = 1 << 9,    /* small inboxes, which fill up */
+    SERVICE_FAULT_BLOCKS = 1 << 10,    /* users block each other for a while */
     SERVICE_FAULT_ALL = (1 << 11) - 1,
-    SERVICE_FAULT_ROUGH = (1 << 5) - 1, /* by which nodes may fall behind */
+    SERVICE_FAULT_ROUGH = (1 << 5) - 1, /* the faults that make nodes lag */
 };
 
 struct service_report {
@@ -31,9 +31,9 @@ struct service_report {
     uint64_t messages, received, sign_ins, resumes, moves, failed_resumes, unknown_resumes;
     uint64_t crashes, fetched;
     uint64_t doubts;     /* service_doubt.c */
-    uint64_t settled_ms; /* the longest that it took until all was well again */
+    uint64_t settled_ms; /* the longest recovery time */
 };
 
-/* Returns 0; or ERR_CORRUPT and a sentence in why. */
+/* Returns 0, or ERR_CORRUPT with a message in why. */
 int service_life_run(const struct sim_config *config, struct service_report *ret_report,
                      struct strbuf *why);

@@ -8,12 +8,12 @@
 #include "base/util/mem.h"
 
 enum {
-    LOOK_US = 50 * SIM_CLOCK_MS,          /* so often links are looked at */
-    SILENCE_MAX_US = 4000 * SIM_CLOCK_MS, /* until a cut link is given up */
+    LOOK_US = 50 * SIM_CLOCK_MS,          /* interval of link checks */
+    SILENCE_MAX_US = 4000 * SIM_CLOCK_MS, /* until a cut link times out */
     RETRY_US = 20 * SIM_CLOCK_MS,
 };
 
-/* On its way, and then in the mailbox of who gets it. */
+/* A frame in flight, and then in the receiver's mailbox. */
 struct frame {
     struct message message; /* first */
     struct frame *next;
@@ -29,7 +29,7 @@ struct service_link {
     struct service_links *all;
     size_t from, to;
     bool is_up;
-    uint64_t silent_us; /* since then nothing comes through; 0: all is well */
+    uint64_t silent_us; /* since when it is silent; 0: healthy */
     uint64_t patience_us;
     struct frame *first, **last;
     struct sim_clock_event arrival; /* of the first frame */
@@ -97,7 +97,7 @@ static void wire_wait(struct service_link *l, uint64_t least_us)
                   net->clock->now_us + least_us + prng_below(&l->all->prng, spread_us + 1));
 }
 
-/* All that waited comes with the first. */
+/* Delivers all queued frames at once. */
 static void frame_arrives(struct sim_clock_event *event, void *arg)
 {
     struct service_link *l = arg;
@@ -153,7 +153,7 @@ bool links_is_called_by(const struct links *l, uint64_t peer)
 
 /* ---- Up and down ------------------------------------------------------------------------ */
 
-/* To who has dialed, on its own loop. */
+/* A link state change, posted to the dialing node's loop. */
 struct news {
     struct message message; /* first */
     struct service_cluster *to;
@@ -194,7 +194,7 @@ static void wire_look(struct service_link *l)
         if (is_there && wire_is_sound(l) && prng_below(&l->all->prng, 4) == 0)
             wire_change(l, true, false);
     } else if (!is_there) {
-        if (wire_is_sound(l)) /* its machine answers that nobody listens */
+        if (wire_is_sound(l)) /* the machine refuses the connection */
             wire_change(l, false, true);
     } else if (wire_is_sound(l)) {
         l->silent_us = 0;
@@ -226,11 +226,11 @@ void service_links_forget(struct service_links *all, size_t node)
     for (size_t i = 0; i < all->net->node_count; i++) {
         wire_drop(&all->links[node][i]);
         all->links[node][i].is_up = false;
-        wire_drop(&all->links[i][node]); /* its end is noticed by who has dialed */
+        wire_drop(&all->links[i][node]); /* the dialing node notices later */
     }
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 struct links **service_links_end(struct service_links *all, size_t node)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The links between simulated nodes that carry live messages: what cluster/link/links.h is for
- * the real cluster. A link is one node's connection to another: in order, nothing lost, until
- * it breaks. A cut delays it; a long one, and the end of either process, breaks it. What is cut
- * says sim_net.h, so that both kinds of messages suffer together.
+/* The simulated links that carry transient messages, in place of cluster/link/links.h. A link
+ * is one node's connection to another. It is ordered and lossless until it breaks. A short
+ * partition delays it; a long one, or the end of either process, breaks it. Partitions come
+ * from sim_net.h, so they affect Raft messages and transient messages together.
  *
  * Single-threaded. */
 #pragma once
@@ -15,10 +15,10 @@
 
 struct service_links;
 
-/* Which process runs on a machine; NULL: none. */
+/* Returns the cluster context of the process on a machine, or NULL if none runs. */
 typedef struct service_cluster *(*service_links_of)(size_t node, void *arg);
 
-/* Node i has the id i + 1. All is borrowed. */
+/* Node i has the id i + 1. All arguments are borrowed. */
 struct service_links *service_links_new(struct sim_net *net, uint64_t seed,
                                         service_links_of cluster_of, void *arg);
 void service_links_free(struct service_links *all);
@@ -26,5 +26,5 @@ void service_links_free(struct service_links *all);
 /* One node's end, for service_cluster_open(). */
 struct links **service_links_end(struct service_links *all, size_t node);
 
-/* The process on that machine has died, or begins. */
+/* Resets a machine's links when its process dies or starts. */
 void service_links_forget(struct service_links *all, size_t node);

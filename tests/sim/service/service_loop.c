@@ -29,8 +29,8 @@ struct loop {
     struct queue mail, local, at_end;
     size_t mail_count, local_count, capacity;
     struct sim_clock_event turn;
-    uint64_t age_ms; /* its clock is so much ahead of the simulation's */
-    uint64_t now_ms; /* as of its last turn */
+    uint64_t age_ms; /* offset of its clock from the simulation's */
+    uint64_t now_ms; /* as of its last iteration */
     uint64_t paused_until_us;
 };
 
@@ -74,7 +74,7 @@ ssize_t getrandom(void *buffer, size_t length, unsigned int flags)
 void service_loop_begin(struct sim_clock *clock, uint64_t seed)
 {
     prng_seed(&world.prng, 1);
-    (void)hashmap_hash(SPAN("")); /* draws its secret, once: the same for all lives */
+    (void)hashmap_hash(SPAN("")); /* draws the hash secret once, equal in all runs */
     prng_seed(&world.prng, seed);
     world.clock = clock;
     world.current = NULL;
@@ -111,9 +111,9 @@ static void queue_discard(struct queue *q)
     }
 }
 
-/* ---- Turns ------------------------------------------------------------------------------ */
+/* ---- Loop iterations --------------------------------------------------------------------- */
 
-/* Not later than then. */
+/* Schedules an iteration for due_us at the latest. */
 static void loop_wake(struct loop *loop, uint64_t due_us)
 {
     if (due_us < loop->paused_until_us)
@@ -204,7 +204,7 @@ bool service_loop_finish(struct loop *const *loops, size_t count, const bool *is
         bool is_busy = false;
         for (size_t i = 0; i < count; i++)
             loop_take_turn(loops[i]);
-        for (size_t i = 0; i < count; i++) { /* the last may have told the first */
+        for (size_t i = 0; i < count; i++) { /* a later loop may have posted to an earlier */
             is_busy |= loop_is_busy(loops[i]);
             const uint64_t next_ms = wheel_next_ms(loops[i]->wheel);
             const uint64_t left_ms =
@@ -248,7 +248,7 @@ void loop_free(struct loop *loop)
     free(loop);
 }
 
-/* Of logwriter.c, whose thread sim_node.c does without. */
+/* Only logwriter.c calls these, and sim_node.c does not use its thread. */
 int loop_start(struct loop *loop)
 {
     (void)loop;
@@ -336,7 +336,7 @@ void loop_drain(struct loop *loop)
  * ---------------------------------------------------------------------- */
 
 struct wakeup {
-    struct message message; /* first; is_rung: on its way */
+    struct message message; /* first; queued while is_rung */
     struct loop *loop;
     void (*woken)(uint64_t value, void *arg);
     void *arg;

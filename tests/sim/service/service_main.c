@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* sim_services: lives of the whole service, one a seed (service_life.h). */
+/* sim_services: simulates the whole service, one run for each seed (service_life.h). */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -32,9 +32,9 @@ static int services_run(const struct sim_config *config, struct sim_trace *ret_t
 static void services_print_sum(void)
 {
     (void)printf("%" PRIu64 " steps, %" PRIu64 " messages, %" PRIu64 " received, %" PRIu64
-                 " sign-ins, %" PRIu64 " resumes, %" PRIu64 " failed ones, %" PRIu64
-                 " unknown, %" PRIu64 " crashes, %" PRIu64 " states fetched, %" PRIu64
-                 " doubts; well again after %" PRIu64 " ms at most",
+                 " sign-ins, %" PRIu64 " resumes, %" PRIu64 " failed resumes, %" PRIu64
+                 " unknown, %" PRIu64 " crashes, %" PRIu64 " snapshots fetched, %" PRIu64
+                 " doubts; recovered after %" PRIu64 " ms at most",
                  all.trace.steps, all.messages, all.received, all.sign_ins, all.resumes,
                  all.failed_resumes, all.unknown_resumes, all.crashes, all.fetched, all.doubts,
                  all.settled_ms);

@@ -20,29 +20,30 @@ enum { CURSOR_ROWS = 64, FEED_JUMP = 8 };
 
 const struct sim_mutant service_mutant_table[] = {
     [SERVICE_MUTANT_NONE] = {"none", "nothing is broken", 0},
-    [SERVICE_MUTANT_KNOWN_COUNT] =
-        {"known-count", "a resume goes on from the last known count, not the client's", 0},
-    [SERVICE_MUTANT_HASTY_BYTES] = {"hasty-bytes", "messages do not wait for their marks", 0},
+    [SERVICE_MUTANT_KNOWN_COUNT] = {"known-count",
+                                    "resumption uses the last known count, not the client's",
+                                    0},
+    [SERVICE_MUTANT_HASTY_BYTES] = {"hasty-bytes",
+                                    "messages are sent before their marks commit", 0},
     [SERVICE_MUTANT_OLD_MARKS] = {"old-marks", "marks of former owners count", 0},
     [SERVICE_MUTANT_SHIFTED_MARKS] = {"shifted-marks",
-                                      "another stanza goes out under a message's number", 0},
-    [SERVICE_MUTANT_ANY_CLAIM] = {"any-claim", "a claim holds whoever was faster", 0},
-    [SERVICE_MUTANT_NO_BARRIER] = {"no-barrier", "a resume believes a node that is behind", 0},
-    [SERVICE_MUTANT_NO_PREV] = {"no-prev", "puts do not name the one before them", 0},
+                                      "another stanza takes a message's number", 0},
+    [SERVICE_MUTANT_ANY_CLAIM] = {"any-claim", "claims are not compare-and-set", 0},
+    [SERVICE_MUTANT_NO_BARRIER] = {"no-barrier", "resumption trusts a lagging replica", 0},
+    [SERVICE_MUTANT_NO_PREV] = {"no-prev", "a message does not name its predecessor", 0},
     [SERVICE_MUTANT_NO_DEDUPE] = {"no-dedupe", "a stanza that is sent again counts again", 0},
     [SERVICE_MUTANT_HASTY_ANSWER] = {"hasty-answer", "stanzas are acknowledged on receipt", 0},
     [SERVICE_MUTANT_LAST_PUT] = {"last-put",
                                  "the last stored message acknowledges all before it", 0},
-    [SERVICE_MUTANT_LOST_FEED] = {"lost-feed",
-                                  "a node that was behind passes over what it missed", 0},
+    [SERVICE_MUTANT_LOST_FEED] = {"lost-feed", "a lagging node skips the changes it missed", 0},
     [SERVICE_MUTANT_CURSOR] = {"cursor", "an acknowledgement empties the inbox up to its row",
                                0},
-    [SERVICE_MUTANT_OLD_COPY] = {"old-copy", "live copies know no epochs", 0},
+    [SERVICE_MUTANT_OLD_COPY] = {"old-copy", "session mirrors ignore epochs", 0},
     [SERVICE_MUTANT_SHORT_COPY] = {"short-copy",
-                                   "survivors do not agree on the newest copy of a session", 0},
+                                   "survivors do not agree on the newest mirror of a session",
+                                   0},
     [SERVICE_MUTANT_SURE_REFUSAL] = {"sure-refusal", "what may have been stored is refused", 0},
-    [SERVICE_MUTANT_FAST_LOG] = {"fast-log", "messages do not wait for live ones before them",
-                                 0},
+    [SERVICE_MUTANT_FAST_LOG] = {"fast-log", "messages overtake earlier transient stanzas", 0},
     {NULL, NULL, 0},
 };
 
@@ -72,8 +73,8 @@ void service_mutant_choose_level(uint64_t seed)
         seed % 4 == 3 || alive == SERVICE_MUTANT_LAST_PUT || alive == SERVICE_MUTANT_OLD_MARKS;
 }
 
-/* Survivors agree when one is lost, and when somebody is asked for: by telling each other of
- * sessions that are not their own. */
+/* Nodes agree on a session's newest mirror by forwarding the records of other nodes' sessions,
+ * after a node is lost or on request. This mutant drops the forwarded records. */
 bool service_mutant_silences(uint64_t from, struct span message)
 {
     if (alive != SERVICE_MUTANT_SHORT_COPY)
@@ -86,7 +87,7 @@ bool service_mutant_silences(uint64_t from, struct span message)
     return is_hearsay;
 }
 
-/* ---- Commands, as they are applied ------------------------------------------------------ */
+/* ---- Corrupting commands as they are applied --------------------------------------------- */
 
 static Store__SessionRow *mutant_row(const struct statedb_batch *batch, ProtobufCBinaryData id)
 {
@@ -142,7 +143,7 @@ static void mutant_break_put(const struct statedb_batch *batch, const Store__Mes
     store__session_row__free_unpacked(row, NULL);
 }
 
-/* ---- The calls that lead through here --------------------------------------------------- */
+/* ---- Wrapped calls ----------------------------------------------------------------------- */
 
 /* NOLINTBEGIN(readability-identifier-naming,bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp):
  * ld names them. */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Mutants of the service: rules of messages, sessions and live copies, each broken on purpose,
- * to see that the judge finds it. Most are calls between two files that the linker leads
- * through service_mutant.c (--wrap); the others are asked for where the simulation stands in
- * for something real. The code under test has no trace of them.
+/* Mutants of the service: each deliberately breaks one rule about messages, sessions or session
+ * mirrors, to show that the checker finds it. Most change a call between two files, which the
+ * linker redirects to service_mutant.c (--wrap). The rest are in the simulator's own
+ * replacements for real components. The code under test has no hooks for them.
  *
- * Single-threaded; at most one is alive. */
+ * Single-threaded; at most one mutant is active. */
 #pragma once
 
 #include <stdbool.h>
@@ -31,13 +31,13 @@ enum service_mutant {
     SERVICE_MUTANT_FAST_LOG,
 };
 
-/* By enum service_mutant; ends with one whose name is NULL. */
+/* Indexed by enum service_mutant; ends with a NULL name. */
 extern const struct sim_mutant service_mutant_table[];
 
 /* See struct sim_program; dir is not needed. */
 bool service_mutant_plant(const char *name, const char *dir);
 bool service_mutant_is(enum service_mutant which);
-/* Whether a node does not hear this live message of another one. */
+/* Whether the active mutant drops this transient message from another node. */
 bool service_mutant_silences(uint64_t from, struct span message);
 /* Every fourth run stays at command level 1, like a cluster that is being upgraded. So do all
  * runs of the mutants that reserved marks and mirrored safe counts mostly hide. */

@@ -28,7 +28,7 @@ struct service_cluster *service_node_cluster(size_t node, void *arg)
     return n->is_running ? &n->cluster : NULL;
 }
 
-/* ---- What the store reports ------------------------------------------------------------- */
+/* ---- Callbacks from the store ------------------------------------------------------------ */
 
 static void node_applied(struct sim_node *node, void *arg)
 {
@@ -59,9 +59,9 @@ static void node_read_ready(struct readindex_read *read, void *arg)
     service_replica_read_ready(read);
 }
 
-/* ---- What comes from other nodes -------------------------------------------------------- */
+/* ---- Messages from other nodes ----------------------------------------------------------- */
 
-/* What a process that stands still will find. */
+/* A message that waits for a paused process. */
 struct late {
     struct message message; /* first */
     struct service_node *node;
@@ -168,7 +168,7 @@ static void node_hear_others(void *arg)
     service_cluster_set_live(&n->cluster, &live);
 }
 
-/* As soon as its replica is ready: see presence_node.c. */
+/* Starts the IM core once the replica is ready, as presence_node.c does. */
 static void node_open_im(struct service_node *n)
 {
     const struct replicator_shared *shared = sim_node_shared(n->node);
@@ -205,7 +205,7 @@ static void look_happens(struct sim_clock_event *event, void *arg)
         node_open_im(n);
 }
 
-/* ---- Life and death --------------------------------------------------------------------- */
+/* ---- Start and crash --------------------------------------------------------------------- */
 
 void service_node_start(struct service_node *n)
 {
@@ -255,7 +255,7 @@ static void node_close_cluster(void *arg)
     service_cluster_close(&((struct service_node *)arg)->cluster);
 }
 
-/* Nothing that it does from here on reaches anybody: only its memory has to go. */
+/* Shuts down a crashed process in isolation, only to free its memory. */
 static void node_bury(struct service_node *n)
 {
     service_loop_call(cluster_loop_of(n), node_close_cluster, n);
@@ -267,7 +267,7 @@ static void node_bury(struct service_node *n)
         service_loop_call(n->loops[i], node_close_worker, &opening);
     }
     if (n->im && !service_loop_finish(n->loops, SERVICE_WORKERS + 1, &n->is_closed))
-        sim_history_broken(&n->service->history, "the IM core of node %zu does not end",
+        sim_history_broken(&n->service->history, "the IM core of node %zu does not shut down",
                            n->number + 1);
     for (int i = 0; i <= SERVICE_WORKERS; i++) {
         loop_free(n->loops[i]);

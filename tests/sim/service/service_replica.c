@@ -16,21 +16,22 @@
 
 enum {
     HOP_US = 100,
-    HANG_US = 400 * SIM_CLOCK_MS, /* at most; one look in HANG_RATE is so late */
+    HANG_US = 400 * SIM_CLOCK_MS, /* longest hang; one hop in HANG_RATE hangs */
     HANG_RATE = 8,
-    LEADERLESS_HANG_US = 3000 * SIM_CLOCK_MS, /* one in two, until there is a leader */
+    LEADERLESS_HANG_US = 3000 * SIM_CLOCK_MS, /* one hop in two, until there is a leader */
     LEADERLESS_LOOK_US = 10 * SIM_CLOCK_MS,
     IN_FLIGHT_MAX = 16384,
     REFUSAL_US = 2000 * SIM_CLOCK_MS,
     REFUSAL_LOOK_US = 100 * SIM_CLOCK_MS,
 };
 
-/* The replicator never sees the asker's own proposal, which may be gone before it. */
+/* A copy of a proposal. The replicator never sees the caller's own, which may be freed
+ * first. */
 struct loop_call {
     struct proposal proposal; /* first */
     struct proposal *asker;
     struct replica *replica;
-    struct loop_call *next, **where; /* open ones, the oldest first */
+    struct loop_call *next, **where; /* pending calls, oldest first */
     uint64_t asked_us;
     bool is_sent;
 };
@@ -52,8 +53,8 @@ struct replica {
     size_t count;
     struct inquiry *inquiries;
     struct sim_clock_event hop, notify_all;
-    struct sim_clock_event refusal; /* of a mutant */
-    uint64_t hung_until_us;         /* at most */
+    struct sim_clock_event refusal; /* for the mutant sure-refusal */
+    uint64_t hung_until_us;         /* or until there is a leader */
     bool may_hang, is_closed;
 };
 
@@ -111,7 +112,7 @@ static void hop_happens(struct sim_clock_event *event, void *arg)
     }
 }
 
-/* A mutant: what the log may have is refused when no answer comes. */
+/* The mutant sure-refusal: refuses a proposal on timeout, although it may be in the log. */
 static void refusal_happens(struct sim_clock_event *event, void *arg)
 {
     struct replica *r = arg;
@@ -122,8 +123,9 @@ static void refusal_happens(struct sim_clock_event *event, void *arg)
         sim_clock_set(r->clock, event, r->clock->now_us + REFUSAL_LOOK_US);
 }
 
-/* When the replication thread looks into its mailbox: latest when nobody leads, so that what
- * was proposed before others were refused gets to the next leader. */
+/* The delay until the replication thread reads its mailbox. It is longest while there is no
+ * leader, so that an early proposal reaches the next leader after later ones have been
+ * refused. */
 static uint64_t replica_hop_us(struct replica *r)
 {
     const uint64_t usual_us = prng_below(&r->prng, HOP_US);
@@ -185,7 +187,7 @@ static void service_replica_read_end(struct message *m, void *owner)
 
 static void read_has_no_home(struct message *m)
 {
-    (void)m; /* a part of somebody's who has ended */
+    (void)m; /* embedded in a caller that has ended */
 }
 
 static void inquiry_answer(struct inquiry *q, int rc)
@@ -295,7 +297,7 @@ void service_replica_applied(struct replica *r, uint64_t index)
                       r->clock->now_us + (uint64_t)COMMIT_WATCH_DELAY_MS * SIM_CLOCK_MS);
 }
 
-/* ---- Life ------------------------------------------------------------------------------- */
+/* ---- Lifecycle --------------------------------------------------------------------------- */
 
 struct replica *service_replica_new(struct sim_node *node, struct sim_clock *clock,
                                     uint64_t seed, bool may_hang)

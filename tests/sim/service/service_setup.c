@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* How a life begins: the nodes become voters of one group, then the log gets a domain, users,
- * and their rosters. */
+/* The setup of a run: the nodes become voters of one Raft group, and then a domain, users and
+ * their rosters are committed. */
 #include <stdlib.h>
 
 #include "base/util/mem.h"

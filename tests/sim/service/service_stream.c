@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Streams: a device at one end, a session of node/im at the other. Each direction keeps its
- * order; what one end does after the other has gone is lost. */
+/* A stream connects a device to a session of node/im. Each direction is ordered. Whatever one
+ * end sends after the other has gone is lost. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,19 +14,19 @@
 
 enum {
     DELAY_US = 2 * SIM_CLOCK_MS,
-    NOTICE_US = 3000 * SIM_CLOCK_MS, /* until a node notices that a client has gone */
-    BROKEN_US = 500 * SIM_CLOCK_MS,  /* until a client notices that a node has */
+    NOTICE_US = 3000 * SIM_CLOCK_MS, /* until a node detects a client's disconnect */
+    BROKEN_US = 500 * SIM_CLOCK_MS,  /* until a client detects a node's crash */
 };
 
 struct service_stream {
-    struct service_stream *next; /* of the life */
+    struct service_stream *next; /* in the run's list */
     struct service_device *device;
     struct service_node *node;
-    uint64_t life; /* of the node's process */
+    uint64_t life; /* incarnation of the node's process */
     struct words *first;
-    uint64_t up_us, down_us; /* when the last word gets there */
-    uint64_t cut_us;         /* what comes later is lost: the process has died */
-    bool is_left;            /* by the device */
+    uint64_t up_us, down_us; /* arrival time of the last event */
+    uint64_t cut_us;         /* crash time; later events are lost */
+    bool is_left;            /* the device has dropped it */
 
     /* The node's end, on the user's worker. */
     struct session *session;
@@ -34,7 +34,8 @@ struct service_stream {
     bool is_over;
 };
 
-/* A word on its way: first on the wire, then, going up, in the worker's mailbox. */
+/* A stream event in flight: on the wire and then, if it goes to the node, in the worker's
+ * mailbox. */
 struct words {
     struct message message; /* first */
     struct sim_clock_event event;
@@ -115,9 +116,9 @@ static void tell_device(struct service_stream *s, enum service_word word, uint64
 {
     struct words w = {.word = word, .number = number, .other = other, .size = text.size};
     if (!node_is_there(s))
-        return; /* a dead process clears up */
+        return; /* a crashed process is shutting down */
     if (text.size > sizeof(w.text))
-        abort(); /* all that is rendered here is short */
+        abort(); /* everything rendered here is short */
     if (text.size)
         memcpy(w.text, text.ptr, text.size);
     words_send(s, &w, 0);
@@ -291,7 +292,7 @@ static void node_answered(struct service_stream *s, uint64_t h)
 {
     struct service *life = s->device->service;
     if (session_acked(s->session, (uint32_t)h) < 0)
-        sim_history_broken(&life->history, "n%zu does not believe that %s has %" PRIu64,
+        sim_history_broken(&life->history, "n%zu rejects the acknowledgement of %s: h=%" PRIu64,
                            s->node->number + 1, s->device->address, h);
 }
 
@@ -369,8 +370,8 @@ void service_stream_say(struct service_stream *s, enum service_word word, uint64
 void service_stream_leave(struct service_stream *s)
 {
     const struct words w = {.word = SERVICE_UP_LOST};
-    /* Who gives up says so. A question that outlives its client in a node that stands still
-     * cannot be told from a new one. */
+    /* A client that abandons a bind or resume closes the connection at once. Otherwise a paused
+     * node could not tell that stale request from a new one. */
     const bool is_said = s->device->state == SERVICE_ASKING;
     s->is_left = true;
     words_send(s, &w, is_said ? 0 : service_below(s->device->service, NOTICE_US));
