@@ -7,7 +7,7 @@
 #include "node/node_identity.h"
 #include "tests/support/tempdir.h"
 
-static void drawn_once_and_kept(void **state)
+static void the_id_is_generated_once_and_persisted(void **state)
 {
     (void)state;
     struct tempdir dir;
@@ -36,18 +36,18 @@ struct identity_case {
 };
 
 static const struct identity_case cases[] = {
-    {"whole", "00000000000000ff\n", 0, 255},
+    {"valid", "00000000000000ff\n", 0, 255},
     {"the largest", "ffffffffffffffff\n", 0, UINT64_MAX},
     {"empty", "", ERR_CORRUPT, 0},
     {"a digit short", "0000000000000ff\n", ERR_CORRUPT, 0},
-    {"cut before the line feed", "00000000000000ff", ERR_CORRUPT, 0},
-    {"a line feed early", "000000000000ff\n\n\n", ERR_CORRUPT, 0},
-    {"blanks in front", "              ff\n", ERR_CORRUPT, 0},
-    {"a prefix", "0x000000000000ff\n", ERR_CORRUPT, 0},
+    {"no line feed", "00000000000000ff", ERR_CORRUPT, 0},
+    {"early line feed", "000000000000ff\n\n\n", ERR_CORRUPT, 0},
+    {"leading spaces", "              ff\n", ERR_CORRUPT, 0},
+    {"0x prefix", "0x000000000000ff\n", ERR_CORRUPT, 0},
     {"zero", "0000000000000000\n", ERR_CORRUPT, 0},
 };
 
-static void reads_what_it_wrote_only(void **state)
+static void reads_only_the_exact_format(void **state)
 {
     const struct identity_case *c = *state;
     struct tempdir dir;
@@ -70,11 +70,12 @@ static void reads_what_it_wrote_only(void **state)
 int main(void)
 {
     enum { CASES = sizeof(cases) / sizeof(cases[0]) };
-    struct CMUnitTest tests[CASES + 1] = {cmocka_unit_test(drawn_once_and_kept)};
+    struct CMUnitTest tests[CASES + 1] = {
+        cmocka_unit_test(the_id_is_generated_once_and_persisted)};
     for (size_t i = 0; i < CASES; i++)
         tests[i + 1] = (struct CMUnitTest){
             .name = cases[i].name,
-            .test_func = reads_what_it_wrote_only,
+            .test_func = reads_only_the_exact_format,
             .initial_state = (void *)&cases[i],
         };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A node does not start beside another server that has one of its ports, whichever it is. */
+/* A node refuses to start if another server uses any of its ports. */
 #include "tests/support/unit.h"
 
 #include <arpa/inet.h>
@@ -31,7 +31,7 @@ static struct node_config_listener *listener_of(struct node_config *config, size
     return (struct node_config_listener *)(void *)((char *)config + cases[i].offset);
 }
 
-/* Another server; the kernel gives the port. */
+/* Opens a listening socket on an ephemeral port. */
 static int other_server(uint16_t *ret_port)
 {
     struct sockaddr_in address = {.sin_family = AF_INET,
@@ -46,7 +46,7 @@ static int other_server(uint16_t *ret_port)
     return fd;
 }
 
-static void a_taken_port_is_named(void **state)
+static void the_error_names_the_port_in_use(void **state)
 {
     (void)state;
     uint16_t port = 0;
@@ -77,6 +77,6 @@ static void a_taken_port_is_named(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_taken_port_is_named)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_error_names_the_port_in_use)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

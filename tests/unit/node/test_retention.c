@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* retention over a real store: what is older than archive.days leaves, and only that. */
+/* Retention with a real store: messages older than archive.days are deleted, and no others. */
 #include "base/sys/monoclock.h"
 #include "cluster/transfer/filestore.h"
 #include "node/retention.h"
@@ -21,7 +21,7 @@ static uint64_t in_a_hundred_days(void)
 }
 
 static unsigned turn_count;
-static uint64_t later_days; /* from the second turn on; 0: still 100 */
+static uint64_t later_days; /* clock offset from the second batch on; 0: stays 100 */
 
 static uint64_t count_turn(void)
 {
@@ -73,7 +73,7 @@ static uint64_t archived_count(const char *user)
     return count;
 }
 
-/* One round, begun at once; over when the job has nothing under way any more. */
+/* Starts one retention round, waits for the expected counts and closes the job. */
 static void run_a_round(uint64_t want_count, uint64_t want_of_bob)
 {
     const struct retention_config config = {
@@ -92,19 +92,19 @@ static void run_a_round(uint64_t want_count, uint64_t want_of_bob)
 struct retention_case {
     const char *name;
     const char *days;
-    uint64_t want_count; /* left in the archive of a message 100 days old */
-    int policy;          /* of bob */
+    uint64_t want_count; /* messages left in alice's archive after 100 days */
+    int policy;          /* bob's archive policy */
     uint32_t policy_days;
     uint64_t want_of_bob;
     uint64_t later_days;
 };
 
 static const struct retention_case retention_cases[] = {
-    {"for ever", "0", MESSAGES, STANDARD, 0, MESSAGES, 0},
+    {"unlimited", "0", MESSAGES, STANDARD, 0, MESSAGES, 0},
     {"not old enough", "101", MESSAGES, STANDARD, 0, MESSAGES, 0},
     {"too old", "99", 0, STANDARD, 0, 0, 0},
-    {"too old, but for one", "99", 0, STORE__ARCHIVE_POLICY__KIND__HOLD, 0, MESSAGES, 0},
-    {"too old for one", "0", MESSAGES, STORE__ARCHIVE_POLICY__KIND__DAYS, 99, 0, 0},
+    {"too old, but bob is on hold", "99", 0, STORE__ARCHIVE_POLICY__KIND__HOLD, 0, MESSAGES, 0},
+    {"too old only for bob", "0", MESSAGES, STORE__ARCHIVE_POLICY__KIND__DAYS, 99, 0, 0},
     {"expires during the round", "99", 0, STORE__ARCHIVE_POLICY__KIND__DAYS, 150, MESSAGES,
      200},
     {"the clock is set back", "99", MESSAGES - 4, STANDARD, 0, MESSAGES - 4, 1},
@@ -133,8 +133,8 @@ static void retention_case_holds(void **state)
     free(alice);
 }
 
-/* The loop serves others between them. */
-static void many_with_a_policy_take_several_turns(void **state)
+/* The event loop serves other work between the batches. */
+static void many_users_with_a_policy_take_several_batches(void **state)
 {
     static char names[MANY][40];
     char *users[MANY];
@@ -217,7 +217,7 @@ static void make_room(const char *room, int kind, uint32_t days)
 
 #define ROOM(name) name "@conference." IMWORLD_DOMAIN
 
-static void rooms_and_the_record_have_their_own_days(void **state)
+static void rooms_and_compliance_records_have_their_own_retention(void **state)
 {
     (void)state;
     imworld_make(&world);
@@ -266,7 +266,7 @@ static bool has_file(unsigned digit)
     return has;
 }
 
-static void a_hold_and_the_record_keep_files(void **state)
+static void a_hold_and_compliance_records_keep_files(void **state)
 {
     (void)state;
     imworld_make(&world);
@@ -298,10 +298,10 @@ int main(void)
                                        .test_func = retention_case_holds,
                                        .initial_state = (void *)&retention_cases[i]};
     tests[COUNT_OF(retention_cases)] =
-        (struct CMUnitTest)cmocka_unit_test(many_with_a_policy_take_several_turns);
-    tests[COUNT_OF(retention_cases) + 1] =
-        (struct CMUnitTest)cmocka_unit_test(rooms_and_the_record_have_their_own_days);
+        (struct CMUnitTest)cmocka_unit_test(many_users_with_a_policy_take_several_batches);
+    tests[COUNT_OF(retention_cases) + 1] = (struct CMUnitTest)cmocka_unit_test(
+        rooms_and_compliance_records_have_their_own_retention);
     tests[COUNT_OF(retention_cases) + 2] =
-        (struct CMUnitTest)cmocka_unit_test(a_hold_and_the_record_keep_files);
+        (struct CMUnitTest)cmocka_unit_test(a_hold_and_compliance_records_keep_files);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ticketkeys.h over a real store: two nodes have the same keys, and both change them. */
+/* TLS ticket keys with a real store: two nodes share the same keys and rotate them together. */
 #include <openssl/hmac.h>
 
 #include "base/net/tlsctx.h"
@@ -30,7 +30,7 @@ static void keys_changed(const struct tlsctx_ticket_key *current,
     node->has_previous = previous != NULL;
     if (previous) {
         node->previous = *previous;
-        ahead_us = 0; /* or the new one would look as old */
+        ahead_us = 0; /* otherwise the new key would expire too */
     }
     node->change_count++;
 }
@@ -63,7 +63,7 @@ static void assert_is_hkdf_of_the_secret(const struct tlsctx_ticket_key *key)
     assert_memory_equal(key->bytes, block, sizeof(block));
 }
 
-static void all_nodes_change_to_the_same(void **state)
+static void all_nodes_rotate_to_the_same_key(void **state)
 {
     struct keynode a, b;
     (void)state;
@@ -93,6 +93,6 @@ static void all_nodes_change_to_the_same(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(all_nodes_change_to_the_same)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(all_nodes_rotate_to_the_same_key)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

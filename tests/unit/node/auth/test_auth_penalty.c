@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* auth_penalty.h: who waits how long, who never waits, and what is forgotten. */
+/* Backoff after failed logins: which attempts are delayed, which are exempt, and when failures
+ * expire. */
 #include "tests/support/unit.h"
 
 #include <arpa/inet.h>
@@ -61,13 +62,13 @@ static void delays_grow_to_a_minute(void **state)
         now_ms += delay_ms;
         fails(g, ALICE, "192.0.2.1", now_ms);
     }
-    assert_int_equal(asked(g, ALICE, "192.0.2.2", now_ms), 0); /* elsewhere she gets in */
+    assert_int_equal(asked(g, ALICE, "192.0.2.2", now_ms), 0); /* another IP is not delayed */
     assert_int_equal(asked(g, ALICE, "192.0.2.1", now_ms + 60000), 0);
     auth_penalty_free(g);
     auth_penalty_free(NULL);
 }
 
-static void tries_queue_behind_each_other(void **state)
+static void concurrent_attempts_are_queued(void **state)
 {
     (void)state;
     struct auth_penalty *g = auth_penalty_new();
@@ -77,13 +78,14 @@ static void tries_queue_behind_each_other(void **state)
     assert_int_equal(asked(g, ALICE, "192.0.2.1", 1000), 32000);
     assert_int_equal(asked(g, ALICE, "192.0.2.1", 1000), 48000);
     assert_int_equal(asked(g, ALICE, "192.0.2.1", 1000), UINT64_MAX);
-    assert_int_equal(asked(g, ALICE, "192.0.2.1", 1000), UINT64_MAX); /* and costs nothing */
+    /* a refusal adds no delay */
+    assert_int_equal(asked(g, ALICE, "192.0.2.1", 1000), UINT64_MAX);
     assert_int_equal(asked(g, SPAN("bob@demo.example"), "192.0.2.1", 1000), 0);
     assert_int_equal(asked(g, ALICE, "192.0.2.1", 5000), 60000);
     auth_penalty_free(g);
 }
 
-static void success_ends_it(void **state)
+static void a_successful_login_resets_the_delay(void **state)
 {
     (void)state;
     struct auth_penalty *g = auth_penalty_new();
@@ -94,7 +96,7 @@ static void success_ends_it(void **state)
     auth_penalty_free(g);
 }
 
-static void an_address_that_sprays_is_slowed(void **state)
+static void password_spraying_from_one_ip_is_throttled(void **state)
 {
     (void)state;
     struct auth_penalty *g = auth_penalty_new();
@@ -108,13 +110,14 @@ static void an_address_that_sprays_is_slowed(void **state)
     }
     assert_int_equal(asked(g, SPAN("new@demo.example"), "192.0.2.1", 1000), 8000);
     assert_int_equal(asked(g, SPAN("new@demo.example"), "192.0.2.2", 1000), 0);
-    assert_int_equal(asked(g, ALICE, "192.0.2.1", 1000), 0); /* was here before */
+    /* has logged in from this IP before */
+    assert_int_equal(asked(g, ALICE, "192.0.2.1", 1000), 0);
     auth_penalty_free(g);
 }
 
-/* 5,000 clients behind one address come back after a node died, while a guesser on the same
- * address goes on (trusted: it is a NAT). */
-static void a_storm_behind_one_address_passes(void **state)
+/* 5,000 clients behind one IP reconnect after a node failure, while an attacker on the same IP
+ * keeps guessing. The IP is trusted because it is a NAT. */
+static void a_login_storm_behind_one_ip_is_not_delayed(void **state)
 {
     (void)state;
     struct auth_penalty *g = auth_penalty_new();
@@ -135,7 +138,7 @@ static void a_storm_behind_one_address_passes(void **state)
     auth_penalty_free(g);
 }
 
-static void all_is_forgotten_in_time(void **state)
+static void failures_expire(void **state)
 {
     (void)state;
     struct auth_penalty *g = auth_penalty_new();
@@ -145,12 +148,13 @@ static void all_is_forgotten_in_time(void **state)
     assert_int_equal(asked(g, ALICE, "192.0.2.1", 1000 + AUTH_PENALTY_FORGET_MS), 0);
     for (int i = 0; i < 4; i++) {
         assert_int_equal(asked(g, ALICE, "192.0.2.1", 2000 + AUTH_PENALTY_FORGET_MS), 0);
-        fails(g, ALICE, "192.0.2.1", 2000 + AUTH_PENALTY_FORGET_MS); /* counts from nothing */
+        /* the count restarts at 0 */
+        fails(g, ALICE, "192.0.2.1", 2000 + AUTH_PENALTY_FORGET_MS);
     }
     auth_penalty_free(g);
 }
 
-static void a_customer_s_whole_network_counts_as_one(void **state)
+static void an_ipv6_prefix_counts_as_one_address(void **state)
 {
     (void)state;
     struct auth_penalty *g = auth_penalty_new();
@@ -163,7 +167,7 @@ static void a_customer_s_whole_network_counts_as_one(void **state)
     assert_int_equal(asked(g, ALICE, "2001:db8:1:3::1", 1000), 0);
     for (int i = 0; i < 6; i++)
         fails(g, ALICE, "::ffff:192.0.2.9", 1000);
-    assert_int_equal(asked(g, ALICE, "192.0.2.9", 1000), 4000); /* mapped is the same */
+    assert_int_equal(asked(g, ALICE, "192.0.2.9", 1000), 4000); /* IPv4-mapped equals IPv4 */
     assert_int_equal(asked(g, ALICE, "192.0.2.8", 1000), 0);
     auth_penalty_free(g);
 }
@@ -201,18 +205,19 @@ static const struct trust_case trust_cases[] = {
     {"one address", TEXT("192.0.2.1"), "192.0.2.1", 0, true},
     {"another address", TEXT("192.0.2.1"), "192.0.2.2", 0, false},
     {"in the network", TEXT("192.0.0.0/20"), "192.0.15.255", 0, true},
-    {"behind the network", TEXT("192.0.0.0/20"), "192.0.16.0", 0, false},
-    {"everybody", TEXT("0.0.0.0/0"), "203.0.113.9", 0, true},
+    {"just past the network", TEXT("192.0.0.0/20"), "192.0.16.0", 0, false},
+    {"all of IPv4", TEXT("0.0.0.0/0"), "203.0.113.9", 0, true},
     {"IPv4 only", TEXT("0.0.0.0/0"), "2001:db8::1", 0, false},
     {"IPv6 network", TEXT("2001:db8::/33"), "2001:db8:7fff::1", 0, true},
-    {"behind the IPv6 network", TEXT("2001:db8::/33"), "2001:db8:8000::1", 0, false},
+    {"just past the IPv6 network", TEXT("2001:db8::/33"), "2001:db8:8000::1", 0, false},
     {"all of IPv6", TEXT("::/0"), "2001:db8::1", 0, true},
-    {"too many bits", TEXT("192.0.2.0/33"), "192.0.2.1", ERR_INVALID, false},
-    {"too many bits of IPv6", TEXT("2001:db8::/129"), "192.0.2.1", ERR_INVALID, false},
-    {"no bits", TEXT("192.0.2.0/"), "192.0.2.1", ERR_INVALID, false},
-    {"bits not a number", TEXT("192.0.2.0/2x"), "192.0.2.1", ERR_INVALID, false},
-    {"long number", TEXT("192.0.2.0/0024"), "192.0.2.1", ERR_INVALID, false},
-    {"a name", TEXT("localhost"), "192.0.2.1", ERR_INVALID, false},
+    {"prefix too long", TEXT("192.0.2.0/33"), "192.0.2.1", ERR_INVALID, false},
+    {"IPv6 prefix too long", TEXT("2001:db8::/129"), "192.0.2.1", ERR_INVALID, false},
+    {"empty prefix length", TEXT("192.0.2.0/"), "192.0.2.1", ERR_INVALID, false},
+    {"prefix length not a number", TEXT("192.0.2.0/2x"), "192.0.2.1", ERR_INVALID, false},
+    {"prefix length with too many digits", TEXT("192.0.2.0/0024"), "192.0.2.1", ERR_INVALID,
+     false},
+    {"a host name", TEXT("localhost"), "192.0.2.1", ERR_INVALID, false},
     {"empty", TEXT(""), "192.0.2.1", 0, false},
     {"NUL", TEXT("192.0.2.1\0/8"), "192.0.2.1", ERR_INVALID, false},
     {"very long", TEXT("1111:1111:1111:1111:1111:1111:1111:1111:1111:1111"), "192.0.2.1",
@@ -248,7 +253,7 @@ static void networks_have_a_limit(void **state)
     auth_penalty_free(g);
 }
 
-static void a_lift_frees_one_account_of_a_throttled_address(void **state)
+static void lifting_a_penalty_exempts_one_account_of_a_throttled_ip(void **state)
 {
     struct auth_penalty *g = auth_penalty_new();
     const struct sockaddr_storage peer = peer_at("192.0.2.1");
@@ -271,15 +276,15 @@ int main(void)
 {
     const struct CMUnitTest fixed[] = {
         cmocka_unit_test(delays_grow_to_a_minute),
-        cmocka_unit_test(tries_queue_behind_each_other),
-        cmocka_unit_test(success_ends_it),
-        cmocka_unit_test(an_address_that_sprays_is_slowed),
-        cmocka_unit_test(a_storm_behind_one_address_passes),
-        cmocka_unit_test(all_is_forgotten_in_time),
-        cmocka_unit_test(a_customer_s_whole_network_counts_as_one),
+        cmocka_unit_test(concurrent_attempts_are_queued),
+        cmocka_unit_test(a_successful_login_resets_the_delay),
+        cmocka_unit_test(password_spraying_from_one_ip_is_throttled),
+        cmocka_unit_test(a_login_storm_behind_one_ip_is_not_delayed),
+        cmocka_unit_test(failures_expire),
+        cmocka_unit_test(an_ipv6_prefix_counts_as_one_address),
         cmocka_unit_test(the_table_is_bounded),
         cmocka_unit_test(networks_have_a_limit),
-        cmocka_unit_test(a_lift_frees_one_account_of_a_throttled_address),
+        cmocka_unit_test(lifting_a_penalty_exempts_one_account_of_a_throttled_ip),
     };
     struct CMUnitTest tests[COUNT_OF(fixed) + COUNT_OF(trust_cases)];
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* credentials.h over a real store and pool: every kind of question about every kind of
- * account, and answers that come when nobody waits any more. */
+/* Credential checks with a real store and thread pool: each SASL mechanism against each kind of
+ * account, and checks that are cancelled before they complete. */
 #include "tests/support/unit.h"
 
 #include "base/event/loop.h"
@@ -143,7 +143,7 @@ static int store_closed(void **state)
     return 0;
 }
 
-/* ---- One question --------------------------------------------------------------------- */
+/* ---- One credential check ---------------------------------------------------------------- */
 struct asker {
     struct message message;
     struct loop *loop;
@@ -154,12 +154,12 @@ struct asker {
     uint64_t delay_ms, asked_ms, answered_ms;
     unsigned answer_count;
     bool is_cancelled;
-    const char *more[3]; /* passwords of alice to try next on the same desk, newest last */
+    const char *more[3]; /* alice's passwords to try next on the same context, in order */
     enum sasl_exchange_action answers[4];
     struct wheel_timer patience;
 };
 
-/* PLAIN as alice; the exchange is a new one. */
+/* Starts a new PLAIN exchange as alice. */
 static void asker_again(struct asker *a, const char *password)
 {
     struct strbuf message = {0}, text = {0};
@@ -207,7 +207,7 @@ static void asker_asks(struct message *self, void *owner)
     a->asked_ms = loop_now_ms(a->loop);
     a->check = credentials_serve(a->context, &a->exchange, a->exchange.asked, a->delay_ms,
                                  asker_answered, a);
-    assert_int_equal(a->answer_count, 0); /* never from inside the call */
+    assert_int_equal(a->answer_count, 0); /* the callback is never synchronous */
     if (a->is_cancelled) {
         credentials_cancel(a->check);
         a->patience = (struct wheel_timer){.expired = asker_patience_ended, .arg = a};
@@ -325,7 +325,7 @@ static void question_case_holds(void **state)
     asker_done(&a);
 }
 
-/* ---- SCRAM to its end, and salts ------------------------------------------------------ */
+/* ---- Complete SCRAM exchanges, and salts ------------------------------------------------- */
 static enum sasl_exchange_action scram_with(const char *user, const char *password,
                                             struct strbuf *ret_salt, uint64_t *ret_iterations)
 {
@@ -354,7 +354,7 @@ static enum sasl_exchange_action scram_with(const char *user, const char *passwo
     return action;
 }
 
-static void scram_ends_as_it_must(void **state)
+static void scram_outcomes_and_stable_fake_salts(void **state)
 {
     (void)state;
     struct strbuf salt = {0}, again = {0};
@@ -364,11 +364,11 @@ static void scram_ends_as_it_must(void **state)
     assert_int_equal(scram_with("alice", "wrong", &salt, &iterations), SASL_EXCHANGE_FAILURE);
     assert_int_equal(scram_with("bob", "secret", &salt, &iterations), SASL_EXCHANGE_FAILURE);
 
-    put_setting("auth.iterations", "5000"); /* of new passwords: there is none yet */
+    put_setting("auth.iterations", "5000"); /* applies only to new passwords */
     assert_int_equal(scram_with("nobody", "x", &salt, &iterations), SASL_EXCHANGE_FAILURE);
     assert_int_equal(iterations, 4096);
     assert_int_equal(salt.size, base64_size(SCRAM_VERIFIER_SALT_SIZE));
-    /* The same after a restart of the process, as far as we can see. */
+    /* The fake salt is unchanged after a restart, simulated by a new credentials object. */
     struct credentials *other = credentials;
     assert_int_equal(credentials_new(replica, pool, &credentials), 0);
     (void)scram_with("nobody", "y", &again, &iterations);
@@ -381,7 +381,7 @@ static void scram_ends_as_it_must(void **state)
     strbuf_done(&again);
 }
 
-static void setting_takes_plain_away(void **state)
+static void a_setting_disables_plain(void **state)
 {
     (void)state;
     struct asker a;
@@ -396,7 +396,7 @@ static void setting_takes_plain_away(void **state)
     asker_done(&a);
 }
 
-static void delays_are_kept(void **state)
+static void the_requested_delay_is_applied(void **state)
 {
     (void)state;
     struct asker a;
@@ -408,7 +408,7 @@ static void delays_are_kept(void **state)
     asker_done(&a);
 }
 
-static void cancelled_checks_answer_nobody(void **state)
+static void cancelled_checks_do_not_call_back(void **state)
 {
     (void)state;
     static const char *const mechanisms[] = {"PLAIN", "EXTERNAL"};
@@ -426,7 +426,7 @@ static void cancelled_checks_answer_nobody(void **state)
     credentials_cancel(NULL);
 }
 
-static void a_right_password_is_remembered(void **state)
+static void a_correct_password_is_cached(void **state)
 {
     (void)state;
     struct asker a;
@@ -441,7 +441,7 @@ static void a_right_password_is_remembered(void **state)
     asker_done(&a);
 }
 
-static void a_new_password_counts_at_once(void **state)
+static void a_new_password_takes_effect_at_once(void **state)
 {
     (void)state;
     for (int round = 0; round < 2; round++) {
@@ -458,12 +458,12 @@ static void a_new_password_counts_at_once(void **state)
 int main(void)
 {
     const struct CMUnitTest fixed[] = {
-        cmocka_unit_test(scram_ends_as_it_must),
-        cmocka_unit_test(setting_takes_plain_away),
-        cmocka_unit_test(delays_are_kept),
-        cmocka_unit_test(cancelled_checks_answer_nobody),
-        cmocka_unit_test(a_right_password_is_remembered),
-        cmocka_unit_test(a_new_password_counts_at_once),
+        cmocka_unit_test(scram_outcomes_and_stable_fake_salts),
+        cmocka_unit_test(a_setting_disables_plain),
+        cmocka_unit_test(the_requested_delay_is_applied),
+        cmocka_unit_test(cancelled_checks_do_not_call_back),
+        cmocka_unit_test(a_correct_password_is_cached),
+        cmocka_unit_test(a_new_password_takes_effect_at_once),
     };
     struct CMUnitTest tests[COUNT_OF(fixed) + COUNT_OF(question_cases)];
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fake_verifier.h over a store of users of whom some have a newer password. */
+/* Fake SCRAM verifiers for unknown users, in a store whose users have different iteration
+ * counts. */
 #include "tests/support/unit.h"
 
 #include "node/auth/fake_verifier.h"
@@ -25,8 +26,8 @@ static struct scram_verifier decoy_of(const struct store *s, size_t number,
     return v;
 }
 
-/* How many strangers have the new number; whoever's number changed since must have a new salt,
- * and whoever's did not, the old one. */
+/* Returns how many unknown users get the new iteration count. Checks that a salt has changed
+ * since the last call if and only if its iteration count has. */
 static size_t look(const struct store *s, struct scram_verifier *seen, size_t *ret_changed)
 {
     size_t new_count = 0;
@@ -43,7 +44,7 @@ static size_t look(const struct store *s, struct scram_verifier *seen, size_t *r
     return new_count;
 }
 
-static void strangers_are_like_users(void **state)
+static void unknown_users_look_like_real_users(void **state)
 {
     (void)state;
     struct store s;
@@ -51,19 +52,19 @@ static void strangers_are_like_users(void **state)
     size_t changed = 0;
     store_open(&s);
     (void)store_init(&s);
-    assert_int_equal(look(&s, seen, &changed), STRANGERS); /* nobody: the default */
+    assert_int_equal(look(&s, seen, &changed), STRANGERS); /* no users: the default count */
     for (size_t i = 0; i < USERS; i++)
         put(&s, i, OLD, STORE__USER_PUT__MODE__CREATE);
     assert_int_equal(look(&s, seen, &changed), 0);
     assert_int_equal(changed, STRANGERS);
 
-    for (size_t i = 0; i < USERS; i += 2) /* half of them have a new password now */
+    for (size_t i = 0; i < USERS; i += 2) /* half of the users change their password */
         put(&s, i, NEW, STORE__USER_PUT__MODE__REPLACE);
     const size_t half = look(&s, seen, &changed);
     assert_in_range(half, STRANGERS / 4, STRANGERS * 3 / 4);
     assert_int_equal(changed, half);
 
-    put(&s, USERS, OLD, STORE__USER_PUT__MODE__CREATE); /* who comes or goes changes little */
+    put(&s, USERS, OLD, STORE__USER_PUT__MODE__CREATE); /* has little effect */
     (void)store_remove(&s, "user0050@demo.example");
     (void)look(&s, seen, &changed);
     assert_in_range(changed, 0, STRANGERS / 10);
@@ -72,6 +73,6 @@ static void strangers_are_like_users(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(strangers_are_like_users)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(unknown_users_look_like_real_users)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fast_token.h over a real store: tokens are given, shown, and what is not theirs refused. */
+/* FAST tokens (XEP-0484) with a real store: issuing, authenticating and rejecting invalid
+ * tokens. */
 #include <openssl/hmac.h>
 
 #include "base/util/base64.h"
@@ -31,7 +32,7 @@ static int tokens_teardown(void **state)
     return 0;
 }
 
-/* ---- One of each ------------------------------------------------------------------------ */
+/* ---- Helpers ----------------------------------------------------------------------------- */
 
 static void tokens_issued(const struct fast_token_grant *given, void *arg)
 {
@@ -66,7 +67,7 @@ struct shown {
     bool is_invalidated, is_cancelled;
 };
 
-/* Signs in as alice; returns the condition. */
+/* Authenticates as alice with a token; returns the SASL condition. */
 static enum sasl_condition show(struct shown t)
 {
     const struct sasl_exchange_offer offer = {.domain = SPAN(IMWORLD_DOMAIN), .is_tls = true};
@@ -88,7 +89,7 @@ static enum sasl_condition show(struct shown t)
     assert_int_equal(sasl_exchange_begin_token(&x, span_text(t.mechanism), strbuf_span(&text)),
                      SASL_EXCHANGE_NEED_TOKEN);
     struct token_call *call = fast_token_check(tokens, &x, &use, tokens_checked, NULL);
-    assert_int_equal(answer_count, before); /* never from inside the call */
+    assert_int_equal(answer_count, before); /* the callback is never synchronous */
     if (t.is_cancelled)
         fast_token_cancel(call);
     else
@@ -120,14 +121,14 @@ static void put_setting(const char *value)
 
 /* ---- Tests ------------------------------------------------------------------------------ */
 
-static void a_token_signs_in(void **state)
+static void a_token_authenticates(void **state)
 {
     (void)state;
     const uint64_t credentials = fast_token_credentials(tokens, SPAN(ALICE));
     const uint64_t now_us = monoclock_wall_us(), days_us = UINT64_C(30 * 86400) * 1000000;
     assert_true(credentials > 0);
     assert_int_equal(fast_token_credentials(tokens, SPAN("nobody@" IMWORLD_DOMAIN)), 0);
-    assert_false(issue("u1", HASHED_TOKEN_UNBOUND, credentials + 1)); /* of others by now */
+    assert_false(issue("u1", HASHED_TOKEN_UNBOUND, credentials + 1)); /* outdated credentials */
     assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
     assert_true(grant.expires_us >= now_us + days_us);
     const struct fast_token_grant first = grant;
@@ -136,14 +137,15 @@ static void a_token_signs_in(void **state)
     assert_false(is_old);
 
     assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
-    assert_int_equal(show_simply(first.text), SASL_CONDITION_NONE); /* the new one got lost */
+    /* the new token is still unused */
+    assert_int_equal(show_simply(first.text), SASL_CONDITION_NONE);
     assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
     assert_int_equal(show_simply(first.text), SASL_CONDITION_NOT_AUTHORIZED);
 }
 
 static const struct refused_case {
     const char *name;
-    struct shown shown; /* token NULL: the right one */
+    struct shown shown; /* token NULL: use the valid token */
 } refused[] = {
     {"another client", {"HT-SHA-256-NONE", NULL, "u2", 0, false, false}},
     {"no client", {"HT-SHA-256-NONE", NULL, "", 0, false, false}},
@@ -166,7 +168,7 @@ static void refused_case_holds(void **state)
     (void)tokens_teardown(NULL);
 }
 
-static void a_token_is_for_its_mechanism(void **state)
+static void a_token_is_bound_to_its_mechanism(void **state)
 {
     (void)state;
     const uint64_t credentials = fast_token_credentials(tokens, SPAN(ALICE));
@@ -174,14 +176,14 @@ static void a_token_is_for_its_mechanism(void **state)
     assert_int_equal(show_simply(grant.text), SASL_CONDITION_NOT_AUTHORIZED);
 }
 
-static void counts_and_the_last_use(void **state)
+static void replayed_counts_and_invalidated_tokens_are_rejected(void **state)
 {
     (void)state;
     struct shown t = {.mechanism = "HT-SHA-256-NONE", .agent = "u1", .count = 5};
     assert_true(issue("u1", HASHED_TOKEN_UNBOUND, fast_token_credentials(tokens, SPAN(ALICE))));
     t.token = grant.text;
     assert_int_equal(show(t), SASL_CONDITION_NONE);
-    assert_int_equal(show(t), SASL_CONDITION_NOT_AUTHORIZED); /* a copy of it */
+    assert_int_equal(show(t), SASL_CONDITION_NOT_AUTHORIZED); /* a replay */
     t.count = 6;
     t.is_invalidated = true;
     assert_int_equal(show(t), SASL_CONDITION_NONE);
@@ -189,7 +191,7 @@ static void counts_and_the_last_use(void **state)
     assert_int_equal(show(t), SASL_CONDITION_NOT_AUTHORIZED);
 }
 
-static void the_setting_closes_the_desk(void **state)
+static void a_setting_disables_tokens(void **state)
 {
     (void)state;
     const uint64_t credentials = fast_token_credentials(tokens, SPAN(ALICE));
@@ -201,8 +203,9 @@ static void the_setting_closes_the_desk(void **state)
     assert_int_equal(show_simply(grant.text), SASL_CONDITION_NONE);
 }
 
-/* Whatever the setting, there is time left in which a client that comes is given another. */
-static void a_token_is_old_before_it_ends(void **state)
+/* With any lifetime, a token becomes due for rotation early enough for a returning client to
+ * get a new one. */
+static void a_token_is_due_for_rotation_before_it_expires(void **state)
 {
     static const struct {
         uint64_t life_hours, age_hours;
@@ -219,7 +222,7 @@ static void a_token_is_old_before_it_ends(void **state)
             fail_msg("row %zu", i);
 }
 
-static void nobody_waits_any_more(void **state)
+static void cancelled_calls_do_not_call_back(void **state)
 {
     (void)state;
     struct shown t = {.mechanism = "HT-SHA-256-NONE", .agent = "u1", .is_cancelled = true};
@@ -227,9 +230,9 @@ static void nobody_waits_any_more(void **state)
     assert_true(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
     const unsigned before = answer_count;
     t.token = "none";
-    (void)show(t); /* would ask the log */
+    (void)show(t); /* an unknown token needs a read barrier */
     t.token = grant.text;
-    (void)show(t); /* a first use: a command */
+    (void)show(t); /* the first use proposes a command */
     fast_token_cancel(fast_token_issue(tokens, SPAN(ALICE), SPAN("u3"), HASHED_TOKEN_UNBOUND,
                                        credentials, tokens_issued, NULL));
     assert_int_equal(answer_count, before);
@@ -237,7 +240,7 @@ static void nobody_waits_any_more(void **state)
     assert_int_equal(answer_count, before + 1);
 }
 
-static void the_store_takes_nothing(void **state)
+static void tokens_with_a_closed_store(void **state)
 {
     (void)state;
     struct shown t = {.mechanism = "HT-SHA-256-NONE", .agent = "u1", .token = grant.text};
@@ -248,7 +251,7 @@ static void the_store_takes_nothing(void **state)
     t.count = 1;
     assert_int_equal(show(t), SASL_CONDITION_TEMPORARY_AUTH_FAILURE);
     t.count = 0;
-    t.token = "another"; /* it may be one that this node has not heard of */
+    t.token = "another"; /* this node may not have applied it yet */
     assert_int_equal(show(t), SASL_CONDITION_TEMPORARY_AUTH_FAILURE);
     assert_false(issue("u1", HASHED_TOKEN_UNBOUND, credentials));
 }
@@ -256,15 +259,18 @@ static void the_store_takes_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest fixed[] = {
-        cmocka_unit_test_setup_teardown(a_token_signs_in, tokens_setup, tokens_teardown),
-        cmocka_unit_test_setup_teardown(a_token_is_for_its_mechanism, tokens_setup,
+        cmocka_unit_test_setup_teardown(a_token_authenticates, tokens_setup, tokens_teardown),
+        cmocka_unit_test_setup_teardown(a_token_is_bound_to_its_mechanism, tokens_setup,
                                         tokens_teardown),
-        cmocka_unit_test_setup_teardown(counts_and_the_last_use, tokens_setup, tokens_teardown),
-        cmocka_unit_test_setup_teardown(the_setting_closes_the_desk, tokens_setup,
+        cmocka_unit_test_setup_teardown(replayed_counts_and_invalidated_tokens_are_rejected,
+                                        tokens_setup, tokens_teardown),
+        cmocka_unit_test_setup_teardown(a_setting_disables_tokens, tokens_setup,
                                         tokens_teardown),
-        cmocka_unit_test(a_token_is_old_before_it_ends),
-        cmocka_unit_test_setup_teardown(nobody_waits_any_more, tokens_setup, tokens_teardown),
-        cmocka_unit_test_setup_teardown(the_store_takes_nothing, tokens_setup, tokens_teardown),
+        cmocka_unit_test(a_token_is_due_for_rotation_before_it_expires),
+        cmocka_unit_test_setup_teardown(cancelled_calls_do_not_call_back, tokens_setup,
+                                        tokens_teardown),
+        cmocka_unit_test_setup_teardown(tokens_with_a_closed_store, tokens_setup,
+                                        tokens_teardown),
     };
     struct CMUnitTest tests[COUNT_OF(fixed) + COUNT_OF(refused)];
     memcpy(tests, fixed, sizeof(fixed));

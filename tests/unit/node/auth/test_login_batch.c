@@ -6,7 +6,7 @@
 
 enum { START_MS = 1000 * LOGIN_BATCH_MS };
 
-static void only_a_storm_waits(void **state)
+static void logins_are_batched_only_in_a_storm(void **state)
 {
     static const struct {
         const char *name;
@@ -48,7 +48,7 @@ static void logins_leave_in_order(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(only_a_storm_waits),
+        cmocka_unit_test(logins_are_batched_only_in_a_storm),
         cmocka_unit_test(logins_leave_in_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,8 +7,8 @@
 
 enum { CROWD = 400, A = 1, B = 2 };
 
-/* How many may go in a time, when it is looked at every 5 ms and the worker is
- * like that. */
+/* Returns how many logins are admitted within for_ms, polling every 5 ms under the given worker
+ * load. */
 static size_t let_in(struct login_limit *p, uint64_t *now_ms, uint64_t for_ms, uint64_t turn_us,
                      size_t job_count)
 {
@@ -23,7 +23,7 @@ static size_t let_in(struct login_limit *p, uint64_t *now_ms, uint64_t for_ms, u
     return count;
 }
 
-static void without_a_crowd_nobody_waits(void **state)
+static void logins_below_the_rate_do_not_wait(void **state)
 {
     struct login_limit p;
     struct login_limit_place place = {0};
@@ -34,7 +34,7 @@ static void without_a_crowd_nobody_waits(void **state)
     assert_int_equal(login_limit_wait_ms(&p, A), 0);
 }
 
-static void every_address_has_its_turn(void **state)
+static void addresses_are_served_round_robin(void **state)
 {
     static struct login_limit_place many[CROWD], few[3];
     struct login_limit p;
@@ -49,11 +49,11 @@ static void every_address_has_its_turn(void **state)
     (void)let_in(&p, &now_ms, 20, 0, 0);
     assert_false(few[0].is_waiting || few[1].is_waiting || few[2].is_waiting);
     assert_true(many[CROWD - 1].is_waiting);
-    for (size_t i = 1; i < CROWD; i++) /* and they keep their order */
+    for (size_t i = 1; i < CROWD; i++) /* FIFO within one address */
         assert_true(many[i].is_waiting || !many[i - 1].is_waiting);
 }
 
-static void who_has_come_far_goes_first(void **state)
+static void password_checks_go_before_new_handshakes(void **state)
 {
     static struct login_limit_place new[CROWD];
     struct login_limit_place far = {0}, gone = {0};
@@ -71,7 +71,7 @@ static void who_has_come_far_goes_first(void **state)
                      &new[LOGIN_LIMIT_RATE * LOGIN_LIMIT_BURST_MS / 1000]);
 }
 
-static void the_rate_follows_the_loop(void **state)
+static void the_rate_adapts_to_event_loop_load(void **state)
 {
     static const struct {
         const char *name;
@@ -80,12 +80,12 @@ static void the_rate_follows_the_loop(void **state)
         bool has_crowd;
         int want; /* sign of the change */
     } rows[] = {
-        {"it keeps up, and more want in", 1, LOGIN_LIMIT_JOBS, true, 1},
-        {"it keeps up, and nobody waits", 1, 0, false, 0},
-        {"it has no time to spare", 4500, 0, true, -1},
-        {"its turns are long", LOGIN_LIMIT_TURN_US + 1, 0, true, -1},
-        {"passwords wait", 1, LOGIN_LIMIT_JOBS + 1, true, -1},
-        {"its turns are long, for another reason", LOGIN_LIMIT_TURN_US + 1, 0, false, 0},
+        {"low load, logins waiting", 1, LOGIN_LIMIT_JOBS, true, 1},
+        {"low load, no logins waiting", 1, 0, false, 0},
+        {"no idle time", 4500, 0, true, -1},
+        {"long loop iterations", LOGIN_LIMIT_TURN_US + 1, 0, true, -1},
+        {"password checks are queued", 1, LOGIN_LIMIT_JOBS + 1, true, -1},
+        {"long loop iterations, no logins waiting", LOGIN_LIMIT_TURN_US + 1, 0, false, 0},
     };
     static struct login_limit_place places[10000];
     (void)state;
@@ -144,14 +144,14 @@ static void simulate_storm(const struct machine *m)
                  (unsigned)(backlog_max_us / 1000));
 }
 
-static void the_rate_follows_the_machine(void **state)
+static void the_rate_adapts_to_cpu_load(void **state)
 {
     static const struct machine rows[] = {
         {"logins saturate it", LOGIN_LIMIT_SESSIONS, 200, 0, 140, 200, 50, true},
         {"it has time to spare", LOGIN_LIMIT_SESSIONS, 1000000, 10, 990, 1000, 50, true},
         {"other programs saturate it", LOGIN_LIMIT_SESSIONS, 1000000, 90,
          LOGIN_LIMIT_RATE_DELAYED - 1, LOGIN_LIMIT_RATE_DELAYED + 1, 50, true},
-        {"the same while nobody chats", LOGIN_LIMIT_SESSIONS, 1000000, 90, 990, 1000, 50,
+        {"the same without chat traffic", LOGIN_LIMIT_SESSIONS, 1000000, 90, 990, 1000, 50,
          false},
         {"the same with few sessions", LOGIN_LIMIT_SESSIONS - 1, 1000000, 90, 990, 1000, 50,
          true},
@@ -161,7 +161,7 @@ static void the_rate_follows_the_machine(void **state)
         simulate_storm(&rows[i]);
 }
 
-static void a_stall_is_soon_forgotten(void **state)
+static void the_rate_recovers_soon_after_a_stall(void **state)
 {
     struct login_limit_load load = {
         .delayed_us = 9000000, .session_count = LOGIN_LIMIT_SESSIONS, .has_chat = true};
@@ -179,7 +179,7 @@ static void a_stall_is_soon_forgotten(void **state)
         assert_true(login_limit_join(&p, &places[i], LOGIN_LIMIT_HANDSHAKE, A, 10300));
 }
 
-static void who_would_wait_for_long_is_known(void **state)
+static void the_queue_is_full_when_the_wait_is_too_long(void **state)
 {
     static struct login_limit_place places[10000];
     struct login_limit p;
@@ -197,13 +197,13 @@ static void who_would_wait_for_long_is_known(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(without_a_crowd_nobody_waits),
-        cmocka_unit_test(every_address_has_its_turn),
-        cmocka_unit_test(who_has_come_far_goes_first),
-        cmocka_unit_test(the_rate_follows_the_loop),
-        cmocka_unit_test(the_rate_follows_the_machine),
-        cmocka_unit_test(a_stall_is_soon_forgotten),
-        cmocka_unit_test(who_would_wait_for_long_is_known),
+        cmocka_unit_test(logins_below_the_rate_do_not_wait),
+        cmocka_unit_test(addresses_are_served_round_robin),
+        cmocka_unit_test(password_checks_go_before_new_handshakes),
+        cmocka_unit_test(the_rate_adapts_to_event_loop_load),
+        cmocka_unit_test(the_rate_adapts_to_cpu_load),
+        cmocka_unit_test(the_rate_recovers_soon_after_a_stall),
+        cmocka_unit_test(the_queue_is_full_when_the_wait_is_too_long),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* newcomers: so many accounts an hour from each address. */
+/* The limit on in-band registrations per hour and IP address. */
 #include "tests/support/unit.h"
 
 #include <arpa/inet.h>
@@ -28,16 +28,16 @@ static const struct newcomers_case {
     {"the first", "192.0.2.1", 1000, true},
     {"the second", "192.0.2.1", 2000, true},
     {"one too many", "192.0.2.1", 3000, false},
-    {"somebody else", "192.0.2.2", 3000, true},
-    {"of a network", "2001:db8::1", 3000, true},
-    {"of the same", "2001:db8::2", 3000, true},
-    {"and again", "2001:db8::3", 3000, false},
-    {"a neighbour's", "2001:db8:0:1::1", 3000, true},
+    {"another address", "192.0.2.2", 3000, true},
+    {"an IPv6 address", "2001:db8::1", 3000, true},
+    {"the same IPv6 prefix", "2001:db8::2", 3000, true},
+    {"one too many in that prefix", "2001:db8::3", 3000, false},
+    {"another IPv6 prefix", "2001:db8:0:1::1", 3000, true},
     {"within the hour", "192.0.2.1", 1000 + REGISTER_LIMIT_HOUR_MS - 1, false},
     {"an hour later", "192.0.2.1", 1000 + REGISTER_LIMIT_HOUR_MS, true},
 };
 
-static void each_address_has_its_number(void **state)
+static void each_address_has_its_own_limit(void **state)
 {
     (void)state;
     static struct register_limit n;
@@ -51,7 +51,7 @@ static void each_address_has_its_number(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_address_has_its_number),
+        cmocka_unit_test(each_address_has_its_own_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

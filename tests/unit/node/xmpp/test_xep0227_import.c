@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* portable_in: what each element of a portable user comes to, and what is told of the rest. */
+/* XEP-0227 import: the commands that each element of a user produces, and the report of skipped
+ * elements. */
 #include "tests/support/xml_text.h"
 
 #include "node/xmpp/xep0227_import.h"
@@ -20,22 +21,23 @@
 
 static const struct portable_case {
     const char *name, *in;
-    const char *want; /* commands, then what is refused; NULL: no XML */
+    const char *want; /* commands, then skipped elements; NULL: malformed XML */
 } cases[] = {
     {"credentials", SCRAM("SCRAM-SHA-1", "c2E=", KEY_20) SCRAM("SCRAM-SHA-256", "c2E=", KEY_32),
      "user(2) "},
-    {"credentials of no use", SCRAM("SCRAM-MD5", "c2E=", KEY_20),
+    {"unsupported mechanism", SCRAM("SCRAM-MD5", "c2E=", KEY_20),
      "! <scram-credentials/>: unsupported credentials "},
-    {"credentials with the keys of others", SCRAM("SCRAM-SHA-256", "c2E=", KEY_20),
+    {"keys of the wrong size", SCRAM("SCRAM-SHA-256", "c2E=", KEY_20),
      "! <scram-credentials/>: unsupported credentials "},
-    {"credentials without a salt", SCRAM("SCRAM-SHA-1", "*", KEY_20),
+    {"an invalid salt", SCRAM("SCRAM-SHA-1", "*", KEY_20),
      "! <scram-credentials/>: unsupported credentials "},
     {"contacts",
      ROSTER("<item jid='B@d' subscription='both'/><item jid='c@d/r' ask='subscribe'/>"),
      "contact(b@d,to,from) contact(c@d,asked) "},
-    {"no contact", ROSTER("<item jid='@'/>"), "! <item jid='@'/>: invalid address "},
-    {"who waits", "<presence xmlns='jabber:client' type='subscribe' from='e@d'/>",
-     "contact(e@d,asks) "},
+    {"a contact with a malformed JID", ROSTER("<item jid='@'/>"),
+     "! <item jid='@'/>: invalid address "},
+    {"a pending subscription request",
+     "<presence xmlns='jabber:client' type='subscribe' from='e@d'/>", "contact(e@d,asks) "},
     {"blocked", "<blocklist xmlns='urn:xmpp:blocking'><item jid='x.y'/></blocklist>",
      "block(x.y) "},
     {"privacy lists",
@@ -46,16 +48,17 @@ static const struct portable_case {
     {"vCard", "<vCard xmlns='vcard-temp'><FN>Ann</FN></vCard>", "item(vcard-temp,Ann) "},
     {"private data", "<query xmlns='jabber:iq:private'><a xmlns='u'/><b xmlns='u'/></query>",
      "item(jabber:iq:private) item(jabber:iq:private) "},
-    {"published",
+    {"PEP items",
      "<pubsub xmlns='http://jabber.org/protocol/pubsub'><items node='t'><item id='1'>"
      "<t xmlns='u'/></item></items></pubsub>",
      "item(t) item(t) "},
-    {"waiting", "<offline-messages>" MESSAGE("a@d") "</offline-messages>", "message(a@d) "},
+    {"offline messages", "<offline-messages>" MESSAGE("a@d") "</offline-messages>",
+     "message(a@d) "},
     {"archived", ARCHIVE(DELAY MESSAGE("a@d")), "past(a@d) "},
     {"archived without a time", ARCHIVE(MESSAGE("a@d")),
      "! <result id='1'/>: no message with a timestamp "},
     {"unknown", "<what xmlns='u'/>", "! <what/>: unknown element "},
-    {"no XML", "<what", NULL},
+    {"malformed XML", "<what", NULL},
 };
 
 static void write_contact(struct strbuf *out, const Store__RosterPut *c)

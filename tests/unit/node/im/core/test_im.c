@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The IM core at work: several sessions with recording fronts over a real replica. */
+/* The IM core with a real replica and several sessions, whose front ends record their
+ * output. */
 #include "node/im/core/im.h"
 
 #include "tests/support/imworld.h"
@@ -45,7 +46,7 @@ static void sign_in(struct imclient *c, struct imworld *w, const char *user,
 
 /* ---- Messages ------------------------------------------------------------------------- */
 
-static void two_people_chat(void **state)
+static void two_users_chat(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x");
@@ -62,7 +63,7 @@ static void two_people_chat(void **state)
     imclient_expect(&t->a, "M " BOB "/y back");
 }
 
-static void a_message_waits_for_who_is_away(void **state)
+static void messages_are_stored_for_an_offline_user(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x");
@@ -70,7 +71,7 @@ static void a_message_waits_for_who_is_away(void **state)
     imclient_say(&t->a, BOB, "two");
     imclient_say(&t->a, BOB "/gone", "three");
     imclient_hint(&t->a, BOB, "typing");
-    IMWORLD_UNTIL(&t->w, !t->a.session->ops); /* stanzas of two users have no order */
+    IMWORLD_UNTIL(&t->w, !t->a.session->ops); /* wait: there is no order between users */
     imclient_bind(&t->b, &t->w, "bob", "y");
     imclient_show(&t->b, PRESENCE_AVAILABLE, -1, NULL);
     imclient_expect(&t->b, "P " BOB "/y available -1");
@@ -83,7 +84,7 @@ static void a_message_waits_for_who_is_away(void **state)
     session_delivered(t->b.session, t->b.seqs[t->b.count - 1]);
     session_close(t->b.session);
 
-    /* What TCP took does not come again. */
+    /* Messages that TCP has acknowledged are not delivered again. */
     imclient_forget(&t->b);
     sign_in(&t->b, &t->w, "bob", "y");
     imclient_say(&t->a, BOB, "last");
@@ -91,7 +92,7 @@ static void a_message_waits_for_who_is_away(void **state)
     assert_int_equal(t->b.count, 2);
 }
 
-static void what_tcp_did_not_take_comes_again(void **state)
+static void messages_unacknowledged_by_tcp_are_redelivered(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x");
@@ -142,7 +143,7 @@ static void every_device_gets_it_and_carbons_go_to_the_rest(void **state)
     assert_int_equal(imclient_times(&t->d, "M " ALICE "/x secret [sent]"), 0);
 }
 
-static void one_device_has_it_then_the_other_gets_what_it_missed(void **state)
+static void a_second_device_gets_what_a_lost_device_did_not_confirm(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x");
@@ -151,9 +152,9 @@ static void one_device_has_it_then_the_other_gets_what_it_missed(void **state)
     IMWORLD_UNTIL(&t->w, !t->a.session->ops);
     sign_in(&t->b, &t->w, "bob", "phone");
     assert_string_equal(t->b.lines[1], "M " ALICE "/x two [late]");
-    /* The second device signs in while the first has not confirmed: nothing is doubled. */
+    /* The second device logs in before the first has confirmed: no message is duplicated. */
     sign_in(&t->c, &t->w, "bob", "desk");
-    /* Only the first row arrived when the first device is lost. */
+    /* The first device disconnects after confirming only the first message. */
     session_delivered(t->b.session, t->b.seqs[0]);
     session_detach(t->b.session);
     imclient_await(&t->c, "M " ALICE "/x two [late]");
@@ -163,7 +164,7 @@ static void one_device_has_it_then_the_other_gets_what_it_missed(void **state)
     assert_int_equal(imclient_times(&t->c, "M " ALICE "/x two [late]"), 1);
 }
 
-static void live_and_stored_stanzas_keep_their_order(void **state)
+static void transient_and_persistent_stanzas_keep_their_order(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x");
@@ -185,7 +186,7 @@ static void live_and_stored_stanzas_keep_their_order(void **state)
     imclient_expect(&t->b, "P " ALICE "/x unavailable");
 }
 
-static void the_last_words_come_before_the_unavailable(void **state)
+static void messages_precede_the_final_unavailable_presence(void **state)
 {
     struct test *t = *state;
     imworld_befriend(&t->w, ALICE, BOB);
@@ -200,7 +201,7 @@ static void the_last_words_come_before_the_unavailable(void **state)
     imclient_expect(&t->b, "P " ALICE "/x unavailable");
 }
 
-static void nobody_there_is_told_as_the_kind_wants(void **state)
+static void undeliverable_stanzas_bounce_according_to_their_type(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x");
@@ -217,11 +218,11 @@ static void nobody_there_is_told_as_the_kind_wants(void **state)
     imclient_expect(&t->a, "E end service-unavailable");
 }
 
-static void requests_and_replies_pass(void **state)
+static void iq_requests_and_replies_are_routed(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x");
-    imclient_bind(&t->b, &t->w, "bob", "y"); /* no presence: its full address is enough */
+    imclient_bind(&t->b, &t->w, "bob", "y"); /* a full JID needs no presence */
     imclient_request(&t->a, BOB "/y", "ping");
     imclient_expect(&t->b, "M " ALICE "/x ping");
     imclient_send(&t->b, (struct packet){.kind = PACKET_REPLY,
@@ -236,7 +237,7 @@ static void requests_and_replies_pass(void **state)
     imclient_expect(&t->a, "E unanswered service-unavailable");
 }
 
-static void to_oneself(void **state)
+static void messages_to_own_account(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x");
@@ -252,19 +253,19 @@ static void to_oneself(void **state)
 
 /* ---- Presence ------------------------------------------------------------------------- */
 
-static void friends_see_each_other_come_and_go(void **state)
+static void contacts_see_each_others_presence(void **state)
 {
     struct test *t = *state;
     imworld_befriend(&t->w, ALICE, BOB);
     sign_in(&t->a, &t->w, "alice", "x");
     sign_in(&t->b, &t->w, "bob", "y");
-    imclient_await(&t->b, "P " ALICE "/x available 0"); /* the probe's answer */
+    imclient_await(&t->b, "P " ALICE "/x available 0"); /* the reply to the probe */
     imclient_await(&t->a, "P " BOB "/y available 0");
     imclient_show(&t->b, PRESENCE_AVAILABLE, 5, NULL);
     imclient_await(&t->a, "P " BOB "/y available 5");
     imclient_show(&t->b, PRESENCE_UNAVAILABLE, 0, NULL);
     imclient_await(&t->a, "P " BOB "/y unavailable");
-    session_close(t->b.session); /* said already: not again */
+    session_close(t->b.session); /* sends no second unavailable */
     sign_in(&t->c, &t->w, "bob", "z");
     imclient_await(&t->a, "P " BOB "/z available 0");
     session_detach(t->c.session);
@@ -287,18 +288,18 @@ static void directed_presence_is_undone(void **state)
     assert_int_equal(imclient_times(&t->b, "P " ALICE "/x available 4"), 0);
 }
 
-static void a_subscription_is_asked_and_granted(void **state)
+static void a_subscription_is_requested_and_approved(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x");
     session_want_roster(t->a.session);
     imclient_show(&t->a, PRESENCE_ASK, 0, BOB);
     imclient_await(&t->a, "R " BOB " none asked");
-    sign_in(&t->b, &t->w, "bob", "y"); /* shown at sign-in */
+    sign_in(&t->b, &t->w, "bob", "y"); /* the request is delivered at login */
     session_want_roster(t->b.session);
     t->b.read = 0;
     imclient_await(&t->b, "P " ALICE " ask");
-    sign_in(&t->c, &t->w, "bob", "z"); /* and at each, until it is answered */
+    sign_in(&t->c, &t->w, "bob", "z"); /* and at each login until answered */
     t->c.read = 0;
     imclient_await(&t->c, "P " ALICE " ask");
     imclient_show(&t->b, PRESENCE_GRANT, 0, ALICE);
@@ -325,7 +326,7 @@ static void a_subscription_is_asked_and_granted(void **state)
     assert_int_equal(imclient_times(&t->a, "P nobody@" IMWORLD_DOMAIN " deny"), 0);
 }
 
-static void who_is_let_in_again_sees_no_gap(void **state)
+static void block_then_unblock_sends_no_unavailable(void **state)
 {
     struct test *t = *state;
     const struct span bob = SPAN(BOB);
@@ -345,7 +346,7 @@ static void who_is_let_in_again_sees_no_gap(void **state)
     assert_int_equal(imclient_times(&t->b, "P " ALICE "/x unavailable"), 0);
 }
 
-static void who_is_blocked_sees_and_sends_nothing(void **state)
+static void a_blocked_contact_exchanges_no_stanzas(void **state)
 {
     struct test *t = *state;
     const struct span bob = SPAN(BOB);
@@ -380,9 +381,9 @@ static void who_is_blocked_sees_and_sends_nothing(void **state)
     imclient_await(&t->a, "M " BOB "/y again");
 }
 
-/* ---- Ends ----------------------------------------------------------------------------- */
+/* ---- Session termination ----------------------------------------------------------------- */
 
-static void the_same_resource_takes_over(void **state)
+static void binding_the_same_resource_replaces_the_session(void **state)
 {
     struct test *t = *state;
     imworld_befriend(&t->w, ALICE, BOB);
@@ -408,7 +409,7 @@ static void the_same_resource_takes_over(void **state)
                      1);
 }
 
-static void the_oldest_gives_way_over_the_limit(void **state)
+static void the_oldest_session_is_replaced_over_the_limit(void **state)
 {
     struct test *t = *state;
     t->w.settings.sessions_max = 2;
@@ -423,7 +424,7 @@ static void the_oldest_gives_way_over_the_limit(void **state)
     imclient_await(&t->b, "P " ALICE "/x unavailable");
 }
 
-static void a_removed_user_is_gone(void **state)
+static void removing_a_user_ends_its_sessions(void **state)
 {
     struct test *t = *state;
     imworld_befriend(&t->w, ALICE, BOB);
@@ -473,7 +474,7 @@ static void new_credentials_end_the_other_streams(void **state)
     IMWORLD_UNTIL(&t->w, session_info_safe(t->a.session) == 3);
 }
 
-static void it_stops_whatever_is_under_way(void **state)
+static void shutdown_with_operations_in_progress(void **state)
 {
     struct test *t = *state;
     imworld_befriend(&t->w, ALICE, BOB);
@@ -500,31 +501,38 @@ static void it_stops_whatever_is_under_way(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(two_people_chat, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_message_waits_for_who_is_away, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_tcp_did_not_take_comes_again, setup, teardown),
+        cmocka_unit_test_setup_teardown(two_users_chat, setup, teardown),
+        cmocka_unit_test_setup_teardown(messages_are_stored_for_an_offline_user, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(messages_unacknowledged_by_tcp_are_redelivered, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(every_device_gets_it_and_carbons_go_to_the_rest, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(one_device_has_it_then_the_other_gets_what_it_missed,
+        cmocka_unit_test_setup_teardown(a_second_device_gets_what_a_lost_device_did_not_confirm,
                                         setup, teardown),
-        cmocka_unit_test_setup_teardown(live_and_stored_stanzas_keep_their_order, setup,
+        cmocka_unit_test_setup_teardown(transient_and_persistent_stanzas_keep_their_order,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(messages_precede_the_final_unavailable_presence, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(the_last_words_come_before_the_unavailable, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(nobody_there_is_told_as_the_kind_wants, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(requests_and_replies_pass, setup, teardown),
-        cmocka_unit_test_setup_teardown(to_oneself, setup, teardown),
-        cmocka_unit_test_setup_teardown(friends_see_each_other_come_and_go, setup, teardown),
+        cmocka_unit_test_setup_teardown(undeliverable_stanzas_bounce_according_to_their_type,
+                                        setup, teardown),
+        cmocka_unit_test_setup_teardown(iq_requests_and_replies_are_routed, setup, teardown),
+        cmocka_unit_test_setup_teardown(messages_to_own_account, setup, teardown),
+        cmocka_unit_test_setup_teardown(contacts_see_each_others_presence, setup, teardown),
         cmocka_unit_test_setup_teardown(directed_presence_is_undone, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_subscription_is_asked_and_granted, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_is_let_in_again_sees_no_gap, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_is_blocked_sees_and_sends_nothing, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_same_resource_takes_over, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_oldest_gives_way_over_the_limit, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_removed_user_is_gone, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_subscription_is_requested_and_approved, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(block_then_unblock_sends_no_unavailable, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_blocked_contact_exchanges_no_stanzas, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(binding_the_same_resource_replaces_the_session, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(the_oldest_session_is_replaced_over_the_limit, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(removing_a_user_ends_its_sessions, setup, teardown),
         cmocka_unit_test_setup_teardown(new_credentials_end_the_other_streams, setup, teardown),
-        cmocka_unit_test_setup_teardown(it_stops_whatever_is_under_way, setup, teardown),
+        cmocka_unit_test_setup_teardown(shutdown_with_operations_in_progress, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

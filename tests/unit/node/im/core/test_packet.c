@@ -50,19 +50,19 @@ static void flags_survive_the_store(void **state)
     assert_int_equal(packet_kind_of(200), PACKET_NORMAL);
 }
 
-/* By way of a room: a message was sent to the address in `to`, a request to that in origin_id.
- */
-static void the_room_survives_the_way(void **state)
+/* A stanza relayed by a room has the room's JID in `to` if it is a message, and in origin_id if
+ * it is an IQ. */
+static void room_and_nick_survive_the_store(void **state)
 {
     static const struct {
         const char *name;
         enum packet_kind kind;
         const char *to, *origin_id, *room, *nick;
     } cases[] = {
-        {"to all", PACKET_GROUPCHAT, "r@c", "1", "r@c", "al"},
-        {"to one", PACKET_CHAT, "r@c/bo", "1", "r@c", "al"},
+        {"groupchat message", PACKET_GROUPCHAT, "r@c", "1", "r@c", "al"},
+        {"private message", PACKET_CHAT, "r@c/bo", "1", "r@c", "al"},
         {"from the room", PACKET_GROUPCHAT, "r@c", "1", "r@c", NULL},
-        {"a request", PACKET_GET, "b@d/x", "r@c/bo", "r@c", "al"},
+        {"IQ request", PACKET_GET, "b@d/x", "r@c/bo", "r@c", "al"},
         {"no room", PACKET_CHAT, "b@d/x", "1", NULL, NULL},
     };
     (void)state;
@@ -88,7 +88,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_packet_owns_its_bytes),
         cmocka_unit_test(flags_survive_the_store),
-        cmocka_unit_test(the_room_survives_the_way),
+        cmocka_unit_test(room_and_nick_survive_the_store),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -169,7 +169,7 @@ static void a_request_is_repeated_after_its_node_failed(void **state)
     assert_int_equal(publish_with(N3, first, -1, 0), 0);
 }
 
-static void a_full_user_loses_only_the_same_source_s_oldest(void **state)
+static void the_publication_limit_evicts_only_from_the_same_source(void **state)
 {
     (void)state;
     char first[sizeof(answer.etag)];
@@ -212,7 +212,7 @@ static void a_phone_shows_while_its_user_is_signed_in(void **state)
     await_event(ALICE ":00");
 }
 
-static void a_watcher_asks_and_follows_the_answers(void **state)
+static void a_watcher_requests_a_subscription_and_follows_its_state(void **state)
 {
     (void)state;
     struct watcher w = {.subscriber = SPAN(CAROL), .changed = watcher_changed};
@@ -334,9 +334,9 @@ int main(void)
         TEST(a_publication_reaches_sessions_and_watchers_on_other_nodes),
         TEST(entity_tags_follow_rfc_3903),
         TEST(a_request_is_repeated_after_its_node_failed),
-        TEST(a_full_user_loses_only_the_same_source_s_oldest),
+        TEST(the_publication_limit_evicts_only_from_the_same_source),
         TEST(a_phone_shows_while_its_user_is_signed_in),
-        TEST(a_watcher_asks_and_follows_the_answers),
+        TEST(a_watcher_requests_a_subscription_and_follows_its_state),
         TEST(a_message_stays_in_the_inbox_until_it_is_handled),
         TEST(each_record_of_a_failed_node_gets_one_owner),
         TEST(changes_during_a_partition_outrank_adoption),

@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* RFC 6121, 8.5.2 and 8.5.3, rules.md: M5, M7, M8 as a table. */
+/* Message delivery as a table: RFC 6121, 8.5.2 and 8.5.3, and the rules M5, M7 and M8 of
+ * docs/protocol. */
 #include "tests/support/unit.h"
 
 #include <string.h>
 
 #include "node/im/message/delivery.h"
 
-/* A place in one letter each: addressed, available (with priority), carbons. */
+/* Each character of `places` describes one of the recipient's sessions. */
 struct delivery_case {
     const char *name;
     enum packet_kind kind;
     enum packet_class class;
     const char *to;
     bool is_private;
-    const char *places; /* '+' available, '-' negative, 'o' connected only; upper: carbons
-                         * ('P' '+', 'N' '-', 'O' 'o'); '!' before: addressed */
+    /* '+' available, '-' negative priority, 'o' connected without presence; 'P', 'N', 'O': the
+     * same with carbons; prefix '!': the addressed resource */
+    const char *places;
     enum delivery_end end;
-    const char *shares; /* 't' take, 'c' carbon, '.' skip */
+    const char *shares; /* per session: 't' deliver, 'c' carbon, '.' skip */
 };
 
 #define BARE "b@d"
@@ -25,25 +27,27 @@ struct delivery_case {
 #define LIVE PACKET_PASS
 
 static const struct delivery_case cases[] = {
-    {"chat to bare, nobody", PACKET_CHAT, KEPT, BARE, false, "", DELIVERY_STORED, ""},
+    {"chat to bare, no sessions", PACKET_CHAT, KEPT, BARE, false, "", DELIVERY_STORED, ""},
     {"chat to bare, all available", PACKET_CHAT, KEPT, BARE, false, "++", DELIVERY_DONE, "tt"},
-    {"chat to bare, not the negative", PACKET_CHAT, KEPT, BARE, false, "+-", DELIVERY_DONE,
-     "t."},
+    {"chat to bare, negative priority is skipped", PACKET_CHAT, KEPT, BARE, false, "+-",
+     DELIVERY_DONE, "t."},
     {"chat to bare, only negative", PACKET_CHAT, KEPT, BARE, false, "-", DELIVERY_STORED, "."},
     {"chat to bare, only negative with carbons", PACKET_CHAT, KEPT, BARE, false, "N",
      DELIVERY_STORED, "."},
     {"chat to bare, connected only", PACKET_CHAT, KEPT, BARE, false, "o", DELIVERY_STORED, "."},
     {"chat to bare, carbons to the rest", PACKET_CHAT, KEPT, BARE, false, "+NO", DELIVERY_DONE,
      "tcc"},
-    {"chat to bare, available ones take, carbons or not", PACKET_CHAT, KEPT, BARE, false, "PP",
+    {"chat to bare, available sessions get the original", PACKET_CHAT, KEPT, BARE, false, "PP",
      DELIVERY_DONE, "tt"},
     {"private chat to bare", PACKET_CHAT, KEPT, BARE, true, "+NO", DELIVERY_DONE, "t.."},
     {"normal to bare", PACKET_NORMAL, KEPT, BARE, false, "+-", DELIVERY_DONE, "t."},
-    {"queued to bare, nobody", PACKET_NORMAL, PACKET_QUEUE, BARE, false, "", DELIVERY_STORED,
-     ""},
-    {"live chat state to bare, nobody", PACKET_CHAT, LIVE, BARE, false, "", DELIVERY_DROP, ""},
+    {"queued to bare, no sessions", PACKET_NORMAL, PACKET_QUEUE, BARE, false, "",
+     DELIVERY_STORED, ""},
+    {"transient chat state to bare, no sessions", PACKET_CHAT, LIVE, BARE, false, "",
+     DELIVERY_DROP, ""},
     {"headline to bare", PACKET_HEADLINE, LIVE, BARE, false, "+-", DELIVERY_DONE, "t."},
-    {"headline to bare, nobody", PACKET_HEADLINE, LIVE, BARE, false, "-", DELIVERY_DROP, "."},
+    {"headline to bare, only negative", PACKET_HEADLINE, LIVE, BARE, false, "-", DELIVERY_DROP,
+     "."},
     {"error to bare", PACKET_FAULT, LIVE, BARE, false, "+", DELIVERY_DROP, "."},
     {"groupchat to bare", PACKET_GROUPCHAT, LIVE, BARE, false, "+", DELIVERY_BOUNCE, "."},
     {"request to bare", PACKET_GET, LIVE, BARE, false, "+", DELIVERY_BOUNCE, "."},
@@ -96,14 +100,14 @@ static size_t places_of(const char *text, struct delivery_place *places)
     return count;
 }
 
-static void chooses(void **state)
+static void chooses_the_recipients(void **state)
 {
     const struct delivery_case *c = *state;
     struct delivery_place places[8];
     enum delivery_share shares[8];
     char text[9] = {0};
     const size_t count = places_of(c->places, places);
-    /* Only chats are ever eligible as a received carbon: the front says so. */
+    /* The front end marks only chat and normal messages as eligible for received carbons. */
     const bool is_chat = c->kind == PACKET_CHAT || c->kind == PACKET_NORMAL;
     const struct packet p = {.kind = c->kind,
                              .class = c->class,
@@ -120,7 +124,8 @@ int main(void)
 {
     struct CMUnitTest tests[COUNT_OF(cases)];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
-        tests[i] = (struct CMUnitTest){
-            .name = cases[i].name, .test_func = chooses, .initial_state = (void *)&cases[i]};
+        tests[i] = (struct CMUnitTest){.name = cases[i].name,
+                                       .test_func = chooses_the_recipients,
+                                       .initial_state = (void *)&cases[i]};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* While no node leads people talk by early copies; when one leads again the messages are
- * stored, and nobody is sent one twice. */
+/* Without a Raft leader, messages are delivered as early copies, before they are committed.
+ * Once there is a leader they are stored, and no client receives one twice. */
 #include "node/im/message/early_delivery.h"
 
 #include "base/util/cleanup.h"
@@ -23,7 +23,7 @@ static int setup(void **state)
     return 0;
 }
 
-/* As if no node led, for one worker; the replica of this world always has a leader. */
+/* Makes one worker behave as if there were no leader. The fixture's replica always has one. */
 static void set_outage(struct session *s, bool is_on)
 {
     struct im_worker *w = session_worker(s);
@@ -44,17 +44,17 @@ static size_t inbox_count(struct test *t, const char *user)
     return count;
 }
 
-static void a_message_goes_early_and_is_stored_once(void **state)
+static void a_message_is_delivered_early_and_stored_once(void **state)
 {
     struct test *t = *state;
     set_outage(t->a.session, true);
     imclient_say(&t->a, BOB, "m");
     degraded_send_session(t->a.session);
-    degraded_send_session(t->a.session); /* it is said once */
+    degraded_send_session(t->a.session); /* does not send it again */
     imclient_await(&t->b, "M " ALICE "/x m");
     for (int i = 0; i < 50; i++)
         imworld_turn(&t->c.nodes[N1]);
-    assert_int_equal(t->a.safe, 1); /* nothing acknowledges it */
+    assert_int_equal(t->a.safe, 1); /* the message is not acknowledged */
     set_outage(t->a.session, false);
     IMWORLD_UNTIL(&t->c.nodes[N1], t->a.safe == 2);
     assert_int_equal(inbox_count(t, BOB), 1);
@@ -66,15 +66,15 @@ static void a_message_goes_early_and_is_stored_once(void **state)
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x m"), 1);
 }
 
-/* The recipient goes on at another node before the message is stored, and has the copy. */
-static void who_had_the_copy_gets_no_second_one_elsewhere(void **state)
+/* The recipient has the early copy and resumes on another node before the message is stored. */
+static void a_received_copy_is_not_repeated_after_a_takeover(void **state)
 {
     struct test *t = *state;
     set_outage(t->a.session, true);
     imclient_say(&t->a, BOB, "m");
     degraded_send_session(t->a.session);
     imclient_await(&t->b, "M " ALICE "/x m");
-    for (int i = 0; i < 50; i++) /* the sender hears of it */
+    for (int i = 0; i < 50; i++) /* the sender's node learns of the delivery */
         imworld_turn(&t->c.nodes[N1]);
     const uint64_t h = t->b.seqs[t->b.count - 1];
     imcluster_kill(&t->c, N2);
@@ -85,11 +85,11 @@ static void who_had_the_copy_gets_no_second_one_elsewhere(void **state)
     imclient_say(&t->a, BOB, "next");
     imclient_await(&t->b2, "M " ALICE "/x next");
     assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x m"), 0);
-    IMWORLD_UNTIL(&t->c.nodes[N1], inbox_count(t, BOB) == 1); /* the next one's */
+    IMWORLD_UNTIL(&t->c.nodes[N1], inbox_count(t, BOB) == 1); /* only "next" */
 }
 
-/* It does not have the copy: the number it tells says so. */
-static void who_missed_the_copy_gets_the_message(void **state)
+/* The h of the resume request shows that the client did not receive the early copy. */
+static void a_missed_copy_is_delivered_after_a_takeover(void **state)
 {
     struct test *t = *state;
     const uint64_t h = t->b.seqs[t->b.count - 1];
@@ -106,12 +106,11 @@ static void who_missed_the_copy_gets_the_message(void **state)
     imclient_await(&t->b2, "M " ALICE "/x m");
 }
 
-/* ---- A copy that is there before an older message ------------------------------------------
- */
+/* ---- An early copy that overtakes an older message --------------------------------------- */
 
 enum { IS_ANSWERED = 1, IS_DETACHED = 2 };
 
-/* What Bob's node knows the log knows, and Alice. */
+/* Flushes the delivery progress of Bob's node to the log and to Alice's node. */
 static void notify_all(struct test *t)
 {
     struct im_worker *w = session_worker(t->b.session);
@@ -122,8 +121,8 @@ static void notify_all(struct test *t)
     IMWORLD_UNTIL(&t->c.nodes[N1], w->pending <= pending);
 }
 
-/* Bob has an early copy, and not a message that is older by the log: that was on its way when
- * his node died. His other device has both, so no inbox keeps them. */
+/* Bob has received an early copy, but not a message with a lower log index, which was in flight
+ * when his node failed. His other device has acknowledged both, so neither is in the inbox. */
 static void miss_an_older_message(struct test *t, unsigned how)
 {
     imcluster_sign_in(&t->c, &t->b3, N1, "bob", "z");
@@ -163,19 +162,19 @@ static void a_copy_hides_no_older_message(void **state)
     miss_an_older_message(*state, 0);
 }
 
-static void nor_one_that_waited_for_the_client(void **state)
+static void a_copy_hides_no_message_queued_while_detached(void **state)
 {
     miss_an_older_message(*state, IS_DETACHED);
 }
 
-static void nor_does_a_copy_that_was_answered(void **state)
+static void an_acknowledged_copy_hides_no_older_message(void **state)
 {
     miss_an_older_message(*state, IS_ANSWERED | IS_DETACHED);
 }
 
-/* A chat state waits for the message before it. When their sender goes on elsewhere, and says
- * both again, the former node does not let it go first. */
-static void what_waits_for_a_message_goes_with_it(void **state)
+/* A chat state is held behind the preceding message. If the sender resumes on another node and
+ * resends both, the old node must not deliver the chat state first. */
+static void a_held_stanza_is_dropped_with_its_message(void **state)
 {
     struct test *t = *state;
     const uint64_t h = t->a.seqs[t->a.count - 1];
@@ -192,9 +191,10 @@ static void what_waits_for_a_message_goes_with_it(void **state)
     assert_int_equal(imclient_times(&t->b, "M " ALICE "/x hint"), 1);
 }
 
-/* A stanza that is still open keeps the safe count below the refused change. If the message
- * after it went into the log now, the next node would take the resent change for done. */
-static void the_log_is_not_ahead_of_a_refusal_that_it_lacks(void **state)
+/* An unfinished stanza keeps the safe count below the refused change. If the following message
+ * entered the log now, a node that took over would treat the resent change as already
+ * applied. */
+static void later_commands_wait_until_a_refusal_is_logged(void **state)
 {
     struct test *t = *state;
     const struct span bob = SPAN(BOB);
@@ -214,8 +214,7 @@ static void the_log_is_not_ahead_of_a_refusal_that_it_lacks(void **state)
     IMWORLD_UNTIL(&t->c.nodes[N1], t->a.safe == 4);
 }
 
-/* ---- Presence that waits for a message ------------------------------------------------------
- */
+/* ---- Presence held behind a message ------------------------------------------------------ */
 
 static void change_blocks(struct imclient *c, bool is_added)
 {
@@ -227,8 +226,8 @@ static void change_blocks(struct imclient *c, bool is_added)
     imclient_await(c, is_added ? "B +" BOB : "B -" BOB);
 }
 
-/* Alice is shown to Bob behind her message, which cannot be stored yet, and blocks him from her
- * other device. */
+/* Alice's presence is held behind her message to Bob, which cannot be stored yet. She then
+ * blocks Bob from her other device. */
 static void block_who_is_to_see(struct test *t)
 {
     imcluster_sign_in(&t->c, &t->b3, N1, "bob", "z");
@@ -242,7 +241,7 @@ static void block_who_is_to_see(struct test *t)
     imclient_await(&t->b3, "P " ALICE "/x unavailable");
 }
 
-static void held_presence_is_not_shown_after_a_newer_one(void **state)
+static void held_presence_is_not_sent_after_a_newer_one(void **state)
 {
     struct test *t = *state;
     block_who_is_to_see(t);
@@ -255,8 +254,8 @@ static void held_presence_is_not_shown_after_a_newer_one(void **state)
     assert_int_equal(imclient_times(&t->b3, "P " ALICE "/x available 5"), 0);
 }
 
-/* Her client has signed in anew at another node meanwhile. */
-static void held_presence_is_not_shown_beside_a_newer_session(void **state)
+/* Meanwhile her client has logged in again on another node. */
+static void held_presence_is_not_sent_if_a_newer_session_exists(void **state)
 {
     struct test *t = *state;
     struct live_session *former = &t->a.session->live;
@@ -266,7 +265,7 @@ static void held_presence_is_not_shown_beside_a_newer_session(void **state)
     imclient_show(&t->a, PRESENCE_AVAILABLE, 5, NULL);
     imcluster_hear_of(t->a.w, ALICE, "x", 7);
     imclient_await(&t->b3, "P " ALICE "/x available 7");
-    user_remove_live(t->a.session->user, former); /* a resume puts it first */
+    user_remove_live(t->a.session->user, former); /* reorder as a resume does */
     user_add_live(t->a.session->user, former);
     set_outage(t->a.session, false);
     imclient_say(&t->a, BOB, "next");
@@ -274,7 +273,7 @@ static void held_presence_is_not_shown_beside_a_newer_session(void **state)
     assert_int_equal(imclient_times(&t->b3, "P " ALICE "/x available 5"), 0);
 }
 
-static void held_presence_is_shown_when_its_client_goes_on_elsewhere(void **state)
+static void held_presence_is_sent_after_a_takeover(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->b3, N1, "bob", "z");
@@ -287,7 +286,7 @@ static void held_presence_is_shown_when_its_client_goes_on_elsewhere(void **stat
     imclient_await(&t->b3, "P " ALICE "/x available 5");
 }
 
-static void held_presence_is_not_shown_to_who_is_blocked(void **state)
+static void held_presence_is_not_sent_to_a_blocked_contact(void **state)
 {
     struct test *t = *state;
     block_who_is_to_see(t);
@@ -299,10 +298,9 @@ static void held_presence_is_not_shown_to_who_is_blocked(void **state)
     assert_int_equal(imclient_times(&t->b3, "P " ALICE "/x available 5"), 0);
 }
 
-/* ---- Copies that are late -------------------------------------------------------------------
- */
+/* ---- Early copies that arrive late ------------------------------------------------------- */
 
-/* An early copy of what Alice says next, on its way to Bob. */
+/* Builds the node-to-node message with an early copy of Alice's next message to Bob. */
 static void make_copy(struct test *t, struct strbuf *ret_note)
 {
     const struct live_session *from = &t->a.session->live;
@@ -318,8 +316,8 @@ static void make_copy(struct test *t, struct strbuf *ret_note)
     packet_unref(copy);
 }
 
-/* The link was slower than the log: who has the message gets no copy. */
-static void a_copy_that_comes_late_is_dropped(void **state)
+/* The node link was slower than the log: a client that has the message gets no early copy. */
+static void a_late_copy_is_dropped(void **state)
 {
     struct test *t = *state;
     CLEANUP(strbuf_done) struct strbuf note = {0};
@@ -341,8 +339,8 @@ static bool is_in_log(struct test *t, const char *id)
     return rc == 1;
 }
 
-/* The same after the sender has signed out: the log knows nothing of the session any more. Who
- * still serves it may have been cut off since before. */
+/* The same after the sender has logged out and its session row is deleted. The node that sent
+ * the copy may have been partitioned since before the logout. */
 static void a_copy_of_an_ended_session_is_dropped(void **state)
 {
     struct test *t = *state;
@@ -362,33 +360,31 @@ static void a_copy_of_an_ended_session_is_dropped(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_message_goes_early_and_is_stored_once, setup,
+        cmocka_unit_test_setup_teardown(a_message_is_delivered_early_and_stored_once, setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(who_had_the_copy_gets_no_second_one_elsewhere, setup,
+        cmocka_unit_test_setup_teardown(a_received_copy_is_not_repeated_after_a_takeover, setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(who_missed_the_copy_gets_the_message, setup,
+        cmocka_unit_test_setup_teardown(a_missed_copy_is_delivered_after_a_takeover, setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(the_log_is_not_ahead_of_a_refusal_that_it_lacks, setup,
+        cmocka_unit_test_setup_teardown(later_commands_wait_until_a_refusal_is_logged, setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_copy_hides_no_older_message, setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(nor_one_that_waited_for_the_client, setup,
+        cmocka_unit_test_setup_teardown(a_copy_hides_no_message_queued_while_detached, setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(nor_does_a_copy_that_was_answered, setup,
+        cmocka_unit_test_setup_teardown(an_acknowledged_copy_hides_no_older_message, setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(what_waits_for_a_message_goes_with_it, setup,
+        cmocka_unit_test_setup_teardown(a_held_stanza_is_dropped_with_its_message, setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(held_presence_is_not_shown_beside_a_newer_session,
+        cmocka_unit_test_setup_teardown(held_presence_is_not_sent_if_a_newer_session_exists,
                                         setup, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(
-            held_presence_is_shown_when_its_client_goes_on_elsewhere, setup,
-            imcluster_teardown),
-        cmocka_unit_test_setup_teardown(held_presence_is_not_shown_after_a_newer_one, setup,
+        cmocka_unit_test_setup_teardown(held_presence_is_sent_after_a_takeover, setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(held_presence_is_not_shown_to_who_is_blocked, setup,
+        cmocka_unit_test_setup_teardown(held_presence_is_not_sent_after_a_newer_one, setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_copy_that_comes_late_is_dropped, setup,
+        cmocka_unit_test_setup_teardown(held_presence_is_not_sent_to_a_blocked_contact, setup,
                                         imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_late_copy_is_dropped, setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_copy_of_an_ended_session_is_dropped, setup,
                                         imcluster_teardown),
     };

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* unreached: which messages count, each once, also by who takes over. */
+/* Which messages count as unreached and trigger a push notification. Each counts once, also
+ * across a restart. */
 #include "node/im/message/push_trigger.h"
 
 #include "base/sys/metric.h"
@@ -38,7 +39,7 @@ static unsigned unreached_count(void)
     return (unsigned)metric_value(metric_counter("messages_unreached_total", ""));
 }
 
-/* All that was sent before has been looked at when the last one has. */
+/* Waits for the expected count, then checks that it rises no further. */
 static void await_count(unsigned wanted)
 {
     IMWORLD_UNTIL(&world, unreached_count() >= wanted);
@@ -47,7 +48,7 @@ static void await_count(unsigned wanted)
     assert_int_equal(unreached_count(), wanted);
 }
 
-static void who_is_away_is_not_reached(void **state)
+static void messages_to_an_offline_user_are_counted(void **state)
 {
     (void)state;
     const unsigned before = unreached_count();
@@ -61,8 +62,8 @@ static void who_is_away_is_not_reached(void **state)
     await_count(before + 2);
 }
 
-/* One of three is acknowledged in time. */
-static void an_acknowledgement_withdraws_it(void **state)
+/* One of three messages is acknowledged in time. */
+static void an_acknowledged_message_is_not_counted(void **state)
 {
     (void)state;
     const unsigned before = unreached_count();
@@ -78,7 +79,7 @@ static void an_acknowledgement_withdraws_it(void **state)
     await_count(before + 2);
 }
 
-static void who_starts_takes_over(void **state)
+static void a_restarted_node_counts_pending_messages(void **state)
 {
     /* A successor counts only recent messages, so a restart that took too long is repeated. */
     for (int attempt = 0; attempt < 10; attempt++) {
@@ -102,9 +103,12 @@ static void who_starts_takes_over(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(who_is_away_is_not_reached, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_acknowledgement_withdraws_it, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_starts_takes_over, setup, teardown),
+        cmocka_unit_test_setup_teardown(messages_to_an_offline_user_are_counted, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(an_acknowledged_message_is_not_counted, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(a_restarted_node_counts_pending_messages, setup,
+                                        teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* trace: what a node remembers of a user's messages, until its workers are gone. */
+/* The message trace that a node keeps for a user until its workers stop. */
 #include "node/im/message/trace.h"
 
 #include "admin/core/admin_hooks.h"
@@ -18,7 +18,7 @@ static void tracer_answered(struct admin_hooks_trace *ask, void *owner)
     ((struct tracer *)(void *)ask)->is_answered = true;
 }
 
-/* Returns how many steps are remembered. */
+/* Returns the number of recorded trace steps. */
 static size_t tracer_ask(struct imworld *w, const char *user)
 {
     struct tracer *t = mem_zeroed(1, sizeof(*t));
@@ -32,7 +32,7 @@ static size_t tracer_ask(struct imworld *w, const char *user)
     return count;
 }
 
-static void steps_are_told_until_the_workers_are_gone(void **state)
+static void steps_are_reported_until_the_workers_stop(void **state)
 {
     struct imworld *w = mem_zeroed(1, sizeof(*w));
     struct imclient *alice = mem_zeroed(1, sizeof(*alice));
@@ -53,7 +53,7 @@ static void steps_are_told_until_the_workers_are_gone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(steps_are_told_until_the_workers_are_gone),
+        cmocka_unit_test(steps_are_reported_until_the_workers_stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* lastseen: somebody who is there, who has left, who hides, and who never came. */
+/* Last activity of users who are online, logged out, connected without presence, or never
+ * logged in. */
 #include "node/im/presence/lastseen.h"
 
 #include "tests/support/imworld.h"
@@ -34,19 +35,19 @@ static uint64_t away_s(const char *user)
     return asked_by(alice.session, user);
 }
 
-/* Waits until the answer is another one than `now`. */
+/* Waits until the reported number of seconds exceeds `now`. */
 static void passes(const char *user, uint64_t now)
 {
     IMWORLD_UNTIL(&world, away_s(user) > now);
 }
 
-static void each_answer(void **state)
+static void last_activity_in_each_state(void **state)
 {
     (void)state;
     imclient_bind(&alice, &world, "alice", "x");
-    passes(BOB, 0); /* since the account was made */
+    passes(BOB, 0); /* counts from the account's creation */
     imclient_bind(&bob, &world, "bob", "y");
-    passes(BOB, 0); /* without presence it is nobody's business */
+    passes(BOB, 0); /* a session without presence does not count */
     imclient_show(&bob, PRESENCE_AVAILABLE, 0, NULL);
     imclient_await(&bob, "P " BOB "/y available 0");
     assert_int_equal(away_s(BOB), 0);
@@ -59,7 +60,7 @@ static void each_answer(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_answer)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(last_activity_in_each_state)};
     imworld_make(&world);
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     imworld_remove(&world);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who hears of what is published, with real XMPP clients over a real store. */
+/* PEP notifications, with XMPP clients and a real store. */
 #include "tests/support/unit.h"
 
 #include "node/im/core/live_session.h"
@@ -39,11 +39,11 @@ static int eventing_teardown(void **state)
     return 0;
 }
 
-/* ---- Clients that say what they wish ---------------------------------------------------- */
+/* ---- Clients that advertise +notify interests -------------------------------------------- */
 
 static const struct disco_identity identities[] = {{"client", "pc", "test"}};
 
-/* wish: one node, or NULL. The real hash of such a client. */
+/* Computes the caps hash of a client with a +notify interest in one node, or in none (NULL). */
 static void ver_of(const char *wish, struct strbuf *out)
 {
     char feature[256];
@@ -77,7 +77,8 @@ static void describe(struct xmppclient *c, const char *ver, const char *wish)
     xmppclient_send(c, text);
 }
 
-/* Signs in as a client that wishes one node; asked or not, the server knows it after. */
+/* Logs in with a +notify interest in one node, and answers the caps query if the server sends
+ * one. */
 static void enter(struct xmppclient *c, const char *user, const char *resource,
                   const char *wish)
 {
@@ -96,7 +97,7 @@ static void enter(struct xmppclient *c, const char *user, const char *resource,
 static void ask(struct xmppclient *c, const char *type, const char *to, const char *ns,
                 const char *payload)
 {
-    char text[TEXT_SIZE + 256]; /* a payload with what is around it */
+    char text[TEXT_SIZE + 256]; /* the payload and its envelope */
     (void)snprintf(text, sizeof(text),
                    "<iq type='%s' id='q'%s%s%s><pubsub xmlns='" PUBSUB "%s'>%s</pubsub></iq>",
                    type, to ? " to='" : "", to ? to : "", to ? "'" : "", ns, payload);
@@ -122,7 +123,7 @@ static void publish(struct xmppclient *c, const char *node, const char *id, cons
     ask(c, "set", NULL, "", payload);
 }
 
-/* What was proposed until now is in the log, and both workers have dealt with it. */
+/* Waits until all proposals are committed and both workers have processed them. */
 static void settle_all(void)
 {
     struct xmppclient *all[] = {&alice, &phone, &bob, &carol};
@@ -143,7 +144,7 @@ static unsigned times(const struct xmppclient *c, const char *text)
 
 /* ---- Tests ------------------------------------------------------------------------------ */
 
-static void contact_and_own_devices_hear_what_they_wish(void **state)
+static void contacts_and_own_devices_are_notified_by_interest(void **state)
 {
     (void)state;
     enter(&alice, "alice", "desk", "tune");
@@ -157,8 +158,8 @@ static void contact_and_own_devices_hear_what_they_wish(void **state)
                            "id='1'><t xmlns='urn:t'>la</t></item></items></event></message>");
     settle_all();
     assert_int_equal(times(&alice, ">la<"), 1);
-    assert_int_equal(times(&phone, ">la<"), 0); /* it wishes another node */
-    assert_int_equal(times(&carol, ">la<"), 0); /* she does not know alice */
+    assert_int_equal(times(&phone, ">la<"), 0); /* interested in another node */
+    assert_int_equal(times(&carol, ">la<"), 0); /* not a contact of alice */
     ask(&alice, "set", NULL, "", "<retract node='tune'><item id='1'/></retract>");
     xmppclient_wants(&bob, "<items node='tune'><retract id='1'/></items>");
     ask(&alice, "set", NULL, "#owner", "<delete node='tune'/>");
@@ -179,11 +180,11 @@ static void last_item_comes_with_the_first_presence(void **state)
     assert_int_equal(times(&bob, "<delay xmlns="), 1);
     struct strbuf ver = {0};
     ver_of("tune", &ver);
-    show(&bob, ver.data); /* no news */
+    show(&bob, ver.data); /* unchanged presence */
     settle_all();
     assert_int_equal(times(&bob, ">last<"), 1);
     xmppclient_send(&bob, "<presence type='unavailable'/>");
-    show(&bob, ver.data); /* he comes anew */
+    show(&bob, ver.data); /* a new initial presence */
     settle_all();
     assert_int_equal(times(&bob, ">last<"), 2);
     strbuf_done(&ver);
@@ -239,11 +240,11 @@ static void a_stalled_session_delays_no_last_item_of_another(void **state)
     xmppclient_wants(is_phone ? &alice : &phone, ">la<");
 }
 
-static void subscriber_hears_of_an_open_node(void **state)
+static void a_subscriber_of_an_open_node_is_notified(void **state)
 {
     (void)state;
     enter(&alice, "alice", "desk", "x");
-    enter(&carol, "carol", "x", "tune"); /* she does not know alice */
+    enter(&carol, "carol", "x", "tune"); /* not a contact of alice */
     publish(&alice, "tune", "1", "la", "open");
     ask(&carol, "set", ALICE, "", "<subscribe node='tune' jid='carol@" IMWORLD_DOMAIN "'/>");
     publish(&alice, "tune", "2", "lo", NULL);
@@ -256,8 +257,9 @@ static void subscriber_hears_of_an_open_node(void **state)
     assert_int_equal(times(&carol, ">lu<"), 0);
 }
 
-/* XEP-0402, #compat-pep: rooms that a new client makes, for one that knows all as one item. */
-static void old_clients_hear_of_rooms(void **state)
+/* XEP-0402, #compat-pep: a client that uses the legacy single bookmarks item is notified of
+ * native bookmarks. */
+static void legacy_clients_are_notified_of_bookmarks(void **state)
 {
     (void)state;
     enter(&alice, "alice", "desk", "x");
@@ -275,7 +277,7 @@ static void old_clients_hear_of_rooms(void **state)
     assert_int_equal(times(&alice, "storage:bookmarks"), 0);
 }
 
-static void server_asks_once(void **state)
+static void a_caps_hash_is_queried_once(void **state)
 {
     (void)state;
     enter(&alice, "alice", "desk", "tune");
@@ -287,8 +289,9 @@ static void server_asks_once(void **state)
     xmppclient_wants(&bob, ">la<");
 }
 
-/* XEP-0115, 7.2: one client lies about what a hash stands for; the others are not harmed. */
-static void liar_speaks_for_itself(void **state)
+/* XEP-0115, 7.2: a disco#info result that does not match its hash must not affect other
+ * clients. */
+static void a_wrong_caps_result_does_not_poison_the_cache(void **state)
 {
     (void)state;
     struct strbuf ver = {0};
@@ -307,7 +310,7 @@ static void liar_speaks_for_itself(void **state)
     strbuf_done(&ver);
 }
 
-static void events_wait_for_the_answer(void **state)
+static void events_wait_for_the_caps_result(void **state)
 {
     (void)state;
     struct strbuf ver = {0};
@@ -346,7 +349,7 @@ static void inactive_client_gets_the_newest(void **state)
     assert_int_equal(times(&bob, "#event"), 1);
 }
 
-static void who_is_blocked_hears_nothing(void **state)
+static void a_blocked_contact_is_not_notified(void **state)
 {
     (void)state;
     enter(&alice, "alice", "desk", "x");
@@ -361,7 +364,7 @@ static void who_is_blocked_hears_nothing(void **state)
     xmppclient_wants(&bob, "service-unavailable");
 }
 
-static void new_friend_is_told_the_last_item(void **state)
+static void a_new_contact_gets_the_last_item(void **state)
 {
     (void)state;
     enter(&alice, "alice", "desk", "x");
@@ -384,8 +387,8 @@ static void previous_id(const struct xmppclient *c, char id[64])
     (void)snprintf(id, 64, "%.*s", (int)strcspn(at + 5, "'"), at + 5);
 }
 
-/* The connection is lost and the session goes on: what was missed comes, nothing again. */
-static void resumed_client_hears_nothing_twice(void **state)
+/* After a resume the client gets the events that it missed, and none twice. */
+static void resumed_client_gets_no_event_twice(void **state)
 {
     (void)state;
     char id[64], text[256];
@@ -448,7 +451,7 @@ static void presence_names_the_avatar(void **state)
     assert_int_equal(times(&bob, wanted), 2);
 }
 
-/* ---- What a node remembers for who goes on there ---------------------------------------- */
+/* ---- State that a node keeps for session takeover ---------------------------------------- */
 
 static void newest_events_are_remembered(void **state)
 {
@@ -458,10 +461,9 @@ static void newest_events_are_remembered(void **state)
     for (uint64_t number = LIVE_SESSION_EVENTS_MAX + 1; number > 0;
          number--) /* the newest first */
         live_session_add_event(&l, number, 100 + number);
-    assert_false(
-        live_session_has_event(&l, 1, UINT64_MAX)); /* there was room for all but the oldest */
+    assert_false(live_session_has_event(&l, 1, UINT64_MAX)); /* the oldest was evicted */
     assert_true(live_session_has_event(&l, 2, 102));
-    assert_false(live_session_has_event(&l, 2, 101)); /* the client does not have that stanza */
+    assert_false(live_session_has_event(&l, 2, 101)); /* h is below that stanza */
     live_session_add_event(&l, 2, 200);               /* it was sent again */
     assert_false(live_session_has_event(&l, 2, 102));
     live_session_add_event(&l, 50, 300);
@@ -493,8 +495,7 @@ static void latest_changes_are_remembered(void **state)
     row.item_number++;
     recent_changes_published(&r, row.item_number, &row);
     last = 0;
-    assert_false(
-        recent_changes_each_item(&r, 0, count_row, &last)); /* the first is forgotten */
+    assert_false(recent_changes_each_item(&r, 0, count_row, &last)); /* the first was evicted */
     assert_int_equal(last, 0);
     last = RECENT_CHANGES_ITEMS_MAX;
     assert_true(recent_changes_each_item(&r, RECENT_CHANGES_ITEMS_MAX, count_row, &last));
@@ -507,20 +508,20 @@ static void latest_changes_are_remembered(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        EVENTING_TEST(contact_and_own_devices_hear_what_they_wish),
+        EVENTING_TEST(contacts_and_own_devices_are_notified_by_interest),
         EVENTING_TEST(last_item_comes_with_the_first_presence),
         EVENTING_TEST(members_of_a_group_get_notifications),
         EVENTING_TEST(a_group_without_presence_gives_no_access),
         EVENTING_TEST(a_stalled_session_delays_no_last_item_of_another),
-        EVENTING_TEST(subscriber_hears_of_an_open_node),
-        EVENTING_TEST(old_clients_hear_of_rooms),
-        EVENTING_TEST(server_asks_once),
-        EVENTING_TEST(liar_speaks_for_itself),
-        EVENTING_TEST(events_wait_for_the_answer),
+        EVENTING_TEST(a_subscriber_of_an_open_node_is_notified),
+        EVENTING_TEST(legacy_clients_are_notified_of_bookmarks),
+        EVENTING_TEST(a_caps_hash_is_queried_once),
+        EVENTING_TEST(a_wrong_caps_result_does_not_poison_the_cache),
+        EVENTING_TEST(events_wait_for_the_caps_result),
         EVENTING_TEST(inactive_client_gets_the_newest),
-        EVENTING_TEST(who_is_blocked_hears_nothing),
-        EVENTING_TEST(new_friend_is_told_the_last_item),
-        EVENTING_TEST(resumed_client_hears_nothing_twice),
+        EVENTING_TEST(a_blocked_contact_is_not_notified),
+        EVENTING_TEST(a_new_contact_gets_the_last_item),
+        EVENTING_TEST(resumed_client_gets_no_event_twice),
         EVENTING_TEST(presence_names_the_avatar),
         cmocka_unit_test(newest_events_are_remembered),
         cmocka_unit_test(latest_changes_are_remembered),

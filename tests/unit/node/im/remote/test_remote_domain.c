@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* gates, on three nodes: who is outside is reached from all of them, at one or several. */
+/* Remote domains on three nodes: an external component is reachable from every node, whether it
+ * connects to one or to several. */
 #include "node/im/remote/remote_domain.h"
 
 #include "replication/read/read_archive.h"
@@ -15,7 +16,7 @@ static uint64_t archived(struct test *t, const char *user)
     return count;
 }
 
-static void one_that_is_away_or_unknown(void **state)
+static void unknown_or_disconnected_domains_return_errors(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -29,7 +30,7 @@ static void one_that_is_away_or_unknown(void **state)
     assert_int_equal(archived(t, ALICE), 0);
 }
 
-static void talks_from_another_node(void **state)
+static void a_component_on_another_node_exchanges_stanzas(void **state)
 {
     struct test *t = *state;
     struct outsider o;
@@ -53,9 +54,9 @@ static void talks_from_another_node(void **state)
     outsider_close(&o);
 }
 
-/* What is kept takes the way through the log, what is not a shorter one, and each waits for the
- * other (M2). */
-static void keeps_the_order_of_what_it_is_sent(void **state)
+/* Persistent messages go through the Raft log and transient stanzas over the node link, but
+ * their order is preserved (rule M2). */
+static void stanzas_to_a_component_keep_their_order(void **state)
 {
     enum { LINES = 40 };
     struct test *t = *state;
@@ -79,7 +80,7 @@ static void keeps_the_order_of_what_it_is_sent(void **state)
     outsider_close(&o);
 }
 
-static void carbons_show_what_was_sent_outside(void **state)
+static void messages_to_a_component_have_carbons(void **state)
 {
     struct test *t = *state;
     struct outsider o;
@@ -116,8 +117,9 @@ static void a_second_connection_takes_over(void **state)
     outsider_close(&second);
 }
 
-/* Nobody knows yet that the serving one is dead: what is sent meanwhile is not lost. */
-static void what_was_under_way_waits_for_the_next(void **state)
+/* The node with the active connection has failed, but this is not detected yet. Messages sent
+ * meanwhile are not lost. */
+static void messages_in_flight_go_to_the_next_connection(void **state)
 {
     struct test *t = *state;
     struct outsider dead, next;
@@ -142,14 +144,14 @@ static void what_was_under_way_waits_for_the_next(void **state)
     outsider_close(&next);
 }
 
-/* What the administrator says of messages holds for those from outside, too. */
-static void messages_from_outside_obey_the_settings(void **state)
+/* The archive and offline settings also apply to messages from a component. */
+static void messages_from_a_component_obey_the_settings(void **state)
 {
     struct test *t = *state;
     struct imworld *w = &t->c.nodes[N1];
     struct outsider o;
     w->settings.has_archive = w->settings.has_offline = false;
-    outsider_allow(w); /* a setting changes, so all are read again */
+    outsider_allow(w); /* changing a setting reloads all of them */
     outsider_open(&o, w);
     IMWORLD_UNTIL(w, !im_worker_settings(im_worker_of(w->im, SPAN(GATE)))->has_archive);
     outsider_say(&o, PACKET_KEEP, BOB, "anybody?");
@@ -163,8 +165,8 @@ static void messages_from_outside_obey_the_settings(void **state)
     outsider_close(&o);
 }
 
-/* A component may write to as many domains as it likes. */
-static void nothing_is_remembered_of_domains_that_nobody_serves(void **state)
+/* A component can address any number of domains, so unknown ones must not use memory. */
+static void no_state_is_kept_for_unknown_domains(void **state)
 {
     struct test *t = *state;
     struct im *im = t->c.nodes[N1].im;
@@ -183,14 +185,14 @@ static void nothing_is_remembered_of_domains_that_nobody_serves(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(one_that_is_away_or_unknown),
-        CASE(talks_from_another_node),
-        CASE(keeps_the_order_of_what_it_is_sent),
-        CASE(carbons_show_what_was_sent_outside),
+        CASE(unknown_or_disconnected_domains_return_errors),
+        CASE(a_component_on_another_node_exchanges_stanzas),
+        CASE(stanzas_to_a_component_keep_their_order),
+        CASE(messages_to_a_component_have_carbons),
         CASE(a_second_connection_takes_over),
-        CASE(what_was_under_way_waits_for_the_next),
-        CASE(messages_from_outside_obey_the_settings),
-        CASE(nothing_is_remembered_of_domains_that_nobody_serves),
+        CASE(messages_in_flight_go_to_the_next_connection),
+        CASE(messages_from_a_component_obey_the_settings),
+        CASE(no_state_is_kept_for_unknown_domains),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

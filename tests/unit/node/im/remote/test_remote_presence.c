@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* abroad: contacts that a component serves are contacts like others, at every node. The user is
- * at the first one, the component at the second. */
+/* Presence and subscriptions of contacts served by an external component. The user is on the
+ * first node, the component on the second. */
 #include "node/im/remote/remote_presence.h"
 
 #include "tests/support/outsider.h"
 
-/* Alice and the contact have asked each other, and both have agreed. */
+/* Creates a mutual subscription between Alice and the contact. */
 static void befriend(struct test *t, struct outsider *o)
 {
     imclient_show(&t->a, PRESENCE_ASK, 0, CONTACT);
@@ -15,7 +15,7 @@ static void befriend(struct test *t, struct outsider *o)
     outsider_show(o, PRESENCE_AVAILABLE, ALICE);
     imclient_await(&t->a, "P " CONTACT " grant");
     imclient_await(&t->a, "R " CONTACT " to");
-    imclient_await(&t->a, "P " CONTACT "/phone available 0"); /* not before */
+    imclient_await(&t->a, "P " CONTACT "/phone available 0"); /* only after the approval */
     outsider_show(o, PRESENCE_ASK, ALICE);
     imclient_await(&t->a, "P " CONTACT " ask");
     imclient_show(&t->a, PRESENCE_GRANT, 0, CONTACT);
@@ -34,7 +34,7 @@ static void begin(struct test *t, struct outsider *o)
     befriend(t, o);
 }
 
-static void who_comes_and_goes_is_told(void **state)
+static void login_and_logout_are_sent_to_a_remote_contact(void **state)
 {
     struct test *t = *state;
     struct outsider o;
@@ -49,21 +49,21 @@ static void who_comes_and_goes_is_told(void **state)
     outsider_close(&o);
 }
 
-static void a_contact_may_ask_who_is_there(void **state)
+static void a_remote_contact_can_probe(void **state)
 {
     struct test *t = *state;
     struct outsider o;
     begin(t, &o);
     outsider_show(&o, PRESENCE_PROBE, ALICE);
     outsider_await(&o, "P " ALICE "/x " CONTACT "/phone available");
-    outsider_show(&o, PRESENCE_PROBE, BOB); /* who never said that he may */
+    outsider_show(&o, PRESENCE_PROBE, BOB); /* no subscription to Bob */
     outsider_await(&o, "P " BOB " " CONTACT " deny");
     outsider_show(&o, PRESENCE_PROBE, "nobody@" IMWORLD_DOMAIN);
     outsider_await(&o, "P nobody@" IMWORLD_DOMAIN " " CONTACT " deny");
     outsider_close(&o);
 }
 
-static void consent_can_be_taken_back(void **state)
+static void subscriptions_can_be_cancelled(void **state)
 {
     struct test *t = *state;
     struct outsider o;
@@ -77,16 +77,16 @@ static void consent_can_be_taken_back(void **state)
     outsider_close(&o);
 }
 
-/* A component that dies takes its contacts with it, and finds out who is there when it is back.
- */
-static void a_gate_that_closes_and_opens(void **state)
+/* When a component disconnects, its contacts become unavailable. When it reconnects, it gets
+ * the current presence, probes and pending requests. */
+static void a_component_disconnects_and_reconnects(void **state)
 {
     struct test *t = *state;
     struct outsider o;
     begin(t, &o);
     outsider_close(&o);
     imclient_await(&t->a, "P " CONTACT "/phone unavailable");
-    imclient_show(&t->a, PRESENCE_ASK, 0, "y@" GATE); /* nobody hears it */
+    imclient_show(&t->a, PRESENCE_ASK, 0, "y@" GATE); /* no component is connected */
     imclient_await(&t->a, "R y@" GATE " none asked");
     outsider_open(&o, &t->c.nodes[N3]);
     IMWORLD_UNTIL(o.w, outsider_knows(&o, "P " ALICE "/x " CONTACT " available") &&
@@ -95,7 +95,7 @@ static void a_gate_that_closes_and_opens(void **state)
     outsider_close(&o);
 }
 
-static void a_node_takes_its_gate_along(void **state)
+static void a_node_failure_makes_remote_contacts_unavailable(void **state)
 {
     struct test *t = *state;
     struct outsider o;
@@ -107,7 +107,7 @@ static void a_node_takes_its_gate_along(void **state)
     outsider_close(&o);
 }
 
-static void who_is_blocked_sees_nobody(void **state)
+static void a_blocked_remote_contact_gets_unavailable(void **state)
 {
     struct test *t = *state;
     struct outsider o;
@@ -128,9 +128,12 @@ static void who_is_blocked_sees_nobody(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(who_comes_and_goes_is_told),  CASE(a_contact_may_ask_who_is_there),
-        CASE(consent_can_be_taken_back),   CASE(a_gate_that_closes_and_opens),
-        CASE(a_node_takes_its_gate_along), CASE(who_is_blocked_sees_nobody),
+        CASE(login_and_logout_are_sent_to_a_remote_contact),
+        CASE(a_remote_contact_can_probe),
+        CASE(subscriptions_can_be_cancelled),
+        CASE(a_component_disconnects_and_reconnects),
+        CASE(a_node_failure_makes_remote_contacts_unavailable),
+        CASE(a_blocked_remote_contact_gets_unavailable),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rooms as clients see them, over a real store: what the feed says becomes stanzas, to those
- * who are inside and to nobody else. */
+/* Multi-user chat as clients see it, with a real store. Change feed rows become stanzas, which
+ * only occupants receive. */
 #include "tests/support/unit.h"
 
 #include "node/im/core/im_worker.h"
@@ -35,7 +35,7 @@ static int rooms_teardown(void **state)
     return 0;
 }
 
-/* ---- What clients do -------------------------------------------------------------------- */
+/* ---- Client actions ---------------------------------------------------------------------- */
 
 static void enter(struct xmppclient *c, const char *nick, const char *more)
 {
@@ -46,7 +46,7 @@ static void enter(struct xmppclient *c, const char *nick, const char *more)
     xmppclient_send(c, text);
 }
 
-/* Alice makes the room and opens it, as it is or with an option. */
+/* Alice creates the room and unlocks it, with the default configuration or one option. */
 static void open_room(const char *option)
 {
     char text[512];
@@ -79,7 +79,7 @@ static unsigned times(const struct xmppclient *c, const char *text)
 
 /* ---- Tests ------------------------------------------------------------------------------ */
 
-static void newcomer_is_shown_the_room_in_order(void **state)
+static void a_new_occupant_gets_presence_history_and_subject_in_order(void **state)
 {
     (void)state;
     open_room("");
@@ -93,11 +93,11 @@ static void newcomer_is_shown_the_room_in_order(void **state)
     xmppclient_wants(&bob, "<delay xmlns='urn:xmpp:delay' from='" ROOM "'");
     xmppclient_wants(&bob, "<subject></subject>");
     xmppclient_wants(&alice, "<presence from='" ROOM "/Bo'");
-    assert_null(strstr(bob.wire.data, "alice@")); /* moderators see addresses, he does not */
+    assert_null(strstr(bob.wire.data, "alice@")); /* only moderators see real JIDs */
     assert_non_null(strstr(alice.wire.data, "jid='bob@" IMWORLD_DOMAIN "/b'"));
 }
 
-static void newcomer_says_how_much_it_wants(void **state)
+static void a_new_occupant_can_limit_the_history(void **state)
 {
     static const struct {
         const char *wish;
@@ -123,7 +123,7 @@ static void newcomer_says_how_much_it_wants(void **state)
     }
 }
 
-static void what_is_said_reaches_all_inside_once(void **state)
+static void a_message_reaches_each_occupant_once(void **state)
 {
     (void)state;
     open_room("");
@@ -143,7 +143,7 @@ static void what_is_said_reaches_all_inside_once(void **state)
     xmppclient_wants(&carol, "<not-acceptable");
 }
 
-static void private_words_obey_the_block_list(void **state)
+static void private_messages_obey_the_block_list(void **state)
 {
     (void)state;
     open_room("");
@@ -152,7 +152,7 @@ static void private_words_obey_the_block_list(void **state)
     say(&bob, ROOM "/Al", "chat", "psst");
     xmppclient_wants(&alice, "<message from='" ROOM "/Bo'");
     xmppclient_wants(&alice, ">psst<");
-    assert_int_equal(times(&alice, "<stanza-id"), 0); /* no archive has it */
+    assert_int_equal(times(&alice, "<stanza-id"), 0); /* it is not archived */
     xmppclient_send(&alice, "<iq type='set' id='b'><block xmlns='urn:xmpp:blocking'><item "
                             "jid='bob@" IMWORLD_DOMAIN "'/></block></iq>");
     xmppclient_wants(&alice, "id='b'");
@@ -163,7 +163,7 @@ static void private_words_obey_the_block_list(void **state)
     assert_int_equal(times(&alice, ">hidden<"), 0);
 }
 
-static void requests_pass_between_nicks(void **state)
+static void iqs_are_relayed_between_occupants(void **state)
 {
     (void)state;
     open_room("");
@@ -191,7 +191,7 @@ static size_t rooms_known(void)
     return count;
 }
 
-/* Who is unavailable, or gone, is in no room, and rooms without anybody cost nothing. */
+/* A session that becomes unavailable or ends leaves its rooms. An empty room uses no memory. */
 static void sessions_leave_with_their_presence(void **state)
 {
     (void)state;
@@ -210,7 +210,8 @@ static void sessions_leave_with_their_presence(void **state)
     IMWORLD_UNTIL(&world, rooms_known() == 0);
 }
 
-/* The line is lost: what was said meanwhile comes once, and nobody has seen anything. */
+/* After a disconnect and resume, missed messages arrive once and other occupants see no
+ * leave. */
 static void resumed_client_misses_nothing(void **state)
 {
     struct xmppclient again = {0};
@@ -245,8 +246,9 @@ static void resumed_client_misses_nothing(void **state)
     xmppclient_done(&again);
 }
 
-/* The feed was trimmed beyond a worker: who is inside is shown what was passed over. */
-static void trimmed_feed_is_made_up_for(void **state)
+/* The change feed was trimmed past a worker's position. Occupants are sent the events that the
+ * worker skipped. */
+static void occupants_catch_up_after_a_feed_trim(void **state)
 {
     (void)state;
     open_room("");
@@ -271,7 +273,7 @@ static void trimmed_feed_is_made_up_for(void **state)
     assert_int_equal(times(&bob, "<subject>"), 1);
 }
 
-static void who_is_there_twice_is_listed_once(void **state)
+static void an_occupant_with_two_sessions_is_listed_once(void **state)
 {
     struct xmppclient phone = {0};
     (void)state;
@@ -288,7 +290,7 @@ static void who_is_there_twice_is_listed_once(void **state)
     xmppclient_done(&phone);
 }
 
-/* Whoever comes and goes with many words does not fill the memory. */
+/* Repeated leaves with large status texts use bounded memory. */
 static void departures_have_a_limit(void **state)
 {
     static char words[8 << 10];
@@ -342,15 +344,15 @@ static void addresses_of_the_service(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ROOMS_TEST(newcomer_is_shown_the_room_in_order),
-        ROOMS_TEST(newcomer_says_how_much_it_wants),
-        ROOMS_TEST(what_is_said_reaches_all_inside_once),
-        ROOMS_TEST(private_words_obey_the_block_list),
-        ROOMS_TEST(requests_pass_between_nicks),
+        ROOMS_TEST(a_new_occupant_gets_presence_history_and_subject_in_order),
+        ROOMS_TEST(a_new_occupant_can_limit_the_history),
+        ROOMS_TEST(a_message_reaches_each_occupant_once),
+        ROOMS_TEST(private_messages_obey_the_block_list),
+        ROOMS_TEST(iqs_are_relayed_between_occupants),
         ROOMS_TEST(sessions_leave_with_their_presence),
         ROOMS_TEST(resumed_client_misses_nothing),
-        ROOMS_TEST(trimmed_feed_is_made_up_for),
-        ROOMS_TEST(who_is_there_twice_is_listed_once),
+        ROOMS_TEST(occupants_catch_up_after_a_feed_trim),
+        ROOMS_TEST(an_occupant_with_two_sessions_is_listed_once),
         ROOMS_TEST(addresses_of_the_service),
         cmocka_unit_test(departures_have_a_limit),
     };

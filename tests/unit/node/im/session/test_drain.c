@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A node whose users are sent away hands its clients over. */
+/* A drained node hands its clients over to other nodes. */
 #include "node/im/session/drain.h"
 
 #include "node/im/core/im_worker.h"
@@ -7,7 +7,7 @@
 
 enum { MOMENT_MS = 2 * DRAIN_TICK_MS };
 
-/* What the leader would find of the second node. */
+/* Commits a state for the second node, as the leader would. */
 static void second_becomes(struct test *t, Store__NodeCondition condition)
 {
     Store__NodeState state = STORE__NODE_STATE__INIT;
@@ -30,7 +30,7 @@ static struct drain *drain_of(struct test *t, const char *user)
     return &im_worker_of(t->c.nodes[N2].im, span_text(user))->drain;
 }
 
-static void clients_go_on_elsewhere(void **state)
+static void clients_resume_on_another_node(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -53,7 +53,7 @@ static void clients_go_on_elsewhere(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
 }
 
-static void who_comes_back_is_served(void **state)
+static void a_client_that_returns_after_the_grace_period_is_served(void **state)
 {
     struct test *t = *state;
     imclient_bind(&t->b, &t->c.nodes[N2], "bob", "y");
@@ -70,7 +70,7 @@ static void who_comes_back_is_served(void **state)
     IMWORLD_UNTIL(&t->c.nodes[N1], drain_of(t, BOB)->since_ms == 0);
 }
 
-static void nobody_goes_where_nobody_serves(void **state)
+static void clients_stay_if_no_other_node_is_reachable(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
@@ -87,12 +87,12 @@ static void nobody_goes_where_nobody_serves(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(clients_go_on_elsewhere, imcluster_setup,
+        cmocka_unit_test_setup_teardown(clients_resume_on_another_node, imcluster_setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(who_comes_back_is_served, imcluster_setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(nobody_goes_where_nobody_serves, imcluster_setup,
-                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_client_that_returns_after_the_grace_period_is_served,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(clients_stay_if_no_other_node_is_reachable,
+                                        imcluster_setup, imcluster_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

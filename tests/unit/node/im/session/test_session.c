@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sessions over several streams: counts, acknowledgements, resumption, restarts. */
+/* Sessions across several streams: stanza counts, acknowledgements, resumption and restarts. */
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -64,18 +64,18 @@ static size_t inbox_count(struct imworld *w, const char *user)
 
 /* ---- Counts --------------------------------------------------------------------------- */
 
-static void h_counts_everything_that_had_its_effect(void **state)
+static void h_counts_stanzas_that_have_taken_effect(void **state)
 {
     struct test *t = *state;
     imclient_bind(&t->a, &t->w, "alice", "x");
-    session_handled(t->a.session, session_count(t->a.session)); /* before the counting */
+    session_handled(t->a.session, session_count(t->a.session)); /* before <enable/> */
     session_enable_acks(t->a.session, true);
     assert_int_equal(session_info_safe(t->a.session), 0);
     imclient_show(&t->a, PRESENCE_AVAILABLE, 0, NULL);
     assert_int_equal(session_info_safe(t->a.session), 1);
     imclient_say(&t->a, BOB, "m");
     assert_int_equal(session_info_safe(t->a.session), 1); /* not before it is committed */
-    imclient_hint(&t->a, CAROL, "h"); /* does not wait, but counts behind it */
+    imclient_hint(&t->a, CAROL, "h"); /* sent at once, but counted after the message */
     IMWORLD_UNTIL(&t->w, t->a.safe == 3);
     const uint64_t n = session_count(t->a.session);
     imclient_say(&t->a, BOB, "m2");
@@ -98,7 +98,7 @@ static void acknowledged_rows_leave_the_inbox(void **state)
     assert_int_equal(session_acked(t->b.session, 2), 0);
     IMWORLD_UNTIL(&t->w, inbox_count(&t->w, BOB) == 1);
     assert_int_equal(session_acked(t->b.session, 4), ERR_PROTOCOL);
-    assert_int_equal(session_acked(t->b.session, 1), 0); /* old news */
+    assert_int_equal(session_acked(t->b.session, 1), 0); /* a stale h is ignored */
     assert_int_equal(session_acked(t->b.session, 3), 0);
     IMWORLD_UNTIL(&t->w, inbox_count(&t->w, BOB) == 0);
     assert_int_equal(session_unacked(t->b.session), 0);
@@ -116,7 +116,7 @@ static void a_stream_is_resumed_without_loss_or_repetition(void **state)
     imclient_say(&t->a, BOB, "1");
     imclient_say(&t->a, BOB, "2");
     imclient_await(&t->b, "M " ALICE "/x 2");
-    const uint64_t h = t->b.seqs[t->b.count - 1] - 1; /* the client has 1, not 2 */
+    const uint64_t h = t->b.seqs[t->b.count - 1] - 1; /* the client has message 1 but not 2 */
     imclient_say(&t->b, ALICE, "sent");
     imclient_await(&t->a, "M " BOB "/y sent");
     session_detach(t->b.session);
@@ -146,12 +146,12 @@ static void a_stream_is_resumed_without_loss_or_repetition(void **state)
     assert_int_equal(session_epoch(t->b2.session), 2);
 }
 
-static void a_living_stream_gives_way_to_its_resume(void **state)
+static void a_resume_replaces_a_connected_stream(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x", false);
     sign_in(&t->b, &t->w, "bob", "y", true);
-    /* Messages under way while the claim is: some before it, some after. */
+    /* These messages race with the session claim: some commit before it, some after. */
     for (int i = 0; i < 50; i++)
         imclient_say(&t->a, BOB, "m");
     const uint32_t h = (uint32_t)t->b.seqs[t->b.count - 1];
@@ -167,7 +167,7 @@ static void a_living_stream_gives_way_to_its_resume(void **state)
     assert_int_equal(before + t->b2.count, 51);
 }
 
-static void what_it_sent_before_the_cut_is_counted_once(void **state)
+static void stanzas_sent_before_a_disconnect_count_once(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x", false);
@@ -177,13 +177,13 @@ static void what_it_sent_before_the_cut_is_counted_once(void **state)
     session_detach(t->b.session);
     imclient_resume(&t->b2, &t->w, &t->b, 1);
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);
-    assert_int_equal(t->b2.resumed_h, 101); /* nothing is to be sent again */
+    assert_int_equal(t->b2.resumed_h, 101); /* the client need not resend anything */
     imclient_say(&t->b2, ALICE, "end");
     imclient_await(&t->a, "M " BOB "/y end");
     assert_int_equal(imclient_times(&t->a, "M " BOB "/y m"), 100);
 }
 
-static void a_resume_is_refused_for_a_reason(void **state)
+static void invalid_resumes_are_refused(void **state)
 {
     struct test *t = *state;
     sign_in(&t->b, &t->w, "bob", "y", true);
@@ -200,7 +200,7 @@ static void a_resume_is_refused_for_a_reason(void **state)
     assert_int_equal(t->b3.resumed, SESSION_RESUME_UNKNOWN);
 }
 
-static void the_window_passes(void **state)
+static void the_resume_window_expires(void **state)
 {
     struct test *t = *state;
     t->w.settings.resume_window_ms = 200;
@@ -217,7 +217,8 @@ static void the_window_passes(void **state)
     imclient_await(&t->a, "P " BOB "/y unavailable");
     t->a.read = 0;
     imclient_await(&t->a, "E q service-unavailable");
-    /* A late client learns the count, and what it tells counts: nothing comes twice. */
+    /* A late resume fails but returns h, and the client's h is applied: nothing is delivered
+     * twice. */
     imclient_resume(&t->b2, &t->w, &t->b, (uint32_t)t->b.seqs[t->b.count - 1]);
     assert_int_equal(t->b2.resumed, SESSION_RESUME_FAILED);
     assert_int_equal(t->b2.resumed_h, 1);
@@ -230,7 +231,7 @@ static void the_window_passes(void **state)
 
 /* ---- Limits --------------------------------------------------------------------------- */
 
-static void the_window_closes_and_opens(void **state)
+static void the_inbound_window_closes_and_reopens(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x", false);
@@ -262,7 +263,7 @@ static void unacknowledged_messages_wait(void **state)
     IMWORLD_UNTIL(&t->w, inbox_count(&t->w, BOB) == 0);
 }
 
-static void who_takes_nothing_is_given_up(void **state)
+static void a_client_that_never_acknowledges_is_disconnected(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x", false);
@@ -276,8 +277,8 @@ static void who_takes_nothing_is_given_up(void **state)
     assert_int_equal(t->b.end, SESSION_END_OVERFLOW);
 }
 
-/* A setting that changes holds for sessions that are there. */
-static void what_may_wait_can_be_changed(void **state)
+/* A changed setting applies to existing sessions. */
+static void the_queue_limit_can_be_changed(void **state)
 {
     enum { FEWER = 10 };
     struct test *t = *state;
@@ -298,7 +299,7 @@ static void what_may_wait_can_be_changed(void **state)
     assert_int_equal(t->b.end, SESSION_END_OVERFLOW);
 }
 
-static void an_inactive_client_is_left_alone(void **state)
+static void an_inactive_client_gets_only_urgent_stanzas(void **state)
 {
     struct test *t = *state;
     imworld_befriend(&t->w, ALICE, BOB);
@@ -324,7 +325,7 @@ static void an_inactive_client_is_left_alone(void **state)
     imclient_expect(&t->b, "P " ALICE "/x available 6");
 }
 
-static void who_read_the_archive_gets_no_inbox(void **state)
+static void an_archive_query_suppresses_offline_delivery(void **state)
 {
     struct test *t = *state;
     sign_in(&t->a, &t->w, "alice", "x", false);
@@ -368,7 +369,7 @@ static void after_a_clean_stop_the_count_is_exact(void **state)
     imworld_open(&t->w);
     imclient_free(&t->a);
     sign_in(&t->a, &t->w, "alice", "x", false);
-    imclient_resume(&t->b2, &t->w, &t->b, 2); /* it has presence and message 1 */
+    imclient_resume(&t->b2, &t->w, &t->b, 2); /* has presence and message 1 */
     assert_int_equal(t->b2.resumed, SESSION_RESUME_FAILED);
     assert_int_equal(t->b2.resumed_h, 3);
     sign_in(&t->b3, &t->w, "bob", "y", true);
@@ -378,7 +379,7 @@ static void after_a_clean_stop_the_count_is_exact(void **state)
     assert_int_equal(imclient_times(&t->b3, "M " ALICE "/x 1 [late]"), 0);
 }
 
-/* The life that is killed: says what it knows to its parent, then waits for the end. */
+/* What the child process reports to its parent before it is killed. */
 struct life {
     char id[SESSION_ID_SIZE];
     uint64_t safe, first_seq, last_seq;
@@ -392,7 +393,7 @@ static int live(int fd)
     imworld_make(&t.w);
     sign_in(&t.a, &t.w, "alice", "x", false);
     imclient_bind(&t.b, &t.w, "bob", "y");
-    session_handled(t.b.session, session_count(t.b.session)); /* not counted by the client */
+    session_handled(t.b.session, session_count(t.b.session)); /* before <enable/> */
     session_enable_acks(t.b.session, true);
     imclient_show(&t.b, PRESENCE_AVAILABLE, 0, NULL);
     imclient_say(&t.a, BOB, "1");
@@ -444,7 +445,7 @@ static void after_a_kill_the_count_is_exact_and_nothing_comes_twice(void **state
     assert_int_equal(t->b2.resumed_h, life.safe);
     sign_in(&t->b3, &t->w, "bob", "y", true);
     imclient_await(&t->b3, "M " ALICE "/x 3 [late]");
-    /* A client that sends again all it is not sure of does so with the same ids. */
+    /* A client resends unacknowledged stanzas with their original IDs. */
     imclient_say(&t->b3, ALICE, "sent");
     imclient_say(&t->b3, ALICE, "end");
     sign_in(&t->a, &t->w, "alice", "x", false);
@@ -473,13 +474,13 @@ static bool has_session(const struct imworld *w, struct span id)
     return is_active;
 }
 
-static void orphans_end_when_their_window_has_passed(void **state)
+static void orphaned_sessions_end_after_the_resume_window(void **state)
 {
     struct test *t = *state;
     t->w.settings.resume_window_ms = 100;
     imworld_close(&t->w);
     imworld_open(&t->w);
-    /* A row such as a killed life leaves behind. */
+    /* Create a session row like the one that a killed process leaves behind. */
     Store__SessionClaim claim = STORE__SESSION_CLAIM__INIT;
     Store__Command command = STORE__COMMAND__INIT;
     claim.session_id.data = (uint8_t *)"fedcba9876543210";
@@ -502,26 +503,28 @@ int main(int argc, char **argv)
     if (argc == 3 && strcmp(argv[1], "live") == 0)
         return live((int)strtol(argv[2], NULL, 10));
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(h_counts_everything_that_had_its_effect, setup,
+        cmocka_unit_test_setup_teardown(h_counts_stanzas_that_have_taken_effect, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(acknowledged_rows_leave_the_inbox, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stream_is_resumed_without_loss_or_repetition, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(a_living_stream_gives_way_to_its_resume, setup,
+        cmocka_unit_test_setup_teardown(a_resume_replaces_a_connected_stream, setup, teardown),
+        cmocka_unit_test_setup_teardown(stanzas_sent_before_a_disconnect_count_once, setup,
                                         teardown),
-        cmocka_unit_test_setup_teardown(what_it_sent_before_the_cut_is_counted_once, setup,
-                                        teardown),
-        cmocka_unit_test_setup_teardown(a_resume_is_refused_for_a_reason, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_window_passes, setup, teardown),
-        cmocka_unit_test_setup_teardown(the_window_closes_and_opens, setup, teardown),
+        cmocka_unit_test_setup_teardown(invalid_resumes_are_refused, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_resume_window_expires, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_inbound_window_closes_and_reopens, setup, teardown),
         cmocka_unit_test_setup_teardown(unacknowledged_messages_wait, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_takes_nothing_is_given_up, setup, teardown),
-        cmocka_unit_test_setup_teardown(what_may_wait_can_be_changed, setup, teardown),
-        cmocka_unit_test_setup_teardown(an_inactive_client_is_left_alone, setup, teardown),
-        cmocka_unit_test_setup_teardown(who_read_the_archive_gets_no_inbox, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_client_that_never_acknowledges_is_disconnected, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(the_queue_limit_can_be_changed, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_inactive_client_gets_only_urgent_stanzas, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(an_archive_query_suppresses_offline_delivery, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(after_a_clean_stop_the_count_is_exact, setup, teardown),
         cmocka_unit_test(after_a_kill_the_count_is_exact_and_nothing_comes_twice),
-        cmocka_unit_test_setup_teardown(orphans_end_when_their_window_has_passed, setup,
+        cmocka_unit_test_setup_teardown(orphaned_sessions_end_after_the_resume_window, setup,
                                         teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A client goes on with its session at another node, when its own one dies or without a reason.
- */
+/* Session takeover: a client resumes on another node, with or without a failure of its own
+ * node. */
 #include "base/sys/faults.h"
 #include "base/util/cleanup.h"
 #include "node/im/core/im_worker.h"
@@ -23,7 +23,7 @@ static size_t inbox_count(struct test *t, const char *user)
     return count;
 }
 
-static void a_session_goes_on_when_its_node_dies(void **state)
+static void a_session_resumes_after_its_node_fails(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -32,7 +32,7 @@ static void a_session_goes_on_when_its_node_dies(void **state)
     imclient_say(&t->a, BOB, "1");
     imclient_say(&t->a, BOB, "2");
     imclient_await(&t->b, "M " ALICE "/x 2");
-    const uint64_t h = t->b.seqs[t->b.count - 1] - 1; /* the client has 1, not 2 */
+    const uint64_t h = t->b.seqs[t->b.count - 1] - 1; /* the client has message 1 but not 2 */
     imclient_say(&t->b, ALICE, "from bob");
     imclient_await(&t->a, "M " BOB "/y from bob");
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b.safe == 2);
@@ -54,7 +54,7 @@ static void a_session_goes_on_when_its_node_dies(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y available 0"), 1);
 
-    /* The former owner was only cut off. */
+    /* The previous owner was only partitioned, and now rejoins. */
     imcluster_heal(&t->c, N2);
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended);
     imclient_show(&t->b2, PRESENCE_AVAILABLE, 7, NULL);
@@ -73,7 +73,7 @@ static void an_acknowledgement_outlives_its_replaced_session(void **state)
     imclient_say(&t->a, BOB "/y", "m");
     imclient_await(&t->b, "M " ALICE "/x m");
 
-    imcluster_kill(&t->c, N2); /* it lags */
+    imcluster_kill(&t->c, N2); /* N2 lags behind */
     imclient_bind(&t->b3, &t->c.nodes[N3], "bob", "y");
     assert_int_equal(session_acked(t->b.session, (uint32_t)session_sent(t->b.session)), 0);
     progress_flush_session(t->b.session);
@@ -91,7 +91,7 @@ static void following_the_feed_ends_a_session_but_does_not_free_it(void **state)
     imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
     const struct session *s = t->b.session;
     struct im_worker *w = s->worker;
-    imcluster_kill(&t->c, N2); /* it lags */
+    imcluster_kill(&t->c, N2); /* N2 lags behind */
     imclient_bind(&t->b2, &t->c.nodes[N3], "bob", "y");
 
     feed_follow(w, UINT64_MAX);
@@ -102,7 +102,7 @@ static void following_the_feed_ends_a_session_but_does_not_free_it(void **state)
     assert_ptr_equal(user_find(w, SPAN(BOB)), s->user);
 }
 
-static void a_client_moves_while_its_node_lives(void **state)
+static void a_client_moves_while_its_node_is_up(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -113,7 +113,7 @@ static void a_client_moves_while_its_node_lives(void **state)
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b.is_ended);
     assert_int_equal(t->b.end, SESSION_END_RESUMED);
-    imclient_resume(&t->b3, &t->c.nodes[N2], &t->b2, (uint32_t)h); /* and back */
+    imclient_resume(&t->b3, &t->c.nodes[N2], &t->b2, (uint32_t)h); /* and back to N2 */
     assert_int_equal(t->b3.resumed, SESSION_RESUMED);
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b2.is_ended);
     imclient_say(&t->a, BOB, "m");
@@ -122,7 +122,7 @@ static void a_client_moves_while_its_node_lives(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y available 0"), 1);
 }
 
-/* What changed while the client was nowhere is told when it is back. */
+/* Changes made while the client was disconnected are sent when it resumes. */
 static void a_resumed_client_learns_what_it_missed(void **state)
 {
     struct test *t = *state;
@@ -144,9 +144,9 @@ static void a_resumed_client_learns_what_it_missed(void **state)
                                        imclient_times(&t->b2, "P " ALICE "/z unavailable"));
 }
 
-/* It has asked for its roster after it was bound; a storm of resumes must not walk through the
- * changes of everybody for each. */
-static void what_is_older_than_the_bind_is_not_told_again(void **state)
+/* The client fetched its roster after the bind, so older changes need no replay. Otherwise each
+ * resume in a storm would scan the changes of all users. */
+static void changes_older_than_the_bind_are_not_replayed(void **state)
 {
     struct test *t = *state;
     imworld_befriend(&t->c.nodes[N1], BOB, CAROL);
@@ -164,9 +164,9 @@ static void what_is_older_than_the_bind_is_not_told_again(void **state)
     assert_int_equal(imclient_times(&t->b2, "R " CAROL " both"), 0);
 }
 
-/* A presence may name a log entry that this node does not have yet, and does not wait for ever.
- * What comes with that entry is dealt with all the same. */
-static void nothing_is_skipped_that_is_not_applied(void **state)
+/* A presence can refer to a log entry that this node has not applied, and waits only a limited
+ * time for it. That entry must still be processed when it is applied. */
+static void unapplied_entries_are_not_skipped(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -177,8 +177,9 @@ static void nothing_is_skipped_that_is_not_applied(void **state)
     imclient_await(&t->b, "M " ALICE "/x 1");
 }
 
-/* A node that was cut off hears of the new owner before it has the claim. */
-static void who_moved_does_not_seem_to_go(void **state)
+/* A node that was partitioned learns of the new owner over the node link before it applies the
+ * claim. */
+static void a_moved_session_does_not_appear_unavailable(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N2, "alice", "x");
@@ -190,9 +191,9 @@ static void who_moved_does_not_seem_to_go(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
 }
 
-/* Beside an older node, h comes from the log alone. The client resends presence that its
- * contacts have had. */
-static void what_is_said_again_is_not_shown_again(void **state)
+/* With a node of an older version in the cluster, h comes only from the log. The client then
+ * resends presence that its contacts already have. */
+static void resent_presence_is_not_broadcast_again(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -212,8 +213,9 @@ static void what_is_said_again_is_not_shown_again(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y available 7"), 1);
 }
 
-/* The count says that its message was dealt with; that it was refused is told all the same. */
-static void a_refusal_survives_its_node(void **state)
+/* h covers the refused message, so the client will not resend it. The new node must still
+ * deliver the error. */
+static void a_stanza_error_survives_a_node_failure(void **state)
 {
     struct test *t = *state;
     const struct span alice = SPAN(ALICE);
@@ -233,9 +235,9 @@ static void a_refusal_survives_its_node(void **state)
     imclient_await(&t->b2, "E m blocked");
 }
 
-/* ---- Who knows what the client has shown last ------------------------------------------- */
+/* ---- Recovering the client's last presence ----------------------------------------------- */
 
-/* A note of Bob's node, in which he shows another priority, or nothing any more (-1). */
+/* Builds a presence update from Bob's node, with a new priority or unavailable (-1). */
 static void make_note(struct test *t, int priority, struct live_session_after after,
                       struct strbuf *ret_note)
 {
@@ -255,8 +257,8 @@ static void resume_at_n3(struct test *t)
     assert_int_equal(t->b2.resumed, SESSION_RESUMED);
 }
 
-/* The link between the two nodes is cut, and nobody has noticed. */
-static void a_third_node_tells_how_the_client_was(void **state)
+/* The link between the old and the new node is down, but this is not detected yet. */
+static void a_third_node_supplies_the_last_presence(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -291,8 +293,9 @@ static void resumption_retries_a_refused_read(void **state)
     faults_reset();
 }
 
-/* It has come, and waits for a message that its node took to the grave. */
-static void what_waits_to_be_heard_counts(void **state)
+/* The presence update has arrived, but is held behind a message that was lost when its node
+ * failed. */
+static void a_held_presence_update_is_used_on_takeover(void **state)
 {
     struct test *t = *state;
     CLEANUP(strbuf_done) struct strbuf note = {0};
@@ -305,7 +308,7 @@ static void what_waits_to_be_heard_counts(void **state)
     assert_int_equal(t->b2.session->live.shown->priority, 7);
 }
 
-/* What the former node had said comes last of all, to one of the others. */
+/* A presence update from the previous owner reaches the given node after the takeover. */
 static void hear_late_words(struct test *t, int node)
 {
     CLEANUP(strbuf_done) struct strbuf note = {0};
@@ -320,20 +323,21 @@ static void hear_late_words(struct test *t, int node)
     im_peer_received(t->c.nodes[node].im, t->c.nodes[N2].node_id, strbuf_span(&note));
     imclient_await(&t->a, "P " BOB "/y available 7");
     IMWORLD_UNTIL(&t->c.nodes[N1], t->b2.session->live.shown->priority == 7);
-    /* That it has let go of the session is nothing that the client has said. */
+    /* The previous owner's release of the session is not an unavailable presence from the
+     * client. */
     im_peer_received(t->c.nodes[node].im, t->c.nodes[N2].node_id, strbuf_span(&end));
-    imclient_show(&t->b2, PRESENCE_AVAILABLE, 7, NULL); /* again: nobody has acknowledged it */
+    imclient_show(&t->b2, PRESENCE_AVAILABLE, 7, NULL); /* resent: it was not acknowledged */
     imclient_show(&t->b2, PRESENCE_AVAILABLE, 8, NULL);
     imclient_await(&t->a, "P " BOB "/y available 8");
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
 }
 
-static void late_words_to_the_new_node(void **state)
+static void a_late_update_reaches_the_new_node(void **state)
 {
     hear_late_words(*state, N3);
 }
 
-static void late_words_to_another_node(void **state)
+static void a_late_update_reaches_a_third_node(void **state)
 {
     hear_late_words(*state, N1);
 }
@@ -348,7 +352,8 @@ static uint64_t stored_epoch(const struct imclient *c)
     return epoch;
 }
 
-/* A client that comes and is gone before it is answered: the session is there all the same. */
+/* The client disconnects before its resume is answered. The session has moved to the new node
+ * anyway. */
 static const struct session *resume_in_vain(struct imclient *c, struct imworld *w,
                                             const struct imclient *former)
 {
@@ -363,8 +368,8 @@ static const struct session *resume_in_vain(struct imclient *c, struct imworld *
     return hashmap_find(&worker->sessions, id);
 }
 
-/* Nobody could tell the new node in time that the client takes messages. */
-static void what_it_gets_again_it_gets_once(void **state)
+/* The new node learns only after the takeover that the client is available. */
+static void redelivered_messages_arrive_once(void **state)
 {
     struct test *t = *state;
     CLEANUP(strbuf_done) struct strbuf note = {0};
@@ -394,39 +399,39 @@ static void what_it_gets_again_it_gets_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_session_goes_on_when_its_node_dies, imcluster_setup,
+        cmocka_unit_test_setup_teardown(a_session_resumes_after_its_node_fails, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(an_acknowledgement_outlives_its_replaced_session,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(following_the_feed_ends_a_session_but_does_not_free_it,
                                         imcluster_setup, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_client_moves_while_its_node_lives, imcluster_setup,
+        cmocka_unit_test_setup_teardown(a_client_moves_while_its_node_is_up, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_resumed_client_learns_what_it_missed, imcluster_setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(what_is_older_than_the_bind_is_not_told_again,
+        cmocka_unit_test_setup_teardown(changes_older_than_the_bind_are_not_replayed,
                                         imcluster_setup, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(nothing_is_skipped_that_is_not_applied, imcluster_setup,
+        cmocka_unit_test_setup_teardown(unapplied_entries_are_not_skipped, imcluster_setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(who_moved_does_not_seem_to_go, imcluster_setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(what_is_said_again_is_not_shown_again,
+        cmocka_unit_test_setup_teardown(a_moved_session_does_not_appear_unavailable,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(resent_presence_is_not_broadcast_again,
                                         imcluster_setup_upgrading, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_refusal_survives_its_node, imcluster_setup,
+        cmocka_unit_test_setup_teardown(a_stanza_error_survives_a_node_failure, imcluster_setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(a_third_node_tells_how_the_client_was, imcluster_setup,
-                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_third_node_supplies_the_last_presence,
+                                        imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(missing_mirror_is_fetched_from_another_node,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(resumption_retries_a_refused_read, imcluster_setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(what_waits_to_be_heard_counts, imcluster_setup,
+        cmocka_unit_test_setup_teardown(a_held_presence_update_is_used_on_takeover,
+                                        imcluster_setup, imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_late_update_reaches_the_new_node, imcluster_setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(late_words_to_the_new_node, imcluster_setup,
+        cmocka_unit_test_setup_teardown(a_late_update_reaches_a_third_node, imcluster_setup,
                                         imcluster_teardown),
-        cmocka_unit_test_setup_teardown(late_words_to_another_node, imcluster_setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(what_it_gets_again_it_gets_once, imcluster_setup,
+        cmocka_unit_test_setup_teardown(redelivered_messages_arrive_once, imcluster_setup,
                                         imcluster_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A session that tells too many people something is read no further for a while. */
+/* Input from a session is paused while its presence fan-out exceeds the rate limit. */
 #include "node/im/stream/fanout_limit.h"
 
 #include "node/im/core/im_worker.h"
@@ -7,7 +7,7 @@
 
 enum { RATE = 1000, BURST = FANOUT_LIMIT_BURST_S * RATE };
 
-static void holds_back_who_is_ahead(void **state)
+static void input_pauses_over_the_limit(void **state)
 {
     struct imworld world = {0};
     struct imclient alice = {0};
@@ -18,7 +18,7 @@ static void holds_back_who_is_ahead(void **state)
     session_worker(alice.session)->settings.reach = RATE;
 
     fanout_limit_add(alice.session, BURST - 1);
-    imclient_show(&alice, PRESENCE_AVAILABLE, 0, NULL); /* bob is the last one */
+    imclient_show(&alice, PRESENCE_AVAILABLE, 0, NULL); /* this uses up the burst */
     assert_false(alice.is_window_closed);
     fanout_limit_add(alice.session, 100);
     assert_true(fanout_limit_is_ahead(alice.session));
@@ -27,13 +27,13 @@ static void holds_back_who_is_ahead(void **state)
     IMWORLD_UNTIL(&world, !alice.is_window_closed);
     assert_false(fanout_limit_is_ahead(alice.session));
 
-    fanout_limit_add(alice.session, BURST); /* and it ends while it is held back */
+    fanout_limit_add(alice.session, BURST); /* the session ends while paused */
     imworld_remove(&world);
     imclient_free(&alice);
 }
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(holds_back_who_is_ahead)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(input_pauses_over_the_limit)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -5,7 +5,7 @@
 #include "base/util/mem.h"
 #include "node/im/stream/inbound_seq.h"
 
-/* The store's side of the contract, as applier and log would keep it. */
+/* A model of the log and the applier. */
 struct log_model {
     uint64_t durable_n, safe;
     uint64_t applied[4096];
@@ -27,11 +27,11 @@ static enum inbound_seq_verdict log_apply(struct log_model *log,
     return INBOUND_SEQ_APPLIED;
 }
 
-static int work; /* what waiting entries point to */
+static int work; /* dummy payload of waiting entries */
 
-/* ---- Safe ----------------------------------------------------------------------------- */
+/* ---- Safe count -------------------------------------------------------------------------- */
 
-static void safe_stops_at_the_first_that_is_not_effective(void **state)
+static void safe_stops_at_the_first_unfinished_stanza(void **state)
 {
     (void)state;
     struct inbound_seq in = {0};
@@ -42,7 +42,7 @@ static void safe_stops_at_the_first_that_is_not_effective(void **state)
     assert_int_equal(in.safe, 0);
     inbound_seq_finish(&in, 1);
     assert_int_equal(in.safe, 3);
-    inbound_seq_finish(&in, 1); /* again: nothing */
+    inbound_seq_finish(&in, 1); /* repeating it has no effect */
     inbound_seq_finish(&in, 5);
     assert_int_equal(in.safe, 3);
     assert_false(inbound_seq_is_quiet(&in));
@@ -52,7 +52,7 @@ static void safe_stops_at_the_first_that_is_not_effective(void **state)
     inbound_seq_done(&in);
 }
 
-static void enabling_begins_a_count_of_its_own(void **state)
+static void enabling_acks_starts_a_new_count(void **state)
 {
     (void)state;
     struct inbound_seq in = {0};
@@ -63,16 +63,17 @@ static void enabling_begins_a_count_of_its_own(void **state)
     assert_int_equal(inbound_seq_h(first), 1);
     assert_true(first > before);
     inbound_seq_finish(&in, first);
-    assert_int_equal(inbound_seq_safe_h(&in, in.safe), 0); /* what came before is not done */
+    /* the earlier stanza is unfinished */
+    assert_int_equal(inbound_seq_safe_h(&in, in.safe), 0);
     assert_int_equal(inbound_seq_stored_h(in.safe), 0);
     inbound_seq_finish(&in, before);
     assert_int_equal(inbound_seq_safe_h(&in, in.safe), 1);
     assert_int_equal(inbound_seq_stored_h(in.safe), 1);
-    assert_int_equal(inbound_seq_stored_h(5), 0); /* a count from before */
+    assert_int_equal(inbound_seq_stored_h(5), 0); /* a count from before <enable/> */
     inbound_seq_done(&in);
 }
 
-static void a_proposal_carries_what_will_hold(void **state)
+static void a_proposal_carries_the_safe_count_after_apply(void **state)
 {
     (void)state;
     struct inbound_seq in = {0};
@@ -89,19 +90,19 @@ static void a_proposal_carries_what_will_hold(void **state)
     inbound_seq_wait(&in, 3, &work);
     inbound_seq_next(&in, &o);
     assert_int_equal(o.prev, 2);
-    assert_int_equal(o.safe, 3); /* 2 stands before it in the log */
+    assert_int_equal(o.safe, 3); /* 2 precedes it in the log */
     inbound_seq_proposed(&in, 3);
     inbound_seq_wait(&in, 5, &work);
     inbound_seq_next(&in, &o);
     assert_int_equal(o.prev, 3);
-    assert_int_equal(o.safe, 3); /* 4 is under way */
+    assert_int_equal(o.safe, 3); /* 4 is unfinished */
     inbound_seq_finish(&in, 4);
     inbound_seq_next(&in, &o);
     assert_int_equal(o.safe, 5);
     inbound_seq_done(&in);
 }
 
-static void deferred_ones_hold_back_those_behind(void **state)
+static void a_deferred_stanza_blocks_later_ones(void **state)
 {
     (void)state;
     struct inbound_seq in = {0};
@@ -123,7 +124,7 @@ static bool keeps_two(uint64_t n, void *arg)
     return n == 2;
 }
 
-static void abandoned_ones_count_as_done(void **state)
+static void abandoned_stanzas_count_as_done(void **state)
 {
     (void)state;
     struct inbound_seq in = {0};
@@ -142,11 +143,11 @@ static void abandoned_ones_count_as_done(void **state)
 
 struct repair_case {
     const char *name;
-    enum inbound_seq_verdict verdicts[3]; /* of 1, 2, 3, proposed in a row */
-    uint64_t durable_n;                   /* what the store says then */
-    uint64_t again[3];                    /* what is proposed again, 0: nothing */
+    enum inbound_seq_verdict verdicts[3]; /* of stanzas 1, 2 and 3, proposed in order */
+    uint64_t durable_n;                   /* the last stanza that the store has applied */
+    uint64_t again[3];                    /* stanzas that are proposed again; 0: none */
     uint64_t first_prev;
-    uint64_t safe; /* before that */
+    uint64_t safe; /* before the repair */
 };
 
 static const struct repair_case repair_cases[] = {
@@ -260,7 +261,7 @@ static void it_is_full_at_its_limit(void **state)
     inbound_seq_done(&in);
 }
 
-/* ---- Many lives: losses, refusals, unknown outcomes, in every mixture ------------------ */
+/* ---- Randomized runs with losses, refusals and unknown outcomes -------------------------- */
 
 enum { ALL = 200, FLIGHTS_MAX = 4096 };
 
@@ -328,15 +329,17 @@ static void life_answer(struct life *l)
 
 static void life_check(struct life *l)
 {
-    assert_true(l->in.safe >= l->told); /* what a client was told stays true */
+    assert_true(l->in.safe >= l->told); /* an acknowledged count never decreases */
     l->told = l->in.safe;
-    /* What the store would tell after a kill is never more than has happened. */
+    /* The stored safe count, which is reported after a crash, covers only stanzas that took
+     * effect. */
     for (uint64_t n = 1; n <= l->log.safe; n++)
         if (l->is_durable[n] && !l->is_refused[n])
             assert_true(n <= l->log.durable_n);
 }
 
-/* Each durable one is in the log once, ascending, or was refused; nothing else is. */
+/* Each durable stanza is in the log once, in ascending order, or was refused. The log has
+ * nothing else. */
 static void life_check_log(const struct life *l)
 {
     size_t at = 0;
@@ -352,7 +355,7 @@ static void life_check_log(const struct life *l)
     assert_int_equal(l->in.safe, ALL);
 }
 
-static void whatever_happens_the_log_has_each_once_in_order(void **state)
+static void the_log_has_each_stanza_once_and_in_order(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 300; seed++) {
@@ -375,14 +378,14 @@ static void whatever_happens_the_log_has_each_once_in_order(void **state)
 int main(void)
 {
     struct CMUnitTest tests[8 + COUNT_OF(repair_cases)] = {
-        cmocka_unit_test(safe_stops_at_the_first_that_is_not_effective),
-        cmocka_unit_test(enabling_begins_a_count_of_its_own),
-        cmocka_unit_test(a_proposal_carries_what_will_hold),
-        cmocka_unit_test(deferred_ones_hold_back_those_behind),
-        cmocka_unit_test(abandoned_ones_count_as_done),
+        cmocka_unit_test(safe_stops_at_the_first_unfinished_stanza),
+        cmocka_unit_test(enabling_acks_starts_a_new_count),
+        cmocka_unit_test(a_proposal_carries_the_safe_count_after_apply),
+        cmocka_unit_test(a_deferred_stanza_blocks_later_ones),
+        cmocka_unit_test(abandoned_stanzas_count_as_done),
         cmocka_unit_test(it_gives_up_after_many_tries),
         cmocka_unit_test(it_is_full_at_its_limit),
-        cmocka_unit_test(whatever_happens_the_log_has_each_once_in_order),
+        cmocka_unit_test(the_log_has_each_stanza_once_and_in_order),
     };
     for (size_t i = 0; i < COUNT_OF(repair_cases); i++)
         tests[8 + i] = (struct CMUnitTest){.name = repair_cases[i].name,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* passage: between two nodes people read in the order in which was written, also when one of
- * the two ways is slow. */
+/* Ordering barrier: stanzas between two nodes arrive in the order sent, even if the node link
+ * (transient stanzas) or the Raft log (persistent messages) is slow. */
 #include "node/im/stream/order_barrier.h"
 
 #include "base/util/cleanup.h"
@@ -13,7 +13,7 @@
 #include "tests/support/outsider.h"
 #include "tests/support/turnedclock.h"
 
-/* Alice and a second client of hers; Bob at another node, Carol beside Alice. */
+/* Alice is on N1 and has a second client on N3. Bob is on N2, Carol on N1. */
 static void gather(struct test *t)
 {
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -32,7 +32,8 @@ static void write_on_a_slow_way(struct test *t)
     imclient_say(&t->a, BOB, "kept");
 }
 
-/* What Carol says to the client comes through the log, after all that was to come before. */
+/* Sends messages from Carol through the log and waits for them, so that all earlier log entries
+ * have been delivered. */
 static void let_the_log_continue(struct test *t, struct imclient *c)
 {
     char line[] = "M " CAROL "/y log 0";
@@ -43,7 +44,7 @@ static void let_the_log_continue(struct test *t, struct imclient *c)
     }
 }
 
-static void a_message_waits_for_the_live_one_before_it(void **state)
+static void a_message_waits_for_an_earlier_transient_stanza(void **state)
 {
     struct test *t = *state;
     write_on_a_slow_way(t);
@@ -52,7 +53,7 @@ static void a_message_waits_for_the_live_one_before_it(void **state)
     imcluster_hurry(&t->c);
     imclient_await(&t->b, "M " ALICE "/x live");
     imclient_await(&t->b, "M " ALICE "/x kept");
-    IMWORLD_UNTIL(t->a.w, (uint32_t)t->a.safe == 3); /* presence, too */
+    IMWORLD_UNTIL(t->a.w, (uint32_t)t->a.safe == 3); /* includes the presence */
 }
 
 static void messages_to_others_do_not_wait(void **state)
@@ -68,7 +69,7 @@ static void messages_to_others_do_not_wait(void **state)
     imclient_await(&t->b, "M " ALICE "/x live");
 }
 
-static void nobody_waits_for_long(void **state)
+static void the_barrier_times_out(void **state)
 {
     struct test *t = *state;
     write_on_a_slow_way(t);
@@ -82,7 +83,7 @@ static void nobody_waits_for_long(void **state)
     imcluster_hurry(&t->c);
 }
 
-static void who_has_signed_off_has_said_it_all(void **state)
+static void order_is_kept_after_the_sender_logs_out(void **state)
 {
     struct test *t = *state;
     write_on_a_slow_way(t);
@@ -93,8 +94,8 @@ static void who_has_signed_off_has_said_it_all(void **state)
     imclient_await(&t->b, "M " ALICE "/x kept");
 }
 
-/* Carbons take the same two ways. */
-static void ones_other_clients_are_shown_the_same(void **state)
+/* Carbons also use both the node link and the log. */
+static void carbons_keep_their_order(void **state)
 {
     struct test *t = *state;
     gather(t);
@@ -112,7 +113,7 @@ static void ones_other_clients_are_shown_the_same(void **state)
     imclient_await(&t->a2, "M " ALICE "/x kept [sent]");
 }
 
-static void it_holds_for_those_outside(void **state)
+static void order_is_kept_to_and_from_components(void **state)
 {
     struct test *t = *state;
     struct outsider o;
@@ -136,7 +137,7 @@ static void it_holds_for_those_outside(void **state)
     outsider_close(&o);
 }
 
-/* The worker has time for all that it can do now. */
+/* Runs only this node's workers, until they are idle. */
 static void turn_alone(struct imworld *w)
 {
     for (int i = 0; i < 50 * IMWORLD_WORKERS; i++)
@@ -151,8 +152,9 @@ static bool has_question(const struct session *s)
     return false;
 }
 
-/* One node hangs. Those at others wait for it once, however much is written. */
-static void a_slow_node_holds_nobody_up_for_long(void **state)
+/* One node is stalled. Senders on other nodes wait for it once, however many messages they
+ * send. */
+static void a_slow_node_delays_senders_only_once(void **state)
 {
     struct test *t = *state;
     write_on_a_slow_way(t);
@@ -165,11 +167,12 @@ static void a_slow_node_holds_nobody_up_for_long(void **state)
     }
     imclient_say(&t->a, CAROL, "to another");
     imclient_await(&t->carol, "M " ALICE "/x to another");
-    assert_true(monoclock_ms() < from_ms + 3ULL * ORDER_BARRIER_MS); /* not once for each */
+    assert_true(monoclock_ms() < from_ms + 3ULL * ORDER_BARRIER_MS); /* not once per message */
     imcluster_hurry(&t->c);
 }
 
-/* Once the live stanza is there, the messages after it do not wait for what strangers say. */
+/* Once the transient stanza has arrived, later messages do not wait for stanzas of other
+ * senders. */
 static void only_the_first_message_waits(void **state)
 {
     struct test *t = *state;
@@ -179,7 +182,7 @@ static void only_the_first_message_waits(void **state)
     imclient_say(&t->a, BOB, "1");
     imclient_say(&t->a, BOB, "2");
     turn_alone(t->a.w);
-    imclient_hint(&t->carol, BOB, "live"); /* by the same way */
+    imclient_hint(&t->carol, BOB, "live"); /* over the same link */
     turn_alone(t->a.w);
     imcluster_carry_one(&t->c);
     imclient_await(&t->b, "M " ALICE "/x 1");
@@ -189,13 +192,13 @@ static void only_the_first_message_waits(void **state)
     imcluster_hurry(&t->c);
 }
 
-/* What has no carbons does not wait for the sender's other clients. */
-static void requests_are_not_shown_to_other_clients(void **state)
+/* A stanza without carbons needs no barrier for the sender's other clients. */
+static void iqs_need_no_barrier_for_other_clients(void **state)
 {
     struct test *t = *state;
     gather(t);
     t->c.is_slow = true;
-    imclient_hint(&t->carol, ALICE "/z", "live"); /* on its way to the node of that client */
+    imclient_hint(&t->carol, ALICE "/z", "live"); /* in flight to that client's node */
     turn_alone(t->a.w);
     imclient_request(&t->a, CAROL "/y", "live");
     imclient_say(&t->a, CAROL, "kept");
@@ -205,16 +208,17 @@ static void requests_are_not_shown_to_other_clients(void **state)
     imcluster_hurry(&t->c);
 }
 
-/* Bob's node is behind: a live stanza waits there for the log. Before the worker looks at the
- * feed, news of a session comes that may not overtake it. */
-static void news_do_not_lead_past_a_live_stanza(void **state)
+/* Bob's node lags, so a transient stanza waits there for a log entry. A session update arrives
+ * before the worker reads the change feed. It must not make later messages overtake that
+ * stanza. */
+static void a_session_update_does_not_reorder_a_held_stanza(void **state)
 {
     struct test *t = *state;
     CLEANUP(strbuf_done) struct strbuf said = {0}, news = {0};
     struct imworld *w = &t->c.nodes[N2];
     gather(t);
     turn_alone(t->a.w);
-    const uint64_t next = replica_applied(w->replica) + 20; /* others have things to say, too */
+    const uint64_t next = replica_applied(w->replica) + 20; /* leaves room for other entries */
     struct packet *p = packet_new(&(struct packet){.kind = PACKET_CHAT,
                                                    .class = PACKET_PASS,
                                                    .from = SPAN(ALICE "/x"),
@@ -238,8 +242,8 @@ static void news_do_not_lead_past_a_live_stanza(void **state)
     imclient_await(&t->b, "M " ALICE "/x kept");
 }
 
-/* While it waits its node stops, and nobody leads. */
-static void its_worker_ends(void **state)
+/* While a message waits at the barrier, its node shuts down and there is no leader. */
+static void a_worker_stops_during_a_barrier(void **state)
 {
     struct test *t = *state;
     struct imworld *w = &t->c.nodes[N1];
@@ -247,7 +251,7 @@ static void its_worker_ends(void **state)
     turn_alone(w);
     for (unsigned i = 0; i < IMWORLD_WORKERS; i++)
         im_lifecycle_close_worker(w->im, i, imworld_worker_closed, w);
-    degraded_mode_begin(&im_worker_of(w->im, SPAN(ALICE))->outage); /* so says an answer */
+    degraded_mode_begin(&im_worker_of(w->im, SPAN(ALICE))->outage); /* as on ERR_NOT_LEADER */
     imcluster_hurry(&t->c);
     IMWORLD_UNTIL(w, w->closed_count == IMWORLD_WORKERS);
 }
@@ -257,17 +261,17 @@ static void its_worker_ends(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        CASE(a_message_waits_for_the_live_one_before_it),
+        CASE(a_message_waits_for_an_earlier_transient_stanza),
         CASE(messages_to_others_do_not_wait),
-        CASE(nobody_waits_for_long),
-        CASE(who_has_signed_off_has_said_it_all),
-        CASE(ones_other_clients_are_shown_the_same),
-        CASE(it_holds_for_those_outside),
-        CASE(a_slow_node_holds_nobody_up_for_long),
+        CASE(the_barrier_times_out),
+        CASE(order_is_kept_after_the_sender_logs_out),
+        CASE(carbons_keep_their_order),
+        CASE(order_is_kept_to_and_from_components),
+        CASE(a_slow_node_delays_senders_only_once),
         CASE(only_the_first_message_waits),
-        CASE(requests_are_not_shown_to_other_clients),
-        CASE(news_do_not_lead_past_a_live_stanza),
-        CASE(its_worker_ends),
+        CASE(iqs_need_no_barrier_for_other_clients),
+        CASE(a_session_update_does_not_reorder_a_held_stanza),
+        CASE(a_worker_stops_during_a_barrier),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

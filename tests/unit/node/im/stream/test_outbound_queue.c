@@ -38,7 +38,7 @@ static struct outbound_queue_item *wire_of(char text)
     return item;
 }
 
-/* What somebody is told of an occupant; nick NULL: of itself. */
+/* A presence of a room occupant; nick NULL: the client's own. */
 static struct outbound_queue_item *occupant_of(const char *nick)
 {
     const struct packet fields = {
@@ -57,7 +57,7 @@ static void free_all(struct outbound_queue_item *items)
     }
 }
 
-/* Steps until something is to be done. */
+/* Steps the queue until it returns an action other than OUTBOUND_QUEUE_AGAIN. */
 static enum outbound_queue_action next(struct outbound_queue *o,
                                        struct outbound_queue_item **item)
 {
@@ -100,7 +100,7 @@ static void nothing_is_written_past_an_unmarked_message(void **state)
     outbound_queue_add(&o, message_of(11));
     expect_write(&o, 1);
     assert_int_equal(expect_mark(&o, 10), 2);
-    assert_int_equal(expect_mark(&o, 11), 4); /* its number is reserved, too */
+    assert_int_equal(expect_mark(&o, 11), 4); /* its sequence number is reserved too */
     expect_nothing(&o);
     outbound_queue_marked(&o, 4);
     expect_nothing(&o);
@@ -112,7 +112,7 @@ static void nothing_is_written_past_an_unmarked_message(void **state)
     outbound_queue_done(&o);
 }
 
-static void a_refused_mark_is_asked_for_again(void **state)
+static void a_refused_mark_is_requested_again(void **state)
 {
     (void)state;
     struct outbound_queue o = {0};
@@ -123,7 +123,7 @@ static void a_refused_mark_is_asked_for_again(void **state)
     outbound_queue_unmarked(&o, 1);
     expect_mark(&o, 10);
     outbound_queue_marked(&o, 1);
-    outbound_queue_unmarked(&o, 1); /* too late to matter */
+    outbound_queue_unmarked(&o, 1); /* ignored: already marked */
     expect_write(&o, 1);
     expect_nothing(&o);
     outbound_queue_done(&o);
@@ -143,10 +143,10 @@ static void without_acknowledgements_no_mark_is_needed(void **state)
     free_all(items);
     outbound_queue_enable(&o, true);
     outbound_queue_add(&o, message_of(12));
-    assert_int_equal(expect_mark(&o, 12), 1); /* counts from here */
+    assert_int_equal(expect_mark(&o, 12), 1); /* numbering restarts at <enable/> */
     outbound_queue_marked(&o, 1);
     expect_write(&o, 1);
-    /* The first acknowledgement covers what came before, too. */
+    /* The first acknowledgement also covers stanzas written before <enable/>. */
     items = outbound_queue_confirm(&o, outbound_queue_full_count(&o, 0));
     assert_int_equal(items->message, 11);
     assert_null(items->next);
@@ -164,11 +164,11 @@ static const struct count_case {
     {"one too many", 0, 0, 1, UINT64_MAX},
     {"all", 0, 5, 5, 5},
     {"more than written", 0, 5, 6, UINT64_MAX},
-    {"as before", 3, 5, 3, 3},
-    {"less than before", 3, 5, 2, UINT64_MAX},
-    {"around the end of 32 bits", 0xfffffffe, 0x100000003, 2, 0x100000002},
-    {"the last before it", 0xfffffffe, 0x100000003, 0xffffffff, 0xffffffff},
-    {"some of it", 3, 9, 5, 5},
+    {"same as the last ack", 3, 5, 3, 3},
+    {"less than the last ack", 3, 5, 2, UINT64_MAX},
+    {"across the 32-bit wrap", 0xfffffffe, 0x100000003, 2, 0x100000002},
+    {"just before the wrap", 0xfffffffe, 0x100000003, 0xffffffff, 0xffffffff},
+    {"partial ack", 3, 9, 5, 5},
     {"exactly at the wrap", 0xfffffffd, 0x100000000, 0, 0x100000000},
     {"too many after the wrap", 0xfffffffd, 0x100000007, 8, UINT64_MAX},
 };
@@ -180,7 +180,7 @@ static void counts_are_modulo_two_to_the_32(void **state)
     assert_int_equal(outbound_queue_full_count(&o, c->h), c->full);
 }
 
-static void a_resume_numbers_on_from_the_clients_count(void **state)
+static void numbering_continues_from_the_clients_h_after_a_resume(void **state)
 {
     (void)state;
     struct outbound_queue o = {0};
@@ -232,12 +232,12 @@ static void presence_in_the_backlog_is_merged(void **state)
     assert_int_equal(next(&o, &item), OUTBOUND_QUEUE_WRITE);
     assert_true(span_is(item->presence->from, "b"));
     expect_nothing(&o);
-    outbound_queue_add(&o, presence_of("a", 3)); /* the one before has gone */
+    outbound_queue_add(&o, presence_of("a", 3)); /* the previous one is already written */
     expect_write(&o, 4);
     outbound_queue_done(&o);
 }
 
-static void an_inactive_client_gets_what_cannot_wait(void **state)
+static void an_inactive_client_gets_urgent_stanzas(void **state)
 {
     (void)state;
     struct outbound_queue o = {0};
@@ -247,8 +247,7 @@ static void an_inactive_client_gets_what_cannot_wait(void **state)
     outbound_queue_add(&o, presence_of("b", 1));
     expect_nothing(&o);
     outbound_queue_add(&o, message_of(1));
-    outbound_queue_add(&o,
-                       presence_of("a", 2)); /* takes the place of one that was to go along */
+    outbound_queue_add(&o, presence_of("a", 2)); /* replaces the first presence */
     assert_int_equal(next(&o, &item), OUTBOUND_QUEUE_WRITE);
     assert_true(span_is(item->presence->from, "b"));
     expect_write(&o, 2);
@@ -258,7 +257,7 @@ static void an_inactive_client_gets_what_cannot_wait(void **state)
     outbound_queue_done(&o);
 }
 
-static void limits_hold(void **state)
+static void limits_are_enforced(void **state)
 {
     (void)state;
     struct outbound_queue o = {0};
@@ -316,13 +315,13 @@ static void a_candidate_can_be_discarded_or_loaded(void **state)
     outbound_queue_done(&o);
 }
 
-/* ---- Many lives ------------------------------------------------------------------------ */
+/* ---- Randomized runs --------------------------------------------------------------------- */
 
-/* A client that keeps all it gets, loses streams, resumes and acknowledges late. */
+/* A client that records what it receives, disconnects, resumes and acknowledges late. */
 struct client_model {
     uint64_t got[2048]; /* messages, in order */
     size_t count;
-    uint64_t h; /* stanzas it has */
+    uint64_t h; /* stanzas received */
     bool is_cut;
 };
 
@@ -345,10 +344,10 @@ static void a_stanza_arrives(struct client_model *c, const struct outbound_queue
                              struct prng *random)
 {
     if (c->is_cut || prng_below(random, 30) == 0) {
-        c->is_cut = true; /* this one and all behind it are lost */
+        c->is_cut = true; /* this stanza and all later ones are lost */
         return;
     }
-    assert_int_equal(item->seq, c->h + 1); /* contiguous, whatever happened */
+    assert_int_equal(item->seq, c->h + 1); /* no gaps in the sequence */
     c->h++;
     if (item->message)
         c->got[c->count++] = item->message;
@@ -368,7 +367,7 @@ static void life_answer_mark(struct life *l)
 {
     const struct mark_model *mark = &l->marks[l->answered++];
     if (mark->epoch != l->epoch)
-        return; /* fenced: the session asks again under its new epoch */
+        return; /* fenced: the session retries under its new epoch */
     if (prng_below(&l->random, 10) == 0)
         outbound_queue_unmarked(&l->o, mark->seq);
     else
@@ -428,7 +427,7 @@ static void each_message_arrives_once_and_in_order(void **state)
     }
 }
 
-/* Who enters a large room is told of thousands at once; that ends nobody's session. */
+/* Joining a large room queues thousands of presences at once. That must not end the session. */
 static void rooms_have_limits_of_their_own(void **state)
 {
     (void)state;
@@ -445,7 +444,7 @@ static void rooms_have_limits_of_their_own(void **state)
     o.is_frozen = true;
     outbound_queue_add(&o, occupant_of("a@room/x"));
     outbound_queue_add(&o, occupant_of("a@room/y"));
-    outbound_queue_add(&o, occupant_of("a@room/x")); /* takes the place of the first */
+    outbound_queue_add(&o, occupant_of("a@room/x")); /* replaces the first */
     assert_int_equal(o.backlog.count, 2);
     assert_int_equal(o.room_count, 2);
     outbound_queue_thaw(&o);
@@ -458,8 +457,8 @@ static void rooms_have_limits_of_their_own(void **state)
     outbound_queue_done(&o);
 }
 
-/* What is said in rooms is in no inbox, whose limit would be enough. */
-static void words_of_rooms_do_not_pile_up(void **state)
+/* Room messages bypass the inbox and its limit, so the queue must limit them. */
+static void queued_room_messages_are_limited(void **state)
 {
     (void)state;
     const struct packet fields = {
@@ -509,8 +508,8 @@ static void stanzas_of_federated_rooms_have_a_size_limit(void **state)
     }
 }
 
-/* News take the place of old ones at once, however much waits for an inactive client. */
-static void news_among_many_cost_the_same(void **state)
+/* Replacing a queued presence takes constant time, however long the backlog is. */
+static void replacing_a_presence_takes_constant_time(void **state)
 {
     (void)state;
     enum { NICKS = 40000, CPU_S_MAX = 1 };
@@ -530,18 +529,18 @@ int main(void)
 {
     struct CMUnitTest tests[13 + COUNT_OF(count_cases)] = {
         cmocka_unit_test(nothing_is_written_past_an_unmarked_message),
-        cmocka_unit_test(a_refused_mark_is_asked_for_again),
+        cmocka_unit_test(a_refused_mark_is_requested_again),
         cmocka_unit_test(without_acknowledgements_no_mark_is_needed),
-        cmocka_unit_test(a_resume_numbers_on_from_the_clients_count),
+        cmocka_unit_test(numbering_continues_from_the_clients_h_after_a_resume),
         cmocka_unit_test(presence_in_the_backlog_is_merged),
-        cmocka_unit_test(an_inactive_client_gets_what_cannot_wait),
-        cmocka_unit_test(limits_hold),
+        cmocka_unit_test(an_inactive_client_gets_urgent_stanzas),
+        cmocka_unit_test(limits_are_enforced),
         cmocka_unit_test(a_candidate_can_be_discarded_or_loaded),
         cmocka_unit_test(each_message_arrives_once_and_in_order),
         cmocka_unit_test(rooms_have_limits_of_their_own),
         cmocka_unit_test(stanzas_of_federated_rooms_have_a_size_limit),
-        cmocka_unit_test(news_among_many_cost_the_same),
-        cmocka_unit_test(words_of_rooms_do_not_pile_up),
+        cmocka_unit_test(replacing_a_presence_takes_constant_time),
+        cmocka_unit_test(queued_room_messages_are_limited),
     };
     size_t count = 12;
     for (size_t i = 0; i < COUNT_OF(count_cases); i++)

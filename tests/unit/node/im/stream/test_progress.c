@@ -5,7 +5,7 @@
 #include "node/im/stream/progress.h"
 #include "tests/support/imcluster.h"
 
-/* The session's safe count in the log, as the client counts. */
+/* The session's safe count in the log, as an XEP-0198 h. */
 static uint64_t stored_h(struct test *t, const struct imclient *c)
 {
     Store__SessionRow *row = NULL;
@@ -16,7 +16,7 @@ static uint64_t stored_h(struct test *t, const struct imclient *c)
     return h;
 }
 
-/* Bob, on the second node, has sent two presences that another node has. */
+/* Bob, on the second node, sends two presences, which are mirrored to other nodes. */
 static void show_twice(struct test *t)
 {
     imclient_bind(&t->b, &t->c.nodes[N2], "bob", "y");

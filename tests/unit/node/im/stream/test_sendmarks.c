@@ -24,7 +24,7 @@ static bool is_stored(const struct imclient *c)
            inbound_seq_is_quiet(&c->session->inbound);
 }
 
-/* Alice and Bob see each other, and have nothing on its way to the log. */
+/* Logs Alice and Bob in, and waits until they see each other and have no pending proposals. */
 static void sign_in(struct test *t, int node_of_bob)
 {
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -54,7 +54,7 @@ static void one_entry_on_one_node(void **state)
     assert_int_equal(entries_for_a_message(*state, N1), 1);
 }
 
-static void two_entries_beside_an_older_node(void **state)
+static void two_entries_with_an_older_node(void **state)
 {
     assert_int_equal(entries_for_a_message(*state, N2), 2);
 }
@@ -95,7 +95,7 @@ static void a_message_sent_during_a_takeover_arrives_once(void **state)
                      1);
 }
 
-/* Bob reserves a number for a message of Alice, whose node then stands still. */
+/* Bob's session reserves a sequence number for a message from Alice, whose node then stalls. */
 static uint64_t reserve_and_stall(struct test *t)
 {
     sign_in(t, N2);
@@ -214,7 +214,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(one_entry_on_one_node),
-        cmocka_unit_test_setup_teardown(two_entries_beside_an_older_node,
+        cmocka_unit_test_setup_teardown(two_entries_with_an_older_node,
                                         imcluster_setup_upgrading, imcluster_teardown),
         CASE(a_received_message_is_not_repeated_after_two_takeovers),
         CASE(a_message_sent_during_a_takeover_arrives_once),

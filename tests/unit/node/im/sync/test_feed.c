@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Waiting for the change feed: notes from other nodes, and feed_barrier. */
+/* Waiting for the change feed: session updates from other nodes, and feed_barrier. */
 #include "node/im/sync/feed.h"
 
 #include "base/util/cleanup.h"
@@ -15,13 +15,13 @@ static void set_on_first_node(struct test *t)
     imcluster_ring(&t->c);
 }
 
-static void a_note_is_released_although_the_feed_was_followed(void **state)
+static void a_held_update_is_released_after_the_feed_was_followed(void **state)
 {
     struct test *t = *state;
     struct imworld *w = &t->c.nodes[N2];
     struct im_worker *worker = im_worker_of(w->im, SPAN(BOB));
     CLEANUP(strbuf_done) struct strbuf note = {0};
-    /* Without acknowledgements, whose log entries would wake the worker again. */
+    /* Stream management stays off, because its log entries would wake the worker again. */
     imclient_bind(&t->a, w, "alice", "x");
     imclient_show(&t->a, PRESENCE_AVAILABLE, 0, NULL);
     imclient_bind(&t->b, &t->c.nodes[N1], "bob", "y");
@@ -117,7 +117,7 @@ static void a_barrier_does_not_wait_for_a_stopped_worker(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_note_is_released_although_the_feed_was_followed,
+        cmocka_unit_test_setup_teardown(a_held_update_is_released_after_the_feed_was_followed,
                                         imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_barrier_waits_for_a_worker_with_a_full_mailbox,
                                         imcluster_setup, imcluster_teardown),

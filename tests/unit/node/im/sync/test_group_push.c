@@ -96,7 +96,7 @@ static uint64_t roster_version(struct imworld *w, const char *user)
     return version;
 }
 
-/* Returns the number of stanzas that bob has. */
+/* Returns the number of stanzas sent to bob. */
 static uint64_t bob_sees_alice(struct test *t)
 {
     log_in(t, &t->a, N1, "alice");

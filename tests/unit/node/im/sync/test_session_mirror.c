@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One presence service on several nodes: people on different nodes see each other and talk. */
+/* Session mirrors: users on different nodes exchange presence and messages. */
 #include "node/im/core/live_session.h"
 #include "node/im/session/session.h"
 #include "tests/support/imcluster.h"
 #include "tests/support/turnedclock.h"
 
-/* ---- One service ------------------------------------------------------------------------ */
+/* ---- Tests ------------------------------------------------------------------------------- */
 
-static void friends_on_two_nodes_see_each_other(void **state)
+static void contacts_on_two_nodes_see_each_other(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -24,8 +24,7 @@ static void friends_on_two_nodes_see_each_other(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 1);
 }
 
-/* Carol's node has packed Alice's subscribers at her first presence, and must notice changes.
- */
+/* Carol's node caches Alice's subscribers at her first presence, and must notice changes. */
 static void a_mirror_follows_changes_of_subscribers(void **state)
 {
     struct test *t = *state;
@@ -46,7 +45,7 @@ static void a_mirror_follows_changes_of_subscribers(void **state)
     assert_int_equal(imclient_times(&t->carol, "P " ALICE "/x unavailable"), 1);
 }
 
-static void stored_and_live_stanzas_arrive(void **state)
+static void persistent_and_transient_stanzas_arrive(void **state)
 {
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -94,8 +93,8 @@ static void a_resource_is_taken_over_from_another_node(void **state)
     imclient_await(&t->b2, "M " ALICE "/x m");
 }
 
-/* The node where the client comes back had not heard of its former session: the one that dies
- * had told others only. */
+/* The client logs in again on a node that has no mirror of its old session: the failed node's
+ * updates reached only the other nodes. */
 static void take_over_unheard_of(struct test *t)
 {
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
@@ -105,13 +104,13 @@ static void take_over_unheard_of(struct test *t)
     imcluster_kill(&t->c, N2);
     imclient_bind(&t->b2, &t->c.nodes[N3], "bob", "y");
     t->c.is_deaf[N3][N1] = false;
-    session_set_carbons(t->b2.session, true); /* it is told of twice before it says anything */
+    session_set_carbons(t->b2.session, true); /* a second update before any presence */
     imclient_say(&t->b2, ALICE, "m");
     imclient_await(&t->a, "M " BOB "/y m");
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
 }
 
-static void who_was_known_to_others_only_is_taken_over(void **state)
+static void a_session_unknown_to_the_new_node_is_replaced(void **state)
 {
     struct test *t = *state;
     take_over_unheard_of(t);
@@ -120,7 +119,7 @@ static void who_was_known_to_others_only_is_taken_over(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
 }
 
-static void who_takes_over_and_says_nothing_is_gone_in_the_end(void **state)
+static void a_replacing_session_without_presence_becomes_unavailable(void **state)
 {
     struct test *t = *state;
     take_over_unheard_of(t);
@@ -129,9 +128,9 @@ static void who_takes_over_and_says_nothing_is_gone_in_the_end(void **state)
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 1);
 }
 
-/* A bind is answered late, and nobody waits for it any more. Meanwhile its client has signed in
- * at another node, which no node led: the log does not know that session yet. */
-static void who_has_given_up_takes_over_nothing(void **state)
+/* A bind completes after it was cancelled. Meanwhile the client has logged in on another node
+ * while there was no leader, so the log does not have that session yet. */
+static void a_cancelled_bind_does_not_replace_a_newer_session(void **state)
 {
     struct test *t = *state;
     struct imworld *w = &t->c.nodes[N1];
@@ -141,14 +140,14 @@ static void who_has_given_up_takes_over_nothing(void **state)
     const uint64_t before = replica_applied(w->replica);
     imclient_start_bind(&t->b, w, "bob", "y");
     session_request_cancel(t->b.request);
-    IMWORLD_UNTIL(w, replica_applied(w->replica) >= before + 2); /* its claim, its end */
+    IMWORLD_UNTIL(w, replica_applied(w->replica) >= before + 2); /* claim and end */
     imclient_say(&t->a, ALICE, "later");
     imclient_await(&t->a, "M " ALICE "/x later");
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
 }
 
-/* The log has put his sign-in in the place of the session at the dead node. */
-static void who_has_given_up_is_gone_with_what_he_replaced(void **state)
+/* In the log, the cancelled bind has replaced the session on the failed node. */
+static void a_cancelled_bind_ends_the_session_that_it_replaced(void **state)
 {
     struct test *t = *state;
     struct imworld *w = &t->c.nodes[N1];
@@ -164,23 +163,24 @@ static void who_has_given_up_is_gone_with_what_he_replaced(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(friends_on_two_nodes_see_each_other, imcluster_setup,
+        cmocka_unit_test_setup_teardown(contacts_on_two_nodes_see_each_other, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_mirror_follows_changes_of_subscribers,
                                         imcluster_setup, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(stored_and_live_stanzas_arrive, imcluster_setup,
-                                        imcluster_teardown),
+        cmocka_unit_test_setup_teardown(persistent_and_transient_stanzas_arrive,
+                                        imcluster_setup, imcluster_teardown),
         cmocka_unit_test_setup_teardown(directed_presence_is_undone_everywhere, imcluster_setup,
                                         imcluster_teardown),
         cmocka_unit_test_setup_teardown(a_resource_is_taken_over_from_another_node,
                                         imcluster_setup, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(who_was_known_to_others_only_is_taken_over,
+        cmocka_unit_test_setup_teardown(a_session_unknown_to_the_new_node_is_replaced,
                                         imcluster_setup, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(who_takes_over_and_says_nothing_is_gone_in_the_end,
+        cmocka_unit_test_setup_teardown(
+            a_replacing_session_without_presence_becomes_unavailable, imcluster_setup,
+            imcluster_teardown),
+        cmocka_unit_test_setup_teardown(a_cancelled_bind_does_not_replace_a_newer_session,
                                         imcluster_setup, imcluster_teardown),
-        cmocka_unit_test_setup_teardown(who_has_given_up_takes_over_nothing, imcluster_setup,
-                                        imcluster_teardown),
-        cmocka_unit_test_setup_teardown(who_has_given_up_is_gone_with_what_he_replaced,
+        cmocka_unit_test_setup_teardown(a_cancelled_bind_ends_the_session_that_it_replaced,
                                         imcluster_setup, imcluster_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Connections of clients over real loopback sockets with TLS: the whole negotiation, and
- * what ends it early. */
+/* Client connections over loopback sockets with TLS: the full stream negotiation, and the
+ * errors that abort it. */
 #include "node/xmpp/c2s/c2s_state.h"
 #include "tests/support/c2sworld.h"
 
 /* ---- Tests ---------------------------------------------------------------------------- */
 
-static void the_whole_way(void **state)
+static void full_negotiation(void **state)
 {
     struct caller c;
     (void)state;
@@ -40,8 +40,8 @@ static void direct_tls(void **state)
     caller_leave(&c);
 }
 
-/* CVE-2011-0411 and its kind: what stands behind <starttls/> in the clear is not obeyed. */
-static void nothing_is_smuggled_into_tls(void **state)
+/* STARTTLS injection (CVE-2011-0411): plaintext that follows <starttls/> is discarded. */
+static void plaintext_after_starttls_is_discarded(void **state)
 {
     struct caller c;
     (void)state;
@@ -60,7 +60,7 @@ static void nothing_is_smuggled_into_tls(void **state)
     caller_leave(&c);
 }
 
-static void scram_signs_in(void **state)
+static void scram_authenticates(void **state)
 {
     struct caller c;
     CLEANUP(strbuf_done) struct strbuf text = {0}, challenge = {0}, final = {0};
@@ -85,11 +85,11 @@ static void scram_signs_in(void **state)
     base64_encode(&text, strbuf_span(&final));
     strbuf_add_text(&text, "</response>");
     caller_send(&c, text.data);
-    caller_wants(&c, "<success " SASL ">dj"); /* "v=…": the server proves itself */
+    caller_wants(&c, "<success " SASL ">dj"); /* "v=": the server signature */
     caller_leave(&c);
 }
 
-static void many_tries_are_normal(void **state)
+static void sasl_retries_are_allowed_up_to_a_limit(void **state)
 {
     struct caller c;
     (void)state;
@@ -116,7 +116,7 @@ static void many_tries_are_normal(void **state)
     caller_leave(&c);
 }
 
-/* Where the client stands when it says something wrong. */
+/* The negotiation stage at which the client sends invalid input. */
 enum caller_stage { CALLER_PLAIN, CALLER_SECURED, CALLER_AUTHENTICATED, CALLER_BOUND };
 
 static const struct c2s_fatal {
@@ -126,25 +126,27 @@ static const struct c2s_fatal {
     size_t filler; /* bytes of x that follow */
     const char *condition;
 } fatal[] = {
-    {"signing in without TLS", CALLER_PLAIN, "<auth " SASL " mechanism='PLAIN'>AA==</auth>", 0,
+    {"SASL without TLS", CALLER_PLAIN, "<auth " SASL " mechanism='PLAIN'>AA==</auth>", 0,
      "policy-violation"},
     {"a stanza without TLS", CALLER_PLAIN, "<message/>", 0, "policy-violation"},
-    {"a stanza before sign-in", CALLER_SECURED, "<message/>", 0, "not-authorized"},
-    {"too much before sign-in", CALLER_SECURED, "<auth " SASL " mechanism='PLAIN'>",
-     SIGN_IN_MAX, "policy-violation"},
-    {"an endless tag", CALLER_PLAIN, "<starttls ns='", 2UL * SIGN_IN_MAX, "policy-violation"},
-    {"another domain after sign-in", CALLER_AUTHENTICATED,
+    {"a stanza before authentication", CALLER_SECURED, "<message/>", 0, "not-authorized"},
+    {"oversized input before authentication", CALLER_SECURED,
+     "<auth " SASL " mechanism='PLAIN'>", SIGN_IN_MAX, "policy-violation"},
+    {"an unterminated tag", CALLER_PLAIN, "<starttls ns='", 2UL * SIGN_IN_MAX,
+     "policy-violation"},
+    {"another domain after authentication", CALLER_AUTHENTICATED,
      "<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' "
      "to='evil.example' version='1.0'>",
      0, "host-unknown"},
     {"a stanza before bind", CALLER_AUTHENTICATED, HEADER "<message to='bob@d.example'/>", 0,
      "not-authorized"},
-    {"too much after sign-in", CALLER_BOUND, "<message><body>", STANZA_MAX, "policy-violation"},
-    {"no XML", CALLER_BOUND, "<message></presence>", 0, "not-well-formed"},
+    {"oversized stanza after bind", CALLER_BOUND, "<message><body>", STANZA_MAX,
+     "policy-violation"},
+    {"malformed XML", CALLER_BOUND, "<message></presence>", 0, "not-well-formed"},
     {"an entity", CALLER_BOUND, "<message><body>&lol;</body></message>", 0, "stream:error"},
     {"a comment", CALLER_BOUND, "<!-- hidden -->", 0, "restricted-xml"},
-    {"a stanza of no kind", CALLER_BOUND, "<letter/>", 0, "unsupported-stanza-type"},
-    {"another's name", CALLER_BOUND, "<message from='bob@d.example'/>", 0, "invalid-from"},
+    {"an unknown stanza type", CALLER_BOUND, "<letter/>", 0, "unsupported-stanza-type"},
+    {"a forged from", CALLER_BOUND, "<message from='bob@d.example'/>", 0, "invalid-from"},
 };
 
 static void caller_go(struct caller *c, enum caller_stage stage)
@@ -164,7 +166,7 @@ static void caller_go(struct caller *c, enum caller_stage stage)
     }
 }
 
-static void what_ends_a_stream(void **state)
+static void invalid_input_causes_a_stream_error(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(fatal); i++) {
@@ -184,7 +186,7 @@ static void what_ends_a_stream(void **state)
     }
 }
 
-/* A stanza as large as the limit goes through. */
+/* A stanza of exactly the maximum size is accepted. */
 static void a_stanza_at_the_limit(void **state)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
@@ -197,11 +199,11 @@ static void a_stanza_at_the_limit(void **state)
     strbuf_add_text(&text, tail);
     caller_sign_in(&c);
     caller_send(&c, text.data);
-    caller_wants(&c, "id='big'"); /* the server itself reads no messages, and says so */
+    caller_wants(&c, "id='big'"); /* a message to the server returns an error */
     caller_leave(&c);
 }
 
-static void sign_in_takes_too_long(void **state)
+static void login_times_out(void **state)
 {
     struct c2s_limits hasty = limits;
     struct caller c;
@@ -215,8 +217,8 @@ static void sign_in_takes_too_long(void **state)
     caller_leave(&c);
 }
 
-/* The answer is larger than what may wait from now on. */
-static void who_does_not_read_is_cut_off(void **state)
+/* The second response exceeds the lowered limit on unread output. */
+static void too_much_unread_output_closes_the_connection(void **state)
 {
     struct c2s_limits narrow = limits;
     struct caller c;
@@ -234,7 +236,7 @@ static void who_does_not_read_is_cut_off(void **state)
     c2s_service_set_limits(service, &limits);
 }
 
-static void a_service_that_closes_says_so(void **state)
+static void closing_the_service_sends_system_shutdown(void **state)
 {
     struct caller c;
     (void)state;
@@ -268,7 +270,7 @@ static void clients_learn_of_the_other_node(void **state)
     caller_secure(&c);
     caller_send(&c, HEADER);
     caller_wants(&c, "</stream:features>");
-    assert_null(strstr(c.in.data, "<hostname ")); /* nobody knows who it is */
+    assert_null(strstr(c.in.data, "<hostname ")); /* the user is not known yet */
     caller_leave(&c);
 
     caller_connect(&c);
@@ -285,11 +287,11 @@ static void clients_learn_of_the_other_node(void **state)
     caller_wants(&c, "<success ");
     caller_send(&c, HEADER "<iq type='set' id='b'>" BIND "</iq>"
                            "<enable xmlns='urn:xmpp:sm:3' resume='true'/>");
-    caller_wants(&c, "location='192.0.2.2:4'"); /* of the same kind */
+    caller_wants(&c, "location='192.0.2.2:4'"); /* the direct TLS port */
     caller_leave(&c);
 }
 
-static void a_node_that_is_away_sends_clients_on(void **state)
+static void a_drained_node_redirects_clients(void **state)
 {
     struct caller c;
     (void)state;
@@ -302,7 +304,7 @@ static void a_node_that_is_away_sends_clients_on(void **state)
                  "xmlns='urn:ietf:params:xml:ns:xmpp-streams'>192.0.2.2:3</see-other-host>");
     caller_wants_end(&c);
     caller_leave(&c);
-    caller_sign_in(&c); /* it knows no other */
+    caller_sign_in(&c); /* no other node is known */
     caller_leave(&c);
 
     two_nodes(FAILOVER_IDLE, FAILOVER_DOWN);
@@ -310,7 +312,7 @@ static void a_node_that_is_away_sends_clients_on(void **state)
     caller_leave(&c);
 }
 
-static void a_crowd_signs_in_by_turns(void **state)
+static void logins_are_rate_limited(void **state)
 {
     static struct login_limit_place crowd[20];
     struct login_limit *pacing = &service->turns.pacing;
@@ -332,27 +334,32 @@ static void a_crowd_signs_in_by_turns(void **state)
 
     pacing->rate = LOGIN_LIMIT_RATE_MIN;
     pacing->tokens = 0;
-    caller_sign_in(&c); /* its turns come: one for TLS, one for the password */
+    caller_sign_in(&c); /* admitted twice: for TLS and for the password */
     caller_leave(&c);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_whole_way, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(full_negotiation, c2s_setup, c2s_teardown),
         cmocka_unit_test_setup_teardown(direct_tls, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(nothing_is_smuggled_into_tls, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(scram_signs_in, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(many_tries_are_normal, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(what_ends_a_stream, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(plaintext_after_starttls_is_discarded, c2s_setup,
+                                        c2s_teardown),
+        cmocka_unit_test_setup_teardown(scram_authenticates, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(sasl_retries_are_allowed_up_to_a_limit, c2s_setup,
+                                        c2s_teardown),
+        cmocka_unit_test_setup_teardown(invalid_input_causes_a_stream_error, c2s_setup,
+                                        c2s_teardown),
         cmocka_unit_test_setup_teardown(a_stanza_at_the_limit, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(sign_in_takes_too_long, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(who_does_not_read_is_cut_off, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(a_service_that_closes_says_so, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(a_crowd_signs_in_by_turns, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(login_times_out, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(too_much_unread_output_closes_the_connection, c2s_setup,
+                                        c2s_teardown),
+        cmocka_unit_test_setup_teardown(closing_the_service_sends_system_shutdown, c2s_setup,
+                                        c2s_teardown),
+        cmocka_unit_test_setup_teardown(logins_are_rate_limited, c2s_setup, c2s_teardown),
         cmocka_unit_test_setup_teardown(clients_learn_of_the_other_node, c2s_setup,
                                         c2s_teardown),
-        cmocka_unit_test_setup_teardown(a_node_that_is_away_sends_clients_on, c2s_setup,
+        cmocka_unit_test_setup_teardown(a_drained_node_redirects_clients, c2s_setup,
                                         c2s_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,7 @@ enum { CONNECTIONS = C2S_PARSER_LRU_MAX + 3 };
 static struct c2s_service service;
 static struct c2s *all;
 
-/* One stanza, which makes a parser. */
+/* Parses one stanza, which allocates a parser. */
 static void speak(struct c2s *c)
 {
     struct xml_reader_event event;
@@ -54,7 +54,7 @@ static bool has_parser(size_t i)
     return !xml_reader_is_parked(all[i].reader);
 }
 
-static void only_so_many_are_warm(void **state)
+static void the_number_of_parsers_is_limited(void **state)
 {
     (void)state;
     for (size_t i = 0; i < C2S_PARSER_LRU_MAX; i++)
@@ -68,7 +68,7 @@ static void only_so_many_are_warm(void **state)
     assert_true(has_parser(C2S_PARSER_LRU_MAX));
 }
 
-static void who_speaks_stays(void **state)
+static void the_least_recently_used_parser_is_evicted(void **state)
 {
     (void)state;
     for (size_t i = 0; i < C2S_PARSER_LRU_MAX; i++)
@@ -78,13 +78,13 @@ static void who_speaks_stays(void **state)
     speak(&all[C2S_PARSER_LRU_MAX]);
     assert_true(has_parser(0));
     assert_false(has_parser(1));
-    speak(&all[1]); /* and comes back */
+    speak(&all[1]); /* gets a parser again */
     assert_true(has_parser(1));
     assert_false(has_parser(2));
 }
 
-/* Its element waits for room upwards. */
-static void who_is_held_stays(void **state)
+/* A connection keeps its parser while its element waits for space in the session's mailbox. */
+static void a_held_connection_keeps_its_parser(void **state)
 {
     (void)state;
     for (size_t i = 0; i < C2S_PARSER_LRU_MAX; i++)
@@ -99,7 +99,7 @@ static void who_is_held_stays(void **state)
     assert_false(has_parser(1));
     all[0].holds = 0;
     all[0].marks = mem_zeroed(1, sizeof(*all[0].marks));
-    all[0].mark_count = 1; /* not with the peer yet */
+    all[0].mark_count = 1; /* output not yet acknowledged by TCP */
     assert_true(c2s_parser_lru_cool(&all[0]));
     assert_false(has_parser(0));
     assert_non_null(all[0].marks);
@@ -112,9 +112,12 @@ static void who_is_held_stays(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(only_so_many_are_warm, warm_setup, warm_teardown),
-        cmocka_unit_test_setup_teardown(who_speaks_stays, warm_setup, warm_teardown),
-        cmocka_unit_test_setup_teardown(who_is_held_stays, warm_setup, warm_teardown),
+        cmocka_unit_test_setup_teardown(the_number_of_parsers_is_limited, warm_setup,
+                                        warm_teardown),
+        cmocka_unit_test_setup_teardown(the_least_recently_used_parser_is_evicted, warm_setup,
+                                        warm_teardown),
+        cmocka_unit_test_setup_teardown(a_held_connection_keeps_its_parser, warm_setup,
+                                        warm_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

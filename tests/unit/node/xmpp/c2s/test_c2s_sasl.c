@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sign-in by SASL2 over real connections: with its first password a client gets a token, and
- * comes back with that in one round trip. */
+/* SASL2 over real connections: a client gets a FAST token with its password login, and later
+ * logs in with it in one round trip. */
 #include <openssl/hmac.h>
 
 #include "node/xmpp/c2s/c2s_state.h"
@@ -12,7 +12,8 @@
 #define FAST  "xmlns='urn:xmpp:fast:0'"
 #define SM    "xmlns='urn:xmpp:sm:3'"
 
-/* PLAIN or a token, with an agent; inner: what else is wished for. */
+/* Sends <authenticate/> with PLAIN or a token and a user agent; inner: further inline
+ * requests. */
 static void caller_authenticate(struct caller *c, const char *token, const char *inner)
 {
     CLEANUP(strbuf_done) struct strbuf message = {0}, text = {0};
@@ -40,7 +41,7 @@ static char *caller_read_to(struct caller *c, const char *end)
     return strndup(c->in.data + start, c->read - start - strlen(end));
 }
 
-/* With a token from then on, one message leads from the features to the session. */
+/* With a token, one request takes the client from the stream features to a session. */
 static void one_round_trip(void **state)
 {
     struct caller c;
@@ -69,7 +70,7 @@ static void one_round_trip(void **state)
     c.ssl = NULL;
     caller_leave(&c);
 
-    /* XEP-0198, 4: it claims a stanza that was never sent. */
+    /* XEP-0198, 4: h acknowledges a stanza that was never sent. */
     CLEANUP(strbuf_done) struct strbuf resume = {0};
     strbuf_printf(&resume, "<resume " SM " h='1' previd='%s'/>", id);
     caller_begin(&c);
@@ -78,7 +79,7 @@ static void one_round_trip(void **state)
     caller_wants_end(&c);
     caller_leave(&c);
 
-    /* Back to the same stream. */
+    /* Resume the same session. */
     strbuf_clear(&resume);
     strbuf_printf(&resume, "<fast " FAST " count='1'/><resume " SM " h='0' previd='%s'/>", id);
     caller_begin(&c);
@@ -93,7 +94,8 @@ static void one_round_trip(void **state)
     caller_wants_end(&c);
     caller_leave(&c);
 
-    /* That is over: the same resource anew; and a copy of what was sent is worth nothing. */
+    /* The session has ended. A replayed request is rejected, and a fresh one binds the same
+     * resource. */
     strbuf_add_text(&resume, "<bind xmlns='urn:xmpp:bind:0'><tag>t</tag></bind>");
     caller_begin(&c);
     caller_authenticate(&c, token, resume.data);
@@ -109,7 +111,7 @@ static void one_round_trip(void **state)
     free(id);
 }
 
-/* Signs in with the password; returns a token for HT-SHA-256-NONE. */
+/* Logs in with the password; returns a token for HT-SHA-256-NONE. */
 static char *caller_get_token(void)
 {
     struct caller c;
@@ -122,7 +124,7 @@ static char *caller_get_token(void)
     return token;
 }
 
-static void a_new_password_ends_tokens(void **state)
+static void a_new_password_revokes_tokens(void **state)
 {
     struct caller c;
     (void)state;
@@ -135,14 +137,15 @@ static void a_new_password_ends_tokens(void **state)
     caller_begin(&c);
     caller_authenticate(&c, token, "");
     caller_wants(&c, "<not-authorized ");
-    caller_authenticate(&c, NULL, ""); /* the same stream goes on */
+    caller_authenticate(&c, NULL, ""); /* retry on the same stream */
     caller_wants(&c, "<success ");
     caller_leave(&c);
     free(token);
 }
 
-/* Old tokens are no guesses: whoever else guesses from this address slows nobody down. */
-static void a_token_waits_for_no_guesser(void **state)
+/* Outdated tokens do not count as password guesses, and failed passwords do not delay a token
+ * login. */
+static void tokens_are_exempt_from_the_login_backoff(void **state)
 {
     struct caller c;
     (void)state;
@@ -152,7 +155,7 @@ static void a_token_waits_for_no_guesser(void **state)
         caller_authenticate(&c, "an old one", "");
         caller_wants(&c, "</failure>");
     }
-    caller_plain(&c, "secret"); /* at once, too */
+    caller_plain(&c, "secret"); /* not delayed */
     caller_wants(&c, "<success ");
     caller_leave(&c);
 
@@ -168,8 +171,8 @@ static void a_token_waits_for_no_guesser(void **state)
     free(token);
 }
 
-/* Only who needs no password check takes no turn for one. */
-static void a_made_up_resume_saves_no_turn(void **state)
+/* Only a login that needs no password check bypasses the rate limit for password checks. */
+static void a_fake_resume_does_not_bypass_the_rate_limit(void **state)
 {
     struct caller c;
     (void)state;
@@ -178,7 +181,7 @@ static void a_made_up_resume_saves_no_turn(void **state)
         caller_begin(&c);
         caller_authenticate(&c, is_plain ? NULL : token, "<resume " SM "/>");
         caller_wants(&c, "<success ");
-        assert_int_equal(service->first->place.step, /* of the last turn it took */
+        assert_int_equal(service->first->place.step, /* last admitted step */
                          is_plain ? LOGIN_LIMIT_PASSWORD : LOGIN_LIMIT_HANDSHAKE);
         caller_leave(&c);
     }
@@ -186,7 +189,7 @@ static void a_made_up_resume_saves_no_turn(void **state)
 }
 
 /* XEP-0388, 2.1 and 2.2. */
-static void the_stream_is_from_who_signs_in(void **state)
+static void the_stream_from_must_match_the_authenticated_user(void **state)
 {
     struct caller c;
     (void)state;
@@ -232,12 +235,13 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(one_round_trip, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(a_new_password_ends_tokens, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(a_token_waits_for_no_guesser, c2s_setup, c2s_teardown),
-        cmocka_unit_test_setup_teardown(a_made_up_resume_saves_no_turn, c2s_setup,
+        cmocka_unit_test_setup_teardown(a_new_password_revokes_tokens, c2s_setup, c2s_teardown),
+        cmocka_unit_test_setup_teardown(tokens_are_exempt_from_the_login_backoff, c2s_setup,
                                         c2s_teardown),
-        cmocka_unit_test_setup_teardown(the_stream_is_from_who_signs_in, c2s_setup,
+        cmocka_unit_test_setup_teardown(a_fake_resume_does_not_bypass_the_rate_limit, c2s_setup,
                                         c2s_teardown),
+        cmocka_unit_test_setup_teardown(the_stream_from_must_match_the_authenticated_user,
+                                        c2s_setup, c2s_teardown),
         cmocka_unit_test_setup_teardown(scram_by_sasl2, c2s_setup, c2s_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

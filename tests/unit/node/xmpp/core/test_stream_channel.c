@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A line between two loops, each on a thread of its own, and one between two ends of one
- * loop: order, the full mailbox, and the end. */
+/* A stream channel between two loops on separate threads, and within one loop: ordering, a full
+ * mailbox, and closing. */
 #include "node/xmpp/core/stream_channel.h"
 
 #include "base/event/loop.h"
@@ -11,19 +11,20 @@
 
 enum { LINE_STANZAS = 500, LINE_MAILBOX = 32 };
 
-/* Both ends of one line; each field belongs to the thread of its end. */
+/* Both ends of one channel: lower is the connection, upper the session. Each field belongs to
+ * the thread of its end. */
 struct lineworld {
     struct loop *lower_loop, *upper_loop;
     struct stream_channel *channel;
     struct message join;      /* lower to upper */
     struct message begin;     /* starts the lower end on its loop */
-    struct wheel_timer again; /* retry of a full mailbox */
+    struct wheel_timer again; /* retries after a full mailbox */
 
     /* lower */
     struct arena arena;
     struct xml_node *node;
     int sent, full_count;
-    int written; /* writes that came down */
+    int written; /* writes received from the upper end */
     bool is_answered, is_paused, is_shut, is_released;
 
     /* upper */
@@ -105,7 +106,7 @@ static void lower_send(struct lineworld *w)
             w->node = xml_text_parse(&w->arena, text);
         }
         const int rc = stream_channel_stanza(w->channel, &w->arena, w->node);
-        if (rc == ERR_FULL) { /* still ours: the same one again */
+        if (rc == ERR_FULL) { /* we still own the stanza: retry it */
             w->full_count++;
             wheel_set(loop_wheel(w->lower_loop), &w->again, loop_now_ms(w->lower_loop) + 1);
             return;
@@ -180,7 +181,7 @@ static void lower_begins(struct message *message, void *owner)
     assert_int_equal(loop_post(w->upper_loop, &w->join), 0);
     stream_channel_bind(w->channel, SPAN("desk"),
                         STREAM_CHANNEL_OPTION_BIND2 | STREAM_CHANNEL_OPTION_CARBONS);
-    assert_false(w->is_answered); /* never from inside */
+    assert_false(w->is_answered); /* the callback is never synchronous */
 }
 
 static void line_run(bool has_two_threads)
@@ -223,7 +224,7 @@ static void on_one_loop(void **state)
     line_run(false);
 }
 
-static void a_line_that_never_went_up(void **state)
+static void a_channel_that_was_never_joined(void **state)
 {
     (void)state;
     struct loop *loop = NULL;
@@ -239,7 +240,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(between_two_threads),
         cmocka_unit_test(on_one_loop),
-        cmocka_unit_test(a_line_that_never_went_up),
+        cmocka_unit_test(a_channel_that_was_never_joined),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

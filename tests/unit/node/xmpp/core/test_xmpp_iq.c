@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Requests to the server, to one's own account and to other accounts, each with its answer,
- * over the real core and a real store. */
+/* IQ requests to the server, to the own account and to other accounts, with the real IM core
+ * and store. */
 #include "node/xmpp/core/xmpp_iq.h"
 
 #include "tests/support/xmppworld.h"
@@ -35,41 +35,42 @@ static int iq_teardown(void **state)
 
 struct iq_case {
     const char *name, *type, *to, *payload;
-    const char *wanted; /* in the answer */
+    const char *wanted; /* expected in the response */
 };
 
-/* In this order: what one row set, a later one sees. */
+/* The rows run in order and share state. */
 static const struct iq_case iq_cases[] = {
     {"ping of the account", "get", NULL, "<ping xmlns='urn:xmpp:ping'/>", "type='result'"},
     {"ping of the server", "get", IMWORLD_DOMAIN, "<ping xmlns='urn:xmpp:ping'/>",
      "from='" IMWORLD_DOMAIN "'"},
-    {"ping of somebody", "get", "bob@" IMWORLD_DOMAIN, "<ping xmlns='urn:xmpp:ping'/>",
+    {"ping of another user", "get", "bob@" IMWORLD_DOMAIN, "<ping xmlns='urn:xmpp:ping'/>",
      "service-unavailable"},
-    {"ping of nobody", "get", "nobody@" IMWORLD_DOMAIN, "<ping xmlns='urn:xmpp:ping'/>",
-     "service-unavailable"},
+    {"ping of an unknown user", "get", "nobody@" IMWORLD_DOMAIN,
+     "<ping xmlns='urn:xmpp:ping'/>", "service-unavailable"},
     {"version", "get", IMWORLD_DOMAIN, "<query xmlns='jabber:iq:version'/>",
      "<name>presenced</name>"},
     {"time", "get", IMWORLD_DOMAIN, "<time xmlns='urn:xmpp:time'/>", "<tzo>"},
     {"the server's last activity", "get", IMWORLD_DOMAIN, LAST, LAST_IS},
     {"one's own last activity", "get", NULL, LAST, LAST_IS "'0'"},
-    {"a stranger's last activity", "get", "bob@" IMWORLD_DOMAIN, LAST, "service-unavailable"},
+    {"a non-contact's last activity", "get", "bob@" IMWORLD_DOMAIN, LAST,
+     "service-unavailable"},
     {"last activity by set", "set", NULL, LAST, "bad-request"},
-    {"services for calls", "get", IMWORLD_DOMAIN, "<services " CALLS "/>",
+    {"external services", "get", IMWORLD_DOMAIN, "<services " CALLS "/>",
      "<services " CALLS "/>"},
-    {"credentials of no service", "get", IMWORLD_DOMAIN,
+    {"credentials of an unknown service", "get", IMWORLD_DOMAIN,
      "<credentials " CALLS "><service type='turn' host='t.example'/></credentials>",
      "item-not-found"},
     {"services by set", "set", IMWORLD_DOMAIN, "<services " CALLS "/>", "bad-request"},
     {"services of an account", "get", NULL, "<services " CALLS "/>", "service-unavailable"},
     {"session", "set", NULL, "<session xmlns='urn:ietf:params:xml:ns:xmpp-session'/>",
      "type='result'"},
-    {"what nobody knows", "get", NULL, "<query xmlns='urn:unheard:of'/>",
+    {"unknown namespace", "get", NULL, "<query xmlns='urn:unheard:of'/>",
      "service-unavailable"},
     {"server's features", "get", IMWORLD_DOMAIN,
      "<query xmlns='http://jabber.org/protocol/disco#info'/>", "category='server'"},
     {"own features", "get", NULL, "<query xmlns='http://jabber.org/protocol/disco#info'/>",
      "urn:xmpp:mam:2#extended"},
-    {"a stranger's features", "get", "bob@" IMWORLD_DOMAIN,
+    {"a non-contact's features", "get", "bob@" IMWORLD_DOMAIN,
      "<query xmlns='http://jabber.org/protocol/disco#info'/>", "service-unavailable"},
     {"unknown node", "get", NULL,
      "<query xmlns='http://jabber.org/protocol/disco#info' node='n'/>", "item-not-found"},
@@ -82,20 +83,21 @@ static const struct iq_case iq_cases[] = {
     {"carbons by get", "get", NULL, "<enable xmlns='urn:xmpp:carbons:2'/>", "bad-request"},
 
     {"empty roster", "get", NULL, ROSTER " ver=''/>", "<query xmlns='jabber:iq:roster' ver="},
-    {"an item", "set", NULL,
+    {"add a roster item", "set", NULL,
      ROSTER "><item jid='Bob@" IMWORLD_DOMAIN
             "' name='B'><group>Friends</group></item></query>",
      "type='result'"},
-    {"the item is there", "get", NULL, ROSTER "/>",
+    {"the roster has the item", "get", NULL, ROSTER "/>",
      "<item jid='bob@" IMWORLD_DOMAIN "' name='B' subscription='none'><group>Friends</group>"},
     {"two items", "set", NULL, ROSTER "><item jid='a@b'/><item jid='c@d'/></query>",
      "bad-request"},
     {"oneself as an item", "set", NULL, ROSTER "><item jid='" OWN "'/></query>", "not-allowed"},
-    {"a version of the future", "get", NULL, ROSTER " ver='99999999'/>", "resource-constraint"},
+    {"a roster version ahead of this node", "get", NULL, ROSTER " ver='99999999'/>",
+     "resource-constraint"},
     {"removal", "set", NULL,
      ROSTER "><item jid='bob@" IMWORLD_DOMAIN "' subscription='remove'/></query>",
      "type='result'"},
-    {"removal of what is not there", "set", NULL,
+    {"removal of a missing item", "set", NULL,
      ROSTER "><item jid='bob@" IMWORLD_DOMAIN "' subscription='remove'/></query>",
      "item-not-found"},
     {"somebody else's roster", "get", "bob@" IMWORLD_DOMAIN, ROSTER "/>",
@@ -105,30 +107,30 @@ static const struct iq_case iq_cases[] = {
     {"block", "set", NULL, "<block " BLOCK "><item jid='eve@e.example'/></block>",
      "type='result'"},
     {"blocked", "get", NULL, "<blocklist " BLOCK "/>", "<item jid='eve@e.example'/>"},
-    {"block nobody", "set", NULL, "<block " BLOCK "/>", "bad-request"},
+    {"block without items", "set", NULL, "<block " BLOCK "/>", "bad-request"},
     {"block oneself", "set", NULL, "<block " BLOCK "><item jid='" OWN "'/></block>",
      "not-allowed"},
     {"unblock all", "set", NULL, "<unblock " BLOCK "/>", "type='result'"},
     {"unblocked", "get", NULL, "<blocklist " BLOCK "/>", "<blocklist " BLOCK "/>"},
 
-    {"preferences at first", "get", NULL, "<prefs xmlns='" MAM "'/>",
+    {"default preferences", "get", NULL, "<prefs xmlns='" MAM "'/>",
      "<prefs xmlns='" MAM "' default='always'><always/><never/></prefs>"},
     {"preferences", "set", NULL,
      "<prefs xmlns='" MAM "' default='roster'><always><jid>Bob@" IMWORLD_DOMAIN
      "</jid></always></prefs>",
      "default='roster'><always><jid>bob@" IMWORLD_DOMAIN "</jid></always><never/></prefs>"},
-    {"preferences kept", "get", NULL, "<prefs xmlns='" MAM "'/>",
+    {"preferences are stored", "get", NULL, "<prefs xmlns='" MAM "'/>",
      "default='roster'><always><jid>bob@" IMWORLD_DOMAIN "</jid></always><never/></prefs>"},
-    {"preferences of no kind", "set", NULL, "<prefs xmlns='" MAM "' default='maybe'/>",
-     "bad-request"},
-    {"preferences about no address", "set", NULL,
+    {"preferences with an invalid default", "set", NULL,
+     "<prefs xmlns='" MAM "' default='maybe'/>", "bad-request"},
+    {"preferences with a malformed JID", "set", NULL,
      "<prefs xmlns='" MAM "' default='never'><never><jid>@</jid></never></prefs>",
      "jid-malformed"},
     {"nothing archived", "set", NULL, "<prefs xmlns='" MAM "' default='never'/>",
      "default='never'"},
 };
 
-static void every_request_has_its_answer(void **state)
+static void every_iq_gets_the_expected_response(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(iq_cases); i++) {
@@ -141,13 +143,13 @@ static void every_request_has_its_answer(void **state)
         xmppclient_send(&alice, text);
         const size_t start = alice.read;
         xmppclient_wants(&alice, id);
-        xmppclient_settle(&alice); /* behind the whole answer */
+        xmppclient_settle(&alice); /* waits for the complete response */
         if (!strstr(alice.wire.data + start, c->wanted))
             fail_msg("%s: wanted %s in %s", c->name, c->wanted, alice.wire.data + start);
     }
 }
 
-/* A contact that lets us see its presence shows what it is. */
+/* disco#info to a contact is answered if we are subscribed to its presence. */
 static void a_contact_answers_disco(void **state)
 {
     (void)state;
@@ -157,8 +159,8 @@ static void a_contact_answers_disco(void **state)
     xmppclient_wants(&alice, "category='account'");
 }
 
-/* Other devices hear of changes once they have asked for the list. */
-static void pushes(void **state)
+/* Other resources get pushes once they have requested the roster or block list. */
+static void roster_and_block_list_pushes(void **state)
 {
     (void)state;
     xmppclient_sign_in(&bob, &world, "alice", "desk");
@@ -169,7 +171,7 @@ static void pushes(void **state)
                     "<iq type='set' id='s'>" ROSTER "><item jid='c@d.example'/></query></iq>");
     xmppclient_wants(&bob, "type='set'");
     xmppclient_wants(&bob, "<item jid='c@d.example' subscription='none'/>");
-    xmppclient_send(&bob, "<iq type='result' id='1'/>"); /* as RFC 6121 wants; no answer */
+    xmppclient_send(&bob, "<iq type='result' id='1'/>"); /* per RFC 6121 */
     xmppclient_send(&alice, "<iq type='set' id='t'><block " BLOCK
                             "><item jid='eve@e.example'/></block></iq>");
     xmppclient_wants(&bob, "<block " BLOCK "><item jid='eve@e.example'/></block>");
@@ -181,9 +183,10 @@ static void pushes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(every_request_has_its_answer, iq_setup, iq_teardown),
+        cmocka_unit_test_setup_teardown(every_iq_gets_the_expected_response, iq_setup,
+                                        iq_teardown),
         cmocka_unit_test_setup_teardown(a_contact_answers_disco, iq_setup, iq_teardown),
-        cmocka_unit_test_setup_teardown(pushes, iq_setup, iq_teardown),
+        cmocka_unit_test_setup_teardown(roster_and_block_list_pushes, iq_setup, iq_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the core has for a client, byte for byte as the client gets it. */
+/* Serialization of the IM core's output as XMPP, byte for byte. */
 #include "node/xmpp/core/xmpp_render.h"
 
 #include "node/im/core/session_state.h"
@@ -16,7 +16,7 @@
     } /* a constant span */
 #define ERRORS " xmlns='urn:ietf:params:xml:ns:xmpp-stanzas'/></error>"
 
-static struct imworld world; /* its domain stands in the delays */
+static struct imworld world; /* supplies the domain for <delay/> */
 static struct xmpp_metrics metrics;
 static char address[] = ALICE "/x";
 static char user[] = ALICE;
@@ -64,7 +64,7 @@ static const struct packet_case packet_cases[] = {
      PACKET_WRAP_NONE,
      false,
      "<message " TO_ALICE " type='chat'><body>b</body></message>"},
-    {"normal, in a language",
+    {"normal, with xml:lang",
      {.kind = PACKET_NORMAL, .lang = TEXT("de"), .body = TEXT("<body>b</body>")},
      PACKET_WRAP_NONE,
      false,
@@ -79,7 +79,7 @@ static const struct packet_case packet_cases[] = {
      PACKET_WRAP_NONE,
      false,
      "<message " TO_ALICE " type='groupchat'></message>"},
-    {"error of somebody",
+    {"error from a user",
      {.kind = PACKET_FAULT, .body = TEXT("<error type='cancel'/>")},
      PACKET_WRAP_NONE,
      false,
@@ -99,18 +99,18 @@ static const struct packet_case packet_cases[] = {
      PACKET_WRAP_NONE,
      false,
      "<iq " TO_ALICE " type='result'></iq>"},
-    {"reply that failed",
+    {"error reply",
      {.kind = PACKET_REPLY_FAULT, .body = TEXT("<error type='cancel'/>")},
      PACKET_WRAP_NONE,
      false,
      "<iq " TO_ALICE " type='error'><error type='cancel'/></iq>"},
-    {"kept: its id of the archive",
+    {"archived: has a stanza-id",
      {.kind = PACKET_CHAT, .body = TEXT("<body>b</body>"), .index = 7},
      PACKET_WRAP_NONE,
      false,
      "<message " TO_ALICE " type='chat'><body>b</body>"
      "<stanza-id xmlns='urn:xmpp:sid:0' by='" ALICE "' id='7'/></message>"},
-    {"kept, late: its time",
+    {"archived and delayed: has a timestamp",
      {.kind = PACKET_CHAT, .body = TEXT(""), .index = UINT64_MAX, .stamp_us = 1000000},
      PACKET_WRAP_NONE,
      true,
@@ -161,21 +161,21 @@ struct bounce_case {
     const char *reason, *want;
 };
 
-/* Addresses the other way round; what was sent is not sent back. */
+/* A bounce swaps from and to, and omits the original payload. */
 static const struct bounce_case bounce_cases[] = {
-    {"a message to nobody", PACKET_CHAT, "service-unavailable",
+    {"a message to an unknown user", PACKET_CHAT, "service-unavailable",
      "<message from='" ALICE "/x' to='" BOB
      "/y' id='i' type='error'><error type='cancel' code='503'>"
      "<service-unavailable" ERRORS "</message>"},
-    {"a request to be tried again", PACKET_GET, "resource-constraint",
+    {"a request to retry later", PACKET_GET, "resource-constraint",
      "<iq from='" ALICE "/x' to='" BOB "/y' id='i' type='error'><error type='wait' code='500'>"
      "<resource-constraint" ERRORS "</iq>"},
-    {"to whom the sender blocks", PACKET_CHAT, "blocked",
+    {"to a JID that the sender blocks", PACKET_CHAT, "blocked",
      "<message from='" ALICE "/x' to='" BOB
      "/y' id='i' type='error'><error type='cancel' code='406'>"
      "<not-acceptable xmlns='urn:ietf:params:xml:ns:xmpp-stanzas'/>"
      "<blocked xmlns='urn:xmpp:blocking:errors'/></error></message>"},
-    {"a reason without a name of its own", PACKET_CHAT, "unheard-of",
+    {"an unknown reason", PACKET_CHAT, "unheard-of",
      "<message from='" ALICE "/x' to='" BOB
      "/y' id='i' type='error'><error type='cancel' code='500'>"
      "<undefined-condition" ERRORS "</message>"},
@@ -199,12 +199,12 @@ struct presence_case {
     const char *want;
 };
 
-/* Availability goes to the resource, a subscription to the user. */
+/* Availability goes to the full JID, subscription stanzas to the bare JID. */
 static const struct presence_case presence_cases[] = {
     {"available",
      {.kind = PRESENCE_AVAILABLE, .from = TEXT(BOB "/y"), .body = TEXT("<show>dnd</show>")},
      "<presence from='" BOB "/y' to='" ALICE "/x'><show>dnd</show></presence>"},
-    {"available, in a language, with an id",
+    {"available, with xml:lang and id",
      {.kind = PRESENCE_AVAILABLE, .from = TEXT(BOB "/y"), .id = TEXT("i"), .lang = TEXT("de")},
      "<presence " TO_ALICE " xml:lang='de'/>"},
     {"unavailable",
@@ -213,20 +213,20 @@ static const struct presence_case presence_cases[] = {
     {"ask",
      {.kind = PRESENCE_ASK, .from = TEXT(BOB)},
      "<presence from='" BOB "' to='" ALICE "' type='subscribe'/>"},
-    {"grant",
+    {"subscribed",
      {.kind = PRESENCE_GRANT, .from = TEXT(BOB)},
      "<presence from='" BOB "' to='" ALICE "' type='subscribed'/>"},
-    {"cancel",
+    {"unsubscribe",
      {.kind = PRESENCE_CANCEL, .from = TEXT(BOB)},
      "<presence from='" BOB "' to='" ALICE "' type='unsubscribe'/>"},
-    {"deny",
+    {"unsubscribed",
      {.kind = PRESENCE_DENY, .from = TEXT(BOB)},
      "<presence from='" BOB "' to='" ALICE "' type='unsubscribed'/>"},
-    {"a fault of the server's",
+    {"error from the server",
      {.kind = PRESENCE_FAULT, .from = TEXT(BOB), .reason = "item-not-found"},
      "<presence from='" BOB "' to='" ALICE "/x' type='error'><error type='cancel' code='404'>"
      "<item-not-found" ERRORS "</presence>"},
-    {"a fault of somebody's",
+    {"error from a user",
      {.kind = PRESENCE_FAULT, .from = TEXT(BOB), .body = TEXT("<error type='auth'/>")},
      "<presence from='" BOB "' to='" ALICE "/x' type='error'><error type='auth'/></presence>"},
 };
@@ -244,7 +244,7 @@ static void renders_presence(void **state)
 struct item_case {
     const char *name;
     bool is_to, is_from, is_pending_out, is_approved, has_group, is_listed, has_row;
-    const char *want; /* the item's attributes after its jid, and what is in it */
+    const char *want; /* the item's attributes after jid, and its children */
 };
 
 static const struct item_case item_cases[] = {
@@ -254,14 +254,14 @@ static const struct item_case item_cases[] = {
      .want = " name='B' subscription='from'/>"},
     {"both", true, true, .has_row = true, .is_listed = true,
      .want = " name='B' subscription='both'/>"},
-    {"asked", .is_pending_out = true, .has_row = true, .is_listed = true,
+    {"pending out", .is_pending_out = true, .has_row = true, .is_listed = true,
      .want = " name='B' subscription='none' ask='subscribe'/>"},
     {"approved", .is_approved = true, .has_row = true, .is_listed = true,
      .want = " name='B' subscription='none' approved='true'/>"},
     {"in a group", .has_group = true, .has_row = true, .is_listed = true,
      .want = " name='B' subscription='none'><group>G &amp; H</group></item>"},
-    {"in no list any more", .has_row = true, .want = " subscription='remove'/>"},
-    {"gone", .want = " subscription='remove'/>"},
+    {"no longer listed", .has_row = true, .want = " subscription='remove'/>"},
+    {"row deleted", .want = " subscription='remove'/>"},
 };
 
 static void renders_a_roster_item(void **state)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* admin_command: what each filled-in form asks of the admin API, and what of the answers is
- * shown. */
+/* XEP-0133 commands: the admin API calls that each submitted form causes, and how their results
+ * are shown. */
 #include "tests/support/xml_text.h"
 
 #include "node/xmpp/iq/adhoc_admin.h"
@@ -13,30 +13,30 @@
 
 static const struct command_case {
     const char *name, *command, *form;
-    const char *want; /* the calls: "Create(a@d) ", or the fault */
+    const char *want; /* the calls, as "Create(a@d) ", or the error text */
 } cases[] = {
     {"add", "add-user", F(V("accountjid", "a@d") V("password", "p") V("password-verify", "p")),
      "UserService/Create(a@d) "},
-    {"add, mistyped", "add-user",
+    {"add, passwords differ", "add-user",
      F(V("accountjid", "a@d") V("password", "p") V("password-verify", "q")),
      "the passwords do not match"},
-    {"another password", "change-user-password", F(V("accountjid", "a@d") V("password", "p")),
+    {"change password", "change-user-password", F(V("accountjid", "a@d") V("password", "p")),
      "UserService/SetPassword(a@d) "},
     {"delete two", "delete-user", F(TWO), "UserService/Remove(a@d) UserService/Remove(b@d) "},
-    {"delete nobody", "delete-user", F(""), "name a user"},
-    {"end one session", "end-user-session", F(TWO),
+    {"delete without a user", "delete-user", F(""), "name a user"},
+    {"end sessions", "end-user-session", F(TWO),
      "SessionService/End(a@d) SessionService/End(b@d) "},
     {"disable", "disable-user", F(V("accountjids", "a@d")), "UserService/SetDisabled(a@d) "},
     {"last login", "get-user-lastlogin", F(V("accountjids", "a@d")),
      "UserService/Get(a@d) SessionService/List(a@d) "},
-    {"a number", "get-online-users-num", NULL, "UserService/Count() "},
+    {"count online users", "get-online-users-num", NULL, "UserService/Count() "},
     {"announce", "announce", F(V("subject", "s") V("announcement", "hear")),
      "AnnouncementService/Send(s) "},
-    {"announce nothing", "announce", F(""), "the text is empty"},
-    {"no message of the day", "delete-motd", NULL, "AnnouncementService/Send() "},
+    {"empty announcement", "announce", F(""), "the text is empty"},
+    {"delete the message of the day", "delete-motd", NULL, "AnnouncementService/Send() "},
 };
 
-/* The first field of a request, when it is a text. */
+/* The first field of a request, if it is a string. */
 static const char *subject(const ProtobufCMessage *request)
 {
     const ProtobufCMessageDescriptor *type = request->descriptor;

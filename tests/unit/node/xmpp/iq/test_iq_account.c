@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A new password over the signed-in stream, over the real core, store and pool. */
+/* In-band password change (XEP-0077), with the real IM core, store and thread pool. */
 #include "node/xmpp/iq/iq_account.h"
 
 #include "proto/auth/verifier_record.h"
@@ -35,7 +35,8 @@ static int account_teardown(void **state)
     return 0;
 }
 
-/* Whether this is alice's password; iterations of the record, 0: she has none. */
+/* Checks a password against alice's verifiers. Returns their iteration count, or 0 if she has
+ * none. */
 static uint32_t stored_iterations(const char *password, bool *ret_matches)
 {
     Store__UserRow *row = NULL;
@@ -70,28 +71,30 @@ static void set_iterations(const char *value)
 
 struct account_case {
     const char *name, *type, *to, *payload;
-    const char *wanted; /* in the answer */
+    const char *wanted; /* expected in the response */
 };
 
 static const struct account_case account_cases[] = {
     {"form", "get", NULL, REGISTER "/>", "<registered/><username>alice</username><password/>"},
-    {"form, of the server", "get", IMWORLD_DOMAIN, REGISTER "/>", "<registered/>"},
-    {"form, of somebody", "get", "bob@" IMWORLD_DOMAIN, REGISTER "/>", "service-unavailable"},
+    {"form, to the server", "get", IMWORLD_DOMAIN, REGISTER "/>", "<registered/>"},
+    {"form, to another user", "get", "bob@" IMWORLD_DOMAIN, REGISTER "/>",
+     "service-unavailable"},
     {"removal", "set", NULL, REGISTER "><remove/></query>", "not-allowed"},
-    {"removal, by the server", "set", IMWORLD_DOMAIN, REGISTER "><remove/></query>",
+    {"removal, to the server", "set", IMWORLD_DOMAIN, REGISTER "><remove/></query>",
      "not-allowed"},
-    {"nothing", "set", NULL, REGISTER "/>", "bad-request"},
+    {"empty query", "set", NULL, REGISTER "/>", "bad-request"},
     {"no password", "set", NULL, REGISTER "><username>alice</username></query>", "bad-request"},
     {"empty password", "set", NULL, CHANGE("alice", ""), "bad-request"},
-    {"somebody else", "set", NULL, CHANGE("bob", "x"), "not-allowed"},
-    {"no name at all", "set", NULL, CHANGE("a@b", "x"), "not-allowed"},
+    {"another username", "set", NULL, CHANGE("bob", "x"), "not-allowed"},
+    {"invalid username", "set", NULL, CHANGE("a@b", "x"), "not-allowed"},
     {"somebody else's account", "set", "bob@" IMWORLD_DOMAIN, CHANGE("bob", "x"),
      "service-unavailable"},
-    {"a password of control codes", "set", NULL, CHANGE("alice", "a&#9;b"), "not-acceptable"},
-    {"nothing of that was stored", "get", NULL, REGISTER "/>", "<registered/>"},
+    {"a password with a control character", "set", NULL, CHANGE("alice", "a&#9;b"),
+     "not-acceptable"},
+    {"form, after the refusals", "get", NULL, REGISTER "/>", "<registered/>"},
 };
 
-static void requests_have_their_answers(void **state)
+static void each_request_gets_the_expected_response(void **state)
 {
     bool is_it;
     (void)state;
@@ -113,8 +116,8 @@ static void requests_have_their_answers(void **state)
     assert_int_equal(stored_iterations("x", &is_it), 0);
 }
 
-/* The stream that asked goes on; the user's others end. */
-static void a_new_password_ends_the_others(void **state)
+/* The requesting stream stays open; the user's other streams are closed. */
+static void a_new_password_closes_other_streams(void **state)
 {
     bool is_it;
     (void)state;
@@ -131,8 +134,8 @@ static void a_new_password_ends_the_others(void **state)
     assert_true(is_it);
 }
 
-/* Durable stanzas behind it wait for it; other requests do not. */
-static void what_follows_waits(void **state)
+/* Later stanzas that write to the store wait for the password change; other requests do not. */
+static void later_writes_wait_for_the_password_change(void **state)
 {
     (void)state;
     xmppclient_sign_in(&phone, &world, "alice", "phone");
@@ -150,7 +153,7 @@ static void what_follows_waits(void **state)
     assert_password("new");
 }
 
-/* As many wait on the pool as may: the client tries again later. */
+/* The pool's queue is full, so the client gets resource-constraint and retries. */
 static void a_busy_pool_refuses(void **state)
 {
     (void)state;
@@ -169,8 +172,8 @@ static void a_busy_pool_refuses(void **state)
     assert_password("new");
 }
 
-/* The stream is gone before the password was derived: it stays what it was, and whoever
- * resumes the session is told. */
+/* The stream is lost before the verifiers are derived. The password is unchanged, and the
+ * client gets an error when it resumes. */
 static void a_lost_stream_changes_nothing(void **state)
 {
     bool is_it;
@@ -187,7 +190,7 @@ static void a_lost_stream_changes_nothing(void **state)
     poolplug_release(&plug, &world);
 
     xmppclient_open(&desk, &world, "alice");
-    stream_channel_resume(desk.channel, span_text(id), 1); /* it has the ping's answer */
+    stream_channel_resume(desk.channel, span_text(id), 1); /* h covers the ping result */
     IMWORLD_UNTIL(&world, desk.answer_count == 1);
     assert_int_equal(desk.answer, STREAM_CHANNEL_RESUMED);
     assert_int_equal(desk.h, 2);
@@ -196,7 +199,7 @@ static void a_lost_stream_changes_nothing(void **state)
     assert_int_equal(stored_iterations("new", &is_it), 0);
 }
 
-/* The account goes while its new password is derived. */
+/* The account is removed while the new verifiers are being derived. */
 static void an_ended_session_changes_nothing(void **state)
 {
     Store__UserRemove removal = STORE__USER_REMOVE__INIT;
@@ -220,9 +223,9 @@ int main(void)
 {
 #define ROW(f) cmocka_unit_test_setup_teardown(f, account_setup, account_teardown)
     const struct CMUnitTest tests[] = {
-        ROW(requests_have_their_answers),
-        ROW(a_new_password_ends_the_others),
-        ROW(what_follows_waits),
+        ROW(each_request_gets_the_expected_response),
+        ROW(a_new_password_closes_other_streams),
+        ROW(later_writes_wait_for_the_password_change),
         ROW(a_busy_pool_refuses),
         ROW(a_lost_stream_changes_nothing),
         ROW(an_ended_session_changes_nothing),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Pages of the archive over a real store: XEP-0313 and XEP-0059 as a client meets them. */
+/* Archive queries and paging (XEP-0313, XEP-0059) as a client sees them, with a real store. */
 #include "node/xmpp/iq/iq_mam.h"
 #include "node/xmpp/iq/mam_page.h"
 
@@ -26,7 +26,7 @@ static bool note_id(const struct read_archive_row *row, void *arg)
     return id_count < SAID_MAX;
 }
 
-/* Alice says m0 to m<count - 1> to Bob; ids are those of her archive. */
+/* Alice sends m0 to m<count - 1> to Bob; `ids` receives their IDs in her archive. */
 static void say(int count)
 {
     bool is_complete = false;
@@ -92,7 +92,7 @@ static void ask(const char *inner)
 struct archive_case {
     const char *name, *query;
     const char *shown; /* bodies in the order of arrival, "024": m0 m2 m4 */
-    const char *has;   /* in the answer */
+    const char *has;   /* expected in the response */
     bool is_complete;
 };
 
@@ -100,12 +100,13 @@ static const struct archive_case archive_cases[] = {
     {"all", "", "01234", "<count>5</count>", true},
     {"first page", RSM("<max>2</max>"), "01", "<count>5</count>", false},
     {"next page", RSM("<max>2</max><after>%A</after>"), "23", "<count>5</count>", false},
-    {"last of all", RSM("<max>2</max><after>%B</after>"), "4", "<count>5</count>", true},
+    {"final page, forwards", RSM("<max>2</max><after>%B</after>"), "4", "<count>5</count>",
+     true},
     {"last page", RSM("<max>2</max><before/>"), "34", "<count>5</count>", false},
     {"page before", RSM("<max>2</max><before>%B</before>"), "12", "<count>5</count>", false},
     {"page before, to the start", RSM("<max>9</max><before>%B</before>"), "012", "", true},
     {"flipped", RSM("<max>2</max><before/>") "<flip-page/>", "43", "", false},
-    {"count alone", RSM("<max>0</max>"), "", "<count>5</count>", false},
+    {"count only", RSM("<max>0</max>"), "", "<count>5</count>", false},
     {"after-id", FORM(FIELD("after-id", "%A")), "234", "<count>3</count>", true},
     {"before-id", FORM(FIELD("before-id", "%A")), "0", "<count>1</count>", true},
     {"between two ids", FORM(FIELD("after-id", "%A") FIELD("before-id", "%B")), "2", "", true},
@@ -124,11 +125,12 @@ static const struct archive_case archive_cases[] = {
          FIELD("after-id", "%A") "<field var='ids'><value>%B</value><value>%A</value></field>"),
      "3", "", true},
     {"with", FORM(FIELD("with", "bob@" IMWORLD_DOMAIN)), "01234", "<count>5</count>", true},
-    {"with another", FORM(FIELD("with", "carol@" IMWORLD_DOMAIN)), "", "<count>0</count>",
+    {"with another JID", FORM(FIELD("with", "carol@" IMWORLD_DOMAIN)), "", "<count>0</count>",
      true},
-    {"before there was anything", FORM(FIELD("end", "1969-01-01T00:00:00Z")), "", "", true},
-    {"from long ago", FORM(FIELD("start", "2000-01-01T00:00:00Z")), "01234", "", true},
-    {"in the future", FORM(FIELD("start", "2100-01-01T00:00:00Z")), "", "", true},
+    {"end before all messages", FORM(FIELD("end", "1969-01-01T00:00:00Z")), "", "", true},
+    {"start before all messages", FORM(FIELD("start", "2000-01-01T00:00:00Z")), "01234", "",
+     true},
+    {"start in the future", FORM(FIELD("start", "2100-01-01T00:00:00Z")), "", "", true},
 };
 
 static void pages(void **state)
@@ -157,7 +159,7 @@ static void pages(void **state)
     }
 }
 
-static void what_a_result_looks_like(void **state)
+static void result_format(void **state)
 {
     char want[256];
     (void)state;
@@ -181,8 +183,8 @@ static void what_a_result_looks_like(void **state)
 static const struct {
     const char *name, *query, *condition;
 } archive_refusals[] = {
-    {"an id of another kind", RSM("<after>abc</after>"), "item-not-found"},
-    {"an id of nobody's", RSM("<after>1</after>"), "item-not-found"},
+    {"a non-numeric id", RSM("<after>abc</after>"), "item-not-found"},
+    {"an unknown id", RSM("<after>1</after>"), "item-not-found"},
     {"zero", RSM("<before>0</before>"), "item-not-found"},
     {"an index not applied here", RSM("<after>999999999</after>"), "resource-constraint"},
     {"before-id not applied here", FORM(FIELD("before-id", "999999999")),
@@ -192,8 +194,8 @@ static const struct {
      FORM("<field var='ids'><value>%A</value><value>1</value></field>"), "item-not-found"},
     {"by position", RSM("<max>2</max><index>2</index>"), "feature-not-implemented"},
     {"an unknown field", FORM(FIELD("mood", "good")), "feature-not-implemented"},
-    {"no address", FORM(FIELD("with", "@")), "jid-malformed"},
-    {"no date", FORM(FIELD("start", "yesterday")), "bad-request"},
+    {"a malformed JID", FORM(FIELD("with", "@")), "jid-malformed"},
+    {"a malformed date", FORM(FIELD("start", "yesterday")), "bad-request"},
 };
 
 static void refusals(void **state)
@@ -209,8 +211,8 @@ static void refusals(void **state)
     }
 }
 
-/* The id of somebody else's message says nothing. */
-static void an_archive_is_its_owners(void **state)
+/* The ID of another user's message is treated as unknown. */
+static void only_the_owner_can_query_an_archive(void **state)
 {
     char text[256];
     (void)state;
@@ -227,7 +229,7 @@ static void an_archive_is_its_owners(void **state)
     xmppclient_wants(&bob, "service-unavailable");
 }
 
-static void a_page_has_its_limits(void **state)
+static void the_page_size_is_limited(void **state)
 {
     (void)state;
     say(120);
@@ -266,7 +268,8 @@ static void form_and_metadata(void **state)
     xmppclient_wants(&alice, "bad-request");
 }
 
-/* M6: who catches up from the archive is not sent the same out of the inbox. */
+/* Rule M6: a client that catches up from the archive does not also get those messages from the
+ * inbox. */
 static void catching_up_empties_the_inbox(void **state)
 {
     (void)state;
@@ -289,12 +292,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(pages, archive_setup, archive_teardown),
-        cmocka_unit_test_setup_teardown(what_a_result_looks_like, archive_setup,
-                                        archive_teardown),
+        cmocka_unit_test_setup_teardown(result_format, archive_setup, archive_teardown),
         cmocka_unit_test_setup_teardown(refusals, archive_setup, archive_teardown),
-        cmocka_unit_test_setup_teardown(an_archive_is_its_owners, archive_setup,
+        cmocka_unit_test_setup_teardown(only_the_owner_can_query_an_archive, archive_setup,
                                         archive_teardown),
-        cmocka_unit_test_setup_teardown(a_page_has_its_limits, archive_setup, archive_teardown),
+        cmocka_unit_test_setup_teardown(the_page_size_is_limited, archive_setup,
+                                        archive_teardown),
         cmocka_unit_test_setup_teardown(form_and_metadata, archive_setup, archive_teardown),
         cmocka_unit_test_setup_teardown(catching_up_empties_the_inbox, archive_setup,
                                         archive_teardown),

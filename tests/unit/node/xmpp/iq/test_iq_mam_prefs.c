@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Archive preferences: each request, its answer and what is then stored, over the real core
- * and a real store. */
+/* Archive preferences: each request, its response and the stored result, with the real IM core
+ * and store. */
 #include "node/xmpp/iq/iq_mam_prefs.h"
 
 #include "tests/support/xmppworld.h"
@@ -30,7 +30,7 @@ static int prefs_teardown(void **state)
     return 0;
 }
 
-/* Asks and compares the whole answer. */
+/* Sends a request and checks that the response contains `want`. */
 static void expect_answer(const char *name, const char *type, const char *payload,
                           const char *want)
 {
@@ -48,8 +48,8 @@ static void expect_answer(const char *name, const char *type, const char *payloa
 
 struct prefs_case {
     const char *name, *type, *payload;
-    const char *want;   /* in the answer */
-    const char *stored; /* in the answer to a get thereafter; NULL: as before */
+    const char *want;   /* expected in the response */
+    const char *stored; /* expected in a following get; NULL: unchanged */
 };
 
 static const struct prefs_case prefs_cases[] = {
@@ -59,7 +59,7 @@ static const struct prefs_case prefs_cases[] = {
      "default='never'><always/><never/></prefs>"},
     {"roster", "set", PREFS " default='roster'/>", "default='roster'><always/><never/></prefs>",
      "default='roster'><always/><never/></prefs>"},
-    {"lists, prepared", "set",
+    {"lists, with normalized JIDs", "set",
      PREFS " default='always'><always><jid>BOB@" IMWORLD_DOMAIN
            "</jid><jid>e.example</jid></always><never><jid>c@e.example/R</jid></never></prefs>",
      "default='always'><always><jid>" BOB "</jid><jid>e.example</jid></always>"
@@ -68,9 +68,9 @@ static const struct prefs_case prefs_cases[] = {
      "<never><jid>c@e.example/R</jid></never></prefs>"},
     {"no such default", "set", PREFS " default='maybe'/>", "<bad-request ", NULL},
     {"no default", "set", PREFS "/>", "<bad-request ", NULL},
-    {"no address", "set", PREFS " default='never'><never><jid>@</jid></never></prefs>",
+    {"malformed JID", "set", PREFS " default='never'><never><jid>@</jid></never></prefs>",
      "<jid-malformed ", NULL},
-    {"empty address", "set", PREFS " default='never'><always><jid/></always></prefs>",
+    {"empty JID", "set", PREFS " default='never'><always><jid/></always></prefs>",
      "<jid-malformed ", NULL},
     {"replaced, not added to", "set",
      PREFS " default='roster'><never><jid>d@e.example</jid></never></prefs>",
@@ -88,7 +88,7 @@ static void each_request_has_its_effect(void **state)
         stored = c->stored ? c->stored : stored;
         expect_answer(c->name, "get", PREFS "/>", stored);
     }
-    /* They are the user's, not the session's, nor anybody else's. */
+    /* Preferences belong to the user: other sessions see them, other users do not. */
     xmppclient_sign_in(&other, &world, "bob", "y");
     xmppclient_send(&other, "<iq type='get' id='o'>" PREFS "/></iq>");
     xmppclient_wants(&other, "default='always'><always/><never/></prefs>");
@@ -98,7 +98,7 @@ static void each_request_has_its_effect(void **state)
     xmppclient_wants(&other, stored);
 }
 
-/* A list of that many addresses. */
+/* Builds preferences with `count` JIDs in the never list. */
 static void fill_list(struct strbuf *out, unsigned count)
 {
     strbuf_add_text(out, PREFS " default='roster'><never>");
@@ -107,15 +107,16 @@ static void fill_list(struct strbuf *out, unsigned count)
     strbuf_add_text(out, "</never></prefs>");
 }
 
-static void a_list_has_an_end(void **state)
+static void the_list_length_is_limited(void **state)
 {
     static const struct {
         const char *name;
         unsigned count;
         const char *want;
     } rows[] = {
-        {"one less", PREFS_LIST_MAX - 1, "<jid>u198@e.example</jid></never></prefs>"},
-        {"as many as may be", PREFS_LIST_MAX, "<jid>u199@e.example</jid></never></prefs>"},
+        {"one below the limit", PREFS_LIST_MAX - 1,
+         "<jid>u198@e.example</jid></never></prefs>"},
+        {"at the limit", PREFS_LIST_MAX, "<jid>u199@e.example</jid></never></prefs>"},
         {"one too many", PREFS_LIST_MAX + 1, "<policy-violation "},
     };
     (void)state;
@@ -134,7 +135,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(each_request_has_its_effect, prefs_setup,
                                         prefs_teardown),
-        cmocka_unit_test_setup_teardown(a_list_has_an_end, prefs_setup, prefs_teardown),
+        cmocka_unit_test_setup_teardown(the_list_length_is_limited, prefs_setup,
+                                        prefs_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Requests to an account's nodes, its vCard and private data: by the owner, by a contact, by
- * somebody else. */
+/* Requests to an account's PEP nodes, vCard and private XML storage, from the owner, a contact
+ * and a non-contact. */
 #include "tests/support/unit.h"
 
 #include "node/xmpp/pep/iq_pubsub.h"
@@ -58,93 +58,98 @@ static int pubsub_teardown(void **state)
     return 0;
 }
 
-/* In this order: what one row set, a later one sees. `to` is alice's account, but for her. */
+/* The rows run in order and share state. Requests go to alice's bare JID; her own have no
+ * `to`. */
 static const struct pubsub_case {
     const char *name;
     enum who who;
     const char *type, *payload, *wanted;
-    const char *to; /* instead of alice */
+    const char *to; /* overrides the recipient */
 } cases[] = {
-    {"nothing is there", OWNER, "get", PS("<items node='a'/>"), "item-not-found", NULL},
+    {"items of a missing node", OWNER, "get", PS("<items node='a'/>"), "item-not-found", NULL},
     {"publish", OWNER, "set", PS(PUBLISH("a", "1", "x")),
      "<publish node='a'><item id='1'/></publish>", NULL},
     {"publish without an id", OWNER, "set",
      PS("<publish node='one'><item><t xmlns='urn:t'/></item></publish>"),
      "<publish node='one'><item id='", NULL},
-    {"it is there", OWNER, "get", PS("<items node='a'/>"),
+    {"the owner reads it back", OWNER, "get", PS("<items node='a'/>"),
      "<items node='a'>" ITEM("1", "x") "</items>", NULL},
-    {"a condition that does not hold", OWNER, "set",
+    {"a precondition that is not met", OWNER, "set",
      PS(PUBLISH("a", "2", "y") OPTIONS(FIELD("access_model", "open"))),
      "<error type='cancel' code='409'><conflict xmlns='urn:ietf:params:xml:ns:xmpp-stanzas'/>"
      "<precondition-not-met",
      NULL},
-    {"one that does", OWNER, "set",
+    {"a precondition that is met", OWNER, "set",
      PS(PUBLISH("a", "2", "y") OPTIONS(FIELD("access_model", "presence"))), "type='result'",
      NULL},
     {"a contact reads", CONTACT, "get", PS("<items node='a'/>"), ITEM("2", "y"), NULL},
     {"a contact finds no node", CONTACT, "get", PS("<items node='b'/>"), "item-not-found",
      NULL},
-    {"a contact does not write", CONTACT, "set", PS(PUBLISH("a", "3", "z")), "forbidden", NULL},
-    {"a stranger learns nothing", STRANGER, "get", PS("<items node='a'/>"),
+    {"a contact cannot publish", CONTACT, "set", PS(PUBLISH("a", "3", "z")), "forbidden", NULL},
+    {"a non-contact cannot read", STRANGER, "get", PS("<items node='a'/>"),
      "service-unavailable", NULL},
-    {"the same as of nobody", STRANGER, "get", PS("<items node='a'/>"), "service-unavailable",
-     NOBODY},
-    {"nor by writing", STRANGER, "set", PS(PUBLISH("a", "3", "z")), "service-unavailable",
-     NULL},
-    {"nor by nonsense", STRANGER, "set", PS("<publish/>"), "service-unavailable", NULL},
+    {"an unknown account gives the same error", STRANGER, "get", PS("<items node='a'/>"),
+     "service-unavailable", NOBODY},
+    {"a non-contact cannot publish", STRANGER, "set", PS(PUBLISH("a", "3", "z")),
+     "service-unavailable", NULL},
+    {"a non-contact's malformed request", STRANGER, "set", PS("<publish/>"),
+     "service-unavailable", NULL},
 
-    {"private: only the owner", OWNER, "set",
+    {"publish to a whitelist node", OWNER, "set",
      PS(PUBLISH("p", "1", "x") OPTIONS(FIELD("access_model", "whitelist") MANY)),
      "type='result'", NULL},
-    {"a contact does not learn that it is there", CONTACT, "get", PS("<items node='p'/>"),
+    {"a whitelist node is hidden from a contact", CONTACT, "get", PS("<items node='p'/>"),
      "item-not-found", NULL},
-    {"the owner does", OWNER, "get", PS("<items node='p'/>"), ITEM("1", "x"), NULL},
+    {"the owner reads a whitelist node", OWNER, "get", PS("<items node='p'/>"), ITEM("1", "x"),
+     NULL},
 
-    {"open to all", OWNER, "set",
+    {"publish to an open node", OWNER, "set",
      PS(PUBLISH("o", "1", "x") OPTIONS(FIELD("access_model", "open") MANY)), "type='result'",
      NULL},
-    {"a stranger reads it", STRANGER, "get", PS("<items node='o'/>"), ITEM("1", "x"), NULL},
-    {"a contact is told anyway", CONTACT, "set",
+    {"a non-contact reads an open node", STRANGER, "get", PS("<items node='o'/>"),
+     ITEM("1", "x"), NULL},
+    {"a contact subscribes", CONTACT, "set",
      PS("<subscribe node='o' jid='bob@" IMWORLD_DOMAIN "/x'/>"), "subscription='subscribed'",
      NULL},
-    {"a stranger subscribes", STRANGER, "set",
+    {"a non-contact subscribes", STRANGER, "set",
      PS("<subscribe node='o' jid='carol@" IMWORLD_DOMAIN "'/>"),
      "<subscription node='o' jid='carol@" IMWORLD_DOMAIN "' subscription='subscribed'/>", NULL},
-    {"for somebody else", STRANGER, "set", PS("<subscribe node='o' jid='" ALICE "'/>"),
-     "<invalid-jid xmlns='" NS "#errors'/>", NULL},
-    {"to what he may not see", STRANGER, "set",
+    {"subscribe another user's JID", STRANGER, "set",
+     PS("<subscribe node='o' jid='" ALICE "'/>"), "<invalid-jid xmlns='" NS "#errors'/>", NULL},
+    {"subscribe without access", STRANGER, "set",
      PS("<subscribe node='p' jid='carol@" IMWORLD_DOMAIN "'/>"), "service-unavailable", NULL},
-    {"and leaves", STRANGER, "set",
+    {"a non-contact unsubscribes", STRANGER, "set",
      PS("<unsubscribe node='o' jid='carol@" IMWORLD_DOMAIN "'/>"), "subscription='none'", NULL},
 
     {"configuration", OWNER, "get", OW("<configure node='o'/>"),
      "<field var='pubsub#access_model' type='list-single'><value>open</value>", NULL},
-    {"of a node that is not there", OWNER, "get", OW("<configure node='q'/>"), "item-not-found",
-     NULL},
+    {"configuration of a missing node", OWNER, "get", OW("<configure node='q'/>"),
+     "item-not-found", NULL},
     {"configure: for one group", OWNER, "set",
      OW("<configure node='o'>" FORM(FIELD("access_model", "roster")
                                         FIELD("roster_groups_allowed", "work")) "</configure>"),
      "type='result'", NULL},
-    {"a contact who is in none", CONTACT, "get", PS("<items node='o'/>"), "item-not-found",
-     NULL},
-    {"put into the group", OWNER, "set",
+    {"a contact outside the group cannot read", CONTACT, "get", PS("<items node='o'/>"),
+     "item-not-found", NULL},
+    {"add the contact to the group", OWNER, "set",
      "<query xmlns='jabber:iq:roster'><item jid='bob@" IMWORLD_DOMAIN
      "'><group>work</group></item></query>",
      "type='result'", NULL},
-    {"now it reads", CONTACT, "get", PS("<items node='o'/>"), ITEM("1", "x"), NULL},
+    {"a contact in the group reads", CONTACT, "get", PS("<items node='o'/>"), ITEM("1", "x"),
+     NULL},
     {"a contact sees no configuration", CONTACT, "get", OW("<configure node='o'/>"),
      "forbidden", NULL},
     {"default configuration", OWNER, "get", OW("<default/>"), "<value>presence</value>", NULL},
 
-    {"more items", OWNER, "set", PS(PUBLISH("o", "2", "y")), "type='result'", NULL},
-    {"and more", OWNER, "set", PS(PUBLISH("o", "3", "z")), "type='result'", NULL},
+    {"publish a second item", OWNER, "set", PS(PUBLISH("o", "2", "y")), "type='result'", NULL},
+    {"publish a third item", OWNER, "set", PS(PUBLISH("o", "3", "z")), "type='result'", NULL},
     {"the newest first", OWNER, "get", PS("<items node='o'/>"),
      "<items node='o'>" ITEM("3", "z") ITEM("2", "y") ITEM("1", "x") "</items></pubsub>", NULL},
-    {"the last one", OWNER, "get", PS("<items node='o' max_items='1'/>"),
+    {"max_items", OWNER, "get", PS("<items node='o' max_items='1'/>"),
      "<items node='o'>" ITEM("3", "z") "</items></pubsub>", NULL},
     {"by id", OWNER, "get", PS("<items node='o'><item id='2'/></items>"),
      "<items node='o'>" ITEM("2", "y") "</items></pubsub>", NULL},
-    {"by an id that is not there", OWNER, "get", PS("<items node='o'><item id='9'/></items>"),
+    {"by an unknown id", OWNER, "get", PS("<items node='o'><item id='9'/></items>"),
      "item-not-found", NULL},
     {"a page", OWNER, "get",
      PS("<items node='o'/><set xmlns='http://jabber.org/protocol/rsm'><max>1</max>"
@@ -162,135 +167,143 @@ static const struct pubsub_case {
      PS("<items node='o'/><set xmlns='http://jabber.org/protocol/rsm'><max>1</max>"
         "<before>1</before></set>"),
      "<items node='o'>" ITEM("2", "y") "</items>", NULL},
-    {"behind nothing", OWNER, "get",
+    {"the page after an unknown id", OWNER, "get",
      PS("<items node='o'/><set xmlns='http://jabber.org/protocol/rsm'><after>9</after></set>"),
      "item-not-found", NULL},
 
-    {"a node more", OWNER, "set", PS("<create node='n'/>"), "type='result'", NULL},
-    {"the same node", OWNER, "set", PS("<create node='n'/>"), "conflict", NULL},
-    {"a node less", OWNER, "set", OW("<delete node='n'/>"), "type='result'", NULL},
+    {"create a node", OWNER, "set", PS("<create node='n'/>"), "type='result'", NULL},
+    {"create an existing node", OWNER, "set", PS("<create node='n'/>"), "conflict", NULL},
+    {"delete a node", OWNER, "set", OW("<delete node='n'/>"), "type='result'", NULL},
     {"purge", OWNER, "set", OW("<purge node='o'/>"), "type='result'", NULL},
-    {"it is empty", OWNER, "get", PS("<items node='o'/>"), "<items node='o'/>", NULL},
-    {"retract what is not there", OWNER, "set",
-     PS("<retract node='o'><item id='1'/></retract>"), "item-not-found", NULL},
+    {"the purged node is empty", OWNER, "get", PS("<items node='o'/>"), "<items node='o'/>",
+     NULL},
+    {"retract a missing item", OWNER, "set", PS("<retract node='o'><item id='1'/></retract>"),
+     "item-not-found", NULL},
     {"subscribe", OWNER, "set", PS("<subscribe node='o' jid='" ALICE "'/>"),
      "<subscription node='o' jid='" ALICE "' subscription='subscribed'/>", NULL},
 
-    {"what the account is", OWNER, "get", INFO "/>", "<identity category='pubsub' type='pep'/>",
+    {"identity of the account", OWNER, "get", INFO "/>",
+     "<identity category='pubsub' type='pep'/>", NULL},
+    {"features of the account", OWNER, "get", INFO "/>", NS "#publish-options", NULL},
+    {"node list for the owner", OWNER, "get", ITEMS "/>", "<item jid='" ALICE "' node='p'/>",
      NULL},
-    {"what it can", OWNER, "get", INFO "/>", NS "#publish-options", NULL},
-    {"its nodes", OWNER, "get", ITEMS "/>", "<item jid='" ALICE "' node='p'/>", NULL},
-    {"those that a contact may read", CONTACT, "get", ITEMS "/>",
+    {"node list for a contact", CONTACT, "get", ITEMS "/>",
      "<item jid='" ALICE "' node='a'/><item jid='" ALICE "' node='o'/><item jid='" ALICE
      "' node='one'/></query>",
      NULL},
-    {"what a node is", CONTACT, "get", INFO " node='a'/>", "type='leaf'", NULL},
-    {"what a hidden one is", CONTACT, "get", INFO " node='p'/>", "item-not-found", NULL},
+    {"disco#info of a node", CONTACT, "get", INFO " node='a'/>", "type='leaf'", NULL},
+    {"disco#info of a hidden node", CONTACT, "get", INFO " node='p'/>", "item-not-found", NULL},
 
     {"no vCard", OWNER, "get", VCARD "/>", VCARD "/>", NULL},
-    {"a vCard", OWNER, "set", VCARD "><FN>Alice</FN></vCard>", "type='result'", NULL},
-    {"it is there", OWNER, "get", VCARD "/>", VCARD "><FN>Alice</FN></vCard>", NULL},
-    {"a contact reads it", CONTACT, "get", VCARD "/>", VCARD "><FN>Alice</FN></vCard>", NULL},
-    {"and does not write it", CONTACT, "set", VCARD "/>", "forbidden", NULL},
-    {"so does any colleague", STRANGER, "get", VCARD "/>", VCARD "><FN>Alice</FN></vCard>",
+    {"set a vCard", OWNER, "set", VCARD "><FN>Alice</FN></vCard>", "type='result'", NULL},
+    {"the owner reads it back", OWNER, "get", VCARD "/>", VCARD "><FN>Alice</FN></vCard>",
      NULL},
-    {"an unknown account has none", STRANGER, "get", VCARD "/>", "service-unavailable", NOBODY},
-    {"it is no node of eventing", OWNER, "get", PS("<items node='vcard-temp'/>"),
+    {"a contact reads the vCard", CONTACT, "get", VCARD "/>", VCARD "><FN>Alice</FN></vCard>",
+     NULL},
+    {"a contact cannot set the vCard", CONTACT, "set", VCARD "/>", "forbidden", NULL},
+    {"a non-contact reads the vCard", STRANGER, "get", VCARD "/>",
+     VCARD "><FN>Alice</FN></vCard>", NULL},
+    {"vCard of an unknown account", STRANGER, "get", VCARD "/>", "service-unavailable", NOBODY},
+    {"vcard-temp is not a PEP node", OWNER, "get", PS("<items node='vcard-temp'/>"),
      "item-not-found", NULL},
-    {"nor can it be made one", OWNER, "set", OW("<delete node='vcard-temp'/>"), "not-allowed",
-     NULL},
+    {"vcard-temp cannot be deleted as a node", OWNER, "set", OW("<delete node='vcard-temp'/>"),
+     "not-allowed", NULL},
 
     {"a photo in the vCard", OWNER, "set",
      VCARD
      "><FN>Alice</FN><PHOTO><TYPE>image/gif</TYPE><BINVAL>YW\nJj</BINVAL></PHOTO></vCard>",
      "type='result'", NULL},
-    {"is an avatar", CONTACT, "get", PS("<items node='urn:xmpp:avatar:metadata'/>"),
+    {"the photo becomes avatar metadata", CONTACT, "get",
+     PS("<items node='urn:xmpp:avatar:metadata'/>"),
      "<info id='" ABC "' type='image/gif' bytes='3'/>", NULL},
-    {"with its data", CONTACT, "get",
+    {"the photo becomes avatar data", CONTACT, "get",
      PS("<items node='urn:xmpp:avatar:data'><item id='" ABC "'/></items>"), ">YWJj</data>",
      NULL},
-    {"and is in the vCard", CONTACT, "get", VCARD "/>",
+    {"the photo stays in the vCard", CONTACT, "get", VCARD "/>",
      "<PHOTO><TYPE>image/gif</TYPE><BINVAL>YWJj</BINVAL></PHOTO>", NULL},
-    {"another avatar", OWNER, "set",
+    {"publish avatar data", OWNER, "set",
      PS("<publish node='urn:xmpp:avatar:data'><item id='" DEF "'><data "
         "xmlns='urn:xmpp:avatar:data'>ZGVm</data></item></publish>"),
      "type='result'", NULL},
-    {"is one when it is named", OWNER, "set",
+    {"publish avatar metadata", OWNER, "set",
      PS("<publish node='urn:xmpp:avatar:metadata'><item id='" DEF "'><metadata "
         "xmlns='urn:xmpp:avatar:metadata'><info id='" DEF
         "' bytes='3' type='image/png'/></metadata></item></publish>"),
      "type='result'", NULL},
-    {"then it is in the vCard", OWNER, "get", VCARD "/>",
+    {"the avatar becomes the vCard photo", OWNER, "get", VCARD "/>",
      VCARD "><FN>Alice</FN><PHOTO><TYPE>image/png</TYPE><BINVAL>ZGVm</BINVAL></PHOTO></vCard>",
      NULL},
     {"a vCard without a photo", OWNER, "set", VCARD "><FN>Alice</FN></vCard>", "type='result'",
      NULL},
-    {"takes the avatar away", CONTACT, "get", PS("<items node='urn:xmpp:avatar:metadata'/>"),
+    {"the avatar is removed with the photo", CONTACT, "get",
+     PS("<items node='urn:xmpp:avatar:metadata'/>"),
      "<metadata xmlns='urn:xmpp:avatar:metadata'/>", NULL},
 
-    {"no rooms", OWNER, "get", OWN STORAGE "/></query>", OWN STORAGE "/></query>", NULL},
-    {"rooms as old clients keep them", OWNER, "set",
+    {"no bookmarks", OWNER, "get", OWN STORAGE "/></query>", OWN STORAGE "/></query>", NULL},
+    {"set bookmarks in private XML", OWNER, "set",
      OWN STORAGE "><conference jid='A@c.example' name='A' autojoin='1'><nick>n</nick>"
                  "</conference><conference jid='b@c.example'/><url url='u'/></storage></query>",
      "type='result'", NULL},
-    {"are items", OWNER, "get", PS("<items node='" ROOMS "'><item id='a@c.example'/></items>"),
+    {"private XML bookmarks become native items", OWNER, "get",
+     PS("<items node='" ROOMS "'><item id='a@c.example'/></items>"),
      "<conference xmlns='" ROOMS "' autojoin='true' name='A'><nick>n</nick></conference>",
      NULL},
-    {"that nobody else sees", CONTACT, "get", PS("<items node='" ROOMS "'/>"), "item-not-found",
-     NULL},
-    {"one less, the new way", OWNER, "set",
+    {"native bookmarks are hidden from a contact", CONTACT, "get",
+     PS("<items node='" ROOMS "'/>"), "item-not-found", NULL},
+    {"retract a native bookmark", OWNER, "set",
      PS("<retract node='" ROOMS "'><item id='b@c.example'/></retract>"), "type='result'", NULL},
-    {"is one less, the old way", OWNER, "get", OWN STORAGE "/></query>",
+    {"the retraction shows in private XML", OWNER, "get", OWN STORAGE "/></query>",
      STORAGE "><url url='u'/><conference jid='a@c.example' autojoin='true' name='A'>"
              "<nick>n</nick></conference></storage>",
      NULL},
-    {"none, the old way", OWNER, "set", OWN STORAGE "/></query>", "type='result'", NULL},
-    {"is none, the new way", OWNER, "get", PS("<items node='" ROOMS "'/>"),
+    {"clear bookmarks in private XML", OWNER, "set", OWN STORAGE "/></query>", "type='result'",
+     NULL},
+    {"the native bookmarks are cleared too", OWNER, "get", PS("<items node='" ROOMS "'/>"),
      "<items node='" ROOMS "'/>", NULL},
-    {"rooms in the old node", OWNER, "set",
+    {"publish to the legacy bookmarks node", OWNER, "set",
      PS(OLD_NODE(STORAGE
                  "><conference jid='c@c.example' autojoin='1'/><url url='v'/></storage>")
             OPTIONS(FIELD("access_model", "whitelist"))),
      "<publish node='storage:bookmarks'><item id='current'/>", NULL},
-    {"are items, too", OWNER, "get", PS("<items node='" ROOMS "'/>"),
+    {"legacy bookmarks become native items", OWNER, "get", PS("<items node='" ROOMS "'/>"),
      "<item id='c@c.example'><conference xmlns='" ROOMS "' autojoin='true'/></item>", NULL},
-    {"and private data", OWNER, "get", OWN STORAGE "/></query>",
+    {"legacy bookmarks show in private XML", OWNER, "get", OWN STORAGE "/></query>",
      STORAGE "><url url='v'/><conference jid='c@c.example' autojoin='true'/></storage>", NULL},
-    {"and in the old node", OWNER, "get", PS("<items node='storage:bookmarks'/>"),
+    {"read the legacy node", OWNER, "get", PS("<items node='storage:bookmarks'/>"),
      "<item id='current'>" STORAGE
      "><url url='v'/><conference jid='c@c.example' autojoin='true'/></storage></item>",
      NULL},
-    {"which nobody else sees", CONTACT, "get", PS("<items node='storage:bookmarks'/>"),
-     "item-not-found", NULL},
-    {"nor ever will", OWNER, "set",
+    {"the legacy node is hidden from a contact", CONTACT, "get",
+     PS("<items node='storage:bookmarks'/>"), "item-not-found", NULL},
+    {"the legacy node cannot be made open", OWNER, "set",
      PS(OLD_NODE(STORAGE "/>") OPTIONS(FIELD("access_model", "open"))), "precondition-not-met",
      NULL},
-    {"its options", OWNER, "get", OW("<configure node='storage:bookmarks'/>"),
-     "<value>whitelist</value>", NULL},
-    {"it is emptied", OWNER, "set",
+    {"configuration of the legacy node", OWNER, "get",
+     OW("<configure node='storage:bookmarks'/>"), "<value>whitelist</value>", NULL},
+    {"retract the legacy item", OWNER, "set",
      PS("<retract node='storage:bookmarks'><item id='current'/></retract>"), "type='result'",
      NULL},
-    {"so there are no rooms", OWNER, "get", PS("<items node='" ROOMS "'/>"),
+    {"no native bookmarks remain", OWNER, "get", PS("<items node='" ROOMS "'/>"),
      "<items node='" ROOMS "'/>", NULL},
 
     {"no private data", OWNER, "get", OWN "<a xmlns='urn:a'/></query>",
      OWN "<a xmlns='urn:a'/></query>", NULL},
-    {"private data", OWNER, "set",
+    {"set two private elements", OWNER, "set",
      OWN "<a xmlns='urn:a'><b/></a><c xmlns='urn:c'>1</c></query>", "type='result'", NULL},
-    {"one of them", OWNER, "get", OWN "<a xmlns='urn:a'/></query>",
+    {"get the first private element", OWNER, "get", OWN "<a xmlns='urn:a'/></query>",
      OWN "<a xmlns='urn:a'><b/></a></query>", NULL},
-    {"the other", OWNER, "get", OWN "<c xmlns='urn:c'/></query>",
+    {"get the second private element", OWNER, "get", OWN "<c xmlns='urn:c'/></query>",
      OWN "<c xmlns='urn:c'>1</c></query>", NULL},
-    {"another name", OWNER, "get", OWN "<b xmlns='urn:a'/></query>",
+    {"get a missing private element", OWNER, "get", OWN "<b xmlns='urn:a'/></query>",
      OWN "<b xmlns='urn:a'/></query>", NULL},
-    {"nothing asked", OWNER, "get", OWN "</query>", "bad-request", NULL},
-    {"without a namespace of its own", OWNER, "set", OWN "<a/></query>", "not-acceptable",
+    {"empty private query", OWNER, "get", OWN "</query>", "bad-request", NULL},
+    {"private element without a namespace", OWNER, "set", OWN "<a/></query>", "not-acceptable",
      NULL},
-    {"another's private data", CONTACT, "get", OWN "<a xmlns='urn:a'/></query>",
+    {"another user's private data", CONTACT, "get", OWN "<a xmlns='urn:a'/></query>",
      "service-unavailable", NULL},
 };
 
-static void every_request_has_its_answer(void **state)
+static void every_request_gets_the_expected_response(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
@@ -305,7 +318,7 @@ static void every_request_has_its_answer(void **state)
         xmppclient_send(c, text);
         const size_t start = c->read;
         xmppclient_wants(c, id);
-        xmppclient_settle(c); /* behind the whole answer */
+        xmppclient_settle(c); /* waits for the complete response */
         if (!strstr(c->wire.data + start, t->wanted))
             fail_msg("%s: wanted %s in %s", t->name, t->wanted, c->wire.data + start);
     }
@@ -314,7 +327,7 @@ static void every_request_has_its_answer(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_request_has_its_answer),
+        cmocka_unit_test(every_request_gets_the_expected_response),
     };
     return cmocka_run_group_tests(tests, pubsub_setup, pubsub_teardown);
 }

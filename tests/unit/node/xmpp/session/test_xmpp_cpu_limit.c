@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A client that asks for more work than its share waits its turn, and loses nothing. */
+/* A client that exceeds its CPU time limit is paused, and loses no stanzas. */
 #include "node/im/core/im_worker.h"
 #include "node/xmpp/session/xmpp_cpu_limit.h"
 #include "tests/support/turnedclock.h"
@@ -8,7 +8,8 @@
 #define BOB "bob@" IMWORLD_DOMAIN
 #define SM  "xmlns='urn:xmpp:sm:3'"
 
-enum { QUESTIONS = 400, WORK_MS = 1 }; /* a second; they take more */
+/* WORK_MS is the limit per second; the requests need more */
+enum { QUESTIONS = 400, WORK_MS = 1 };
 
 static struct imworld world;
 static struct xmppclient alice, bob;
@@ -32,7 +33,7 @@ static int share_teardown(void **state)
     return 0;
 }
 
-/* Then a message, all at once. */
+/* Sends many pings and then a message, all at once. */
 static void ask_much(void)
 {
     char text[128];
@@ -44,7 +45,7 @@ static void ask_much(void)
     xmppclient_send(&alice, "<message to='" BOB "'><body>after all</body></message>");
 }
 
-static void who_is_ahead_waits(void **state)
+static void a_client_over_its_cpu_limit_is_paused(void **state)
 {
     char id[16];
     (void)state;
@@ -58,23 +59,23 @@ static void who_is_ahead_waits(void **state)
             turnedclock_add(100);
             imworld_turn(&world);
         }
-        xmppclient_wants(&alice, id); /* one behind the other */
+        xmppclient_wants(&alice, id); /* the results arrive in order */
     }
     xmppclient_wants(&bob, "after all");
     IMWORLD_UNTIL(&world, !alice.is_paused);
 }
 
-static void who_leaves_has_said_it(void **state)
+static void queued_stanzas_are_processed_after_a_disconnect(void **state)
 {
     (void)state;
     ask_much();
     xmppclient_leave(&alice, false);
-    assert_true(alice.is_paused); /* not all had had its turn */
+    assert_true(alice.is_paused); /* some stanzas are still queued */
     xmppclient_wants(&bob, "after all");
 }
 
-/* What was not counted its client says again. */
-static void who_counts_and_is_cut_off_has_not(void **state)
+/* With stream management the client resends the stanzas that h does not cover. */
+static void queued_stanzas_of_a_resumable_stream_are_dropped(void **state)
 {
     char id[40];
     (void)state;
@@ -88,7 +89,7 @@ static void who_counts_and_is_cut_off_has_not(void **state)
     stream_channel_resume(alice.channel, span_text(id), 0);
     IMWORLD_UNTIL(&world, alice.answer_count == 1);
     assert_int_equal(alice.answer, STREAM_CHANNEL_RESUMED);
-    assert_true(alice.h <= QUESTIONS); /* none, where enabling took all of the share */
+    assert_true(alice.h <= QUESTIONS); /* 0 if <enable/> used up the limit */
     xmppclient_send(&alice, "<message to='" BOB "'><body>again</body></message>");
     xmppclient_wants(&bob, "again");
     assert_null(strstr(bob.wire.data, "after all"));
@@ -97,10 +98,12 @@ static void who_counts_and_is_cut_off_has_not(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(who_is_ahead_waits, share_setup, share_teardown),
-        cmocka_unit_test_setup_teardown(who_leaves_has_said_it, share_setup, share_teardown),
-        cmocka_unit_test_setup_teardown(who_counts_and_is_cut_off_has_not, share_setup,
+        cmocka_unit_test_setup_teardown(a_client_over_its_cpu_limit_is_paused, share_setup,
                                         share_teardown),
+        cmocka_unit_test_setup_teardown(queued_stanzas_are_processed_after_a_disconnect,
+                                        share_setup, share_teardown),
+        cmocka_unit_test_setup_teardown(queued_stanzas_of_a_resumable_stream_are_dropped,
+                                        share_setup, share_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

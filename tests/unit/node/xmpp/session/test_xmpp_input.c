@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stanzas from a client, good, bad and forged: what goes on, what is answered, what ends the
- * stream. */
+/* Valid, invalid and forged stanzas from a client: which are delivered, which get a stanza
+ * error and which a stream error. */
 #include "node/xmpp/session/xmpp_input.h"
 
 #include "tests/support/xmppworld.h"
@@ -30,12 +30,12 @@ static int intake_teardown(void **state)
 
 struct intake_case {
     const char *name, *sent;
-    const char *at_bob; /* NULL: nothing */
-    const char *lacks;  /* what is not in it */
+    const char *at_bob; /* expected in Bob's input */
+    const char *lacks;  /* must not be in Bob's input */
 };
 
 static const struct intake_case delivered[] = {
-    {"who sent it is added", "<message to='" BOB "' type='chat'><body>b</body></message>",
+    {"from is added", "<message to='" BOB "' type='chat'><body>b</body></message>",
      "from='alice@" IMWORLD_DOMAIN "/x'", NULL},
     {"own full address",
      "<message to='" BOB "' from='Alice@" IMWORLD_DOMAIN "/x'><body>b</body></message>",
@@ -50,12 +50,12 @@ static const struct intake_case delivered[] = {
      "xml:lang='en'", NULL},
     {"its own language", "<message to='" BOB "' xml:lang='de'><body>b</body></message>",
      "xml:lang='de'", "xml:lang='en'"},
-    {"a stanza-id in our name",
+    {"a forged stanza-id",
      "<message to='" BOB
      "'><body>b</body><stanza-id xmlns='urn:xmpp:sid:0' by='BOB@" IMWORLD_DOMAIN
      "' id='forged'/></message>",
      "<body>b</body>", "forged"},
-    {"a delay in our name",
+    {"a forged delay",
      "<message to='" BOB "'><body>b</body><delay xmlns='urn:xmpp:delay' from='" IMWORLD_DOMAIN
      "' stamp='2001-01-01T00:00:00Z'/></message>",
      "<body>b</body>", "2001"},
@@ -64,7 +64,7 @@ static const struct intake_case delivered[] = {
      "' type='chat'><body>b</body><received xmlns='urn:xmpp:carbons:2'><forwarded "
      "xmlns='urn:xmpp:forward:0'/></received></message>",
      "<body>b</body>", "urn:xmpp:carbons:2"},
-    {"another's delay stays",
+    {"a third party's delay is kept",
      "<message to='" BOB "'><body>b</body><delay xmlns='urn:xmpp:delay' from='room@m.example' "
      "stamp='2002-01-01T00:00:00Z'/></message>",
      "2002-01-01", NULL},
@@ -79,7 +79,7 @@ static const struct intake_case delivered[] = {
      "from='alice@" IMWORLD_DOMAIN "/x'"},
 };
 
-static void what_arrives(void **state)
+static void valid_stanzas_are_delivered(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(delivered); i++) {
@@ -98,29 +98,31 @@ static void what_arrives(void **state)
 static const struct {
     const char *name, *sent, *answer;
 } refused[] = {
-    {"no address", "<message to='@' id='e'><body>b</body></message>", "jid-malformed"},
+    {"malformed JID", "<message to='@' id='e'><body>b</body></message>", "jid-malformed"},
     {"to the server", "<message to='" IMWORLD_DOMAIN "' id='e'><body>b</body></message>",
      "service-unavailable"},
-    {"to nobody", "<message to='nobody@" IMWORLD_DOMAIN "' id='e'><body>b</body></message>",
+    {"to an unknown user",
+     "<message to='nobody@" IMWORLD_DOMAIN "' id='e'><body>b</body></message>",
      "service-unavailable"},
-    {"elsewhere", "<message to='a@elsewhere.example' id='e'><body>b</body></message>",
+    {"to an unknown domain",
+     "<message to='a@elsewhere.example' id='e'><body>b</body></message>",
      "remote-server-not-found"},
     {"request without id", "<iq type='get'><ping xmlns='urn:xmpp:ping'/></iq>", "bad-request"},
-    {"request of no type", "<iq type='please' id='e'><ping xmlns='urn:xmpp:ping'/></iq>",
-     "bad-request"},
+    {"request of an unknown type",
+     "<iq type='please' id='e'><ping xmlns='urn:xmpp:ping'/></iq>", "bad-request"},
     {"request without payload", "<iq type='get' id='e'/>", "bad-request"},
-    {"presence of no type", "<presence type='happy' id='e'/>", "bad-request"},
+    {"presence of an unknown type", "<presence type='happy' id='e'/>", "bad-request"},
     {"priority out of range", "<presence id='e'><priority>300</priority></presence>",
      "bad-request"},
-    {"subscription to nothing", "<presence type='subscribe' id='e'/>", "bad-request"},
+    {"subscription without to", "<presence type='subscribe' id='e'/>", "bad-request"},
     {"subscription to a server", "<presence type='subscribe' to='d.example' id='e'/>",
      "bad-request"},
-    {"request to a gone resource",
+    {"request to an offline resource",
      "<iq type='get' id='e' to='" BOB "/gone'><query xmlns='urn:any'/></iq>",
      "service-unavailable"},
 };
 
-static void what_is_refused(void **state)
+static void invalid_stanzas_get_a_stanza_error(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(refused); i++) {
@@ -134,7 +136,7 @@ static void what_is_refused(void **state)
     }
 }
 
-/* RFC 6120, 8.3.1: an error answers no error. */
+/* RFC 6120, 8.3.1: an error is never answered with an error. */
 static const char *const unanswered[] = {
     "<message type='error' to='nobody@" IMWORLD_DOMAIN "'><error type='cancel'/></message>",
     "<message type='error' to='@'/>",
@@ -145,7 +147,7 @@ static const char *const unanswered[] = {
     "<presence type='subscribe' to='alice@" IMWORLD_DOMAIN "'/>",
 };
 
-static void what_nobody_answers(void **state)
+static void some_stanzas_are_ignored(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(unanswered); i++) {
@@ -161,15 +163,15 @@ static void what_nobody_answers(void **state)
 static const struct {
     const char *name, *sent, *condition;
 } fatal[] = {
-    {"another's name", "<message from='" BOB "' to='" BOB "'><body>b</body></message>",
+    {"a forged from", "<message from='" BOB "' to='" BOB "'><body>b</body></message>",
      "invalid-from"},
-    {"no name", "<presence from='@'/>", "invalid-from"},
-    {"no stanza", "<letter xmlns='jabber:client'/>", "unsupported-stanza-type"},
-    {"of another namespace", "<message xmlns='urn:other' to='" BOB "'/>",
+    {"a malformed from", "<presence from='@'/>", "invalid-from"},
+    {"an unknown element", "<letter xmlns='jabber:client'/>", "unsupported-stanza-type"},
+    {"a wrong namespace", "<message xmlns='urn:other' to='" BOB "'/>",
      "unsupported-stanza-type"},
 };
 
-static void what_ends_the_stream(void **state)
+static void some_stanzas_cause_a_stream_error(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(fatal); i++) {
@@ -189,10 +191,14 @@ static void what_ends_the_stream(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(what_arrives, intake_setup, intake_teardown),
-        cmocka_unit_test_setup_teardown(what_is_refused, intake_setup, intake_teardown),
-        cmocka_unit_test_setup_teardown(what_nobody_answers, intake_setup, intake_teardown),
-        cmocka_unit_test_setup_teardown(what_ends_the_stream, intake_setup, intake_teardown),
+        cmocka_unit_test_setup_teardown(valid_stanzas_are_delivered, intake_setup,
+                                        intake_teardown),
+        cmocka_unit_test_setup_teardown(invalid_stanzas_get_a_stanza_error, intake_setup,
+                                        intake_teardown),
+        cmocka_unit_test_setup_teardown(some_stanzas_are_ignored, intake_setup,
+                                        intake_teardown),
+        cmocka_unit_test_setup_teardown(some_stanzas_cause_a_stream_error, intake_setup,
+                                        intake_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The session's end of a stream: bind, resume, acknowledgements and every way to end. */
+/* The session side of an XMPP stream: bind, resume, acknowledgements and termination. */
 #include "node/xmpp/session/xmpp_session.h"
 
 #include "proto/xmpp/core/stanza_error.h"
@@ -28,7 +28,7 @@ static int xmpp_session_teardown(void **state)
     return 0;
 }
 
-/* Signs in and enables resumption; the id is written into `id`. */
+/* Logs in and enables resumption; the resumption ID is written to `id`. */
 static void enable(struct xmppclient *client, const char *user, char id[40])
 {
     xmppclient_sign_in(client, &world, user, "x");
@@ -63,7 +63,7 @@ static void bind_makes_a_resource(void **state)
     assert_int_equal(c.condition, STANZA_ERROR_NOT_ALLOWED);
 }
 
-static void a_newer_stream_takes_the_resource(void **state)
+static void a_newer_stream_replaces_the_resource(void **state)
 {
     (void)state;
     xmppclient_sign_in(&a, &world, "alice", "x");
@@ -78,7 +78,7 @@ static void acknowledgements_count_everything(void **state)
     char id[40];
     (void)state;
     xmppclient_sign_in(&b, &world, "bob", "y");
-    enable(&a, "alice", id); /* one stanza: the ping of settle */
+    enable(&a, "alice", id); /* counts one stanza: a ping */
     xmppclient_send(&a, "<message to='" BOB "'><body>1</body></message>");
     xmppclient_send(&a, "<message to='@'/>");
     xmppclient_send(&a, "<presence/>");
@@ -90,10 +90,10 @@ static void acknowledgements_count_everything(void **state)
     xmppclient_wants(&a, "unexpected-request");
     xmppclient_send(&a, "<resume " SM " previd='x' h='0'/>");
     xmppclient_wants(&a, "unexpected-request");
-    xmppclient_send(&a, "<a " SM " h='99'/>"); /* more than it was sent */
+    xmppclient_send(&a, "<a " SM " h='99'/>"); /* more than the server has sent */
     IMWORLD_UNTIL(&world, a.is_shut);
     xmppclient_wants(&a, "<undefined-condition ");
-    /* The ping's answer, the error and its own presence. */
+    /* The server has sent the ping result, the error and the client's own presence. */
     xmppclient_wants(&a, "<handled-count-too-high " SM " h='99' send-count='3'/>");
 }
 
@@ -101,9 +101,9 @@ static void a_resume_with_an_impossible_count_ends_the_stream(void **state)
 {
     char id[40];
     (void)state;
-    enable(&a, "alice", id); /* one stanza: the ping's answer */
+    enable(&a, "alice", id); /* the server sends one stanza: a ping result */
     xmppclient_send(&a, "<a " SM " h='1'/>");
-    xmppclient_settle(&a); /* a second one */
+    xmppclient_settle(&a); /* a second ping result */
 
     xmppclient_open(&b, &world, "alice");
     stream_channel_resume(b.channel, span_text(id), 3);
@@ -112,7 +112,7 @@ static void a_resume_with_an_impossible_count_ends_the_stream(void **state)
     xmppclient_wants(&b, "<handled-count-too-high " SM " h='3' send-count='2'/>");
 
     xmppclient_open(&c, &world, "alice");
-    stream_channel_resume(c.channel, span_text(id), 0); /* less than it has acknowledged */
+    stream_channel_resume(c.channel, span_text(id), 0); /* below the last ack */
     IMWORLD_UNTIL(&world, c.is_shut);
     xmppclient_wants(&c, "<undefined-condition ");
     assert_null(strstr(c.wire.data, "handled-count-too-high"));
@@ -132,7 +132,7 @@ static void a_stream_resumes(void **state)
     xmppclient_settle(&b);
 
     xmppclient_open(&c, &world, "alice");
-    stream_channel_resume(c.channel, span_text(id), 1); /* it has the ping's answer */
+    stream_channel_resume(c.channel, span_text(id), 1); /* h covers the ping result */
     IMWORLD_UNTIL(&world, c.answer_count == 1);
     assert_int_equal(c.answer, STREAM_CHANNEL_RESUMED);
     assert_int_equal(c.h, 2); /* ping and message */
@@ -142,10 +142,10 @@ static void a_stream_resumes(void **state)
     xmppclient_wants(&b, "<body>after</body>");
     xmppclient_send(&c, "<r " SM "/>");
     xmppclient_wants(&c, "h='3'/>");
-    assert_null(strstr(b.wire.data, "unavailable")); /* nobody noticed */
+    assert_null(strstr(b.wire.data, "unavailable")); /* Bob saw no disconnect */
 }
 
-static void who_may_not_resume(void **state)
+static void a_foreign_or_unknown_id_cannot_be_resumed(void **state)
 {
     char id[40];
     (void)state;
@@ -161,15 +161,15 @@ static void who_may_not_resume(void **state)
         assert_int_equal(b.condition, STANZA_ERROR_ITEM_NOT_FOUND);
         assert_false(b.has_h);
     }
-    xmppclient_bind(&b, "y"); /* and goes on with a session of its own */
+    xmppclient_bind(&b, "y"); /* the client can still bind */
     assert_int_equal(b.answer, STREAM_CHANNEL_BOUND);
-    xmppclient_open(&c, &world, "alice"); /* hers still stands */
+    xmppclient_open(&c, &world, "alice"); /* the owner can still resume */
     stream_channel_resume(c.channel, span_text(id), 1);
     IMWORLD_UNTIL(&world, c.answer_count == 1);
     assert_int_equal(c.answer, STREAM_CHANNEL_RESUMED);
 }
 
-static void ends(void **state)
+static void closing_a_stream_ends_its_session(void **state)
 {
     (void)state;
     imworld_befriend(&world, "alice@" IMWORLD_DOMAIN, BOB);
@@ -184,7 +184,7 @@ static void ends(void **state)
     xmppclient_wants(&b, "type='unavailable'");
     xmppclient_settle(&b);
     assert_null(strstr(b.wire.data, "too late"));
-    /* The connection that goes while its bind is under way. */
+    /* The connection closes while its bind is in progress. */
     xmppclient_done(&a);
     xmppclient_open(&a, &world, "carol");
     stream_channel_bind(a.channel, SPAN("x"), 0);
@@ -192,7 +192,7 @@ static void ends(void **state)
 }
 
 /* XEP-0352: a chat state waits while the client is inactive, a message does not. */
-static void an_inactive_client_is_spared(void **state)
+static void chat_states_wait_for_an_inactive_client(void **state)
 {
     (void)state;
     xmppclient_sign_in(&a, &world, "alice", "x");
@@ -212,9 +212,9 @@ static void an_inactive_client_is_spared(void **state)
     xmppclient_settle(&b);
 }
 
-/* XEP-0386: who binds with it reads the archive, so the inbox is not sent to it; what no
- * archive has still is. Features are on from the first stanza. */
-static void bind2_spares_the_inbox(void **state)
+/* XEP-0386: a Bind 2 client reads the archive, so it gets only the offline messages that are
+ * not archived. Inline features apply from the first stanza. */
+static void bind2_skips_archived_offline_messages(void **state)
 {
     (void)state;
     xmppclient_sign_in(&b, &world, "bob", "y");
@@ -240,7 +240,7 @@ static void bind2_spares_the_inbox(void **state)
     xmppclient_send(&a, "<r " SM "/>");
     xmppclient_wants(&a, "<a " SM " h='2'/>");
 
-    xmppclient_sign_in(&c, &world, "alice", "z"); /* carbons of what it sends */
+    xmppclient_sign_in(&c, &world, "alice", "z"); /* Bind 2 has enabled carbons */
     xmppclient_send(&c, "<message type='chat' to='" BOB "'><body>copied</body></message>");
     xmppclient_wants(&a, "<sent xmlns='urn:xmpp:carbons:2'>");
 }
@@ -250,21 +250,22 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(bind_makes_a_resource, xmpp_session_setup,
                                         xmpp_session_teardown),
-        cmocka_unit_test_setup_teardown(a_newer_stream_takes_the_resource, xmpp_session_setup,
-                                        xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(a_newer_stream_replaces_the_resource,
+                                        xmpp_session_setup, xmpp_session_teardown),
         cmocka_unit_test_setup_teardown(acknowledgements_count_everything, xmpp_session_setup,
                                         xmpp_session_teardown),
         cmocka_unit_test_setup_teardown(a_resume_with_an_impossible_count_ends_the_stream,
                                         xmpp_session_setup, xmpp_session_teardown),
         cmocka_unit_test_setup_teardown(a_stream_resumes, xmpp_session_setup,
                                         xmpp_session_teardown),
-        cmocka_unit_test_setup_teardown(who_may_not_resume, xmpp_session_setup,
+        cmocka_unit_test_setup_teardown(a_foreign_or_unknown_id_cannot_be_resumed,
+                                        xmpp_session_setup, xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(closing_a_stream_ends_its_session, xmpp_session_setup,
                                         xmpp_session_teardown),
-        cmocka_unit_test_setup_teardown(ends, xmpp_session_setup, xmpp_session_teardown),
-        cmocka_unit_test_setup_teardown(bind2_spares_the_inbox, xmpp_session_setup,
-                                        xmpp_session_teardown),
-        cmocka_unit_test_setup_teardown(an_inactive_client_is_spared, xmpp_session_setup,
-                                        xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(bind2_skips_archived_offline_messages,
+                                        xmpp_session_setup, xmpp_session_teardown),
+        cmocka_unit_test_setup_teardown(chat_states_wait_for_an_inactive_client,
+                                        xmpp_session_setup, xmpp_session_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

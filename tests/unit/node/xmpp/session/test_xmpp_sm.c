@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* When a client is answered and asked (XEP-0198), and when a silent one is: over the real
- * core, with a clock that is turned. That nothing comes too early is asked only while the
- * clock says so: a slow machine makes a test weaker, not red. */
+/* Timing of XEP-0198 acks, ack requests and keepalives, with the real IM core and a clock that
+ * the test advances. Checks that nothing is sent too early run only before the deadline, so a
+ * slow machine weakens a test but does not fail it. */
 #include "node/xmpp/session/xmpp_sm.h"
 
 #include "node/im/stream/outbound_queue.h"
@@ -9,12 +9,12 @@
 #include "tests/support/turnedclock.h"
 #include "tests/support/xmppworld.h"
 
-enum { SILENCE_MS = 600000, OVERDUE_MS = 60000 }; /* im_settings_init() */
+enum { SILENCE_MS = 600000, OVERDUE_MS = 60000 }; /* as in im_settings_init() */
 #define ALICE "alice@" IMWORLD_DOMAIN
 #define SM    "xmlns='urn:xmpp:sm:3'"
 #define ASK   "<r " SM "/>"
 #define PING  "<iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>"
-/* Takes until the pool is let go. */
+/* A request that does not complete until the pool is released. */
 #define SLOW                                                                                   \
     "<iq type='set' id='slow'><query xmlns='jabber:iq:register'><username>alice</username>"    \
     "<password>new</password></query></iq>"
@@ -49,14 +49,14 @@ static uint64_t now_ms(void)
     return loop_now_ms(im_loop_of(world.im, SPAN(ALICE)));
 }
 
-/* What was sent has come; it may have no answer. */
+/* Runs the loops until stanzas that have no response have been processed. */
 static void arrive(void)
 {
     for (int i = 0; i < 10; i++)
         imworld_turn(&world);
 }
 
-/* Lets that much time pass, and a timer's grain. */
+/* Advances the clock by `ms` plus the timer resolution. */
 static void pass(uint64_t ms)
 {
     arrive();
@@ -64,10 +64,10 @@ static void pass(uint64_t ms)
     imworld_turn(&world);
 }
 
-/* Goes up to just before the moment: the text is not there. */
+/* Advances the clock to just before due_ms and checks that the text has not been received. */
 static void lacks_before(uint64_t due_ms, const char *text)
 {
-    const uint64_t margin_ms = 100; /* for what the machine itself needs */
+    const uint64_t margin_ms = 100; /* for real time that passes meanwhile */
     const uint64_t here_ms = now_ms();
     if (here_ms + margin_ms < due_ms)
         turnedclock_add(due_ms - margin_ms - here_ms);
@@ -85,7 +85,7 @@ static void enable(void)
     xmppclient_forget(&a);
 }
 
-/* A request without an answer to come is over when this is. */
+/* Sends pings and waits for each result, so all earlier stanzas have been read. */
 static void ping(unsigned times)
 {
     for (unsigned i = 0; i < times; i++) {
@@ -94,9 +94,9 @@ static void ping(unsigned times)
     }
 }
 
-/* ---- Answering ------------------------------------------------------------------------ */
+/* ---- Sending acks ------------------------------------------------------------------------ */
 
-static void nothing_is_counted_before_it_is_on(void **state)
+static void nothing_is_counted_before_enable(void **state)
 {
     (void)state;
     xmppclient_send(&a, ASK);
@@ -108,7 +108,7 @@ static void nothing_is_counted_before_it_is_on(void **state)
     assert_false(a.is_shut);
 }
 
-static void what_is_safe_is_told_at_once(void **state)
+static void the_safe_count_is_acknowledged_at_once(void **state)
 {
     (void)state;
     enable();
@@ -119,8 +119,9 @@ static void what_is_safe_is_told_at_once(void **state)
     xmppclient_wants(&a, "<a " SM " h='3'/>");
 }
 
-/* The answer waits for the commit, but not for ever; the commit is told all the same. */
-static void an_answer_waits_a_while(void **state)
+/* An ack waits a limited time for the commit. If it times out, a second ack follows the
+ * commit. */
+static void an_ack_waits_a_limited_time(void **state)
 {
     (void)state;
     enable();
@@ -134,13 +135,13 @@ static void an_answer_waits_a_while(void **state)
     xmppclient_wants(&a, "<a " SM " h='1'/>");
     poolplug_release(&plug, &world);
     xmppclient_wants(&a, "<a " SM " h='2'/>");
-    pass(XMPP_SM_ANSWER_MS); /* once is enough */
+    pass(XMPP_SM_ANSWER_MS); /* no further ack follows */
     ping(1);
     xmppclient_lacks(&a, "<a ");
 }
 
-/* All has taken effect before the time is up: one answer, then. */
-static void an_answer_comes_with_the_commit(void **state)
+/* The commit comes before the timeout, and the ack is sent then. */
+static void an_ack_is_sent_with_the_commit(void **state)
 {
     (void)state;
     enable();
@@ -154,9 +155,9 @@ static void an_answer_comes_with_the_commit(void **state)
     xmppclient_wants(&a, "<a " SM " h='1'/>");
 }
 
-/* ---- Asking --------------------------------------------------------------------------- */
+/* ---- Requesting acks --------------------------------------------------------------------- */
 
-static void we_ask_after_a_second(void **state)
+static void an_ack_is_requested_after_a_second(void **state)
 {
     (void)state;
     enable();
@@ -168,18 +169,18 @@ static void we_ask_after_a_second(void **state)
     ping(1);
     pass(XMPP_SM_ASK_MS);
     ping(XMPP_SM_ASK_COUNT);
-    xmppclient_lacks(&a, ASK); /* asked, and not answered yet */
+    xmppclient_lacks(&a, ASK); /* the previous <r/> is still unanswered */
     xmppclient_send(&a, "<a " SM " h='3'/>");
-    pass(XMPP_SM_ASK_MS); /* the rest is asked for anew */
+    pass(XMPP_SM_ASK_MS); /* a new <r/> for the remaining stanzas */
     xmppclient_wants(&a, ASK);
     xmppclient_send(&a, "<a " SM " h='35'/>");
-    pass(OVERDUE_MS); /* nothing is left to ask for */
+    pass(OVERDUE_MS); /* everything is acknowledged */
     arrive();
     xmppclient_lacks(&a, ASK);
     assert_false(a.is_shut);
 }
 
-static void we_ask_when_many_have_gathered(void **state)
+static void an_ack_is_requested_after_many_stanzas(void **state)
 {
     (void)state;
     enable();
@@ -202,9 +203,9 @@ static unsigned times_written(const char *text)
     return times;
 }
 
-/* What waits for room is written when an acknowledgement makes it, and asked for at once: else
- * a client that may not resume gets one window a second. */
-static void we_ask_for_what_had_to_wait(void **state)
+/* When an ack opens the send window, queued stanzas are written and a new ack is requested at
+ * once. Otherwise a client without resumption would get only one window per second. */
+static void an_ack_is_requested_when_the_window_reopens(void **state)
 {
     (void)state;
     xmppclient_send(&a, "<enable " SM "/>");
@@ -229,8 +230,8 @@ static void we_ask_for_what_had_to_wait(void **state)
     assert_true(now_ms() < start_ms + XMPP_SM_ASK_MS);
 }
 
-/* Who does not answer has no stream any more, but still a session. */
-static void no_answer_detaches(void **state)
+/* A client that does not answer <r/> loses its stream but keeps its session. */
+static void a_missing_ack_detaches_the_session(void **state)
 {
     (void)state;
     enable();
@@ -249,10 +250,10 @@ static void no_answer_detaches(void **state)
     IMWORLD_UNTIL(&world, b.answer_count == 1);
     assert_int_equal(b.answer, STREAM_CHANNEL_RESUMED);
     assert_int_equal(b.h, 1);
-    xmppclient_wants(&b, "id='p'"); /* what it had no answer for */
+    xmppclient_wants(&b, "id='p'"); /* the unacknowledged result is resent */
 }
 
-/* ---- Silence -------------------------------------------------------------------------- */
+/* ---- Keepalive --------------------------------------------------------------------------- */
 
 static void a_silent_client_is_pinged(void **state)
 {
@@ -260,19 +261,19 @@ static void a_silent_client_is_pinged(void **state)
     uint64_t start_ms = now_ms();
     lacks_before(start_ms + SILENCE_MS, "<ping ");
     start_ms = now_ms();
-    ping(1); /* it speaks: from here on anew */
+    ping(1); /* input restarts the idle timer */
     lacks_before(start_ms + SILENCE_MS, "<ping ");
     pass(SILENCE_MS);
     xmppclient_wants(&a, "id='alive' type='get'><ping xmlns='urn:xmpp:ping'/>");
     xmppclient_send(&a, "<iq type='result' id='alive' to='" IMWORLD_DOMAIN "'/>");
     pass(SILENCE_MS);
-    xmppclient_wants(&a, "id='alive'"); /* and again, answered or not */
+    xmppclient_wants(&a, "id='alive'"); /* pinged again, even without a reply */
     pass(SILENCE_MS);
     xmppclient_wants(&a, "id='alive'");
     assert_false(a.is_shut);
 }
 
-static void a_silent_client_with_acks_is_asked(void **state)
+static void a_silent_client_with_acks_gets_an_ack_request(void **state)
 {
     (void)state;
     enable();
@@ -286,16 +287,16 @@ int main(void)
 {
 #define ROW(f) cmocka_unit_test_setup_teardown(f, flow_test_setup, flow_test_teardown)
     const struct CMUnitTest tests[] = {
-        ROW(nothing_is_counted_before_it_is_on),
-        ROW(what_is_safe_is_told_at_once),
-        ROW(an_answer_waits_a_while),
-        ROW(an_answer_comes_with_the_commit),
-        ROW(we_ask_after_a_second),
-        ROW(we_ask_when_many_have_gathered),
-        ROW(we_ask_for_what_had_to_wait),
-        ROW(no_answer_detaches),
+        ROW(nothing_is_counted_before_enable),
+        ROW(the_safe_count_is_acknowledged_at_once),
+        ROW(an_ack_waits_a_limited_time),
+        ROW(an_ack_is_sent_with_the_commit),
+        ROW(an_ack_is_requested_after_a_second),
+        ROW(an_ack_is_requested_after_many_stanzas),
+        ROW(an_ack_is_requested_when_the_window_reopens),
+        ROW(a_missing_ack_detaches_the_session),
         ROW(a_silent_client_is_pinged),
-        ROW(a_silent_client_with_acks_is_asked),
+        ROW(a_silent_client_with_acks_gets_an_ack_request),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* BOSH over real loopback sockets: a conversation in requests, and requests that are late,
- * early, twice there, or nobody's. */
+/* BOSH over loopback sockets: a complete session, and requests that are late, early, repeated
+ * or for an unknown session. */
 #include <stdio.h>
 
 #include "node/xmpp/web/bosh.h"
@@ -10,7 +10,7 @@
 #define CLIENT "xmlns='jabber:client'"
 #define XBOSH  "xmlns:xmpp='urn:xmpp:xbosh'"
 
-/* Two connections, as a browser has; the requests of one session are counted. */
+/* A BOSH client with two connections, like a browser; rid numbers its requests. */
 struct page {
     struct caller callers[2];
     char sid[64];
@@ -27,7 +27,7 @@ static void page_post(struct caller *c, const char *body)
     caller_send(c, text.data);
 }
 
-/* A request of the session with a number of the test's choice. */
+/* Sends a request of the session with the given rid. */
 static void page_ask_as(struct page *p, int connection, unsigned rid, const char *attributes,
                         const char *payload)
 {
@@ -75,7 +75,7 @@ static void page_sign_in(struct page *p, const char *terms)
     struct caller *c = &p->callers[0];
     page_open(p, terms);
     caller_wants(c, "<mechanisms " SASL "><mechanism>SCRAM-SHA-512</mechanism>");
-    assert_null(strstr(c->in.data, "-PLUS")); /* requests change connections */
+    assert_null(strstr(c->in.data, "-PLUS")); /* no channel binding in BOSH */
     caller_wants(c, "</body>");
     page_ask(p, 0, "<auth " SASL " mechanism='PLAIN'>AGFsaWNlAHNlY3JldA==</auth>");
     caller_wants(c, "<success " SASL);
@@ -108,7 +108,7 @@ static void page_terminate(struct page *p)
 
 /* ---- Tests ---------------------------------------------------------------------------- */
 
-static void a_whole_conversation(void **state)
+static void a_complete_session(void **state)
 {
     struct page p;
     (void)state;
@@ -117,19 +117,19 @@ static void a_whole_conversation(void **state)
     page_ask(&p, 0, "<presence " CLIENT "/>");
     caller_wants(&p.callers[0], "<presence " CLIENT);
     caller_wants(&p.callers[0], "</body>");
-    page_ask(&p, 1, ""); /* held … */
+    page_ask(&p, 1, ""); /* the server holds this request */
     page_ask(&p, 0,
              "<message " CLIENT " to='alice@" IMWORLD_DOMAIN "'><body>me</body></message>");
-    caller_wants(&p.callers[1], "HTTP/1.1 200 OK"); /* … until there is something, or another */
+    caller_wants(&p.callers[1], "HTTP/1.1 200 OK"); /* released by data or a new request */
     caller_wants(&p.callers[1], "</body>");
     if (!strstr(p.callers[1].in.data, "<body>me</body>"))
         caller_wants(&p.callers[0], "<body>me</body>");
     page_terminate(&p);
 }
 
-/* The answer was lost with its connection: the same request again gets the same answer, and
- * does nothing twice. */
-static void an_answer_that_was_lost(void **state)
+/* The response was lost with its connection. Repeating the request returns the same response
+ * and has no second effect. */
+static void a_lost_response_is_repeated(void **state)
 {
     struct page p;
     (void)state;
@@ -145,8 +145,8 @@ static void an_answer_that_was_lost(void **state)
     page_terminate(&p);
 }
 
-/* Its connection broke while it was held: the new one takes its place. */
-static void a_held_request_again(void **state)
+/* The connection of a held request broke. The repeated request replaces it. */
+static void a_held_request_is_repeated(void **state)
 {
     struct page p;
     (void)state;
@@ -166,15 +166,14 @@ static void requests_in_the_wrong_order(void **state)
     page_sign_in(&p, "wait='60' hold='1'");
     page_ask_as(&p, 0, p.rid + 2, "", "<iq " CLIENT " type='get' id='second'>" PING "</iq>");
     page_ask_as(&p, 1, p.rid + 1, "", "<iq " CLIENT " type='get' id='first'>" PING "</iq>");
-    caller_wants(&p.callers[1],
-                 "</body>"); /* one too many waits: the older is told nothing … */
-    caller_wants(&p.callers[0], "id='first'"); /* … and the newer all, in order */
+    caller_wants(&p.callers[1], "</body>");    /* over the hold limit: empty response */
+    caller_wants(&p.callers[0], "id='first'"); /* the newer request gets both results */
     caller_wants(&p.callers[0], "id='second'");
     p.rid += 2;
     page_terminate(&p);
 }
 
-static void a_request_that_waits_in_vain(void **state)
+static void a_held_request_times_out(void **state)
 {
     struct page p;
     const uint64_t begun_ms = monoclock_ms();
@@ -186,13 +185,13 @@ static void a_request_that_waits_in_vain(void **state)
     page_terminate(&p);
     struct c2s_limits hasty = limits;
     page_sign_in(&p, "wait='60' hold='1'");
-    hasty.bosh_wait_ms = 100; /* holds for who is there, too */
+    hasty.bosh_wait_ms = 100; /* also applies to existing sessions */
     c2s_service_set_limits(service, &hasty);
     page_ask(&p, 0, "");
     caller_wants(&p.callers[0], "httpbind'></body>");
     page_terminate(&p);
     c2s_service_set_limits(service, &limits);
-    page_sign_in(&p, "wait='60' hold='0'"); /* it polls */
+    page_sign_in(&p, "wait='60' hold='0'"); /* a polling client */
     page_ask(&p, 0, "");
     caller_wants(&p.callers[0], "httpbind'></body>");
     page_terminate(&p);
@@ -200,14 +199,14 @@ static void a_request_that_waits_in_vain(void **state)
 
 static const struct wrong_request {
     const char *name;
-    int ahead; /* of the next number */
+    int ahead; /* offset from the next rid */
     const char *payload, *wanted;
 } wrongs[] = {
     {"too far ahead", 2, "", "item-not-found"},
-    {"from long ago", -5, "", "item-not-found"},
-    {"from before the session", -900, "", "item-not-found"},
-    {"no XML", 0, "<a", "bad-request"},
-    {"a stanza of no kind", 0, "<letter " CLIENT "/>", "remote-stream-error"},
+    {"an old rid", -5, "", "item-not-found"},
+    {"a rid from before the session", -900, "", "item-not-found"},
+    {"malformed XML", 0, "<a", "bad-request"},
+    {"an unknown stanza type", 0, "<letter " CLIENT "/>", "remote-stream-error"},
 };
 
 static void wrong_requests(void **state)
@@ -220,7 +219,7 @@ static void wrong_requests(void **state)
         page_ask_as(&p, 0, (unsigned)((int)p.rid + 1 + wrongs[i].ahead), "", wrongs[i].payload);
         caller_wants(&p.callers[0], "type='terminate' condition='");
         caller_wants(&p.callers[0], wrongs[i].wanted);
-        if (strcmp(wrongs[i].wanted, "bad-request") == 0) { /* nobody's session ended by it */
+        if (strcmp(wrongs[i].wanted, "bad-request") == 0) { /* the session survives */
             page_ask(&p, 1, "<iq " CLIENT " type='get' id='x'>" PING "</iq>");
             caller_wants(&p.callers[1], "id='x'");
             page_ask_as(&p, 1, p.rid + 9, "", "");
@@ -230,7 +229,7 @@ static void wrong_requests(void **state)
     }
 }
 
-static void a_session_of_nobody(void **state)
+static void requests_without_a_valid_session(void **state)
 {
     struct page p;
     (void)state;
@@ -248,8 +247,8 @@ static void a_session_of_nobody(void **state)
     IMWORLD_UNTIL(&world, c2s_service_count(service) == 0);
 }
 
-/* Those without a session; the IM core ends the others. */
-static void a_service_that_closes(void **state)
+/* The service closes connections that have no session; the IM core closes the others. */
+static void closing_the_service_ends_connections(void **state)
 {
     struct page p;
     (void)state;
@@ -264,18 +263,19 @@ static void a_service_that_closes(void **state)
     c2s_test_reopen();
 }
 
-/* One world for all: it takes longer to make than the tests to run. The last one ends it. */
+/* All tests share one fixture, because setup takes longer than the tests. The last test closes
+ * the service. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_whole_conversation),
-        cmocka_unit_test(an_answer_that_was_lost),
-        cmocka_unit_test(a_held_request_again),
+        cmocka_unit_test(a_complete_session),
+        cmocka_unit_test(a_lost_response_is_repeated),
+        cmocka_unit_test(a_held_request_is_repeated),
         cmocka_unit_test(requests_in_the_wrong_order),
-        cmocka_unit_test(a_request_that_waits_in_vain),
+        cmocka_unit_test(a_held_request_times_out),
         cmocka_unit_test(wrong_requests),
-        cmocka_unit_test(a_session_of_nobody),
-        cmocka_unit_test(a_service_that_closes),
+        cmocka_unit_test(requests_without_a_valid_session),
+        cmocka_unit_test(closing_the_service_ends_connections),
     };
     return cmocka_run_group_tests(tests, c2s_setup, c2s_teardown);
 }
