@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whole nodes but for their front ends, on loopback: a cluster forms, changes and heals. */
+/* Whole nodes without front ends, on loopback: a cluster forms, changes and recovers. */
 #include "cluster/cluster.h"
 
 #include "tests/support/clusterworld.h"
 
-static void three_nodes_become_one_store(void **state)
+static void three_nodes_replicate_one_store(void **state)
 {
     (void)state;
     struct clusterworld w;
@@ -19,21 +19,21 @@ static void three_nodes_become_one_store(void **state)
                                clusterworld_voters(&w, 2) == 3);
     assert_true(clusterworld_has(&w, 1, "first", "1"));
 
-    clusterworld_set(&w, 2, "from-a-follower", "2"); /* answered when it is applied there */
+    clusterworld_set(&w, 2, "from-a-follower", "2"); /* completes once node 2 has applied it */
     assert_int_equal(w.rc, 0);
     assert_true(clusterworld_has(&w, 2, "from-a-follower", "2"));
     CLUSTERWORLD_UNTIL(&w, clusterworld_has(&w, 1, "from-a-follower", "2"));
 
-    clusterworld_stop(&w, 0); /* whoever led, the others go on */
+    clusterworld_stop(&w, 0); /* the others continue, whichever was leader */
     clusterworld_set(&w, 1, "without-the-first", "3");
     assert_int_equal(w.rc, 0);
-    clusterworld_start(&w, 0); /* on another port, which it tells them */
+    clusterworld_start(&w, 0); /* on a new port, which it announces */
     CLUSTERWORLD_UNTIL(&w, clusterworld_has(&w, 0, "without-the-first", "3"));
     clusterworld_close(&w);
 }
 
 /* Two full nodes and a witness survive the death of one. */
-static void a_witness_saves_the_majority(void **state)
+static void a_witness_preserves_the_majority(void **state)
 {
     (void)state;
     struct clusterworld w;
@@ -74,14 +74,15 @@ static void assert_refused(struct clusterworld *w, size_t at, const struct joint
         fail_msg("\"%s\" does not say \"%s\"", w->why, says);
 }
 
-static void who_may_not_join_is_told_why(void **state)
+static void a_refused_join_gives_the_reason(void **state)
 {
     (void)state;
     struct clusterworld w;
     struct jointoken token, other;
     clusterworld_open(&w);
-    (void)snprintf(w.nodes[2].name, sizeof(w.nodes[2].name), "n1");  /* taken */
-    (void)snprintf(w.nodes[3].name, sizeof(w.nodes[3].name), "n_4"); /* in no certificate */
+    (void)snprintf(w.nodes[2].name, sizeof(w.nodes[2].name), "n1"); /* already in use */
+    (void)snprintf(w.nodes[3].name, sizeof(w.nodes[3].name),
+                   "n_4"); /* not valid in a certificate */
     for (size_t i = 0; i < 4; i++)
         clusterworld_start(&w, i);
     clusterworld_found(&w);
@@ -94,12 +95,13 @@ static void who_may_not_join_is_told_why(void **state)
     other = token;
     other.fingerprint[0] ^= 1;
     assert_refused(&w, 2, &other, "not trusted");
-    assert_refused(&w, 3, &token, "a node name has up to 63 of a-z"); /* and uses up no token */
+    assert_refused(&w, 3, &token,
+                   "a node name has up to 63 of a-z"); /* the token is not consumed */
     assert_refused(&w, 2, &token, "already has a node with this name");
     assert_refused(&w, 1, &token, "is already in a cluster");
     assert_refused(&w, 0, &token, "is already in a cluster");
 
-    clusterworld_remove(&w, 0, "n1"); /* whose place the third takes, under its name */
+    clusterworld_remove(&w, 0, "n1"); /* frees the name for the third node */
     clusterworld_join(&w, 2, &token);
     assert_string_equal(w.why, "");
     assert_int_equal(w.rc, 0);
@@ -117,8 +119,9 @@ static uint64_t in_flight(const struct clusterworld *w, size_t at)
     return status.in_flight_count;
 }
 
-/* Without a majority nobody is let in and nobody refused; who waits holds up neither end. */
-static void nodes_stop_while_one_waits_at_the_door(void **state)
+/* Without a majority, a join request is neither accepted nor refused. It must not delay the
+ * shutdown of either node. */
+static void nodes_stop_while_a_join_is_pending(void **state)
 {
     (void)state;
     struct clusterworld w;
@@ -149,10 +152,10 @@ static void nodes_stop_while_one_waits_at_the_door(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(three_nodes_become_one_store),
-        cmocka_unit_test(a_witness_saves_the_majority),
-        cmocka_unit_test(who_may_not_join_is_told_why),
-        cmocka_unit_test(nodes_stop_while_one_waits_at_the_door),
+        cmocka_unit_test(three_nodes_replicate_one_store),
+        cmocka_unit_test(a_witness_preserves_the_majority),
+        cmocka_unit_test(a_refused_join_gives_the_reason),
+        cmocka_unit_test(nodes_stop_while_a_join_is_pending),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

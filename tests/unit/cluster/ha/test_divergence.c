@@ -16,9 +16,13 @@ static const struct verdict_case cases[] = {
     {"the first differs", 3, {{1, 40, 8, false}, {2, 40, 7, false}, {3, 40, 7, false}}, 40, 7},
     {"one against one", 2, {{1, 40, 7, false}, {2, 40, 8, false}}, 0, 0},
     {"the third is silent", 3, {{1, 40, 7, false}, {2, 40, 8, false}}, 0, 0},
-    {"of other entries", 3, {{1, 40, 7, false}, {2, 80, 8, false}, {3, 40, 7, false}}, 0, 0},
-    {"nothing noted yet", 3, {{1, 0, 0, false}, {2, 0, 1, false}, {3, 0, 0, false}}, 0, 0},
-    {"a standby, told first", 1, {{1, 40, 8, true}, {2, 40, 7, false}}, 40, 7},
+    {"hashes at different indexes",
+     3,
+     {{1, 40, 7, false}, {2, 80, 8, false}, {3, 40, 7, false}},
+     0,
+     0},
+    {"no hash recorded yet", 3, {{1, 0, 0, false}, {2, 0, 1, false}, {3, 0, 0, false}}, 0, 0},
+    {"a standby that differs is listed first", 1, {{1, 40, 8, true}, {2, 40, 7, false}}, 40, 7},
     {"three of five",
      5,
      {{1, 40, 7, false},
@@ -30,7 +34,7 @@ static const struct verdict_case cases[] = {
      7},
 };
 
-static void the_majority_is_right(void **state)
+static void the_majority_hash_is_the_verdict(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
@@ -46,7 +50,7 @@ static void the_majority_is_right(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_majority_is_right),
+        cmocka_unit_test(the_majority_hash_is_the_verdict),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The states of real nodes, which stand in for each other. */
+/* Failover states on real nodes that back each other up. */
 #include "cluster/ha/failover_driver.h"
 
 #include "base/sys/metric.h"
 #include "replication/read/read_group.h"
 #include "tests/support/clusterworld.h"
 
-/* What every living node shows of one. */
+/* Whether every running node reports this state for node `id`. */
 static bool shows(const struct clusterworld *w, uint64_t id, enum failover_state state,
                   enum failover_reason reason)
 {
@@ -67,7 +67,7 @@ static void put_group(struct clusterworld *w, size_t at, size_t count, bool is_h
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 
-/* Three nodes, the first two of which are a group. */
+/* Starts three nodes. The first two form a redundancy group. */
 static void open_pair(struct clusterworld *w)
 {
     clusterworld_open(w);
@@ -81,7 +81,7 @@ static void open_pair(struct clusterworld *w)
     put_group(w, 2, 2, true, STORE__GROUP_PUT__MODE__CREATE);
 }
 
-static void a_pair_stands_in_for_each_other(void **state)
+static void a_pair_fails_over_and_falls_back(void **state)
 {
     (void)state;
     struct clusterworld w;
@@ -93,14 +93,14 @@ static void a_pair_stands_in_for_each_other(void **state)
     order(&w, w.nodes[0].id, STORE__ORDER_KIND__ORDER_FALLBACK);
     expect_normal(&w);
 
-    clusterworld_stop(&w, 0); /* in order, and says so */
+    clusterworld_stop(&w, 0); /* a clean stop, which it announces */
     expect_pair(&w, FAILOVER_DOWN, FAILOVER_STOPPED, FAILOVER_BACKUP, FAILOVER_PEER_REBOOT);
     metric_render(&metrics, false);
     assert_non_null(strstr(metrics.data, "presenced_cluster_node_state{node=\"n1\","
                                          "state=\"Down\"} 1"));
     strbuf_done(&metrics);
     clusterworld_start(&w, 0);
-    expect_normal(&w); /* its users return by themselves */
+    expect_normal(&w); /* automatic fallback */
     clusterworld_close(&w);
 }
 
@@ -112,7 +112,7 @@ static void open_one(struct clusterworld *w)
     CLUSTERWORLD_UNTIL(w, shows(w, w->nodes[0].id, FAILOVER_NORMAL, FAILOVER_NO_REASON));
 }
 
-static void who_has_no_partner_yet_is_normal(void **state)
+static void a_node_without_a_partner_is_normal(void **state)
 {
     (void)state;
     struct clusterworld w;
@@ -124,7 +124,7 @@ static void who_has_no_partner_yet_is_normal(void **state)
     clusterworld_close(&w);
 }
 
-/* Of the first node, while the log says that it is up; else 0. */
+/* The first node's epoch while the log marks it as up; otherwise 0. */
 static uint64_t epoch_if_up(const struct clusterworld *w)
 {
     Store__NodeRow *row = NULL;
@@ -140,8 +140,8 @@ static bool is_no_end(const Store__NodeEventRow *row, void *arg)
     return !*(bool *)arg;
 }
 
-/* It was cut off, and leads before the log says that it is back. */
-static void a_leader_is_not_gone(void **state)
+/* A node that was partitioned may become leader before the log records its return. */
+static void a_leader_never_enters_the_down_state(void **state)
 {
     (void)state;
     struct clusterworld w;
@@ -156,7 +156,8 @@ static void a_leader_is_not_gone(void **state)
     clusterworld_commit(&w, 0, &command);
     assert_int_equal(w.outcome, STORE__RESULT__OUTCOME__DONE);
     CLUSTERWORLD_UNTIL(&w, epoch_if_up(&w));
-    clusterworld_set(&w, 0, "auth.token_days", "3"); /* all that was said before is applied */
+    clusterworld_set(&w, 0, "auth.token_days",
+                     "3"); /* waits until earlier commands are applied */
     assert_int_equal(read_group_events(replica_view(w.nodes[0].replica), is_no_end, &is_gone),
                      0);
     assert_false(is_gone);
@@ -166,9 +167,9 @@ static void a_leader_is_not_gone(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_pair_stands_in_for_each_other),
-        cmocka_unit_test(who_has_no_partner_yet_is_normal),
-        cmocka_unit_test(a_leader_is_not_gone),
+        cmocka_unit_test(a_pair_fails_over_and_falls_back),
+        cmocka_unit_test(a_node_without_a_partner_is_normal),
+        cmocka_unit_test(a_leader_never_enters_the_down_state),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

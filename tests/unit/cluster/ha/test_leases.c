@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the nodes see of each other gets into the log. */
+/* The nodes' observations of each other are recorded in the log. */
 #include "cluster/ha/leases.h"
 
 #include "cluster/ha/nodeview.h"
 #include "tests/support/clusterworld.h"
 
-/* For what takes a quarter of a second, and an election where the leader dies: the machine may
- * be busy. A lease alone would take longer. */
+/* Limit for a detection that takes 250 ms, plus an election if the leader died. It allows for a
+ * busy machine, but is shorter than a lease. */
 enum { SOON_MS = LIVENESS_LEASE_MS - 500 };
 
-/* What a node's log says of another. */
+/* Whether node `at`'s state marks node `id` as down. */
 static bool is_down(const struct clusterworld *w, size_t at, uint64_t id)
 {
     Store__NodeRow *row = NULL;
@@ -29,7 +29,8 @@ static bool shows_down(const struct clusterworld *w, size_t at, uint64_t id)
     return is_down;
 }
 
-/* Every node has every other one in its table as it is now: each start is on another port. */
+/* Whether every node's table has every node as up, with its current port. Each start uses a new
+ * port. */
 static bool is_settled(const struct clusterworld *w)
 {
     for (size_t at = 0; at < 3; at++)
@@ -71,20 +72,21 @@ static void kill_and_start(struct clusterworld *w, size_t dead)
     clusterworld_start(w, dead);
 }
 
-/* Its links close and its port refuses: nobody waits for a lease to end. */
-static void a_dead_node_is_found_at_once(void **state)
+/* A dead node's links close and its port refuses connections, so it is detected before its
+ * lease expires. */
+static void a_dead_node_is_detected_at_once(void **state)
 {
     (void)state;
     struct clusterworld w;
     open_three(&w);
-    for (size_t dead = 3; dead-- > 0;) /* the leader among them */
+    for (size_t dead = 3; dead-- > 0;) /* including the leader */
         kill_and_start(&w, dead);
     CLUSTERWORLD_UNTIL(&w, is_settled(&w));
     clusterworld_close(&w);
 }
 
-/* A node that hears it of itself is not ready. */
-static void who_is_held_to_be_down_is_not_ready(void **state)
+/* A node that the log marks as down reports that it is not ready. */
+static void a_node_marked_down_is_not_ready(void **state)
 {
     (void)state;
     struct leases l = {.yielded_ms = 0};
@@ -118,8 +120,8 @@ static void who_is_held_to_be_down_is_not_ready(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_dead_node_is_found_at_once),
-        cmocka_unit_test(who_is_held_to_be_down_is_not_ready),
+        cmocka_unit_test(a_dead_node_is_detected_at_once),
+        cmocka_unit_test(a_node_marked_down_is_not_ready),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

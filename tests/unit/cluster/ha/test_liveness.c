@@ -1,48 +1,48 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who is down, and who is not though it looks so. Each case is a story of one cluster: n1
- * judges, n2 and n3 are judged; a step is a time and what happens then. */
+/* The failure detector: which nodes are down, and which only seem to be. Each scenario has
+ * three nodes. n1 runs the detector, and a list of timed phases describes n3's behavior. */
 #include "tests/support/unit.h"
 
 #include "cluster/ha/liveness.h"
 
 enum { SELF = 1, START_MS = 100000, STEP_MS = 500, COMMIT = 1000 };
 
-/* What n3 does from a time on; 0 ends the list. */
+/* n3's behavior from from_ms on. After the first phase, from_ms 0 marks an unused one. */
 struct phase {
     uint64_t from_ms;
-    bool is_silent;    /* no report */
-    uint64_t stall_ms; /* of its stillest thread */
-    bool is_slow;      /* it applies nothing any more */
-    bool is_unlinked;  /* our link to it is down */
-    bool is_refused;   /* and nobody listens there, as we see it */
-    bool is_calling;   /* but it has a link to us */
-    bool is_missed;    /* n2 finds it gone, too */
-    bool is_reborn;    /* it reports under the next epoch */
-    bool is_unborn;    /* or under none yet */
-    uint64_t term;     /* in which n1 leads; 0: in 1 */
-    bool is_following; /* n1 does not lead */
+    bool is_silent;      /* it sends no reports */
+    uint64_t stall_ms;   /* of its most stalled thread */
+    bool is_slow;        /* it has stopped applying entries */
+    bool is_unlinked;    /* our link to it is down */
+    bool is_refused;     /* it refuses our connections */
+    bool is_calling;     /* it still has a link to us */
+    bool is_missed;      /* n2 also reports it as gone */
+    bool has_next_epoch; /* it reports the next epoch */
+    bool has_no_epoch;   /* it reports no epoch yet */
+    uint64_t term;       /* in which n1 is leader; 0 means 1 */
+    bool is_following;   /* n1 is not the leader */
 };
 
-struct story {
+struct scenario {
     const char *name;
-    bool is_down; /* the log said so before */
+    bool is_down; /* n3 is already marked as down */
     struct phase phases[4];
-    uint64_t down_ms; /* after the first phase began; 0: never */
+    uint64_t down_ms; /* expected time of the verdict; 0: never */
     uint64_t up_ms;
 };
 
 #define CUT .is_silent = true, .is_unlinked = true
 
-static const struct story stories[] = {
-    {"all is well", false, {{.from_ms = 0}}, 0, 0},
+static const struct scenario scenarios[] = {
+    {"healthy", false, {{.from_ms = 0}}, 0, 0},
     {"cut off", false, {{.from_ms = 0}, {10000, CUT}}, 13500, 0},
-    {"its machine stands still, the link does not know",
+    {"its machine is frozen, but the link stays up",
      false,
      {{.from_ms = 0}, {10000, .is_silent = true}},
      13500,
      0},
     {"a short silence", false, {{.from_ms = 0}, {10000, CUT}, {.from_ms = 13000}}, 0, 0},
-    {"killed, and all see it",
+    {"killed, and all nodes notice",
      false,
      {{.from_ms = 0}, {10000, CUT, .is_refused = true, .is_missed = true}},
      10000,
@@ -54,7 +54,7 @@ static const struct story stories[] = {
       {11000, CUT, .is_refused = true, .is_missed = true}},
      11000,
      0},
-    {"a firewall refuses us alone",
+    {"a firewall refuses only our connections",
      false,
      {{.from_ms = 0}, {10000, .is_unlinked = true, .is_refused = true}},
      0,
@@ -68,27 +68,27 @@ static const struct story stories[] = {
     {"a thread hangs", false, {{.from_ms = 0}, {10000, .stall_ms = 5000}}, 13500, 0},
     {"a thread is only busy", false, {{.from_ms = 0}, {10000, .stall_ms = 4000}}, 0, 0},
     {"it applies nothing", false, {{.from_ms = 0}, {10000, .is_slow = true}}, 19000, 0},
-    {"it applies late, not too late",
+    {"it lags, but within the limit",
      false,
      {{.from_ms = 0}, {10000, .is_slow = true}, {.from_ms = 15000}},
      0,
      0},
-    {"started again, and is not up in time",
+    {"restarted, and not up in time",
      false,
-     {{.from_ms = 0}, {10000, .is_unborn = true}},
+     {{.from_ms = 0}, {10000, .has_no_epoch = true}},
      13500,
      0},
-    {"started again, and the table does not know",
+    {"restarted, with an epoch that is not in the table yet",
      false,
-     {{.from_ms = 0}, {10000, .is_reborn = true}},
+     {{.from_ms = 0}, {10000, .has_next_epoch = true}},
      0,
      0},
-    {"a new leader has heard nothing either, and has no link",
+    {"a new leader has no reports and no link",
      false,
      {{.is_following = true}, {10000, CUT, .is_following = true}, {13000, CUT, .term = 2}},
      14500,
      0},
-    {"a new leader has a link",
+    {"a new leader has no reports, but a link",
      false,
      {{.is_following = true},
       {10000, .is_silent = true, .is_following = true},
@@ -102,22 +102,22 @@ static const struct story stories[] = {
       {11000, CUT, .is_refused = true, .is_missed = true, .term = 2}},
      11000,
      0},
-    {"who does not lead says nothing",
+    {"a follower gives no verdict",
      false,
      {{.is_following = true}, {10000, CUT, .is_following = true}},
      0,
      0},
-    {"back after a cut", true, {{0, CUT}, {.from_ms = 10000}}, 0, 11000},
-    {"back, and away again", true, {{0, CUT}, {.from_ms = 10000}, {10400, CUT}}, 0, 0},
+    {"back after a partition", true, {{0, CUT}, {.from_ms = 10000}}, 0, 11000},
+    {"back, and cut off again", true, {{0, CUT}, {.from_ms = 10000}, {10400, CUT}}, 0, 0},
     {"back, and its thread still hangs", true, {{0, CUT}, {10000, .stall_ms = 5000}}, 0, 0},
-    {"back in another life, which tells the log itself",
+    {"back with a new epoch, which it logs itself",
      true,
-     {{0, CUT}, {10000, .is_reborn = true}},
+     {{0, CUT}, {10000, .has_next_epoch = true}},
      0,
      0},
 };
 
-static void story_report(struct liveness *l, const struct phase *p, uint64_t now_ms,
+static void phase_report(struct liveness *l, const struct phase *p, uint64_t now_ms,
                          uint64_t *applied)
 {
     const uint64_t commit = COMMIT + now_ms;
@@ -126,9 +126,9 @@ static void story_report(struct liveness *l, const struct phase *p, uint64_t now
     const struct liveness_node_report second = {
         .epoch = 1, .applied_index = commit, .gone = gone, .gone_count = p->is_missed};
     *applied = p->is_slow ? *applied : commit;
-    const struct liveness_node_report third = {.epoch = p->is_unborn   ? 0
-                                                        : p->is_reborn ? 2
-                                                                       : 1,
+    const struct liveness_node_report third = {.epoch = p->has_no_epoch     ? 0
+                                                        : p->has_next_epoch ? 2
+                                                                            : 1,
                                                .applied_index = *applied,
                                                .stall_ms = p->stall_ms};
     (void)liveness_report(l, SELF, &self, commit, now_ms);
@@ -137,8 +137,8 @@ static void story_report(struct liveness *l, const struct phase *p, uint64_t now
         (void)liveness_report(l, 3, &third, commit, now_ms);
 }
 
-/* Plays it for half a minute; the times of the verdicts about n3. */
-static void story_play(const struct story *s, uint64_t *ret_down_ms, uint64_t *ret_up_ms)
+/* Runs a scenario for 30 seconds, and returns the times of the first verdicts on n3. */
+static void scenario_run(const struct scenario *s, uint64_t *ret_down_ms, uint64_t *ret_up_ms)
 {
     struct liveness l = {.count = 0};
     struct liveness_verdict verdicts[LIVENESS_NODES_MAX];
@@ -157,7 +157,7 @@ static void story_play(const struct story *s, uint64_t *ret_down_ms, uint64_t *r
              .is_down = s->is_down,
              .is_linked = !p->is_unlinked,
              .is_calling = !p->is_unlinked || p->is_calling}};
-        story_report(&l, p, START_MS + at_ms, &applied);
+        phase_report(&l, p, START_MS + at_ms, &applied);
         (void)liveness_link(&l, 3, p->is_refused);
         const size_t count = liveness_judge(&l, nodes, 3, SELF,
                                             p->is_following ? 0
@@ -173,19 +173,19 @@ static void story_play(const struct story *s, uint64_t *ret_down_ms, uint64_t *r
     }
 }
 
-static void every_story_ends_as_it_should(void **state)
+static void every_scenario_gets_its_verdicts(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < COUNT_OF(stories); i++) {
+    for (size_t i = 0; i < COUNT_OF(scenarios); i++) {
         uint64_t down_ms, up_ms;
-        story_play(&stories[i], &down_ms, &up_ms);
-        if (down_ms != stories[i].down_ms || up_ms != stories[i].up_ms)
-            fail_msg("%s: down after %d ms, up after %d ms", stories[i].name, (int)down_ms,
+        scenario_run(&scenarios[i], &down_ms, &up_ms);
+        if (down_ms != scenarios[i].down_ms || up_ms != scenarios[i].up_ms)
+            fail_msg("%s: down after %d ms, up after %d ms", scenarios[i].name, (int)down_ms,
                      (int)up_ms);
     }
 }
 
-/* Of two that die at once neither can say that it misses the other. */
+/* When two nodes die at once, neither can confirm that the other is gone. */
 static void two_are_killed_at_once(void **state)
 {
     (void)state;
@@ -217,13 +217,13 @@ static void two_are_killed_at_once(void **state)
     assert_int_equal(liveness_judge(&l, nodes, 7, SELF, 1, START_MS + 220, verdicts), 0);
     (void)liveness_report(&l, 5, &told, 0, START_MS + 230);
     assert_int_equal(liveness_judge(&l, nodes, 7, SELF, 1, START_MS + 240, verdicts), 2);
-    /* The log has been told; it is told again only if that was in vain. */
+    /* The verdicts are repeated only if they have had no effect after a while. */
     assert_int_equal(liveness_judge(&l, nodes, 7, SELF, 1, START_MS + 300, verdicts), 0);
     assert_int_equal(liveness_judge(&l, nodes, 7, SELF, 1, START_MS + 1300, verdicts), 2);
 }
 
-/* Everybody was asleep: a laptop was closed, a virtual machine moved. */
-static void who_has_slept_gives_time(void **state)
+/* All nodes were suspended, as when a laptop sleeps or a virtual machine migrates. */
+static void leases_restart_after_a_suspend(void **state)
 {
     (void)state;
     struct liveness l = {.count = 0};
@@ -241,7 +241,7 @@ static void who_has_slept_gives_time(void **state)
         liveness_judge(&l, nodes, 2, SELF, 1, awake_ms + LIVENESS_LEASE_MS, verdicts), 1);
 }
 
-static void a_new_life_has_a_new_lease(void **state)
+static void a_new_epoch_has_a_new_lease(void **state)
 {
     (void)state;
     struct liveness l = {.count = 0};
@@ -257,8 +257,8 @@ static void a_new_life_has_a_new_lease(void **state)
     assert_int_equal(verdicts[0].epoch, 2);
 }
 
-/* Over the years more nodes come and go than there are places. */
-static void who_left_is_forgotten(void **state)
+/* Over time, more nodes join and leave than the table has slots. */
+static void removed_nodes_are_forgotten(void **state)
 {
     (void)state;
     struct liveness l = {.count = 0};
@@ -275,7 +275,7 @@ static void who_left_is_forgotten(void **state)
     assert_int_equal(l.count, LIVENESS_NODES_MAX);
 }
 
-static void lateness_is_told(void **state)
+static void apply_lag_is_measured(void **state)
 {
     (void)state;
     struct liveness l = {.count = 0};
@@ -294,8 +294,9 @@ static void lateness_is_told(void **state)
     assert_true(liveness_is_healthy(&l, SELF, START_MS + 10500));
 }
 
-/* After a long copy, a node has what was committed when the copy began. */
-static void an_old_commit_index_does_not_end_lateness(void **state)
+/* After a long snapshot transfer, a node has only what was committed when the transfer
+ * began. */
+static void an_old_commit_index_does_not_end_the_lag(void **state)
 {
     (void)state;
     struct liveness l = {.count = 0};
@@ -313,13 +314,13 @@ static void an_old_commit_index_does_not_end_lateness(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(an_old_commit_index_does_not_end_lateness),
-        cmocka_unit_test(every_story_ends_as_it_should),
+        cmocka_unit_test(an_old_commit_index_does_not_end_the_lag),
+        cmocka_unit_test(every_scenario_gets_its_verdicts),
         cmocka_unit_test(two_are_killed_at_once),
-        cmocka_unit_test(who_has_slept_gives_time),
-        cmocka_unit_test(a_new_life_has_a_new_lease),
-        cmocka_unit_test(who_left_is_forgotten),
-        cmocka_unit_test(lateness_is_told),
+        cmocka_unit_test(leases_restart_after_a_suspend),
+        cmocka_unit_test(a_new_epoch_has_a_new_lease),
+        cmocka_unit_test(removed_nodes_are_forgotten),
+        cmocka_unit_test(apply_lag_is_measured),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

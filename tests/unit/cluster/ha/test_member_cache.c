@@ -8,11 +8,11 @@
 static const char *const here[] = {"192.0.2.1", "n1.example"};
 static const char *const there[] = {"2001:db8::2"};
 
-/* The format of the file: nodes of other versions have written it. */
+/* The file format must stay compatible with other versions. */
 static const char lines[] = "7 7500 192.0.2.1 n1.example\n"
                             "18446744073709551615 1 2001:db8::2\n";
 
-static void the_file(void **state)
+static void the_file_is_formatted_and_parsed(void **state)
 {
     const struct links_peer peers[] = {
         {.id = 7, .port = 7500, .addresses = here, .address_count = 2},
@@ -35,8 +35,8 @@ static void the_file(void **state)
     arena_done(&arena);
 }
 
-/* All nodes die before the node table is on any disk. */
-static void the_table_is_behind(void **state)
+/* All nodes crash before the node table is on any disk. */
+static void the_cache_is_used_while_the_table_is_behind(void **state)
 {
     struct tempdir dir;
     struct member_cache b;
@@ -55,7 +55,7 @@ static void the_table_is_behind(void **state)
     assert_true(peers[0].id == 2 && peers[1].id == 3);
     peers[0] = (struct links_peer){.id = 3, .port = 1, .addresses = here, .address_count = 1};
     assert_int_equal(member_cache_look(&b, 8, peers, 1), 2);
-    assert_true(peers[0].port == 1 && peers[1].id == 2); /* the table knows better */
+    assert_true(peers[0].port == 1 && peers[1].id == 2); /* the table overrides the cache */
     assert_int_equal(member_cache_look(&b, 9, peers, 1), 1);
     member_cache_done(&b);
 
@@ -69,8 +69,8 @@ static void the_table_is_behind(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_file),
-        cmocka_unit_test(the_table_is_behind),
+        cmocka_unit_test(the_file_is_formatted_and_parsed),
+        cmocka_unit_test(the_cache_is_used_while_the_table_is_behind),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

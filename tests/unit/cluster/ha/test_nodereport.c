@@ -9,7 +9,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/replica.h"
 
-static void what_was_told_is_heard(void **state)
+static void a_report_round_trips(void **state)
 {
     (void)state;
     struct strbuf bytes = {0};
@@ -26,21 +26,21 @@ static void what_was_told_is_heard(void **state)
                                         .gone_count = 2,
                                         .version = "1.2",
                                         .trouble = "the disk is full"};
-    struct cluster_report heard;
+    struct cluster_report parsed;
     nodereport_pack(&told, 99, &bytes);
-    assert_int_equal(nodereport_unpack(strbuf_span(&bytes), &heard, &now_us), 0);
-    assert_true(heard.applied_index == 7 && heard.epoch == 3 && heard.is_ready);
-    assert_true(heard.disk_free == 1ULL << 40 && heard.check_hash == UINT64_MAX);
-    assert_true(heard.stall_ms == 2000 && heard.gone_count == 2 && heard.gone[1] == 6);
-    assert_string_equal(heard.version, "1.2");
-    assert_string_equal(heard.trouble, "the disk is full");
-    assert_true(heard.reached_count == 2 && heard.reached[0] == UINT64_MAX);
-    assert_int_equal(heard.reached[1], 5);
+    assert_int_equal(nodereport_unpack(strbuf_span(&bytes), &parsed, &now_us), 0);
+    assert_true(parsed.applied_index == 7 && parsed.epoch == 3 && parsed.is_ready);
+    assert_true(parsed.disk_free == 1ULL << 40 && parsed.check_hash == UINT64_MAX);
+    assert_true(parsed.stall_ms == 2000 && parsed.gone_count == 2 && parsed.gone[1] == 6);
+    assert_string_equal(parsed.version, "1.2");
+    assert_string_equal(parsed.trouble, "the disk is full");
+    assert_true(parsed.reached_count == 2 && parsed.reached[0] == UINT64_MAX);
+    assert_int_equal(parsed.reached[1], 5);
     assert_int_equal(now_us, 99);
     strbuf_done(&bytes);
 }
 
-static void a_report_begins_with_the_replica(void **state)
+static void a_report_is_filled_from_the_replica_status(void **state)
 {
     (void)state;
     struct cluster_report report;
@@ -52,22 +52,22 @@ static void a_report_begins_with_the_replica(void **state)
     assert_true(report.reached_count == 0 && report.trouble[0] == '\0');
 }
 
-static void other_messages_are_none(void **state)
+static void other_messages_are_rejected(void **state)
 {
     static const struct span others[] = {{"", 0}, {"\x12\1x", 3}, {"\x0a\5x", 3}};
     (void)state;
-    struct cluster_report heard;
+    struct cluster_report parsed;
     uint64_t now_us = 0;
     for (size_t i = 0; i < COUNT_OF(others); i++)
-        assert_int_equal(nodereport_unpack(others[i], &heard, &now_us), ERR_PROTOCOL);
+        assert_int_equal(nodereport_unpack(others[i], &parsed, &now_us), ERR_PROTOCOL);
 }
 
-static void more_nodes_than_we_know_of(void **state)
+static void an_oversized_node_list_is_truncated(void **state)
 {
     (void)state;
     struct strbuf bytes = {0};
     uint64_t now_us = 0, reached[CLUSTER_NODES_MAX + 1] = {0};
-    struct cluster_report heard;
+    struct cluster_report parsed;
     Link__Live live = LINK__LIVE__INIT;
     Link__NodeReport report = LINK__NODE_REPORT__INIT;
     report.reached = reached;
@@ -75,18 +75,18 @@ static void more_nodes_than_we_know_of(void **state)
     live.body_case = LINK__LIVE__BODY_REPORT;
     live.report = &report;
     rpc_message_pack(&live.base, &bytes);
-    assert_int_equal(nodereport_unpack(strbuf_span(&bytes), &heard, &now_us), 0);
-    assert_int_equal(heard.reached_count, CLUSTER_NODES_MAX);
+    assert_int_equal(nodereport_unpack(strbuf_span(&bytes), &parsed, &now_us), 0);
+    assert_int_equal(parsed.reached_count, CLUSTER_NODES_MAX);
     strbuf_done(&bytes);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_was_told_is_heard),
-        cmocka_unit_test(a_report_begins_with_the_replica),
-        cmocka_unit_test(other_messages_are_none),
-        cmocka_unit_test(more_nodes_than_we_know_of),
+        cmocka_unit_test(a_report_round_trips),
+        cmocka_unit_test(a_report_is_filled_from_the_replica_status),
+        cmocka_unit_test(other_messages_are_rejected),
+        cmocka_unit_test(an_oversized_node_list_is_truncated),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

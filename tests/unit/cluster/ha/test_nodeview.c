@@ -28,7 +28,7 @@ static void view_make(struct nodeview *v)
     }
 }
 
-/* More nodes than a view holds have come and gone over the years. */
+/* Over time, more nodes join and leave than a view can hold. */
 static void removed_nodes_leave_the_view(void **state)
 {
     enum { LAST = CLUSTER_NODES_MAX + 10, STILL_COUNTED = 5 };
@@ -48,7 +48,8 @@ static void removed_nodes_leave_the_view(void **state)
     nodeview_read(&v, store_view(&s), &group);
     assert_int_equal(v.row_count, 3);
     assert_non_null(nodeview_find(&v, 1));
-    assert_int_equal(nodeview_peers(&v, peers), 2); /* the vote of one may be needed */
+    assert_int_equal(nodeview_peers(&v, peers),
+                     2); /* a removed Raft member may still have to vote */
     assert_true(peers[0].id == STILL_COUNTED && peers[0].port == 7500);
     assert_int_equal(peers[1].id, LAST);
     assert_false(nodeview_has_left(&v, store_view(&s), STILL_COUNTED));
@@ -61,7 +62,7 @@ static void removed_nodes_leave_the_view(void **state)
     store_close(&s);
 }
 
-static void the_picture_has_what_was_seen(void **state)
+static void the_picture_shows_links_and_reports(void **state)
 {
     (void)state;
     struct nodeview v;
@@ -93,7 +94,7 @@ static void the_picture_has_what_was_seen(void **state)
     nodeview_done(&v);
 }
 
-static void who_takes_part_in_live_messages(void **state)
+static void removed_nodes_are_left_out_of_the_mesh(void **state)
 {
     (void)state;
     struct nodeview v;
@@ -115,8 +116,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(removed_nodes_leave_the_view),
-        cmocka_unit_test(the_picture_has_what_was_seen),
-        cmocka_unit_test(who_takes_part_in_live_messages),
+        cmocka_unit_test(the_picture_shows_links_and_reports),
+        cmocka_unit_test(removed_nodes_are_left_out_of_the_mesh),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -31,7 +31,7 @@ static struct placement nodes(size_t count)
     return p;
 }
 
-static void all_have_their_share(void **state)
+static void users_are_spread_evenly(void **state)
 {
     (void)state;
     const struct placement none = {.count = 0};
@@ -46,7 +46,7 @@ static void all_have_their_share(void **state)
     }
 }
 
-/* Only the users of the node that left get another home, and it is their backup. */
+/* Only the users of the removed node get a new home node, which is their former backup. */
 static void few_move_when_a_node_leaves(void **state)
 {
     (void)state;
@@ -63,7 +63,7 @@ static void groups_keep_their_users(void **state)
     struct placement p = nodes(6);
     p.has_groups = true;
     for (size_t i = 0; i < 4; i++)
-        p.nodes[i].group = 10 + i / 2; /* 1 and 2, 3 and 4; 5 is in none, 6 by hand */
+        p.nodes[i].group = 10 + i / 2; /* pairs 1+2 and 3+4; 5 has no group; 6 is manual */
     p.nodes[2].is_active_standby = p.nodes[3].is_active_standby = true;
     p.nodes[2].is_first = true;
     p.nodes[5].group = 20;
@@ -79,7 +79,7 @@ static void groups_keep_their_users(void **state)
     }
 }
 
-static void who_is_away_is_stood_in_for(void **state)
+static void the_backup_serves_while_the_home_is_down(void **state)
 {
     (void)state;
     struct placement p = nodes(3);
@@ -90,7 +90,7 @@ static void who_is_away_is_stood_in_for(void **state)
     p.nodes[0].state = FAILOVER_FAILED_OVER;
     assert_true(of(&p, user).home == 1 && of(&p, user).serving == backup);
     p.nodes[backup - 1].state = FAILOVER_DOWN;
-    assert_int_equal(of(&p, user).serving, 5 - backup); /* the third */
+    assert_int_equal(of(&p, user).serving, 5 - backup); /* the remaining node */
     p.nodes[4 - backup].state = FAILOVER_DOWN;
     assert_int_equal(of(&p, user).serving, 0);
 }
@@ -138,10 +138,10 @@ static void the_tables_are_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(all_have_their_share),
+        cmocka_unit_test(users_are_spread_evenly),
         cmocka_unit_test(few_move_when_a_node_leaves),
         cmocka_unit_test(groups_keep_their_users),
-        cmocka_unit_test(who_is_away_is_stood_in_for),
+        cmocka_unit_test(the_backup_serves_while_the_home_is_down),
         cmocka_unit_test(the_tables_are_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

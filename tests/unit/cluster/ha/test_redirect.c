@@ -23,7 +23,7 @@ static struct redirect three(enum failover_state one, enum failover_state two,
     return s;
 }
 
-/* A user of that home and backup. */
+/* Finds a user with this home node and backup node. */
 static struct span user_of(const struct redirect *s, uint64_t home, uint64_t backup,
                            char room[32])
 {
@@ -34,7 +34,7 @@ static struct span user_of(const struct redirect *s, uint64_t home, uint64_t bac
         if (found.home == home && found.backup == backup)
             return user;
     }
-    fail_msg("nobody lives at %d", (int)home);
+    fail_msg("no user has home node %d", (int)home);
     return SPAN_NONE;
 }
 
@@ -43,7 +43,7 @@ static uint64_t id_of(const struct redirect_node *node)
     return node ? node->id : 0;
 }
 
-static void the_refuge_is_the_node_that_will_live(void **state)
+static void the_failover_target_is_another_serving_node(void **state)
 {
     static const struct {
         uint64_t home, backup;
@@ -51,10 +51,10 @@ static void the_refuge_is_the_node_that_will_live(void **state)
         bool is_direct;
         uint64_t want;
     } rows[] = {
-        {1, 2, N, N, false, 2},             /* at home: the backup */
-        {2, 3, N, N, false, 2},             /* elsewhere: the home */
+        {1, 2, N, N, false, 2},             /* this node is the home: the backup */
+        {2, 3, N, N, false, 2},             /* another node is the home: that node */
         {2, 3, FAILOVER_DOWN, N, false, 3}, /* the home is down */
-        {1, 3, N, N, true, 2},              /* no such port at the backup */
+        {1, 3, N, N, true, 2},              /* the backup has no direct TLS port */
         {1, 2, FAILOVER_DOWN, FAILOVER_IDLE, false, 0},
     };
     (void)state;
@@ -67,7 +67,7 @@ static void the_refuge_is_the_node_that_will_live(void **state)
     }
 }
 
-static void who_serves_is_told(void **state)
+static void serving_nodes_are_listed(void **state)
 {
     static const struct {
         enum failover_state one, two, three;
@@ -76,7 +76,10 @@ static void who_serves_is_told(void **state)
         {N, N, N, {1, 2, 3}},
         {N, FAILOVER_DOWN, N, {1, 3}},
         {FAILOVER_IDLE, N, N, {2, 3}},
-        {FAILOVER_IDLE, FAILOVER_DOWN, FAILOVER_DOWN, {1, 2, 3}}, /* nobody: all */
+        {FAILOVER_IDLE,
+         FAILOVER_DOWN,
+         FAILOVER_DOWN,
+         {1, 2, 3}}, /* none serves: all are listed */
     };
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -94,7 +97,7 @@ static void who_serves_is_told(void **state)
     assert_int_equal(nodes[0]->id, 3);
 }
 
-static void who_is_away_sends_clients_on(void **state)
+static void a_drained_node_redirects_clients(void **state)
 {
     static const struct {
         enum failover_state one, two, three;
@@ -167,7 +170,9 @@ static void the_tables_are_read(void **state)
         (void)store_apply(&s, STORE_COMMAND(NODE_UP, node_up, &up));
     }
     assert_int_equal(redirect_read(store_view(&s), 1, &post), 0);
-    assert_true(post.count == 0 && post.placement.count == 2); /* of an earlier build */
+    assert_true(post.count == 0 &&
+                post.placement.count ==
+                    2); /* nodes of an older version have no client address */
 
     Store__NodePut put = STORE__NODE_PUT__INIT;
     put.node_id = 2;
@@ -191,9 +196,9 @@ static void the_tables_are_read(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_refuge_is_the_node_that_will_live),
-        cmocka_unit_test(who_serves_is_told),
-        cmocka_unit_test(who_is_away_sends_clients_on),
+        cmocka_unit_test(the_failover_target_is_another_serving_node),
+        cmocka_unit_test(serving_nodes_are_listed),
+        cmocka_unit_test(a_drained_node_redirects_clients),
         cmocka_unit_test(the_home_comes_first_while_it_serves),
         cmocka_unit_test(addresses_are_written_for_clients),
         cmocka_unit_test(the_tables_are_read),

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who votes. A cluster is written as a line, one word a node, the leader first:
+/* Voter selection. A cluster is written as one line with a word for each node, leader first:
  *
- *   id, then V voter, S standby, P spare or - no member; then any of
- *   d dead for long   j died just now   n dead, since when is not known
- *   r came back just now   b its log is behind
- *   w witness   x removed from the table   @G of group G */
+ *   the id; then V voter, S standby, P spare or - not a member; then any of
+ *   d dead for long   j just died   n dead since an unknown time
+ *   r just recovered   b its log is behind
+ *   w witness   x removed from the node table   @G in group G */
 #include "tests/support/unit.h"
 
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "base/util/strbuf.h"
 #include "cluster/ha/voterplan.h"
 
-enum { NOW = 1000000, GRACE = 300000, SETTLE = 60000, STEPS_MAX = 64, LIVES = 20000 };
+enum { NOW = 1000000, GRACE = 300000, SETTLE = 60000, STEPS_MAX = 64, ROUNDS = 20000 };
 
 struct world {
     struct voterplan_node nodes[VOTERPLAN_NODES_MAX];
@@ -93,51 +93,52 @@ static const struct step_case {
 } steps[] = {
     {"one node", "1V", "nothing"},
     {"a second joins", "1V 2-", "add 2"},
-    {"gets the log", "1V 2Sb", "catch up 2"},
-    {"and a vote", "1V 2S", "promote 2"},
-    {"a spare is a standby first", "1V 2P", "add 2"},
-    {"three vote", "1V 2V 3V", "nothing"},
-    {"the fourth stands by", "1V 2V 3V 4S", "nothing"},
-    {"even votes are too many", "1V 2V 3V 4V", "demote 4"},
-    {"who has caught up comes first", "1V 2V 3V 4Sb 5S", "promote 5"},
+    {"the second catches up", "1V 2Sb", "catch up 2"},
+    {"the second is promoted", "1V 2S", "promote 2"},
+    {"a spare becomes a standby first", "1V 2P", "add 2"},
+    {"three voters", "1V 2V 3V", "nothing"},
+    {"the fourth stays a standby", "1V 2V 3V 4S", "nothing"},
+    {"an even number of voters is reduced", "1V 2V 3V 4V", "demote 4"},
+    {"a caught-up standby is promoted first", "1V 2V 3V 4Sb 5S", "promote 5"},
     {"a dead node is not promoted", "1V 2V 3V 4Sd 5S", "nothing"},
 
     {"a voter has just died", "1V 2V 3Vj 4S", "nothing"},
-    {"nobody has seen it yet", "1V 2V 3Vn 4S", "nothing"},
-    {"is dead: a standby catches up", "1V 2V 3Vd 4Sb", "catch up 4"},
-    {"is dead: its vote is taken", "1V 2V 3Vd 4S", "demote 3"},
-    {"and given", "1V 2V 3Sd 4S", "promote 4"},
-    {"is dead, nobody to take over", "1V 2V 3Vd", "nothing"},
-    {"is dead, so are the standbys", "1V 2V 3Vd 4Sd", "nothing"},
+    {"a voter has not been seen yet", "1V 2V 3Vn 4S", "nothing"},
+    {"a voter is dead: a standby catches up", "1V 2V 3Vd 4Sb", "catch up 4"},
+    {"a voter is dead: it is demoted", "1V 2V 3Vd 4S", "demote 3"},
+    {"a voter is dead: the standby is promoted", "1V 2V 3Sd 4S", "promote 4"},
+    {"a voter is dead, and there is no standby", "1V 2V 3Vd", "nothing"},
+    {"a voter is dead, and so is the standby", "1V 2V 3Vd 4Sd", "nothing"},
     {"the standby has just come back", "1V 2V 3Vd 4Sr", "nothing"},
     {"a voter has just come back", "1V 2V 3Vr 4S", "nothing"},
-    {"came back, no vote is free", "1V 2V 3S 4V", "nothing"},
+    {"a former voter is back, but there are enough voters", "1V 2V 3S 4V", "nothing"},
 
-    {"a removed standby goes", "1V 2Sx", "remove 2"},
-    {"a removed voter goes", "1V 2V 3Vx", "remove 3"},
+    {"a removed standby leaves", "1V 2Sx", "remove 2"},
+    {"a removed voter leaves", "1V 2V 3Vx", "remove 3"},
     {"removed, never a member", "1V 2-x", "nothing"},
-    {"after others have got votes", "1V 2V 3Vx 4S 5S 6S", "promote 4"},
-    {"a removed voter is needed", "1V 2Vx 3Vj", "nothing"},
-    {"the dead one goes first", "1V 2Vx 3Vd", "demote 3"},
-    {"the removed leader hands over", "1Vx 2V 3V", "transfer 2"},
-    {"to nobody yet", "1Vx 2S", "promote 2"},
+    {"a removed voter stays until others are promoted", "1V 2V 3Vx 4S 5S 6S", "promote 4"},
+    {"a removed voter is needed for the majority", "1V 2Vx 3Vj", "nothing"},
+    {"a dead voter is demoted before a removed one leaves", "1V 2Vx 3Vd", "demote 3"},
+    {"a removed leader transfers leadership", "1Vx 2V 3V", "transfer 2"},
+    {"a removed leader promotes a successor first", "1Vx 2S", "promote 2"},
 
-    {"a witness votes for want of others", "1V 2V 3Sw", "promote 3"},
-    {"a full node before a witness", "1V 2V 3Vw 4S", "demote 3"},
-    {"a witness before a dead node", "1V 2V 3Vd 4Sw", "demote 3"},
-    {"a leading witness hands over", "1Vw 2V 3V", "transfer 2"},
-    {"to who has everything", "1Vw 2Vb 3V", "transfer 3"},
-    {"not to a witness", "1Vw 2Vw 3V", "transfer 3"},
-    {"and waits for it", "1Vw 2Vb 3Vj", "nothing"},
-    {"the last full voter stays till another has come", "1Vw 2Vw 3Vx 4S", "promote 4"},
+    {"a witness votes if there is no other node", "1V 2V 3Sw", "promote 3"},
+    {"a full node is preferred to a witness", "1V 2V 3Vw 4S", "demote 3"},
+    {"a witness is preferred to a dead node", "1V 2V 3Vd 4Sw", "demote 3"},
+    {"a witness transfers leadership", "1Vw 2V 3V", "transfer 2"},
+    {"leadership goes to a caught-up voter", "1Vw 2Vb 3V", "transfer 3"},
+    {"leadership does not go to a witness", "1Vw 2Vw 3V", "transfer 3"},
+    {"a transfer waits for a caught-up voter", "1Vw 2Vb 3Vj", "nothing"},
+    {"the last full voter stays until another is promoted", "1Vw 2Vw 3Vx 4S", "promote 4"},
 
     {"five nodes: a pair with two of three votes", "1V@a 2V@a 3V@b 4Sd@b 5S", "demote 2"},
     {"a group with three of five votes", "1V@a 2V@a 3V@a 4V@b 5V@b 6S@c", "demote 3"},
-    {"but not for a dead voter", "1V@a 2V@a 3V@b 4Vd 5Sd@b", "demote 4"},
-    {"no other way", "1V@a 2V@a 3V@a 4V@a 5V@b", "nothing"},
+    {"a dead voter is replaced before groups are balanced", "1V@a 2V@a 3V@b 4Vd 5Sd@b",
+     "demote 4"},
+    {"the groups cannot be balanced", "1V@a 2V@a 3V@a 4V@a 5V@b", "nothing"},
     {"four nodes: groups do not matter", "1V@a 2V@a 3V@b 4S@b", "nothing"},
 
-    {"no majority lives", "1V 2Vd 3Vd 4S 5S", "nothing"},
+    {"no majority is alive", "1V 2Vd 3Vd 4S 5S", "nothing"},
 };
 
 static void step_follows_the_rules(void **state)
@@ -165,7 +166,7 @@ static struct voterplan_node *world_node(struct world *w, uint64_t id)
     return NULL;
 }
 
-/* What the core of the leader would do, with its preconditions. */
+/* Applies a step as the leader's Raft core would, and checks its preconditions. */
 static void world_step(struct world *w, struct voterplan_step step)
 {
     const struct membership before = w->members;
@@ -217,7 +218,7 @@ static struct tally world_tally(struct world *w)
     return t;
 }
 
-/* Follows the plan to its end; NULL, or what went wrong. */
+/* Follows the plan to its end. Returns NULL, or a description of the failure. */
 static const char *world_run(struct world *w)
 {
     struct tally before = world_tally(w);
@@ -230,7 +231,7 @@ static const char *world_run(struct world *w)
         if (now.living <= now.voters / 2)
             return "the living voters have lost their majority";
         if (before.copies > 0 && now.copies == 0)
-            return "no copy of the state votes any more";
+            return "no living full node is a voter any more";
         before = now;
     }
     return "the plan does not end";
@@ -255,7 +256,7 @@ static const struct end_case {
     {"1V 2V 3Vw 4- 5-", "12345"},
 };
 
-static void plan_ends_where_it_should(void **state)
+static void plan_ends_with_the_expected_voters(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(ends); i++) {
@@ -276,7 +277,7 @@ static void plan_ends_where_it_should(void **state)
 
 /* ---- Any state -------------------------------------------------------------------------- */
 
-/* Groups are pairs, as they should be, or anything. */
+/* Appends a random node. Groups are pairs, as recommended, or random. */
 static void add_random(struct prng *r, struct strbuf *out, int id, int death, bool has_pairs)
 {
     static const char roles[] = "VVVSP-";
@@ -295,8 +296,8 @@ static void add_random(struct prng *r, struct strbuf *out, int id, int death, bo
 
 struct groups {
     size_t nodes[8], voters[8]; /* by the letter of the group */
-    size_t count;               /* with a node */
-    size_t spread;              /* nodes, at most two of each group */
+    size_t count;               /* groups that have a node */
+    size_t spread;              /* nodes, counting at most two in each group */
     size_t voters_max;
 };
 
@@ -327,7 +328,8 @@ static const char *check_voters(const struct world *w, size_t nodes, size_t vote
     return voters == (g.spread >= 5 || g.count < 3 ? 5 : 3) ? NULL : "a wrong number of voters";
 }
 
-/* With everybody alive for long, the end is known. */
+/* Checks the final configuration, which is predictable only if all nodes have long been
+ * alive. */
 static const char *check_end(struct world *w, bool has_pairs)
 {
     size_t nodes = 0, full = 0, full_voters = 0;
@@ -342,26 +344,26 @@ static const char *check_end(struct world *w, bool has_pairs)
         full_voters += m && m->role == MEMBERSHIP_VOTER && !node->is_witness;
     }
     if (full == 0)
-        return NULL; /* the table refuses that */
+        return NULL; /* the node table does not allow that */
     if (w->members.count != nodes)
         return "members are not the nodes of the table";
     if (has_pairs && full_voters != (full < t.voters ? full : t.voters))
         return "a witness votes in the place of a full node";
     if (world_node(w, w->plan.leader)->is_witness)
-        return "a witness leads";
+        return "a witness is the leader";
     return check_voters(w, nodes, t.voters);
 }
 
-static void any_state_finds_its_end(void **state)
+static void random_clusters_converge(void **state)
 {
     (void)state;
     struct prng r;
     prng_seed(&r, 4);
-    for (int life = 0; life < LIVES; life++) {
+    for (int round = 0; round < ROUNDS; round++) {
         struct strbuf text = {0};
         struct world w;
         const int count = 1 + (int)prng_below(&r, 9), death = (int)prng_below(&r, 5);
-        const bool has_pairs = life % 2;
+        const bool has_pairs = round % 2;
         for (int id = 1; id <= count; id++)
             add_random(&r, &text, id, death, has_pairs);
         world_parse(&w, strbuf_span(&text).ptr);
@@ -387,8 +389,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(step_follows_the_rules),
-        cmocka_unit_test(plan_ends_where_it_should),
-        cmocka_unit_test(any_state_finds_its_end),
+        cmocka_unit_test(plan_ends_with_the_expected_voters),
+        cmocka_unit_test(random_clusters_converge),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

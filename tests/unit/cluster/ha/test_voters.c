@@ -6,7 +6,7 @@
 
 enum { SELF = 1, START_MS = 1000 };
 
-/* A group of three voters whose third node goes and comes; the fourth waits. */
+/* The next step for three voters, of which the third may be down, and one standby. */
 static struct voterplan_step look(struct voters *v, bool is_third_alive, uint64_t now_ms)
 {
     const struct voters_node nodes[] = {{.id = 1, .group = "", .is_alive = true},
@@ -22,7 +22,7 @@ static struct voterplan_step look(struct voters *v, bool is_third_alive, uint64_
     return voters_next(v, nodes, COUNT_OF(nodes), &group, SELF, now_ms);
 }
 
-static void a_dead_voter_has_its_time(void **state)
+static void a_dead_voter_has_a_grace_period(void **state)
 {
     (void)state;
     struct voters v = {.count = 0};
@@ -39,7 +39,7 @@ static void a_dead_voter_has_its_time(void **state)
     assert_int_not_equal(step.action, VOTERPLAN_NOTHING);
 }
 
-/* It need not show that it stays, as one would that has come back. */
+/* Unlike a node that has recovered, a new node need not first stay up for a while. */
 static void a_new_node_votes_at_once(void **state)
 {
     (void)state;
@@ -73,7 +73,7 @@ static void only_a_leader_plans(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_dead_voter_has_its_time),
+        cmocka_unit_test(a_dead_voter_has_a_grace_period),
         cmocka_unit_test(a_new_node_votes_at_once),
         cmocka_unit_test(only_a_leader_plans),
     };

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Credentials over the years: nodes that live long, clocks that were wrong, files that are
- * damaged. */
+/* Node certificates over time: long uptimes, wrong clocks and damaged files. */
 #include "cluster/join/cert_renewal.h"
 
 #include "base/util/cleanup.h"
@@ -14,7 +13,7 @@ static void load(const struct clusterworld *w, size_t at, struct nodecert *ret_c
     assert_int_equal(nodecert_load(w->nodes[at].dir.path, ret_cert, &why), 1);
 }
 
-/* Whether the certificate on the node's disk needs no other today. */
+/* Whether the certificate on the node's disk is valid and not yet due for renewal. */
 static bool has_good_certificate(const struct clusterworld *w, size_t at)
 {
     CLEANUP(nodecert_done) struct nodecert cert = {0};
@@ -25,7 +24,7 @@ static bool has_good_certificate(const struct clusterworld *w, size_t at)
     return now_s >= from_s && now_s < due_s;
 }
 
-/* Nodes 0 and 1 can make new connections, in both directions. */
+/* Checks that nodes 0 and 1 can make new connections in both directions. */
 static void assert_linked(struct clusterworld *w, const char *name)
 {
     clusterworld_stop(w, 1);
@@ -45,7 +44,7 @@ static void open_two(struct clusterworld *w)
     CLUSTERWORLD_UNTIL(w, clusterworld_voters(w, 0) == 2 && clusterworld_voters(w, 1) == 2);
 }
 
-/* Back, because the clock of all was wrong meanwhile. */
+/* The clock also moves back, as when a wrong clock on all nodes is corrected. */
 static void certificates_are_renewed_in_time(void **state)
 {
     static const int days[] = {250, -250};
@@ -62,7 +61,7 @@ static void certificates_are_renewed_in_time(void **state)
     clusterworld_close(&w);
 }
 
-/* Key and certificate of different years: what a power cut in a renewal leaves. */
+/* A key and a certificate that do not match, as after a power cut during a renewal. */
 static void a_damaged_pair_is_replaced(void **state)
 {
     (void)state;
@@ -81,7 +80,7 @@ static void a_damaged_pair_is_replaced(void **state)
     clusterworld_close(&w);
 }
 
-/* ---- Another CA ------------------------------------------------------------------------- */
+/* ---- Replacing the CA -------------------------------------------------------------------- */
 
 static void replace_authority(struct clusterworld *w, struct strbuf *ret_certificate)
 {
@@ -105,7 +104,7 @@ static void replace_authority(struct clusterworld *w, struct strbuf *ret_certifi
 
 enum trust { FORMER_CA, FORMER_THEN_FRESH, FRESH_THEN_FORMER, FRESH_CA };
 
-/* Whom the node trusts; the first has signed it. */
+/* Which CAs the node trusts. The first one signed its certificate. */
 static enum trust trust_of(const struct clusterworld *w, size_t at, const struct strbuf *fresh)
 {
     CLEANUP(nodecert_done) struct nodecert cert = {0};
@@ -125,8 +124,8 @@ static void until_trust(struct clusterworld *w, size_t count, const struct strbu
         CLUSTERWORLD_UNTIL(w, trust_of(w, i, fresh) == trust);
 }
 
-/* With a node that is away when it happens. */
-static void another_authority_cuts_nobody_off(void **state)
+/* One node is down while the CA is replaced. */
+static void replacing_the_ca_cuts_no_node_off(void **state)
 {
     (void)state;
     struct clusterworld w;
@@ -153,7 +152,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(certificates_are_renewed_in_time),
         cmocka_unit_test(a_damaged_pair_is_replaced),
-        cmocka_unit_test(another_authority_cuts_nobody_off),
+        cmocka_unit_test(replacing_the_ca_cuts_no_node_off),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

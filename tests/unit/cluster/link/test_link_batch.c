@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Our hand-written form is protobuf's, byte by byte, and stays what it was. */
+/* Our hand-written encoding matches protobuf's byte for byte, and does not change. */
 #include "tests/support/unit.h"
 
 #include <presenced/link/v1/link.pb-c.h>
@@ -40,22 +40,22 @@ struct parcel_case {
     const char *name;
     const char *bytes;
     size_t size;
-    int messages; /* < 0: the error, behind none */
+    int messages; /* the number expected, or a negative error */
 };
 
 #define BYTES(s) (s), sizeof(s) - 1
 static const struct parcel_case cases[] = {
     {"nothing", BYTES(""), 0},
-    {"two of one channel", BYTES("\x0a\1a\x0a\0"), 2},
-    {"one of each", BYTES("\x0a\1a\x12\2bc"), 2},
-    {"one of a stream", BYTES("\x1a\1a"), 1},
+    {"two on one channel", BYTES("\x0a\1a\x0a\0"), 2},
+    {"one on each channel", BYTES("\x0a\1a\x12\2bc"), 2},
+    {"one on the stream channel", BYTES("\x1a\1a"), 1},
     {"a channel of a later version", BYTES("\x7a\1x\x82\1\1x\x0a\1a"), 1},
-    {"cut in the message", BYTES("\x0a\2a"), ERR_PROTOCOL},
-    {"cut in the size", BYTES("\x0a\x80"), ERR_PROTOCOL},
+    {"truncated in the message", BYTES("\x0a\2a"), ERR_PROTOCOL},
+    {"truncated in the size", BYTES("\x0a\x80"), ERR_PROTOCOL},
     {"no size", BYTES("\x0a"), ERR_PROTOCOL},
-    {"a number", BYTES("\x08\1"), ERR_PROTOCOL},
+    {"a varint field", BYTES("\x08\1"), ERR_PROTOCOL},
     {"field 0", BYTES("\2\0"), ERR_PROTOCOL},
-    {"an endless size", BYTES("\x0a\xff\xff\xff\xff\xff\xff\xff\x01"), ERR_PROTOCOL},
+    {"a huge size", BYTES("\x0a\xff\xff\xff\xff\xff\xff\xff\x01"), ERR_PROTOCOL},
 };
 
 static void reading(void **state)
@@ -70,9 +70,9 @@ static void reading(void **state)
     assert_int_equal(rc < 0 ? rc : count, c->messages);
 }
 
-/* What went over the wire once is understood for ever: PRESENCED_GOLDEN=1 writes the file, on
- * purpose only. */
-static void the_wire_form_stays(void **state)
+/* The wire format must stay compatible. PRESENCED_GOLDEN=1 rewrites the golden file; use it
+ * only for an intended change. */
+static void the_wire_format_is_stable(void **state)
 {
     static uint8_t cluster[16] = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
     (void)state;
@@ -131,6 +131,6 @@ int main(void)
         rows[i] = (struct CMUnitTest){
             .name = cases[i].name, .test_func = reading, .initial_state = (void *)&cases[i]};
     rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(protobuf_reads_what_we_write);
-    rows[COUNT_OF(cases) + 1] = (struct CMUnitTest)cmocka_unit_test(the_wire_form_stays);
+    rows[COUNT_OF(cases) + 1] = (struct CMUnitTest)cmocka_unit_test(the_wire_format_is_stable);
     return cmocka_run_group_tests(rows, NULL, NULL);
 }

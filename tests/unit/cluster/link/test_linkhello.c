@@ -19,11 +19,13 @@ static const struct hello_case cases[] = {
     {"too new", 2, 2, "upgrade the older", LINKHELLO_VERSION_MAX + 1, 9, ERR_PROTOCOL, 'a',
      'a'},
     {"too old", 2, 2, "upgrade the older", 0, 0, ERR_PROTOCOL, 'a', 'a'},
-    {"versions upside down", 2, 2, "upgrade the older", 1, 0, ERR_PROTOCOL, 'a', 'a'},
+    {"minimum version above the maximum", 2, 2, "upgrade the older", 1, 0, ERR_PROTOCOL, 'a',
+     'a'},
     {"another cluster", 2, 2, "n2 is not in the same cluster", 1, 1, ERR_FOREIGN, 'b', 'b'},
-    {"says another cluster", 2, 2, "not in the same cluster", 1, 1, ERR_FOREIGN, 'b', 'a'},
-    {"another's certificate", 2, 2, "not in the same cluster", 1, 1, ERR_FOREIGN, 'a', 'b'},
-    {"says another id", 3, 2, "the id of n2 does not match", 1, 1, ERR_DENIED, 'a', 'a'},
+    {"claims another cluster", 2, 2, "not in the same cluster", 1, 1, ERR_FOREIGN, 'b', 'a'},
+    {"a certificate of another cluster", 2, 2, "not in the same cluster", 1, 1, ERR_FOREIGN,
+     'a', 'b'},
+    {"claims another id", 3, 2, "the id of n2 does not match", 1, 1, ERR_DENIED, 'a', 'a'},
     {"ourselves", 1, 1, "n2 has the same id as n1", 1, 1, ERR_DENIED, 'a', 'a'},
 };
 

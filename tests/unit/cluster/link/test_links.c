@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Three nodes on loopback, with certificates and TLS: who reaches whom, and what is said when
- * not. */
+/* Links between three nodes on loopback, with certificates and TLS: which connections succeed,
+ * and the errors of those that fail. */
 #include "tests/support/unit.h"
 
 #include "tests/support/linkworld.h"
@@ -50,7 +50,7 @@ static void messages_have_a_limit(void **state)
                      ERR_TOO_BIG);
     LINKWORLD_UNTIL(&w, w.nodes[1].got_size == LINK_BATCH_MESSAGE_MAX);
 
-    /* More than the queue holds is refused; what waits arrives all the same. */
+    /* Messages beyond the queue limit are refused, but the queued ones still arrive. */
     int rc = 0, sent = 0;
     while ((rc = links_send(l, 2, LINK_ORDINARY, LINK_BATCH_STORE, large)) == 0)
         assert_true(++sent < 10);
@@ -65,7 +65,7 @@ static void messages_have_a_limit(void **state)
     linkworld_close(&w);
 }
 
-static void a_node_comes_back(void **state)
+static void a_restarted_node_is_reconnected(void **state)
 {
     (void)state;
     struct linkworld w;
@@ -77,16 +77,16 @@ static void a_node_comes_back(void **state)
     LINKWORLD_UNTIL(&w, a->downs >= 2);
     assert_int_equal(a->rc, UV_ECONNREFUSED);
     assert_string_equal(a->why, "connection refused");
-    linkworld_start(&w, 1); /* without credentials: it turns us away */
+    linkworld_start(&w, 1); /* it has no certificate yet, so the link fails */
     LINKWORLD_UNTIL(&w, a->rc != UV_ECONNREFUSED);
     assert_int_equal(a->ups, 1);
     linkworld_enroll(&w, 1);
-    linkworld_introduce(&w, 1, 0); /* its call ends our pause */
+    linkworld_introduce(&w, 1, 0); /* its incoming connection ends our backoff */
     LINKWORLD_UNTIL(&w, a->ups == 2 && b->ups == 1);
     linkworld_close(&w);
 }
 
-/* Whom it may have to dial it knows from its store, who it is only later. */
+/* A node may learn from its store which nodes to dial before it has its own certificate. */
 static void credentials_may_come_last(void **state)
 {
     (void)state;
@@ -102,7 +102,7 @@ static void credentials_may_come_last(void **state)
     linkworld_close(&w);
 }
 
-static void silence_is_noticed(void **state)
+static void a_silent_link_times_out(void **state)
 {
     (void)state;
     struct linkworld w;
@@ -127,11 +127,11 @@ struct refusal_case {
 
 static const struct refusal_case refusals[] = {
     {"a removed node", REMOVED, ERR_DENIED, "n1 was removed from the cluster"},
-    {"a node given up for lost", LOST, ERR_FOREIGN, "was removed by a lost-majority recovery"},
-    {"of another cluster, same CA", OTHER_CLUSTER, ERR_DENIED,
+    {"a node declared lost", LOST, ERR_FOREIGN, "was removed by a lost-majority recovery"},
+    {"another cluster with the same CA", OTHER_CLUSTER, ERR_DENIED,
      "another node answers at that address"},
-    {"of another CA", OTHER_CA, ERR_TLS, "its certificate is not trusted: "},
-    {"which does not trust ours", OWN_CA, ERR_DENIED,
+    {"another CA", OTHER_CA, ERR_TLS, "its certificate is not trusted: "},
+    {"a node that does not trust our CA", OWN_CA, ERR_DENIED,
      "the node does not trust our certificate"},
     {"another node at the address", OTHER_NODE, ERR_DENIED,
      "another node answers at that address: n2"},
@@ -161,7 +161,7 @@ static void refusal(void **state)
         assert_int_equal(links_set_credentials(n->links, &pem, &why), 0);
         clustercert_ca_done(&ca);
     } else {
-        b->id = 3; /* so node 1 is told */
+        b->id = 3; /* node 1 expects id 3 at this address */
     }
     linkworld_introduce(&w, 0, 1);
     LINKWORLD_UNTIL(&w, a->downs > 0);
@@ -171,7 +171,7 @@ static void refusal(void **state)
     linkworld_close(&w);
 }
 
-static void removing_cuts_what_is_open(void **state)
+static void removing_a_node_closes_its_links(void **state)
 {
     (void)state;
     struct linkworld w;
@@ -180,13 +180,13 @@ static void removing_cuts_what_is_open(void **state)
     linkworld_introduce(&w, 1, 0);
     LINKWORLD_UNTIL(&w, w.nodes[0].ups == 1 && w.nodes[1].ups == 1);
     links_set_peers(w.nodes[1].links, NULL, 0);
-    assert_true(links_is_up(w.nodes[1].links, 1)); /* as long as it calls */
+    assert_true(links_is_up(w.nodes[1].links, 1)); /* kept while the other node is connected */
     w.nodes[1].removed = 1;
     links_set_peers(w.nodes[1].links, NULL, 0);
     assert_false(links_is_up(w.nodes[1].links, 1));
     LINKWORLD_UNTIL(&w, w.nodes[0].rc == ERR_DENIED);
     assert_int_equal(w.nodes[0].ups, 1);
-    assert_int_equal(w.nodes[1].downs, 0); /* it knows */
+    assert_int_equal(w.nodes[1].downs, 0); /* it closed the link itself */
     linkworld_close(&w);
 }
 
@@ -201,7 +201,7 @@ static void ask(struct linkworld *w, uint64_t to, const char *path, const char *
     LINKWORLD_UNTIL(w, w->answers == answers + 1);
 }
 
-static void questions_are_answered(void **state)
+static void calls_get_their_status(void **state)
 {
     (void)state;
     struct linkworld w;
@@ -223,28 +223,30 @@ static void questions_are_answered(void **state)
     linkworld_close(&w);
 }
 
-struct guest_case {
+struct join_case {
     const char *name;
     const char *path;
-    bool is_misled, is_closed;
+    bool has_wrong_fingerprint, is_closed;
     enum rpc_status want;
     const char *text;
 };
 
-static const struct guest_case guests[] = {
+static const struct join_case join_cases[] = {
     {"joins", "/t/Join", false, false, RPC_STATUS_OK, ""},
-    {"may do nothing else", "/t/Ask", false, false, RPC_STATUS_UNAUTHENTICATED, ""},
-    {"not even greet", "/presenced.link.v1.LinkService/Greet", false, false,
-     RPC_STATUS_UNAUTHENTICATED, ""},
-    {"does not trust another CA", "/t/Join", true, false, RPC_STATUS_UNAVAILABLE,
+    {"a joining node may call nothing else", "/t/Ask", false, false, RPC_STATUS_UNAUTHENTICATED,
+     ""},
+    {"a joining node may not send a hello", "/presenced.link.v1.LinkService/Greet", false,
+     false, RPC_STATUS_UNAUTHENTICATED, ""},
+    {"a joining node does not trust another CA", "/t/Join", true, false, RPC_STATUS_UNAVAILABLE,
      "its certificate is not trusted"},
-    {"finds nobody", "/t/Join", false, true, RPC_STATUS_UNAVAILABLE, "connection refused"},
+    {"a joining node finds no listener", "/t/Join", false, true, RPC_STATUS_UNAVAILABLE,
+     "connection refused"},
 };
 
-static void guest(void **state)
+static void join_case_holds(void **state)
 {
     static const char *const addresses[] = {"127.0.0.1"};
-    const struct guest_case *c = *state;
+    const struct join_case *c = *state;
     struct linkworld w;
     linkworld_open(&w);
     Grpc__Health__V1__HealthCheckRequest request = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
@@ -256,7 +258,7 @@ static void guest(void **state)
                                      .request = &request.base,
                                      .deadline_ms = 5000};
     memcpy(config.fingerprint, w.ca.fingerprint, sizeof(config.fingerprint));
-    config.fingerprint[31] ^= c->is_misled;
+    config.fingerprint[31] ^= c->has_wrong_fingerprint;
     if (c->is_closed)
         linkworld_stop(&w, 1);
     struct joincall *call = NULL;
@@ -269,7 +271,7 @@ static void guest(void **state)
     assert_int_equal(w.answers, 1);
 }
 
-static void credentials_must_be_a_nodes(void **state)
+static void only_a_node_certificate_is_accepted(void **state)
 {
     (void)state;
     struct linkworld w;
@@ -291,23 +293,24 @@ static void credentials_must_be_a_nodes(void **state)
 
 int main(void)
 {
-    struct CMUnitTest rows[COUNT_OF(refusals) + COUNT_OF(guests)];
+    struct CMUnitTest rows[COUNT_OF(refusals) + COUNT_OF(join_cases)];
     size_t count = 0;
     for (size_t i = 0; i < COUNT_OF(refusals); i++)
         rows[count++] = (struct CMUnitTest){.name = refusals[i].name,
                                             .test_func = refusal,
                                             .initial_state = (void *)&refusals[i]};
-    for (size_t i = 0; i < COUNT_OF(guests); i++)
-        rows[count++] = (struct CMUnitTest){
-            .name = guests[i].name, .test_func = guest, .initial_state = (void *)&guests[i]};
+    for (size_t i = 0; i < COUNT_OF(join_cases); i++)
+        rows[count++] = (struct CMUnitTest){.name = join_cases[i].name,
+                                            .test_func = join_case_holds,
+                                            .initial_state = (void *)&join_cases[i]};
     const struct CMUnitTest others[] = {
         cmocka_unit_test(messages_arrive_in_order),
         cmocka_unit_test(messages_have_a_limit),
-        cmocka_unit_test(a_node_comes_back),
-        cmocka_unit_test(silence_is_noticed),
-        cmocka_unit_test(removing_cuts_what_is_open),
-        cmocka_unit_test(questions_are_answered),
-        cmocka_unit_test(credentials_must_be_a_nodes),
+        cmocka_unit_test(a_restarted_node_is_reconnected),
+        cmocka_unit_test(a_silent_link_times_out),
+        cmocka_unit_test(removing_a_node_closes_its_links),
+        cmocka_unit_test(calls_get_their_status),
+        cmocka_unit_test(only_a_node_certificate_is_accepted),
         cmocka_unit_test(credentials_may_come_last),
     };
     return cmocka_run_group_tests(others, NULL, NULL) +

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Callers that do not behave: wrong order, wrong frames, floods of guests, second lives. */
+/* Misbehaving clients of the link server: calls out of order, bad frames, floods of
+ * unauthenticated connections, and second connections of one node. */
 #include "tests/support/unit.h"
 
 #include <arpa/inet.h>
@@ -12,7 +13,7 @@
 
 #define SERVICE "/presenced.link.v1.LinkService/"
 
-/* A client of node 2 that says what the test wants; its credentials are node 1's. */
+/* A scripted client of node 2, normally with node 1's certificate. */
 struct rogue {
     struct linkworld *world;
     struct tlsctx *tls;
@@ -67,7 +68,7 @@ static void rogue_dial(struct rogue *r, struct linkworld *w, const struct tlspem
                                              .addresses = addresses,
                                              .address_count = 1,
                                              .port = w->nodes[1].port,
-                                             .ping_ms = w->ping_ms ? 0 : 20, /* else silent */
+                                             .ping_ms = w->ping_ms ? 0 : 20, /* 0: no pings */
                                              .events = &events,
                                              .arg = r};
     assert_int_equal(nodeclient_open(&config, &r->client), 0);
@@ -111,7 +112,7 @@ static void rogue_greet(struct rogue *r, uint64_t epoch)
     LINKWORLD_UNTIL(r->world, r->ended > ended);
 }
 
-static void greeting_comes_first(void **state)
+static void the_hello_comes_first(void **state)
 {
     static const char *const paths[] = {SERVICE "Carry", "/t/Ask"};
     (void)state;
@@ -136,7 +137,7 @@ static void greeting_comes_first(void **state)
     linkworld_close(&w);
 }
 
-static void one_carry_is_enough(void **state)
+static void a_second_carry_stream_is_refused(void **state)
 {
     (void)state;
     struct linkworld w;
@@ -157,15 +158,15 @@ static void one_carry_is_enough(void **state)
     linkworld_close(&w);
 }
 
-/* One that says nothing at all, and a guest that does not go. */
-static void time_is_limited(void **state)
+/* Closes a connection that sends nothing, and later a joining node that stays too long. */
+static void idle_connections_time_out(void **state)
 {
     (void)state;
     struct linkworld w;
-    struct rogue guest;
+    struct rogue joiner;
     linkworld_open(&w);
     const struct tlspem pem = {.ca_fingerprint = w.ca.fingerprint};
-    rogue_dial(&guest, &w, &pem);
+    rogue_dial(&joiner, &w, &pem);
     const struct sockaddr_in at = {.sin_family = AF_INET,
                                    .sin_port = htons(w.nodes[1].port),
                                    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -173,10 +174,10 @@ static void time_is_limited(void **state)
     char byte;
     assert_int_equal(connect(silent, (const struct sockaddr *)&at, sizeof(at)), 0);
     LINKWORLD_UNTIL(&w, recv(silent, &byte, 1, MSG_DONTWAIT) == 0 || errno == ECONNRESET);
-    assert_int_equal(guest.closed, 0);
-    LINKWORLD_UNTIL(&w, guest.closed);
+    assert_int_equal(joiner.closed, 0);
+    LINKWORLD_UNTIL(&w, joiner.closed);
     (void)close(silent);
-    rogue_close(&guest);
+    rogue_close(&joiner);
     linkworld_close(&w);
 }
 
@@ -187,9 +188,9 @@ struct frame_case {
 };
 
 static const struct frame_case frames[] = {
-    {"no parcel", {"\0\0\0\0\3\x0a\2x", 8}, RPC_STATUS_INVALID_ARGUMENT},
-    {"a giant is announced", {"\0\377\377\377\377", 5}, RPC_STATUS_RESOURCE_EXHAUSTED},
-    {"no frame", {"\7\0\0\0\0", 5}, RPC_STATUS_INTERNAL},
+    {"a malformed batch", {"\0\0\0\0\3\x0a\2x", 8}, RPC_STATUS_INVALID_ARGUMENT},
+    {"an oversized frame", {"\0\377\377\377\377", 5}, RPC_STATUS_RESOURCE_EXHAUSTED},
+    {"invalid frame flags", {"\7\0\0\0\0", 5}, RPC_STATUS_INTERNAL},
 };
 
 static void wrong_frames_end_the_call_only(void **state)
@@ -239,30 +240,30 @@ static int count_closed(const struct rogue *rogues, int count)
     return closed;
 }
 
-/* Strangers fill their own places, never those of nodes. */
-static void guests_are_few(void **state)
+/* Joining nodes have their own connection limit, and never use up the members' slots. */
+static void joining_connections_are_limited(void **state)
 {
-    enum { GUESTS = LINKSERVER_JOINERS_MAX + 4 };
+    enum { JOINERS = LINKSERVER_JOINERS_MAX + 4 };
     (void)state;
     struct linkworld w;
-    struct rogue guests[GUESTS], node;
+    struct rogue joiners[JOINERS], node;
     linkworld_open(&w);
     const struct tlspem pem = {.ca_fingerprint = w.ca.fingerprint};
-    for (int i = 0; i < GUESTS; i++) {
-        rogue_dial(&guests[i], &w, &pem);
-        LINKWORLD_UNTIL(&w, guests[i].opened);
+    for (int i = 0; i < JOINERS; i++) {
+        rogue_dial(&joiners[i], &w, &pem);
+        LINKWORLD_UNTIL(&w, joiners[i].opened);
     }
-    LINKWORLD_UNTIL(&w, count_closed(guests, GUESTS) == GUESTS - LINKSERVER_JOINERS_MAX);
+    LINKWORLD_UNTIL(&w, count_closed(joiners, JOINERS) == JOINERS - LINKSERVER_JOINERS_MAX);
     rogue_open(&node, &w);
     rogue_greet(&node, 1);
     assert_int_equal(node.status, RPC_STATUS_OK);
     rogue_close(&node);
-    for (int i = 0; i < GUESTS; i++)
-        rogue_close(&guests[i]);
+    for (int i = 0; i < JOINERS; i++)
+        rogue_close(&joiners[i]);
     linkworld_close(&w);
 }
 
-/* Starts the called node again, with more patience. */
+/* Restarts the server node with a longer ping interval, and so longer timeouts. */
 static void slow_down(struct linkworld *w, uint32_t ping_ms)
 {
     linkworld_stop(w, 1);
@@ -271,8 +272,8 @@ static void slow_down(struct linkworld *w, uint32_t ping_ms)
     linkworld_enroll(w, 1);
 }
 
-/* Its old connection seems to live: nobody has told its end. */
-static void a_machine_that_started_again_is_let_in_soon(void **state)
+/* After a reboot the node's old connection still seems alive, because it was never closed. */
+static void a_rebooted_node_is_admitted_soon(void **state)
 {
     enum { PING_MS = 200 };
     (void)state;
@@ -294,26 +295,26 @@ static void a_machine_that_started_again_is_let_in_soon(void **state)
     linkworld_close(&w);
 }
 
-static void strangers_do_not_keep_nodes_out(void **state)
+static void unauthenticated_connections_do_not_keep_nodes_out(void **state)
 {
     (void)state;
     struct linkworld w;
     struct rogue node;
-    int strangers[LINKSERVER_CONNECTIONS_MAX];
+    int sockets[LINKSERVER_CONNECTIONS_MAX];
     linkworld_open(&w);
     slow_down(&w, 5000);
     const struct sockaddr_in at = {.sin_family = AF_INET,
                                    .sin_port = htons(w.nodes[1].port),
                                    .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    for (size_t i = 0; i < COUNT_OF(strangers); i++) {
-        strangers[i] = socket(AF_INET, SOCK_STREAM, 0);
-        assert_int_equal(connect(strangers[i], (const struct sockaddr *)&at, sizeof(at)), 0);
+    for (size_t i = 0; i < COUNT_OF(sockets); i++) {
+        sockets[i] = socket(AF_INET, SOCK_STREAM, 0);
+        assert_int_equal(connect(sockets[i], (const struct sockaddr *)&at, sizeof(at)), 0);
     }
     rogue_open(&node, &w);
     rogue_greet(&node, 1);
     assert_int_equal(node.status, RPC_STATUS_OK);
-    for (size_t i = 0; i < COUNT_OF(strangers); i++)
-        (void)close(strangers[i]);
+    for (size_t i = 0; i < COUNT_OF(sockets); i++)
+        (void)close(sockets[i]);
     rogue_close(&node);
     linkworld_close(&w);
 }
@@ -325,14 +326,16 @@ int main(void)
         rows[i] = (struct CMUnitTest){.name = frames[i].name,
                                       .test_func = wrong_frames_end_the_call_only,
                                       .initial_state = (void *)&frames[i]};
-    rows[COUNT_OF(frames)] = (struct CMUnitTest)cmocka_unit_test(greeting_comes_first);
+    rows[COUNT_OF(frames)] = (struct CMUnitTest)cmocka_unit_test(the_hello_comes_first);
     rows[COUNT_OF(frames) + 1] = (struct CMUnitTest)cmocka_unit_test(a_node_has_one_connection);
-    rows[COUNT_OF(frames) + 2] = (struct CMUnitTest)cmocka_unit_test(guests_are_few);
-    rows[COUNT_OF(frames) + 3] = (struct CMUnitTest)cmocka_unit_test(one_carry_is_enough);
-    rows[COUNT_OF(frames) + 4] = (struct CMUnitTest)cmocka_unit_test(time_is_limited);
+    rows[COUNT_OF(frames) + 2] =
+        (struct CMUnitTest)cmocka_unit_test(joining_connections_are_limited);
+    rows[COUNT_OF(frames) + 3] =
+        (struct CMUnitTest)cmocka_unit_test(a_second_carry_stream_is_refused);
+    rows[COUNT_OF(frames) + 4] = (struct CMUnitTest)cmocka_unit_test(idle_connections_time_out);
     rows[COUNT_OF(frames) + 5] =
-        (struct CMUnitTest)cmocka_unit_test(a_machine_that_started_again_is_let_in_soon);
+        (struct CMUnitTest)cmocka_unit_test(a_rebooted_node_is_admitted_soon);
     rows[COUNT_OF(frames) + 6] =
-        (struct CMUnitTest)cmocka_unit_test(strangers_do_not_keep_nodes_out);
+        (struct CMUnitTest)cmocka_unit_test(unauthenticated_connections_do_not_keep_nodes_out);
     return cmocka_run_group_tests(rows, NULL, NULL);
 }

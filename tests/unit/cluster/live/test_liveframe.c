@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Our hand-written form is protobuf's, byte by byte. That it stays what it was:
- * test_link_batch.c.
- */
+/* Our hand-written encoding matches protobuf's byte for byte. test_link_batch.c checks that it
+ * does not change. */
 #include "tests/support/unit.h"
 
 #include <presenced/link/v1/link.pb-c.h>
@@ -10,7 +9,7 @@
 #include "cluster/live/liveframe.h"
 #include "proto/rpc/rpc_message.h"
 
-static void protobuf_says_the_same(void **state)
+static void the_encoding_matches_protobuf(void **state)
 {
     static const uint64_t numbers[] = {1, 127, 128, UINT32_MAX, UINT64_MAX};
     (void)state;
@@ -57,23 +56,22 @@ struct frame_case {
 };
 
 #define BYTES(s) (s), sizeof(s) - 1
-/* The least that a frame says: origin, target, epoch. */
+/* The required fields of a frame: origin, target and epoch. */
 #define HEAD "\x09\1\0\0\0\0\0\0\0\x11\2\0\0\0\0\0\0\0\x18\1"
 static const struct frame_case cases[] = {
-    {"the least", BYTES(HEAD), 0},
+    {"only the required fields", BYTES(HEAD), 0},
     {"fields of a later version", BYTES(HEAD "\x58\1\x61\1\2\3\4\5\6\7\x08\x6a\1x\x75\1\2\3\4"),
      0},
     {"nothing", BYTES(""), ERR_PROTOCOL},
     {"no epoch", BYTES("\x09\1\0\0\0\0\0\0\0\x11\2\0\0\0\0\0\0\0"), ERR_PROTOCOL},
     {"no target", BYTES("\x09\1\0\0\0\0\0\0\0\x18\1"), ERR_PROTOCOL},
-    {"cut in a number", BYTES(HEAD "\x20\x80"), ERR_PROTOCOL},
-    {"cut in an id", BYTES(HEAD "\x09\1\0\0"), ERR_PROTOCOL},
-    {"cut in the messages", BYTES(HEAD "\x52\5abcd"), ERR_PROTOCOL},
-    {"messages without end", BYTES(HEAD "\x52\xff\xff\xff\xff\xff\xff\xff\xff\xff\1"),
-     ERR_PROTOCOL},
+    {"truncated in a number", BYTES(HEAD "\x20\x80"), ERR_PROTOCOL},
+    {"truncated in an id", BYTES(HEAD "\x09\1\0\0"), ERR_PROTOCOL},
+    {"truncated in the messages", BYTES(HEAD "\x52\5abcd"), ERR_PROTOCOL},
+    {"a huge size", BYTES(HEAD "\x52\xff\xff\xff\xff\xff\xff\xff\xff\xff\1"), ERR_PROTOCOL},
     {"an id of another type", BYTES(HEAD "\x08\1"), ERR_PROTOCOL},
     {"messages of another type", BYTES(HEAD "\x50\1"), ERR_PROTOCOL},
-    {"a group", BYTES(HEAD "\x5b"), ERR_PROTOCOL},
+    {"a protobuf group", BYTES(HEAD "\x5b"), ERR_PROTOCOL},
     {"field 0", BYTES(HEAD "\0\1"), ERR_PROTOCOL},
 };
 
@@ -90,6 +88,6 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         rows[i] = (struct CMUnitTest){
             .name = cases[i].name, .test_func = reading, .initial_state = (void *)&cases[i]};
-    rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(protobuf_says_the_same);
+    rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(the_encoding_matches_protobuf);
     return cmocka_run_group_tests(rows, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Live messages over real links, that are cut and come back while they are under way. */
+/* Transient messages over real links, which are cut and restored while messages are in
+ * flight. */
 #include "cluster/live/livelink.h"
 
 #include "base/event/atomic_cell.h"
@@ -15,7 +16,8 @@ enum {
     CUTS = 6,
 };
 
-/* Each node counts what it says to all; whom it says it anew is told where the count is. */
+/* Each node numbers its broadcasts. When a stream opens, it first sends that node the current
+ * number. */
 struct talk {
     bool is_first;
     uint64_t number;
@@ -27,7 +29,7 @@ struct talker {
     struct linkworld_node *node;
     struct talkers *all;
     uint64_t said;
-    uint64_t heard[NODES]; /* of each; 0: nothing in this run */
+    uint64_t heard[NODES]; /* last number from each node; 0: none in this run */
     size_t out_count, taken_count, lost_count, opened_count, run_count;
 };
 
@@ -52,7 +54,7 @@ static void post_returned(struct cluster_post *p, bool is_taken, void *owner)
     free(post);
 }
 
-static void say(struct talker *t, uint64_t to, size_t count)
+static void send_numbers(struct talker *t, uint64_t to, size_t count)
 {
     struct talk_post *post = mem_zeroed(1, sizeof(*post));
     struct talk talk = {.is_first = to != 0};
@@ -69,7 +71,7 @@ static void say(struct talker *t, uint64_t to, size_t count)
     livemesh_post(livelink_mesh(&t->live), &post->post, loop_now_ms(t->node->loop));
 }
 
-/* As the mesh may not be called from inside of it. */
+/* Defers a stream's first message, because a callback must not call back into the mesh. */
 struct greeting {
     struct message message;
     struct talker *from;
@@ -80,7 +82,7 @@ static void greeting_due(struct message *self, void *owner)
 {
     struct greeting *g = (struct greeting *)self;
     (void)owner;
-    say(g->from, g->to, 1);
+    send_numbers(g->from, g->to, 1);
     free(g);
 }
 
@@ -124,10 +126,10 @@ static void talker_received(uint64_t from, struct span message, void *arg)
     assert_int_equal(message.size, sizeof(talk));
     memcpy(&talk, message.ptr, sizeof(talk));
     if (*heard == 0 && !talk.is_first)
-        return; /* was said before the greeting */
+        return; /* sent before the stream's first message */
     if (talk.is_first ? *heard != 0 : talk.number != *heard + 1)
-        fail_msg("node %d hears %d of node %d after %d", (int)t->node->id, (int)talk.number,
-                 (int)from, (int)*heard);
+        fail_msg("node %d receives %d from node %d after %d", (int)t->node->id,
+                 (int)talk.number, (int)from, (int)*heard);
     *heard = talk.number;
     t->all->heard_count++;
 }
@@ -141,7 +143,7 @@ static struct talker *talker_of(const struct linkworld_node *n)
     return &all->nodes[n->id - 1];
 }
 
-static void link_brought(struct linkworld_node *n, uint64_t from, struct span message)
+static void link_received(struct linkworld_node *n, uint64_t from, struct span message)
 {
     livemesh_received(livelink_mesh(&talker_of(n)->live), from, message, loop_now_ms(n->loop));
 }
@@ -181,7 +183,7 @@ static void set_peers(struct talkers *all, size_t at, uint64_t but)
     links_set_peers(all->links.nodes[at].links, peers, count);
 }
 
-/* They turn each other away. */
+/* Cuts the link, by making each node treat the other as removed. */
 static void cut(struct talkers *all, size_t a, size_t b)
 {
     all->links.nodes[a].removed = b + 1;
@@ -193,7 +195,7 @@ static void cut(struct talkers *all, size_t a, size_t b)
 static void mend(struct talkers *all, size_t a, size_t b)
 {
     all->links.nodes[a].removed = all->links.nodes[b].removed = 0;
-    set_peers(all, a, b + 1); /* forgets the pause before the next try */
+    set_peers(all, a, b + 1); /* resets the reconnection backoff */
     set_peers(all, b, a + 1);
     set_peers(all, a, 0);
     set_peers(all, b, 0);
@@ -215,7 +217,7 @@ static void talkers_open(struct talkers *all)
         t->node = &all->links.nodes[i];
         t->all = all;
         t->said = 1000 * (i + 1);
-        t->node->received = link_brought;
+        t->node->received = link_received;
         t->node->changed = link_changes;
         livelink_open(&t->live, t->node->loop, &t->node->links, i + 1);
         livelink_set_live(&t->live, t->node->loop, &live);
@@ -240,7 +242,7 @@ static void talkers_close(struct talkers *all)
 
 /* ---- Tests ------------------------------------------------------------------------------ */
 
-static bool all_heard_all(const struct talkers *all)
+static bool all_received_all(const struct talkers *all)
 {
     for (size_t i = 0; i < NODES; i++)
         for (size_t j = 0; j < NODES; j++)
@@ -249,16 +251,16 @@ static bool all_heard_all(const struct talkers *all)
     return true;
 }
 
-static void links_are_cut_while_all_talk(void **state)
+static void links_are_cut_under_traffic(void **state)
 {
     (void)state;
     struct talkers *all = mem_zeroed(1, sizeof(*all));
     talkers_open(all);
-    LINKWORLD_UNTIL(&all->links, all_heard_all(all));
+    LINKWORLD_UNTIL(&all->links, all_received_all(all));
     for (size_t said = 0, changes = 0; said < MESSAGES;) {
         for (size_t i = 0; i < NODES; i++)
             if (all->nodes[i].out_count < OUT_MAX) {
-                say(&all->nodes[i], 0, BATCH);
+                send_numbers(&all->nodes[i], 0, BATCH);
                 said += BATCH;
             }
         linkworld_turn(&all->links);
@@ -270,11 +272,11 @@ static void links_are_cut_while_all_talk(void **state)
         else
             mend(all, a, b);
         if (changes % 5 == 0)
-            links_cut_callers(all->links.nodes[b].links); /* who come back at once */
+            links_cut_callers(all->links.nodes[b].links); /* they reconnect at once */
     }
-    LINKWORLD_UNTIL(&all->links, all_heard_all(all));
+    LINKWORLD_UNTIL(&all->links, all_received_all(all));
     for (size_t i = 0; i < NODES; i++) {
-        assert_int_equal(all->nodes[i].lost_count, 0); /* there always was another way */
+        assert_int_equal(all->nodes[i].lost_count, 0); /* there was always another route */
         assert_true(all->nodes[i].run_count >= CUTS);
         assert_true(all->nodes[i].taken_count > 100);
     }
@@ -283,13 +285,13 @@ static void links_are_cut_while_all_talk(void **state)
     free(all);
 }
 
-/* A process that ends: the others know without being told, and once. */
+/* When a process ends, each other node detects it without being notified, exactly once. */
 static void a_closed_node_is_lost(void **state)
 {
     (void)state;
     struct talkers *all = mem_zeroed(1, sizeof(*all));
     talkers_open(all);
-    LINKWORLD_UNTIL(&all->links, all_heard_all(all));
+    LINKWORLD_UNTIL(&all->links, all_received_all(all));
     livelink_close(&all->nodes[2].live);
     linkworld_stop(&all->links, 2);
     LINKWORLD_UNTIL(&all->links,
@@ -300,35 +302,35 @@ static void a_closed_node_is_lost(void **state)
 
 /* ---- Whole nodes ------------------------------------------------------------------------ */
 
-/* What a node's upper floors were told, on its cluster's thread. */
-struct hearer {
+/* Counts a node's callbacks to the upper layer, which run on its cluster thread. */
+struct listener {
     struct atomic_cell opened, began, lost, messages, sum;
 };
 
-static void hearer_opened(uint64_t to, uint64_t epoch, void *arg)
+static void on_opened(uint64_t to, uint64_t epoch, void *arg)
 {
     (void)to;
     if (epoch > 0)
-        (void)atomic_cell_raise(&((struct hearer *)arg)->opened, 1);
+        (void)atomic_cell_raise(&((struct listener *)arg)->opened, 1);
 }
 
-static void hearer_began(uint64_t from, uint64_t epoch, void *arg)
+static void on_began(uint64_t from, uint64_t epoch, void *arg)
 {
     (void)from;
     if (epoch > 0)
-        (void)atomic_cell_raise(&((struct hearer *)arg)->began, 1);
+        (void)atomic_cell_raise(&((struct listener *)arg)->began, 1);
 }
 
-static void hearer_lost(uint64_t node, bool is_refused, void *arg)
+static void on_lost(uint64_t node, bool is_refused, void *arg)
 {
     (void)node, (void)is_refused;
-    (void)atomic_cell_raise(&((struct hearer *)arg)->lost, 1);
+    (void)atomic_cell_raise(&((struct listener *)arg)->lost, 1);
 }
 
-/* Messages are 1, 2, 3 and so on: their order is in the sum. */
-static void hearer_received(uint64_t from, struct span message, void *arg)
+/* Each message is a number. The sum weights it by its position, and so shows the order. */
+static void on_received(uint64_t from, struct span message, void *arg)
 {
-    struct hearer *h = arg;
+    struct listener *h = arg;
     (void)from;
     assert_int_equal(message.size, 1);
     const uint64_t count = atomic_cell_raise(&h->messages, 1);
@@ -358,46 +360,47 @@ static struct cluster_post live_post(const struct clusterworld *w, uint64_t to,
     return p;
 }
 
-enum { HEARERS = 4 };
-static struct hearer hearers[HEARERS];
+enum { LISTENERS = 4 };
+static struct listener listeners[LISTENERS];
 
-static void hearers_open(struct clusterworld *w)
+static void listeners_open(struct clusterworld *w)
 {
-    static struct cluster_live live[HEARERS];
+    static struct cluster_live live[LISTENERS];
     clusterworld_open(w);
-    for (size_t i = 0; i < HEARERS; i++) {
-        live[i] = (struct cluster_live){.opened = hearer_opened,
-                                        .began = hearer_began,
-                                        .lost = hearer_lost,
-                                        .received = hearer_received,
-                                        .arg = &hearers[i]};
+    for (size_t i = 0; i < LISTENERS; i++) {
+        live[i] = (struct cluster_live){.opened = on_opened,
+                                        .began = on_began,
+                                        .lost = on_lost,
+                                        .received = on_received,
+                                        .arg = &listeners[i]};
         w->nodes[i].live = &live[i];
         clusterworld_start(w, i);
     }
     clusterworld_found(w);
-    for (size_t i = 1; i < HEARERS; i++)
+    for (size_t i = 1; i < LISTENERS; i++)
         clusterworld_add(w, i);
-    for (size_t i = 0; i < HEARERS; i++)
-        CLUSTERWORLD_UNTIL(w, atomic_cell_get(&hearers[i].opened) >= HEARERS - 1 &&
-                                  atomic_cell_get(&hearers[i].began) >= HEARERS - 1);
+    for (size_t i = 0; i < LISTENERS; i++)
+        CLUSTERWORLD_UNTIL(w, atomic_cell_get(&listeners[i].opened) >= LISTENERS - 1 &&
+                                  atomic_cell_get(&listeners[i].began) >= LISTENERS - 1);
 }
 
-/* Two of four are gone: nobody takes a node in that starts, but it hears and is heard. */
+/* Two of the four nodes are down, so a starting node cannot commit its new epoch. Its streams
+ * open anyway. */
 static void start_without_a_majority(struct clusterworld *w)
 {
     clusterworld_stop(w, 3);
-    const uint64_t opened = atomic_cell_get(&hearers[2].opened),
-                   began = atomic_cell_get(&hearers[3].began);
+    const uint64_t opened = atomic_cell_get(&listeners[2].opened),
+                   began = atomic_cell_get(&listeners[3].began);
     clusterworld_start(w, 3);
-    CLUSTERWORLD_UNTIL(w, atomic_cell_get(&hearers[2].opened) > opened &&
-                              atomic_cell_get(&hearers[3].began) > began);
+    CLUSTERWORLD_UNTIL(w, atomic_cell_get(&listeners[2].opened) > opened &&
+                              atomic_cell_get(&listeners[3].began) > began);
 }
 
-static void whole_nodes_talk(void **state)
+static void whole_nodes_exchange_messages(void **state)
 {
     (void)state;
     struct clusterworld w;
-    hearers_open(&w);
+    listeners_open(&w);
     struct cluster_post to_all = live_post(&w, 0, true),
                         to_one = live_post(&w, w.nodes[1].id, false),
                         to_none = live_post(&w, 7, true);
@@ -405,13 +408,13 @@ static void whole_nodes_talk(void **state)
     cluster_post(w.nodes[0].cluster, &to_one);
     cluster_post(w.nodes[0].cluster, &to_none);
     CLUSTERWORLD_UNTIL(&w, answers.returned == 3 &&
-                               atomic_cell_get(&hearers[1].messages) == 4 &&
-                               atomic_cell_get(&hearers[2].messages) == 2);
+                               atomic_cell_get(&listeners[1].messages) == 4 &&
+                               atomic_cell_get(&listeners[2].messages) == 2);
     assert_int_equal(answers.taken, 1);
-    assert_int_equal(atomic_cell_get(&hearers[1].sum), 1 * 1 + 2 * 2 + 3 * 1 + 4 * 2);
+    assert_int_equal(atomic_cell_get(&listeners[1].sum), 1 * 1 + 2 * 2 + 3 * 1 + 4 * 2);
 
     clusterworld_stop(&w, 1);
-    CLUSTERWORLD_UNTIL(&w, atomic_cell_get(&hearers[0].lost) > 0);
+    CLUSTERWORLD_UNTIL(&w, atomic_cell_get(&listeners[0].lost) > 0);
     struct cluster_post late = live_post(&w, 0, true), later = live_post(&w, 0, true);
     cluster_post(w.nodes[0].cluster, &late);
     cluster_close(w.nodes[0].cluster);
@@ -423,13 +426,14 @@ static void whole_nodes_talk(void **state)
     clusterworld_close(&w);
 }
 
-static void a_life_has_a_number(void **state)
+static void an_incarnation_is_chosen_without_a_leader(void **state)
 {
     (void)state;
     struct livelink l = {.life = 0};
     for (size_t i = 1; i < LIVELINK_LONE_LOOKS; i++)
         assert_int_equal(livelink_incarnation(&l, 0, 0, 4), 0);
-    assert_int_equal(livelink_incarnation(&l, 0, 9, 4), 0); /* a leader: it is about to tell */
+    assert_int_equal(livelink_incarnation(&l, 0, 9, 4),
+                     0); /* there is a leader: the log will give the epoch */
     for (size_t i = 1; i < LIVELINK_LONE_LOOKS; i++)
         assert_int_equal(livelink_incarnation(&l, 0, 0, 4), 0);
     assert_int_equal(livelink_incarnation(&l, 0, 0, 4), 5);
@@ -441,10 +445,10 @@ static void a_life_has_a_number(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(links_are_cut_while_all_talk),
+        cmocka_unit_test(links_are_cut_under_traffic),
         cmocka_unit_test(a_closed_node_is_lost),
-        cmocka_unit_test(whole_nodes_talk),
-        cmocka_unit_test(a_life_has_a_number),
+        cmocka_unit_test(whole_nodes_exchange_messages),
+        cmocka_unit_test(an_incarnation_is_chosen_without_a_leader),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -18,7 +18,7 @@ static void world_free(struct liveworld *w)
     free(w);
 }
 
-static void forget(struct liveworld *w)
+static void clear_events(struct liveworld *w)
 {
     for (size_t i = 0; i < w->count; i++)
         w->nodes[i].told[0] = '\0';
@@ -29,7 +29,7 @@ static void streams_open_and_carry_in_order(void **state)
     (void)state;
     struct liveworld *w = world_make(3);
     liveworld_expect(w, 0, "began 2/1;began 3/1;open 2/1;open 3/1;");
-    forget(w);
+    clear_events(w);
     liveworld_post(&w->nodes[0], 0, false, SPAN("a"));
     liveworld_post(&w->nodes[0], 2, false, SPAN("b"));
     liveworld_post(&w->nodes[0], 0, true, SPAN("c"));
@@ -38,20 +38,20 @@ static void streams_open_and_carry_in_order(void **state)
     liveworld_expect(w, 2, "1:a;1:c;");
     assert_int_equal(w->nodes[0].returned_count, 3);
     assert_int_equal(w->nodes[0].taken_count, 1);
-    liveworld_wait(w, 60000); /* nothing more happens by itself */
+    liveworld_wait(w, 60000); /* an idle mesh has no events */
     liveworld_expect(w, 0, "");
     liveworld_expect(w, 1, "");
     world_free(w);
 }
 
-static void a_third_node_passes_on(void **state)
+static void a_third_node_relays(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(3);
-    forget(w);
+    clear_events(w);
     liveworld_cut(w, 0, 1);
     liveworld_settle(w);
-    liveworld_expect(w, 0, "began 2/1;open 2/1;"); /* nobody is lost */
+    liveworld_expect(w, 0, "began 2/1;open 2/1;"); /* no node is lost */
     liveworld_expect(w, 1, "began 1/1;open 1/1;");
     liveworld_post(&w->nodes[0], 0, true, SPAN("a"));
     liveworld_post(&w->nodes[1], 1, true, SPAN("b"));
@@ -63,18 +63,19 @@ static void a_third_node_passes_on(void **state)
 
     liveworld_mend(w, 0, 1);
     liveworld_settle(w);
-    liveworld_expect(w, 0, ""); /* the link has to show that it stays */
+    liveworld_expect(w, 0, ""); /* the link must first prove stable */
     liveworld_wait(w, LIVEROUTE_STEADY_MS);
     liveworld_expect(w, 0, "began 2/1;open 2/1;");
-    liveworld_cut(w, 0, 2); /* no matter now */
+    liveworld_cut(w, 0, 2); /* the relay is no longer used */
     liveworld_post(&w->nodes[0], 2, true, SPAN("c"));
     liveworld_settle(w);
     assert_int_equal(w->nodes[0].taken_count, 2);
     world_free(w);
 }
 
-/* It falls silent before our own link has shown that it stays: that is taken all the same. */
-static void a_third_node_that_falls_silent(void **state)
+/* The relay goes silent before the direct link has proved stable. The direct link is used
+ * anyway. */
+static void a_relay_that_goes_silent(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(3);
@@ -82,22 +83,22 @@ static void a_third_node_that_falls_silent(void **state)
     liveworld_settle(w);
     liveworld_mend(w, 0, 1);
     w->links[0][2].is_stuck = w->links[2][0].is_stuck = true;
-    forget(w);
+    clear_events(w);
     liveworld_post(&w->nodes[0], 2, true, SPAN("a"));
     liveworld_wait(w, (LIVEMESH_GREET_BEATS + 1ULL) * LIVEMESH_BEAT_MS);
-    assert_int_equal(w->nodes[0].returned_count, 1); /* it is said again */
+    assert_int_equal(w->nodes[0].returned_count, 1); /* returned to its sender, to be resent */
     liveworld_post(&w->nodes[0], 2, true, SPAN("b"));
     liveworld_settle(w);
     assert_int_equal(w->nodes[0].taken_count, 1);
     world_free(w);
 }
 
-/* Only one direction of a link is cut: what is said the other way goes on. */
-static void half_a_cut(void **state)
+/* Only one direction of a link is cut. The stream in the other direction continues. */
+static void a_one_way_cut(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(3);
-    forget(w);
+    clear_events(w);
     liveworld_link(w, 0, 1, false, false);
     liveworld_settle(w);
     liveworld_expect(w, 0, "open 2/1;");
@@ -110,13 +111,13 @@ static void half_a_cut(void **state)
     world_free(w);
 }
 
-/* One end knows that the link is cut, the other does not yet: its answers take the way that it
- * hears from. */
+/* Only one end has noticed the cut. The other end replies over the route on which it
+ * receives. */
 static void a_cut_that_one_end_has_noticed(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(3);
-    forget(w);
+    clear_events(w);
     w->links[1][0].is_stuck = true;
     liveworld_link(w, 0, 1, false, false);
     liveworld_post(&w->nodes[0], 2, true, SPAN("between two ways"));
@@ -129,8 +130,8 @@ static void a_cut_that_one_end_has_noticed(void **state)
     world_free(w);
 }
 
-/* And only what a node says itself: no frame goes round. */
-static void nothing_is_passed_on_twice(void **state)
+/* A node relays only frames that come directly from their origin, so no frame can loop. */
+static void nothing_is_relayed_twice(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(4);
@@ -145,12 +146,12 @@ static void nothing_is_passed_on_twice(void **state)
     world_free(w);
 }
 
-/* The link's queue is full of other things for a while. */
-static void what_a_link_refuses_waits(void **state)
+/* The link's queue is temporarily full of other traffic. */
+static void frames_wait_while_the_link_is_full(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(2);
-    forget(w);
+    clear_events(w);
     w->links[0][1].is_full = true;
     liveworld_post(&w->nodes[0], 2, true, SPAN("a"));
     liveworld_settle(w);
@@ -163,12 +164,12 @@ static void what_a_link_refuses_waits(void **state)
     world_free(w);
 }
 
-/* The first third node takes frames and delivers none: the next one is tried. */
-static void a_third_node_that_leads_nowhere(void **state)
+/* The first relay accepts frames but delivers none, so the next one is tried. */
+static void a_relay_that_delivers_nothing_is_replaced(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(4);
-    forget(w);
+    clear_events(w);
     w->links[2][1].is_stuck = true;
     liveworld_cut(w, 0, 1);
     liveworld_settle(w);
@@ -183,17 +184,17 @@ static void a_killed_node_is_gone_at_once(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(3);
-    forget(w);
+    clear_events(w);
     liveworld_post(&w->nodes[0], 2, true, SPAN("never taken"));
     liveworld_kill(w, 1);
     liveworld_settle(w);
     assert_int_equal(w->nodes[0].returned_count, 1);
     assert_int_equal(w->nodes[0].taken_count, 0);
-    liveworld_expect(w, 0, ""); /* there may be another way */
+    liveworld_expect(w, 0, ""); /* there may be another route */
     liveworld_link(w, 0, 1, false, true);
     liveworld_expect(w, 0, "gone 2;");
     liveworld_wait(w, 10000);
-    liveworld_expect(w, 0, ""); /* once */
+    liveworld_expect(w, 0, ""); /* reported only once */
     liveworld_expect(w, 2, "lost 2;");
 
     liveworld_start(w, 1);
@@ -204,12 +205,12 @@ static void a_killed_node_is_gone_at_once(void **state)
     world_free(w);
 }
 
-/* So fast that nobody saw it away: its life tells. */
-static void a_node_that_starts_again(void **state)
+/* The restart is too fast for the node to be reported as lost. Its new epoch reveals it. */
+static void a_restarted_node_gets_new_streams(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(2);
-    forget(w);
+    clear_events(w);
     liveworld_kill(w, 1);
     liveworld_start(w, 1);
     liveworld_mend(w, 0, 1);
@@ -218,14 +219,14 @@ static void a_node_that_starts_again(void **state)
     world_free(w);
 }
 
-/* The same behind a third node, where no link of ours ends. */
-static void a_far_node_that_starts_again(void **state)
+/* The same through a relay, where none of our links closes. */
+static void a_restarted_node_behind_a_relay_gets_new_streams(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(3);
     liveworld_cut(w, 0, 1);
     liveworld_settle(w);
-    forget(w);
+    clear_events(w);
     livemesh_done(&w->nodes[1].mesh);
     liveworld_start(w, 1);
     livemesh_heard_reached(&w->nodes[1].mesh, 3, (const uint64_t[]){1, 2}, 2, w->now_ms);
@@ -235,11 +236,11 @@ static void a_far_node_that_starts_again(void **state)
     world_free(w);
 }
 
-static void a_silent_cut_without_another_way(void **state)
+static void a_cut_without_another_route_loses_the_node(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(2);
-    forget(w);
+    clear_events(w);
     liveworld_cut(w, 0, 1);
     liveworld_settle(w);
     liveworld_expect(w, 0, "");
@@ -253,12 +254,12 @@ static void a_silent_cut_without_another_way(void **state)
     world_free(w);
 }
 
-/* One end has given the other up, and that one has not noticed anything. */
+/* One end has declared the other lost, and the other has noticed nothing. */
 static void lost_on_one_side_only(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(2);
-    forget(w);
+    clear_events(w);
     liveworld_link(w, 0, 1, false, false);
     liveworld_wait(w, 2ULL * LIVEMESH_SEEK_MS);
     liveworld_expect(w, 0, "lost 2;");
@@ -282,14 +283,14 @@ static void count_received(struct liveworld_node *n, uint64_t from, struct span 
     received_count++;
 }
 
-/* It is there, and answers nothing. */
+/* The node is connected, but acknowledges nothing. */
 static void a_node_that_does_not_keep_up(void **state)
 {
     enum { SIZE = 512 * 1024 };
     (void)state;
     char *large = mem_zeroed(1, SIZE);
     struct liveworld *w = world_make(3);
-    forget(w);
+    clear_events(w);
     w->links[0][1].is_stuck = true;
     const size_t fits = LIVESTREAM_QUEUE_MAX / SIZE;
     for (size_t i = 0; i < fits; i++) {
@@ -310,24 +311,24 @@ static void a_node_that_does_not_keep_up(void **state)
     liveworld_expect(w, 0, "");
 
     w->links[0][1].is_stuck = false;
-    forget(w);
+    clear_events(w);
     liveworld_settle(w);
-    assert_false(slow->is_open); /* a pause */
+    assert_false(slow->is_open); /* backing off */
     liveworld_wait(w, LIVEMESH_FULL_PAUSE_MS);
     liveworld_expect(w, 0, "open 2/1;");
     free(large);
     world_free(w);
 }
 
-/* All that a node has to say to a new one, in one post, while others go on: it paces itself. */
-static void a_large_beginning(void **state)
+/* A large initial transfer in one post is limited by the window, while other posts continue. */
+static void a_large_initial_transfer_is_paced(void **state)
 {
     enum { ENTRIES = 300000, SIZE = 350 };
     static const char entry[SIZE] = "entry";
     (void)state;
     struct liveworld *w = world_make(2);
     struct cluster_post *post = mem_zeroed(1, sizeof(*post));
-    forget(w);
+    clear_events(w);
     post->to = 2;
     for (size_t i = 0; i < ENTRIES; i++)
         link_batch_add(&post->parcel, LINK_BATCH_LIVE, span_of(entry, SIZE));
@@ -347,16 +348,16 @@ static void a_large_beginning(void **state)
     }
     assert_true(received_count >= ENTRIES);
     assert_true(most <= LIVESTREAM_WINDOW + 2 * LIVESTREAM_FRAME_SIZE);
-    liveworld_expect(w, 0, ""); /* in one run */
+    liveworld_expect(w, 0, ""); /* the stream never restarted */
     world_free(w);
 }
 
-/* The link says it is up, but nothing comes back: not for ever. */
-static void a_way_that_went_dead(void **state)
+/* The link seems up, but nothing is acknowledged. The route eventually times out. */
+static void a_silent_route_times_out(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(2);
-    forget(w);
+    clear_events(w);
     w->links[0][1].is_stuck = true;
     liveworld_post(&w->nodes[0], 0, true, SPAN("a"));
     liveworld_wait(w, (LIVEMESH_SILENT_BEATS - 1ULL) * LIVEMESH_BEAT_MS);
@@ -364,22 +365,22 @@ static void a_way_that_went_dead(void **state)
     liveworld_wait(w, 4ULL * LIVEMESH_BEAT_MS + LIVEMESH_SEEK_MS);
     assert_int_equal(w->nodes[0].returned_count, 1);
     assert_int_equal(w->nodes[0].taken_count, 0);
-    liveworld_expect(w, 0, "began 2/1;lost 2;"); /* it tried, too */
+    liveworld_expect(w, 0, "began 2/1;lost 2;"); /* the other node restarted its stream too */
     world_free(w);
 }
 
-static void what_a_third_node_drops_is_missed(void **state)
+static void frames_dropped_by_a_relay_are_detected(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(3);
     liveworld_cut(w, 0, 1);
     liveworld_settle(w);
-    forget(w);
+    clear_events(w);
     w->links[2][1].is_full = true;
     liveworld_post(&w->nodes[0], 2, true, SPAN("dropped"));
     liveworld_settle(w);
     w->links[2][1].is_full = false;
-    liveworld_wait(w, LIVEMESH_BEAT_MS); /* is it all there? */
+    liveworld_wait(w, LIVEMESH_BEAT_MS); /* the beat checks for a gap */
     liveworld_expect(w, 0, "open 2/1;");
     liveworld_expect(w, 1, "began 1/1;");
     assert_int_equal(w->nodes[0].returned_count, 1);
@@ -387,8 +388,8 @@ static void what_a_third_node_drops_is_missed(void **state)
     world_free(w);
 }
 
-/* A late frame of a former run, and one that comes twice, do no harm. */
-static void frames_come_late_and_twice(void **state)
+/* A duplicated frame, and a late one from an earlier run of the stream, are ignored. */
+static void late_and_duplicate_frames_are_ignored(void **state)
 {
     (void)state;
     struct liveworld *w = world_make(2);
@@ -399,14 +400,14 @@ static void frames_come_late_and_twice(void **state)
     const size_t size = f->size;
     assert_true(size <= sizeof(late));
     memcpy(late, f->bytes, size);
-    forget(w);
+    clear_events(w);
     liveworld_settle(w);
     livemesh_received(&w->nodes[1].mesh, 1, span_of(late, size), w->now_ms);
     liveworld_expect(w, 1, "1:a;");
     liveworld_cut(w, 0, 1);
     liveworld_mend(w, 0, 1);
     liveworld_settle(w);
-    forget(w);
+    clear_events(w);
     livemesh_received(&w->nodes[1].mesh, 1, span_of(late, size), w->now_ms);
     liveworld_post(&w->nodes[0], 2, true, SPAN("b"));
     liveworld_settle(w);
@@ -415,7 +416,7 @@ static void frames_come_late_and_twice(void **state)
     world_free(w);
 }
 
-static void who_has_no_stream(void **state)
+static void witnesses_and_old_versions_have_no_stream(void **state)
 {
     (void)state;
     struct liveworld *w = mem_zeroed(1, sizeof(*w));
@@ -430,61 +431,62 @@ static void who_has_no_stream(void **state)
     liveworld_settle(w);
     assert_int_equal(w->nodes[0].returned_count, 1);
     assert_int_equal(w->nodes[1].returned_count, 1);
-    forget(w);
-    liveworld_cut(w, 0, 3); /* but a witness passes on */
+    clear_events(w);
+    liveworld_cut(w, 0, 3); /* but a witness relays */
     liveworld_settle(w);
     liveworld_expect(w, 0, "began 4/1;open 4/1;");
-    w->count = 3; /* the last one was removed */
+    w->count = 3; /* the last node was removed */
     liveworld_look(w, 0);
     liveworld_expect(w, 0, "lost 4;");
     w->count = 4;
     world_free(w);
 }
 
-/* ---- A long life ------------------------------------------------------------------------ */
+/* ---- Random runs ------------------------------------------------------------------------- */
 
-/* Each node counts what it says to all. Who hears it anew is told where the count is. */
-enum { LIVES = 8, STEPS = 20000 };
+/* Each node numbers its broadcasts. When a stream opens, it first sends that node the current
+ * number. */
+enum { ROUNDS = 8, STEPS = 20000 };
 
-struct life {
+struct traffic {
     uint64_t said[LIVEWORLD_NODES];
-    uint64_t heard[LIVEWORLD_NODES][LIVEWORLD_NODES]; /* by whom, of whom; 0: nothing yet */
+    uint64_t heard[LIVEWORLD_NODES][LIVEWORLD_NODES]; /* [receiver][sender]; 0: nothing yet */
     uint64_t count;
 };
-static struct life life;
+static struct traffic traffic;
 
-static void life_say(struct liveworld_node *n, uint64_t to, bool is_first)
+static void traffic_send(struct liveworld_node *n, uint64_t to, bool is_first)
 {
     char text[32];
     (void)snprintf(text, sizeof(text), "%c%llu", is_first ? '=' : '+',
-                   (unsigned long long)life.said[n->id - 1]);
+                   (unsigned long long)traffic.said[n->id - 1]);
     liveworld_post(n, to, false, span_text(text));
 }
 
-static void life_opened(struct liveworld_node *n, uint64_t to)
+static void traffic_opened(struct liveworld_node *n, uint64_t to)
 {
-    life_say(n, to, true);
+    traffic_send(n, to, true);
 }
 
-static void life_began(struct liveworld_node *n, uint64_t from)
+static void traffic_began(struct liveworld_node *n, uint64_t from)
 {
-    life.heard[n->id - 1][from - 1] = 0;
+    traffic.heard[n->id - 1][from - 1] = 0;
     n->told[0] = '\0';
 }
 
-static void life_received(struct liveworld_node *n, uint64_t from, struct span message)
+static void traffic_received(struct liveworld_node *n, uint64_t from, struct span message)
 {
     char text[32];
-    uint64_t *heard = &life.heard[n->id - 1][from - 1];
+    uint64_t *heard = &traffic.heard[n->id - 1][from - 1];
     (void)snprintf(text, sizeof(text), "%.*s", SPAN_ARG(message));
     const uint64_t count = strtoull(text + 1, NULL, 10);
     assert_true(text[0] == (*heard ? '+' : '='));
     assert_true(!*heard || count == *heard + 1);
     *heard = count;
-    life.count++;
+    traffic.count++;
 }
 
-static void life_change(struct liveworld *w, struct prng *prng)
+static void traffic_step(struct liveworld *w, struct prng *prng)
 {
     const size_t a = prng_below(prng, w->count), b = prng_below(prng, w->count);
     struct liveworld_node *n = &w->nodes[a];
@@ -512,28 +514,28 @@ static void life_change(struct liveworld *w, struct prng *prng)
         break;
     default:
         if (!n->is_dead) {
-            life.said[a]++;
-            life_say(n, 0, false);
+            traffic.said[a]++;
+            traffic_send(n, 0, false);
             livemesh_flush(&n->mesh);
         }
         (void)liveworld_deliver(w, a, b);
     }
 }
 
-static void life_open(struct liveworld *w)
+static void traffic_open(struct liveworld *w)
 {
     *w = (struct liveworld){.now_ms = 0};
-    life = (struct life){.said = {100, 200, 300, 400}};
+    traffic = (struct traffic){.said = {100, 200, 300, 400}};
     for (size_t i = 0; i < LIVEWORLD_NODES; i++) {
-        w->nodes[i].opened = life_opened;
-        w->nodes[i].began = life_began;
-        w->nodes[i].received = life_received;
+        w->nodes[i].opened = traffic_opened;
+        w->nodes[i].began = traffic_began;
+        w->nodes[i].received = traffic_received;
     }
     liveworld_open(w, LIVEWORLD_NODES);
 }
 
-/* All nodes and links are well again. */
-static void life_heal(struct liveworld *w)
+/* Restores all nodes and links. */
+static void traffic_heal(struct liveworld *w)
 {
     for (size_t i = 0; i < w->count; i++)
         if (w->nodes[i].is_dead)
@@ -547,24 +549,24 @@ static void life_heal(struct liveworld *w)
     liveworld_wait(w, 2ULL * LIVEMESH_PAUSE_MAX_MS);
 }
 
-static void nothing_is_missing_or_twice(void **state)
+static void random_faults_lose_and_duplicate_nothing(void **state)
 {
     (void)state;
     struct liveworld *w = mem_zeroed(1, sizeof(*w));
     struct prng prng;
-    for (uint64_t seed = 1; seed <= LIVES; seed++) {
+    for (uint64_t seed = 1; seed <= ROUNDS; seed++) {
         prng_seed(&prng, seed);
-        life_open(w);
+        traffic_open(w);
         for (int i = 0; i < STEPS; i++)
-            life_change(w, &prng);
-        life_heal(w);
+            traffic_step(w, &prng);
+        traffic_heal(w);
         for (size_t i = 0; i < (size_t)LIVEWORLD_NODES * LIVEWORLD_NODES; i++) {
             const size_t by = i / LIVEWORLD_NODES, of = i % LIVEWORLD_NODES;
-            if (by != of && life.heard[by][of] != life.said[of])
-                fail_msg("seed %d: node %zu has %d of node %zu, which said %d", (int)seed,
-                         by + 1, (int)life.heard[by][of], of + 1, (int)life.said[of]);
+            if (by != of && traffic.heard[by][of] != traffic.said[of])
+                fail_msg("seed %d: node %zu has %d from node %zu, which sent %d", (int)seed,
+                         by + 1, (int)traffic.heard[by][of], of + 1, (int)traffic.said[of]);
         }
-        assert_true(life.count > 1000);
+        assert_true(traffic.count > 1000);
         liveworld_close(w);
     }
     free(w);
@@ -574,25 +576,25 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(streams_open_and_carry_in_order),
-        cmocka_unit_test(a_third_node_passes_on),
-        cmocka_unit_test(a_third_node_that_falls_silent),
-        cmocka_unit_test(half_a_cut),
+        cmocka_unit_test(a_third_node_relays),
+        cmocka_unit_test(a_relay_that_goes_silent),
+        cmocka_unit_test(a_one_way_cut),
         cmocka_unit_test(a_cut_that_one_end_has_noticed),
-        cmocka_unit_test(nothing_is_passed_on_twice),
-        cmocka_unit_test(what_a_link_refuses_waits),
-        cmocka_unit_test(a_third_node_that_leads_nowhere),
+        cmocka_unit_test(nothing_is_relayed_twice),
+        cmocka_unit_test(frames_wait_while_the_link_is_full),
+        cmocka_unit_test(a_relay_that_delivers_nothing_is_replaced),
         cmocka_unit_test(a_killed_node_is_gone_at_once),
-        cmocka_unit_test(a_node_that_starts_again),
-        cmocka_unit_test(a_far_node_that_starts_again),
-        cmocka_unit_test(a_silent_cut_without_another_way),
+        cmocka_unit_test(a_restarted_node_gets_new_streams),
+        cmocka_unit_test(a_restarted_node_behind_a_relay_gets_new_streams),
+        cmocka_unit_test(a_cut_without_another_route_loses_the_node),
         cmocka_unit_test(lost_on_one_side_only),
         cmocka_unit_test(a_node_that_does_not_keep_up),
-        cmocka_unit_test(a_large_beginning),
-        cmocka_unit_test(a_way_that_went_dead),
-        cmocka_unit_test(what_a_third_node_drops_is_missed),
-        cmocka_unit_test(frames_come_late_and_twice),
-        cmocka_unit_test(who_has_no_stream),
-        cmocka_unit_test(nothing_is_missing_or_twice),
+        cmocka_unit_test(a_large_initial_transfer_is_paced),
+        cmocka_unit_test(a_silent_route_times_out),
+        cmocka_unit_test(frames_dropped_by_a_relay_are_detected),
+        cmocka_unit_test(late_and_duplicate_frames_are_ignored),
+        cmocka_unit_test(witnesses_and_old_versions_have_no_stream),
+        cmocka_unit_test(random_faults_lose_and_duplicate_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

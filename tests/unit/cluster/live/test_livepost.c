@@ -4,29 +4,29 @@
 #include "base/util/mem.h"
 #include "cluster/live/livepost.h"
 
-/* Two streams, 'a' and 'b', have to say a post. a, b: said by it; A, B: taken from it; x, y:
- * given up by a and b before they said it; Y: by b after that. Where in this the post goes
- * home, and how. */
+/* When a post that two streams, a and b, must send returns to its sender, and with what result.
+ * The steps are a, b: that stream sends it; A, B: that stream's receiver acknowledges it; x, y:
+ * a or b fails before sending it; Y: b fails after sending it. */
 struct post_case {
     const char *name, *steps;
-    size_t home_after; /* steps */
+    size_t home_after; /* returns after this many steps */
     bool wants_taken, is_taken, wants_all;
 };
 
 static const struct post_case cases[] = {
-    {"on its way with the first", "ab", 1, false, false, false},
-    {"on its way with the second", "xb", 2, false, false, false},
-    {"no stream has said it", "xy", 2, false, false, false},
-    {"taken by the first", "abAB", 3, true, true, false},
-    {"taken by the second", "abBA", 3, true, true, false},
-    {"taken while a slow one has to say it", "aAbB", 2, true, true, false},
-    {"not taken by the first that breaks", "xbB", 1, true, false, false},
-    {"not taken by one that breaks later", "abYA", 3, true, false, false},
-    {"taken before one breaks", "abAY", 3, true, true, false},
-    {"taken by none", "xy", 1, true, false, false},
-    {"taken by all", "abAB", 4, true, true, true},
-    {"not taken by all if the first breaks", "xbB", 1, true, false, true},
-    {"not taken by all if the last breaks", "abAY", 4, true, false, true},
+    {"returns when the first stream sends it", "ab", 1, false, false, false},
+    {"returns when the second stream sends it", "xb", 2, false, false, false},
+    {"no stream sends it", "xy", 2, false, false, false},
+    {"acknowledged on the first stream", "abAB", 3, true, true, false},
+    {"acknowledged on the second stream", "abBA", 3, true, true, false},
+    {"acknowledged before a slow stream sends it", "aAbB", 2, true, true, false},
+    {"not acknowledged if the first stream fails", "xbB", 1, true, false, false},
+    {"not acknowledged if a stream fails after sending", "abYA", 3, true, false, false},
+    {"acknowledged before a stream fails", "abAY", 3, true, true, false},
+    {"acknowledged on none", "xy", 1, true, false, false},
+    {"acknowledged on all", "abAB", 4, true, true, true},
+    {"not acknowledged on all if the first fails", "xbB", 1, true, false, true},
+    {"not acknowledged on all if the last fails", "abAY", 4, true, false, true},
 };
 
 static void post_step(struct livepost *p, char step)
@@ -49,7 +49,7 @@ static void post_step(struct livepost *p, char step)
     }
 }
 
-static void going_home(void **state)
+static void post_case_holds(void **state)
 {
     const struct post_case *c = *state;
     struct cluster_post post = {.wants_taken = c->wants_taken, .wants_all = c->wants_all};
@@ -69,11 +69,11 @@ static void going_home(void **state)
             continue;
         assert_int_equal(is_taken, c->is_taken);
         assert_true(span_is(strbuf_span(&post.parcel), "messages"));
-        strbuf_done(&post.parcel); /* who is slow keeps a copy */
+        strbuf_done(&post.parcel); /* a slow stream keeps its own copy */
     }
 }
 
-static void nobody_is_there(void **state)
+static void a_post_without_streams_returns_unacknowledged(void **state)
 {
     (void)state;
     struct cluster_post posts[2] = {{.to = 1}, {.to = 2, .wants_taken = true}};
@@ -88,7 +88,7 @@ static void nobody_is_there(void **state)
     assert_null(livepost_next_home(&tray, &is_taken));
 }
 
-static void a_node_is_left_out(void **state)
+static void a_skipped_node_fails_a_post_that_wants_all(void **state)
 {
     (void)state;
     struct cluster_post post = {.wants_taken = true, .wants_all = true};
@@ -107,9 +107,12 @@ int main(void)
 {
     struct CMUnitTest rows[COUNT_OF(cases) + 2];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
-        rows[i] = (struct CMUnitTest){
-            .name = cases[i].name, .test_func = going_home, .initial_state = (void *)&cases[i]};
-    rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(nobody_is_there);
-    rows[COUNT_OF(cases) + 1] = (struct CMUnitTest)cmocka_unit_test(a_node_is_left_out);
+        rows[i] = (struct CMUnitTest){.name = cases[i].name,
+                                      .test_func = post_case_holds,
+                                      .initial_state = (void *)&cases[i]};
+    rows[COUNT_OF(cases)] =
+        (struct CMUnitTest)cmocka_unit_test(a_post_without_streams_returns_unacknowledged);
+    rows[COUNT_OF(cases) + 1] =
+        (struct CMUnitTest)cmocka_unit_test(a_skipped_node_fails_a_post_that_wants_all);
     return cmocka_run_group_tests(rows, NULL, NULL);
 }

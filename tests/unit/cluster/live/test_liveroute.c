@@ -7,41 +7,51 @@ enum { NOW_MS = 100000, TARGET = 2 };
 
 enum link { UNTRIED, DOWN, FRESH, STEADY };
 
-/* We are node 1 and want to get to node 2; 3, 4 and 5 may help. */
+/* Node 1 chooses a route to node 2. Nodes 3, 4 and 5 may relay. */
 struct route_case {
     const char *name;
-    enum link links[6];  /* ours, by node */
-    const char *reached; /* whose links to node 2 are up, of 3, 4 and 5 */
+    enum link links[6];  /* node 1's links, by node */
+    const char *reached; /* the relays whose link to node 2 is up */
     uint64_t present, failed, want;
 };
 
 static const struct route_case cases[] = {
-    {"the link", {[2] = STEADY, [3] = STEADY}, "3", 0, 0, 2},
-    {"a link that is new, when there was none", {[2] = FRESH, [3] = STEADY}, "3", 0, 0, 2},
-    {"a link that is new, and taken", {[2] = FRESH, [3] = STEADY}, "3", 2, 0, 2},
-    {"a link that is new, a third node works", {[2] = FRESH, [3] = STEADY}, "3", 3, 0, 3},
-    {"a link that is steady, a third node works", {[2] = STEADY, [3] = STEADY}, "3", 3, 0, 2},
-    {"a link that is new, the third node has gone", {[2] = FRESH, [3] = DOWN}, "3", 3, 0, 2},
+    {"the direct link", {[2] = STEADY, [3] = STEADY}, "3", 0, 0, 2},
+    {"a new link, with no current route", {[2] = FRESH, [3] = STEADY}, "3", 0, 0, 2},
+    {"a new link that is already in use", {[2] = FRESH, [3] = STEADY}, "3", 2, 0, 2},
+    {"a new link, while a relay works", {[2] = FRESH, [3] = STEADY}, "3", 3, 0, 3},
+    {"a steady link, while a relay works", {[2] = STEADY, [3] = STEADY}, "3", 3, 0, 2},
+    {"a new link, after the relay is lost", {[2] = FRESH, [3] = DOWN}, "3", 3, 0, 2},
     {"no link was tried yet", {[3] = STEADY}, "3", 0, 0, 0},
-    {"a third node", {[2] = DOWN, [3] = STEADY}, "3", 0, 0, 3},
-    {"a third node when the link has failed", {[2] = DOWN, [3] = FRESH}, "3", 2, 0, 3},
-    {"a third node without a link there", {[2] = DOWN, [3] = STEADY}, "", 0, 0, 0},
-    {"a third node that we have no link to", {[2] = DOWN, [3] = DOWN}, "3", 0, 0, 0},
-    {"the lowest of several",
+    {"a relay", {[2] = DOWN, [3] = STEADY}, "3", 0, 0, 3},
+    {"a relay after the link has failed", {[2] = DOWN, [3] = FRESH}, "3", 2, 0, 3},
+    {"a relay without a link to the target", {[2] = DOWN, [3] = STEADY}, "", 0, 0, 0},
+    {"a relay that we have no link to", {[2] = DOWN, [3] = DOWN}, "3", 0, 0, 0},
+    {"the lowest of several relays",
      {[2] = DOWN, [3] = FRESH, [4] = STEADY, [5] = STEADY},
      "543",
      0,
      0,
      3},
-    {"the one that is taken", {[2] = DOWN, [3] = STEADY, [4] = STEADY}, "34", 4, 0, 4},
-    {"the next after one that failed",
+    {"the relay that is already in use",
+     {[2] = DOWN, [3] = STEADY, [4] = STEADY},
+     "34",
+     4,
+     0,
+     4},
+    {"the next relay after one that failed",
      {[2] = DOWN, [3] = FRESH, [4] = FRESH, [5] = FRESH},
      "345",
      0,
      3,
      4},
-    {"round to the first", {[2] = DOWN, [3] = FRESH, [4] = FRESH, [5] = FRESH}, "345", 0, 5, 3},
-    {"the one that failed, for want of others", {[2] = DOWN, [4] = FRESH}, "4", 0, 4, 4},
+    {"wraps around to the first relay",
+     {[2] = DOWN, [3] = FRESH, [4] = FRESH, [5] = FRESH},
+     "345",
+     0,
+     5,
+     3},
+    {"the failed relay, if there is no other", {[2] = DOWN, [4] = FRESH}, "4", 0, 4, 4},
 };
 
 static void choosing(void **state)

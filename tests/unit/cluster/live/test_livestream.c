@@ -6,7 +6,7 @@
 #include "cluster/link/link_batch.h"
 #include "cluster/live/livestream.h"
 
-/* ---- The end that speaks ---------------------------------------------------------------- */
+/* ---- The sender -------------------------------------------------------------------------- */
 
 static void post_fill(struct cluster_post *p, size_t count, size_t size, bool wants_taken)
 {
@@ -17,7 +17,7 @@ static void post_fill(struct cluster_post *p, size_t count, size_t size, bool wa
     free(bytes);
 }
 
-/* Who posts does not hold it. */
+/* Queues a post on the stream, and drops the poster's own reference. */
 static int stream_post(struct livestream *s, struct cluster_post *p, struct livepost_tray *tray)
 {
     struct livepost *shared = livepost_new(p, tray);
@@ -26,8 +26,8 @@ static int stream_post(struct livestream *s, struct cluster_post *p, struct live
     return rc;
 }
 
-/* One frame; returns its size. */
-static size_t stream_say(struct livestream *s)
+/* Sends one frame, and returns its size. */
+static size_t stream_send_frame(struct livestream *s)
 {
     struct strbuf out = {0};
     const bool is_there = livestream_next(s, &out);
@@ -50,7 +50,7 @@ static int returned(struct livepost_tray *tray, bool is_taken)
     return count;
 }
 
-static void a_large_post_goes_in_pieces(void **state)
+static void a_large_post_is_sent_in_several_frames(void **state)
 {
     enum { COUNT = 300, SIZE = 1000 };
     const size_t field = SIZE + 3, all = COUNT * field;
@@ -63,15 +63,15 @@ static void a_large_post_goes_in_pieces(void **state)
     livestream_begin(&s, 1, LIVESTREAM_WINDOW);
     assert_int_equal(stream_post(&s, &large, &tray), 0);
     assert_int_equal(stream_post(&s, &small, &tray), 0);
-    const size_t whole = LIVESTREAM_FRAME_SIZE / field * field; /* messages are not cut */
+    const size_t whole = LIVESTREAM_FRAME_SIZE / field * field; /* messages are not split */
     size_t said = 0;
-    for (size_t size; (size = stream_say(&s)) > 0; said += size)
+    for (size_t size; (size = stream_send_frame(&s)) > 0; said += size)
         assert_true(size == whole || !s.first);
     assert_int_equal(said, all + 3);
-    assert_int_equal(returned(&tray, false), 1); /* the small one is on its way */
+    assert_int_equal(returned(&tray, false), 1); /* the small one has been sent */
     livestream_was_taken(&s, all - 1);
     assert_int_equal(returned(&tray, true), 0);
-    livestream_was_taken(&s, said + 1); /* nonsense */
+    livestream_was_taken(&s, said + 1); /* more than was sent: ignored */
     assert_int_equal(returned(&tray, true), 0);
     livestream_was_taken(&s, all);
     assert_int_equal(returned(&tray, true), 1);
@@ -80,32 +80,32 @@ static void a_large_post_goes_in_pieces(void **state)
     livestream_end(&s);
 }
 
-static void a_window_is_under_way(void **state)
+static void data_in_flight_is_limited_to_the_window(void **state)
 {
     enum { SIZE = 100000 };
     (void)state;
     struct livestream s = {0};
     struct livepost_tray tray = {0};
     struct cluster_post p;
-    post_fill(&p, 30, SIZE, false); /* each message is more than a frame */
+    post_fill(&p, 30, SIZE, false); /* each message is larger than a frame */
     livestream_begin(&s, 1, LIVESTREAM_WINDOW);
     assert_int_equal(stream_post(&s, &p, &tray), 0);
     size_t frames = 0;
-    while (stream_say(&s) > 0)
+    while (stream_send_frame(&s) > 0)
         frames++;
     assert_int_equal(frames, 11); /* the last one begins within the window */
     livestream_was_taken(&s, s.said - LIVESTREAM_WINDOW);
-    assert_int_equal(stream_say(&s), 0);
+    assert_int_equal(stream_send_frame(&s), 0);
     livestream_was_taken(&s, s.said - LIVESTREAM_WINDOW + 1);
-    assert_int_not_equal(stream_say(&s), 0);
-    assert_int_equal(stream_say(&s), 0);
+    assert_int_not_equal(stream_send_frame(&s), 0);
+    assert_int_equal(stream_send_frame(&s), 0);
     livestream_end(&s);
     assert_int_equal(returned(&tray, false), 1);
     assert_int_equal(s.queued, 0);
     strbuf_done(&p.parcel);
 }
 
-static void so_much_may_wait(void **state)
+static void the_queue_has_a_limit(void **state)
 {
     enum { COUNT = 64, SIZE = 1024 * 1024 - 4 };
     (void)state;
@@ -121,7 +121,7 @@ static void so_much_may_wait(void **state)
     post_fill(&more, 1, 1, false);
     assert_int_equal(stream_post(&s, &more, &tray), ERR_FULL);
     assert_int_equal(returned(&tray, false), 1);
-    more.to = 7; /* to it alone: its sender waits */
+    more.to = 7; /* a unicast post may exceed the limit: its sender waits */
     assert_int_equal(stream_post(&s, &more, &tray), 0);
     livestream_end(&s);
     assert_int_equal(returned(&tray, false), COUNT + 1);
@@ -130,9 +130,9 @@ static void so_much_may_wait(void **state)
         strbuf_done(&p[i].parcel);
 }
 
-/* ---- The end that hears ----------------------------------------------------------------- */
+/* ---- The receiver ------------------------------------------------------------------------ */
 
-struct heard_case {
+struct receive_case {
     const char *name;
     struct livestream_receiver before;
     uint64_t epoch, run, position;
@@ -141,24 +141,24 @@ struct heard_case {
 };
 
 /* Each frame has ten bytes of messages. */
-static const struct heard_case cases[] = {
-    {"the first ever", {0}, 1, 1, 0, LIVESTREAM_BEGAN, 10},
-    {"the beginning of the first was missed", {0}, 1, 1, 5, LIVESTREAM_LOST, 0},
-    {"the next", {2, 3, 50, false}, 2, 3, 50, LIVESTREAM_NEXT, 60},
-    {"one that was heard", {2, 3, 50, false}, 2, 3, 40, LIVESTREAM_OLD, 50},
-    {"one too far", {2, 3, 50, false}, 2, 3, 51, LIVESTREAM_LOST, 50},
-    {"the next, after one was missed", {2, 3, 50, true}, 2, 3, 50, LIVESTREAM_LOST, 50},
+static const struct receive_case cases[] = {
+    {"the very first frame", {0}, 1, 1, 0, LIVESTREAM_BEGAN, 10},
+    {"the start of the first run was missed", {0}, 1, 1, 5, LIVESTREAM_LOST, 0},
+    {"the next frame", {2, 3, 50, false}, 2, 3, 50, LIVESTREAM_NEXT, 60},
+    {"a duplicate", {2, 3, 50, false}, 2, 3, 40, LIVESTREAM_OLD, 50},
+    {"a gap", {2, 3, 50, false}, 2, 3, 51, LIVESTREAM_LOST, 50},
+    {"the next frame, after a gap", {2, 3, 50, true}, 2, 3, 50, LIVESTREAM_LOST, 50},
     {"a new run", {2, 3, 50, true}, 2, 4, 0, LIVESTREAM_BEGAN, 10},
     {"a new run without its beginning", {2, 3, 50, false}, 2, 4, 50, LIVESTREAM_LOST, 0},
     {"a former run", {2, 3, 50, false}, 2, 2, 50, LIVESTREAM_OLD, 50},
     {"a former run's beginning", {2, 3, 50, false}, 2, 2, 0, LIVESTREAM_OLD, 50},
-    {"a new life", {2, 3, 50, false}, 3, 1, 0, LIVESTREAM_BEGAN, 10},
-    {"a former life", {2, 3, 50, false}, 1, 9, 0, LIVESTREAM_OLD, 50},
+    {"a new epoch", {2, 3, 50, false}, 3, 1, 0, LIVESTREAM_BEGAN, 10},
+    {"a former epoch", {2, 3, 50, false}, 1, 9, 0, LIVESTREAM_OLD, 50},
 };
 
-static void hearing(void **state)
+static void receive_case_holds(void **state)
 {
-    const struct heard_case *c = *state;
+    const struct receive_case *c = *state;
     struct livestream_receiver h = c->before;
     const struct liveframe frame = {.epoch = c->epoch,
                                     .run = c->run,
@@ -175,10 +175,13 @@ int main(void)
 {
     struct CMUnitTest rows[COUNT_OF(cases) + 3];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
-        rows[i] = (struct CMUnitTest){
-            .name = cases[i].name, .test_func = hearing, .initial_state = (void *)&cases[i]};
-    rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(a_large_post_goes_in_pieces);
-    rows[COUNT_OF(cases) + 1] = (struct CMUnitTest)cmocka_unit_test(a_window_is_under_way);
-    rows[COUNT_OF(cases) + 2] = (struct CMUnitTest)cmocka_unit_test(so_much_may_wait);
+        rows[i] = (struct CMUnitTest){.name = cases[i].name,
+                                      .test_func = receive_case_holds,
+                                      .initial_state = (void *)&cases[i]};
+    rows[COUNT_OF(cases)] =
+        (struct CMUnitTest)cmocka_unit_test(a_large_post_is_sent_in_several_frames);
+    rows[COUNT_OF(cases) + 1] =
+        (struct CMUnitTest)cmocka_unit_test(data_in_flight_is_limited_to_the_window);
+    rows[COUNT_OF(cases) + 2] = (struct CMUnitTest)cmocka_unit_test(the_queue_has_a_limit);
     return cmocka_run_group_tests(rows, NULL, NULL);
 }

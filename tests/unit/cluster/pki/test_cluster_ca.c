@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the cluster's CA signs, seen by the library that will check it. */
+/* The certificates that the cluster's CA signs, verified with OpenSSL. */
 #include "tests/support/unit.h"
 
 #include <openssl/pem.h>
@@ -90,7 +90,7 @@ static void assert_subject(const X509 *x, const char *expected)
     assert_string_equal(text, expected);
 }
 
-static void node_is_known_by_its_certificate(void **state)
+static void node_certificate_identifies_the_node(void **state)
 {
     struct fixture *f = *state;
     struct node_subject name;
@@ -115,13 +115,13 @@ static const struct time_case {
     int64_t at_s;
     int error;
 } times[] = {
-    {"a clock that is an hour late", now - 3600, X509_V_OK},
-    {"a clock that is later", now - 3601, X509_V_ERR_CERT_NOT_YET_VALID},
-    {"after a year", now + 365LL * DAY - 1, X509_V_OK},
-    {"after more", now + 365LL * DAY + 1, X509_V_ERR_CERT_HAS_EXPIRED},
+    {"a clock that is an hour behind", now - 3600, X509_V_OK},
+    {"a clock that is further behind", now - 3601, X509_V_ERR_CERT_NOT_YET_VALID},
+    {"just under a year later", now + 365LL * DAY - 1, X509_V_OK},
+    {"just over a year later", now + 365LL * DAY + 1, X509_V_ERR_CERT_HAS_EXPIRED},
 };
 
-static void certificates_have_their_time(void **state)
+static void certificates_have_a_validity_period(void **state)
 {
     struct fixture *f = *state;
     int64_t from = 0, due = 0;
@@ -133,7 +133,7 @@ static void certificates_have_their_time(void **state)
     assert_true(from == now - 3600 && due > now + 243LL * DAY && due < now + 244LL * DAY);
     assert_int_equal(cluster_ca_renewal(strbuf_span(&f->key), &from, &due), ERR_TLS);
 
-    /* Nothing outlives the CA, which lives into the years that ASN.1 writes otherwise. */
+    /* No certificate outlives the CA, which is valid for 20 years. */
     const int64_t late = now + 7300LL * DAY;
     CLEANUP(pem_release_certificate) X509 *last = sign_node(f, late);
     assert_int_equal(verify(f, last, X509_PURPOSE_ANY, late), X509_V_OK);
@@ -146,7 +146,7 @@ static void certificates_have_their_time(void **state)
     assert_string_equal(f->why.data, "the cluster's CA has expired");
 }
 
-static void administrator_has_a_role_and_is_no_node(void **state)
+static void admin_certificate_has_a_role_and_is_no_node(void **state)
 {
     struct fixture *f = *state;
     struct node_subject name;
@@ -176,7 +176,7 @@ static void administrator_has_a_role_and_is_no_node(void **state)
                          ERR_INVALID);
 }
 
-static void authority_is_a_pair(void **state)
+static void the_ca_needs_its_certificate_and_matching_key(void **state)
 {
     struct fixture *f = *state;
     struct cluster_ca *a = NULL;
@@ -195,7 +195,7 @@ static void authority_is_a_pair(void **state)
     assert_memory_not_equal(print, again, sizeof(print));
 }
 
-/* ---- Requests that are not signed ------------------------------------------------------- */
+/* ---- Requests that are refused ----------------------------------------------------------- */
 
 enum fault { NO_FAULT, OTHER_CURVE, RSA_KEY, OTHER_SIGNER, WITH_NAME, WITH_EXTENSION };
 
@@ -255,7 +255,7 @@ static void request_holds_a_key_and_nothing_else(void **state)
     assert_int_equal(cluster_ca_check_request(strbuf_span(&f->request), &f->why), ERR_INVALID);
 }
 
-static void node_has_a_good_name_and_addresses(void **state)
+static void invalid_node_names_and_addresses_are_refused(void **state)
 {
     struct fixture *f = *state;
     static const char *const bad_address[] = {"127.0.1.2", "n2"};
@@ -279,12 +279,12 @@ static void node_has_a_good_name_and_addresses(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        WITH_AUTHORITY(node_is_known_by_its_certificate),
-        WITH_AUTHORITY(certificates_have_their_time),
-        WITH_AUTHORITY(administrator_has_a_role_and_is_no_node),
-        WITH_AUTHORITY(authority_is_a_pair),
+        WITH_AUTHORITY(node_certificate_identifies_the_node),
+        WITH_AUTHORITY(certificates_have_a_validity_period),
+        WITH_AUTHORITY(admin_certificate_has_a_role_and_is_no_node),
+        WITH_AUTHORITY(the_ca_needs_its_certificate_and_matching_key),
         WITH_AUTHORITY(request_holds_a_key_and_nothing_else),
-        WITH_AUTHORITY(node_has_a_good_name_and_addresses),
+        WITH_AUTHORITY(invalid_node_names_and_addresses_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -32,7 +32,7 @@ static void token_is_one_word_and_reads_back(void **state)
     assert_memory_equal(&token, &again, sizeof(token));
 
     strbuf_add_text(&text, "\r\n ");
-    for (size_t i = 0; i < text.size; i++) { /* as somebody may write it down */
+    for (size_t i = 0; i < text.size; i++) { /* as a person might copy it */
         if (text.data[i] == '0')
             text.data[i] = 'O';
         if (text.data[i] == 'a')
@@ -72,12 +72,12 @@ static void assert_refused(const struct strbuf *text, size_t at)
     struct jointoken token;
     CLEANUP(strbuf_done) struct strbuf why = {0};
     if (jointoken_parse(strbuf_span(text), &token, &why) != ERR_INVALID)
-        fail_msg("a fault at character %zu is not seen: %s", at, text->data);
+        fail_msg("an error at character %zu is not detected: %s", at, text->data);
     assert_true(why.size > 0);
 }
 
-/* Every wrong character at every place, and every two neighbours that changed places. */
-static void typing_error_is_seen(void **state)
+/* Tries every wrong character at every position, and every swap of two neighbors. */
+static void typing_errors_are_detected(void **state)
 {
     (void)state;
     static const char letters[] = "0123456789abcdefghjkmnpqrstvwxyz-u\xff";
@@ -102,7 +102,7 @@ static void typing_error_is_seen(void **state)
     }
 }
 
-static void store_knows_it_by_a_hash(void **state)
+static void the_stored_hash_is_sha256(void **state)
 {
     (void)state;
     /* SHA-256 of 16 zero bytes */
@@ -117,8 +117,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(token_is_one_word_and_reads_back),
         cmocka_unit_test(refusal_says_what_is_wrong),
-        cmocka_unit_test(typing_error_is_seen),
-        cmocka_unit_test(store_knows_it_by_a_hash),
+        cmocka_unit_test(typing_errors_are_detected),
+        cmocka_unit_test(the_stored_hash_is_sha256),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -42,7 +42,7 @@ static void reading(void **state)
     EVP_PKEY_free(key);
 }
 
-static void two_ids_are_none(void **state)
+static void two_node_ids_are_refused(void **state)
 {
     (void)state;
     EVP_PKEY *key = EVP_EC_gen("P-256");
@@ -60,6 +60,6 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         rows[i] = (struct CMUnitTest){
             .name = cases[i].name, .test_func = reading, .initial_state = (void *)&cases[i]};
-    rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(two_ids_are_none);
+    rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(two_node_ids_are_refused);
     return cmocka_run_group_tests(rows, NULL, NULL);
 }

@@ -9,7 +9,7 @@
 #include "cluster/pki/nodecert.h"
 #include "tests/support/tempdir.h"
 
-static void what_is_saved_is_there(void **state)
+static void saved_credentials_load_back(void **state)
 {
     (void)state;
     struct tempdir dir;
@@ -31,7 +31,7 @@ static void what_is_saved_is_there(void **state)
     assert_int_equal(stat(path, &st), 0);
     assert_int_equal(st.st_mode & 0777, 0600);
 
-    /* Without its key a certificate is worth nothing: the node asks for another. */
+    /* A certificate without its key counts as missing, so the node requests a new one. */
     nodecert_done(&loaded);
     assert_int_equal(unlink(path), 0);
     assert_int_equal(nodecert_load(dir.path, &loaded, &why), 0);
@@ -45,7 +45,7 @@ static void what_is_saved_is_there(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_saved_is_there),
+        cmocka_unit_test(saved_credentials_load_back),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

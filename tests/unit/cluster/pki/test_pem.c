@@ -23,7 +23,7 @@ static void key_becomes_text_and_back(void **state)
     assert_null(pem_read_request(strbuf_span(&text)));
 }
 
-static void no_text_is_no_key(void **state)
+static void empty_or_truncated_pem_is_refused(void **state)
 {
     (void)state;
     assert_null(pem_read_key(SPAN("")));
@@ -31,7 +31,7 @@ static void no_text_is_no_key(void **state)
     assert_null(pem_read_certificate(SPAN("-----BEGIN CERTIFICATE-----\n")));
 }
 
-/* Nobody is asked for the password. */
+/* OpenSSL must not prompt for the password. */
 static void encrypted_key_is_refused(void **state)
 {
     (void)state;
@@ -50,7 +50,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(key_becomes_text_and_back),
-        cmocka_unit_test(no_text_is_no_key),
+        cmocka_unit_test(empty_or_truncated_pem_is_refused),
         cmocka_unit_test(encrypted_key_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

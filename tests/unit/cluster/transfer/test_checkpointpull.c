@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Nodes that come when the log of the others begins behind theirs get the state itself. */
+/* A node fetches a snapshot when the other nodes have compacted the entries that it needs. */
 #include "cluster/transfer/checkpointpull.h"
 
 #include "tests/support/clusterworld.h"
@@ -54,7 +54,7 @@ static void open_small(struct clusterworld *w)
     CLUSTERWORLD_UNTIL(w, first_index(w, 0) > 100);
 }
 
-static void a_new_node_gets_the_state(void **state)
+static void a_new_node_fetches_a_snapshot(void **state)
 {
     (void)state;
     struct clusterworld w;
@@ -62,12 +62,13 @@ static void a_new_node_gets_the_state(void **state)
     clusterworld_start(&w, 1);
     clusterworld_add(&w, 1);
     CLUSTERWORLD_UNTIL(&w, clusterworld_voters(&w, 0) == 2 && clusterworld_voters(&w, 1) == 2);
-    CLUSTERWORLD_UNTIL(&w, first_index(&w, 1) > 100); /* told after the state is there */
+    CLUSTERWORLD_UNTIL(&w,
+                       first_index(&w, 1) > 100); /* reported after the snapshot is installed */
     assert_true(clusterworld_has(&w, 1, "k0", "v"));
     clusterworld_set(&w, 1, "after", "1");
     assert_int_equal(w.rc, 0);
 
-    clusterworld_stop(&w, 1); /* it lies aside, and finds its place */
+    clusterworld_stop(&w, 1); /* the restart moves the staged snapshot into place */
     clusterworld_start(&w, 1);
     CLUSTERWORLD_UNTIL(&w, clusterworld_has(&w, 1, "after", "1"));
     assert_true(clusterworld_has(&w, 1, "k1", "v"));
@@ -76,7 +77,7 @@ static void a_new_node_gets_the_state(void **state)
     clusterworld_close(&w);
 }
 
-static void a_node_that_was_away_gets_the_state(void **state)
+static void a_lagging_node_fetches_a_snapshot(void **state)
 {
     (void)state;
     struct clusterworld w;
@@ -90,9 +91,9 @@ static void a_node_that_was_away_gets_the_state(void **state)
     const uint64_t before = first_index(&w, 0);
     set_rows(&w, 0, ROWS, 2 * ROWS);
     CLUSTERWORLD_UNTIL(&w, first_index(&w, 0) > before + ROWS / 2);
-    for (int life = 0; life < 6; life++) { /* closed at whatever it does with the state */
+    for (int round = 0; round < 6; round++) { /* stops at various stages of the transfer */
         clusterworld_start(&w, 2);
-        (void)poll(NULL, 0, life * 40);
+        (void)poll(NULL, 0, round * 40);
         clusterworld_stop(&w, 2);
     }
     clusterworld_start(&w, 2);
@@ -103,7 +104,7 @@ static void a_node_that_was_away_gets_the_state(void **state)
     clusterworld_close(&w);
 }
 
-/* It has what a witness keeps, and no more. */
+/* Checks that the witness has the cluster's settings, but no users. */
 static void check_witness(struct clusterworld *w, const char *value)
 {
     CLUSTERWORLD_UNTIL(w, clusterworld_has(w, 1, "k0", "v"));
@@ -113,7 +114,7 @@ static void check_witness(struct clusterworld *w, const char *value)
     assert_int_equal(w->rc, 0);
 }
 
-static void a_witness_keeps_the_cluster_of_it(void **state)
+static void a_witness_keeps_only_cluster_data(void **state)
 {
     (void)state;
     struct clusterworld w;
@@ -121,8 +122,8 @@ static void a_witness_keeps_the_cluster_of_it(void **state)
     w.nodes[1].is_witness = true;
     clusterworld_start(&w, 1);
     clusterworld_add(&w, 1);
-    for (int life = 0; life < 2; life++) {
-        check_witness(&w, life ? "2" : "1");
+    for (int round = 0; round < 2; round++) {
+        check_witness(&w, round ? "2" : "1");
         clusterworld_stop(&w, 1);
         clusterworld_start(&w, 1);
     }
@@ -133,9 +134,9 @@ static void a_witness_keeps_the_cluster_of_it(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_new_node_gets_the_state),
-        cmocka_unit_test(a_node_that_was_away_gets_the_state),
-        cmocka_unit_test(a_witness_keeps_the_cluster_of_it),
+        cmocka_unit_test(a_new_node_fetches_a_snapshot),
+        cmocka_unit_test(a_lagging_node_fetches_a_snapshot),
+        cmocka_unit_test(a_witness_keeps_only_cluster_data),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* filedesk, over three real nodes: a second copy, the file everywhere, one file an id. */
+/* The file service on three real nodes: a second copy of each file, fetching from any node, and
+ * unique ids. */
 #include "tests/support/unit.h"
 
 #include <unistd.h>
@@ -45,7 +46,8 @@ static void put(const struct clusterworld *w, size_t at, const struct filestore_
     free(bytes);
 }
 
-/* The origin of the node's copy as its last byte says it; -1: it has none. */
+/* The origin of the node's copy, which put() stores in the last byte, or -1 if it has no
+ * copy. */
 static int has(const struct clusterworld *w, size_t at)
 {
     struct filestore_label label;
@@ -71,7 +73,7 @@ static void open_three(struct clusterworld *w)
         CLUSTERWORLD_UNTIL(w, clusterworld_voters(w, i) == 3);
 }
 
-static void files_are_found_and_kept_apart(void **state)
+static void files_are_replicated_and_ids_are_unique(void **state)
 {
     const struct filestore_label first = {FILE_SIZE, 1000, 1, "text/plain"};
     const struct filestore_label second = {FILE_SIZE, 1000, 2, "text/plain"};
@@ -144,7 +146,7 @@ static void a_thread_lists_copies_and_reads(void **state)
     clusterworld_close(&w);
 }
 
-static void every_id_has_its_order(void **state)
+static void each_id_has_a_stable_node_order(void **state)
 {
     uint64_t nodes[] = {1, 2, 3, 4}, again[] = {4, 2, 1, 3};
     unsigned first[5] = {0};
@@ -165,8 +167,8 @@ static void every_id_has_its_order(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_id_has_its_order),
-        cmocka_unit_test(files_are_found_and_kept_apart),
+        cmocka_unit_test(each_id_has_a_stable_node_order),
+        cmocka_unit_test(files_are_replicated_and_ids_are_unique),
         cmocka_unit_test(a_thread_lists_copies_and_reads),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

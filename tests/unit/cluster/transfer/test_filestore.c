@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* fileshelf: files whole or not at all, one an id, and gone when their time is over. */
+/* The file store: files are written atomically, ids are unique, and expired files are
+ * removed. */
 #include "tests/support/unit.h"
 
 #include <fcntl.h>
@@ -26,7 +27,7 @@ static int put(const struct tempdir *dir, struct span id, const struct filestore
     return rc < 0 ? rc : filestore_finish(&draft);
 }
 
-static void a_file_is_what_it_was(void **state)
+static void a_file_reads_back(void **state)
 {
     struct tempdir dir;
     struct filestore_label read = {0};
@@ -47,7 +48,7 @@ static void a_file_is_what_it_was(void **state)
     tempdir_remove(&dir);
 }
 
-static void a_draft_keeps_others_out_and_leaves_nothing(void **state)
+static void a_draft_reserves_its_id_and_leaves_nothing(void **state)
 {
     struct tempdir dir;
     struct filestore_draft draft = {0}, other = {0};
@@ -64,7 +65,7 @@ static void a_draft_keeps_others_out_and_leaves_nothing(void **state)
     tempdir_remove(&dir);
 }
 
-static void only_ids_lead_to_files(void **state)
+static void invalid_ids_are_refused(void **state)
 {
     static const char *const wrong[] = {"", "../../../../../../../etc/passwd",
                                         "AB23456789ABCDEF0123456789ABCDEF", ID "0"};
@@ -75,7 +76,7 @@ static void only_ids_lead_to_files(void **state)
                          ERR_INVALID);
 }
 
-static void damage_is_seen(void **state)
+static void truncated_files_are_detected(void **state)
 {
     struct tempdir dir;
     struct filestore_label read;
@@ -92,7 +93,7 @@ static void damage_is_seen(void **state)
     tempdir_remove(&dir);
 }
 
-static void old_files_go(void **state)
+static void expired_files_are_removed(void **state)
 {
     struct tempdir dir;
     struct filestore_draft draft = {0};
@@ -128,11 +129,11 @@ static void old_files_go(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_file_is_what_it_was),
-        cmocka_unit_test(a_draft_keeps_others_out_and_leaves_nothing),
-        cmocka_unit_test(only_ids_lead_to_files),
-        cmocka_unit_test(damage_is_seen),
-        cmocka_unit_test(old_files_go),
+        cmocka_unit_test(a_file_reads_back),
+        cmocka_unit_test(a_draft_reserves_its_id_and_leaves_nothing),
+        cmocka_unit_test(invalid_ids_are_refused),
+        cmocka_unit_test(truncated_files_are_detected),
+        cmocka_unit_test(expired_files_are_removed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

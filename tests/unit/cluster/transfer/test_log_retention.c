@@ -5,40 +5,42 @@
 
 enum { HOUR_MS = 3600000, RESERVE = 1000 };
 
-static void judges_a_member(void **state)
+static void decides_whether_to_keep_a_members_entries(void **state)
 {
     static const struct {
         const char *name;
         struct log_retention_facts facts; /* disk_free 0: plenty */
         enum log_retention_verdict verdict;
     } rows[] = {
-        {"away for a day",
+        {"down for a day",
          {.is_log_smaller = true, .away_ms = 24 * (uint64_t)HOUR_MS},
          LOG_RETENTION_KEEP},
-        {"away for the retention time",
+        {"down for the retention time",
          {.is_log_smaller = true, .away_ms = 48 * (uint64_t)HOUR_MS},
          LOG_RETENTION_EXPIRED},
-        {"away, and a snapshot is smaller", {.is_log_smaller = false}, LOG_RETENTION_TOO_LARGE},
-        {"away, and its entries are gone",
+        {"down, and a snapshot is smaller", {.is_log_smaller = false}, LOG_RETENTION_TOO_LARGE},
+        {"down, and its entries are compacted",
          {.is_log_smaller = true, .is_compacted = true},
          LOG_RETENTION_COMPACTED},
-        {"away, and the disk gets short",
+        {"down, and disk space is low",
          {.is_log_smaller = true, .disk_free = 1999},
          LOG_RETENTION_NO_SPACE},
-        {"a copy may use more of the disk",
+        {"a snapshot transfer may use more of the disk",
          {.is_linked = true, .is_compacted = true, .disk_free = 1250},
          LOG_RETENTION_KEEP},
-        {"but not the reserve", {.is_linked = true, .disk_free = 1249}, LOG_RETENTION_NO_SPACE},
-        {"a copy may take longer than the retention time",
+        {"a snapshot transfer may not use the reserve",
+         {.is_linked = true, .disk_free = 1249},
+         LOG_RETENTION_NO_SPACE},
+        {"a snapshot transfer may outlast the retention time",
          {.is_linked = true, .is_compacted = true, .away_ms = 99 * (uint64_t)HOUR_MS},
          LOG_RETENTION_KEEP},
-        {"a copy with a broken link",
+        {"a snapshot transfer with a broken link",
          {.is_receiving = true, .is_compacted = true, .stalled_ms = 60000},
          LOG_RETENTION_KEEP},
-        {"a copy that was given up",
+        {"an abandoned snapshot transfer",
          {.is_receiving = true, .is_compacted = true, .stalled_ms = LOG_RETENTION_STALLED_MS},
          LOG_RETENTION_COMPACTED},
-        {"linked, but stuck",
+        {"linked, but stalled",
          {.is_linked = true, .stalled_ms = LOG_RETENTION_STALLED_MS},
          LOG_RETENTION_TOO_LARGE},
     };
@@ -56,6 +58,7 @@ static void judges_a_member(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(judges_a_member)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(decides_whether_to_keep_a_members_entries)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,7 +20,7 @@ static Presenced__Admin__V1__BackupSchedule schedule_of(uint32_t interval_second
     return s;
 }
 
-static void the_next_time(void **unused)
+static void the_next_backup_time(void **unused)
 {
     static const struct {
         const char *name;
@@ -29,7 +29,7 @@ static void the_next_time(void **unused)
         {"added before the time", DAY, HOUR, 0, HOUR, 2 * HOUR},
         {"just taken", DAY, 2 * HOUR, 0, 2 * HOUR, DAY + 2 * HOUR},
         {"a manual one does not move it", DAY, 15 * HOUR, 0, 15 * HOUR, DAY + 2 * HOUR},
-        {"missed times give one", DAY, 2 * HOUR, 0, 5 * DAY, DAY + 2 * HOUR},
+        {"several missed times give one backup", DAY, 2 * HOUR, 0, 5 * DAY, DAY + 2 * HOUR},
         {"every six hours", 6 * HOUR, 9 * HOUR, 0, 9 * HOUR, 14 * HOUR},
         {"weekly on Sunday", 7 * DAY, DAY, 0, DAY, 7 * DAY + 2 * HOUR},
         {"a retry", DAY, 2 * HOUR, 3 * HOUR, 2 * HOUR, 3 * HOUR},
@@ -65,11 +65,11 @@ static void overdue_after_two_intervals(void **unused)
     assert_false(backup_plan_is_overdue(&s, &state, 2 * limit_us));
 }
 
-static void who_waits_how_long(void **unused)
+static void each_node_waits_its_turn(void **unused)
 {
     static const struct {
         const char *name;
-        uint64_t running, preferred, last, turns; /* of node 1 */
+        uint64_t running, preferred, last, turns; /* turns: how many node 1 waits */
     } rows[] = {
         {"the first backup", 0, 0, 0, 0},
         {"it took the last", 0, 0, 1, 0},
@@ -100,8 +100,8 @@ static void who_waits_how_long(void **unused)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_next_time),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_next_backup_time),
                                        cmocka_unit_test(overdue_after_two_intervals),
-                                       cmocka_unit_test(who_waits_how_long)};
+                                       cmocka_unit_test(each_node_waits_its_turn)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* node.yaml: defaults, and every fault at its place, all at once. */
+/* node.yaml: defaults, and the reporting of all errors at once, each with its position. */
 #include "tests/support/unit.h"
 
 #include "base/util/err.h"
@@ -9,15 +9,15 @@
 
 struct config_case {
     const char *name, *in;
-    const char *want[3]; /* each stands in the faults; none: the file is right */
+    const char *want[3]; /* expected in the errors; none: the file is valid */
 };
 
 static const struct config_case cases[] = {
-    {"the least", BASE, {NULL}},
+    {"a minimal file", BASE, {NULL}},
     {"a word that YAML 1.1 takes for false",
      "name: no\naddresses: ['::1']\ntls: {cert: c, key: k}\n",
      {NULL}},
-    {"all faults at once",
+    {"all errors at once",
      BASE "listeners:\n  xmpp:\n    port: 70000\n    prot: 1\nrol: full\n",
      {"f:6:11: listeners.xmpp.port: ", "f:7:5: unknown key \"prot\", did you mean \"port\"?",
       "f:8:1: unknown key \"rol\", did you mean \"role\"?"}},
@@ -26,7 +26,7 @@ static const struct config_case cases[] = {
      {"        port: 70000\n              ^~~~~   default is 5222\n"}},
     {"empty file", "", {"the key \"name\" is missing", "the key \"tls.cert\" is missing"}},
     {"only a comment", "# x\n", {"the key \"name\" is missing"}},
-    {"a word", "hello\n", {"f:1:1: the file must be a mapping"}},
+    {"a scalar", "hello\n", {"f:1:1: the file must be a mapping"}},
     {"a list", "- a\n", {"f:1:1: the file must be a mapping"}},
     {"second document",
      BASE "---\nname: n2\n",
@@ -56,7 +56,7 @@ static const struct config_case cases[] = {
     {"list without items",
      "name: n1\naddresses: []\ntls: {cert: c, key: k}\n",
      {"addresses: at least one value is required"}},
-    {"list as a word",
+    {"a scalar for a list",
      "name: n1\naddresses: 127.0.0.1\ntls: {cert: c, key: k}\n",
      {"addresses: expected a list"}},
     {"bad domain", BASE "domain: a..b\n", {"is not a domain"}},
@@ -88,7 +88,7 @@ static void config_case_holds(void **state)
     strbuf_done(&faults);
 }
 
-static void defaults_hang_on_the_name(void **state)
+static void defaults_depend_on_the_node_name(void **state)
 {
     (void)state;
     struct node_config *c = NULL;
@@ -107,7 +107,7 @@ static void defaults_hang_on_the_name(void **state)
     strbuf_done(&faults);
 }
 
-static void administration_stays_on_this_machine(void **state)
+static void the_admin_listener_defaults_to_loopback(void **state)
 {
     (void)state;
     static const struct {
@@ -153,7 +153,7 @@ static void sip_over_websocket_follows_sips(void **state)
     }
 }
 
-static void other_nodes_are_told_an_address_that_they_can_reach(void **state)
+static void the_link_address_is_advertised_first(void **state)
 {
     (void)state;
     static const struct {
@@ -183,7 +183,7 @@ static void other_nodes_are_told_an_address_that_they_can_reach(void **state)
     }
 }
 
-static void what_is_printed_reads_back(void **state)
+static void the_printed_config_reads_back(void **state)
 {
     (void)state;
     struct node_config *c = NULL, *again = NULL;
@@ -207,7 +207,7 @@ static void what_is_printed_reads_back(void **state)
     strbuf_done(&second);
 }
 
-static void a_file_that_is_not_there(void **state)
+static void a_missing_file_is_reported(void **state)
 {
     (void)state;
     struct node_config *c = NULL;
@@ -235,12 +235,12 @@ int main(void)
                                        .test_func = config_case_holds,
                                        .initial_state = (void *)(uintptr_t)&cases[i]};
     const struct CMUnitTest more[] = {
-        cmocka_unit_test(defaults_hang_on_the_name),
-        cmocka_unit_test(administration_stays_on_this_machine),
+        cmocka_unit_test(defaults_depend_on_the_node_name),
+        cmocka_unit_test(the_admin_listener_defaults_to_loopback),
         cmocka_unit_test(sip_over_websocket_follows_sips),
-        cmocka_unit_test(other_nodes_are_told_an_address_that_they_can_reach),
-        cmocka_unit_test(what_is_printed_reads_back),
-        cmocka_unit_test(a_file_that_is_not_there),
+        cmocka_unit_test(the_link_address_is_advertised_first),
+        cmocka_unit_test(the_printed_config_reads_back),
+        cmocka_unit_test(a_missing_file_is_reported),
         cmocka_unit_test(the_manual_names_every_key),
     };
     memcpy(tests + COUNT_OF(cases), more, sizeof(more));

@@ -90,7 +90,7 @@ static const char *found(const char *text)
     return page(text, DIRECTORY_INDEX_BY_ADDRESS, 0, 10);
 }
 
-static void finds_what_people_type(void **state)
+static void searches_match_names_and_numbers(void **state)
 {
     static const char *const rows[][2] = {
         {"AL", "2 alice bob"},
@@ -159,7 +159,7 @@ static void a_snapshot_replaces_all_users(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(finds_what_people_type, setup, teardown),
+        cmocka_unit_test_setup_teardown(searches_match_names_and_numbers, setup, teardown),
         cmocka_unit_test_setup_teardown(pages_keep_the_order, setup, teardown),
         cmocka_unit_test_setup_teardown(only_changed_users_are_read_again, setup, teardown),
         cmocka_unit_test_setup_teardown(a_snapshot_replaces_all_users, setup, teardown),

@@ -66,7 +66,8 @@ static bool change(const void *former, void *user)
     return stage(&batch, former, user) && commit(&batch);
 }
 
-/* As releases did that compared only values of the same field. */
+/* Adds a user as older releases did, which checked for duplicates only within the same
+ * field. */
 static void add_unchecked(struct names names)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};

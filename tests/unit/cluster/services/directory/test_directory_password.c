@@ -4,7 +4,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_password.h"
 
-static void the_policy_judges_length_and_name(void **state)
+static void the_policy_checks_length_and_name(void **state)
 {
     static const struct {
         const char *name, *password, *user_id;
@@ -37,6 +37,6 @@ static void the_policy_judges_length_and_name(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(the_policy_judges_length_and_name)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_policy_checks_length_and_name)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

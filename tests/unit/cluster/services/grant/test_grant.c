@@ -45,7 +45,7 @@ static Store__Result__Outcome commit(struct object_batch *batch)
     return result.outcome;
 }
 
-static void a_successor_inherits_nothing(void **state)
+static void a_recreated_account_inherits_no_grant(void **state)
 {
     const struct grant grant = grant_of(GRANT_SIP, STORE_ALICE, NULL);
     Store__UserRemove removal = STORE__USER_REMOVE__INIT;
@@ -152,7 +152,7 @@ static void each_generation_is_used_once(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        GRANT_TEST(a_successor_inherits_nothing),
+        GRANT_TEST(a_recreated_account_inherits_no_grant),
         GRANT_TEST(without_an_index_the_account_must_be_older),
         GRANT_TEST(revocations_have_a_scope),
         GRANT_TEST(polling_reports_each_revocation_once),

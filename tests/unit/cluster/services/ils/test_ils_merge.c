@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the hub A takes from other clusters, and what it passes on. */
+/* Which data hub A accepts from other clusters, and which it forwards. */
 #include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
@@ -45,9 +45,9 @@ static void a_hub_decides_by_source_and_serial(void **state)
     } cases[] = {
         {"a spoke's own data", "a1", "a1", "A", .action = ILS_MERGE_TAKE},
         {"older data", "a1", "a1", "A", ILS_MERGE_IGNORE, .is_older = true},
-        {"a spoke speaks for another", "a1", "new", "", .action = ILS_MERGE_IGNORE},
+        {"a spoke sends data of another cluster", "a1", "new", "", .action = ILS_MERGE_IGNORE},
         {"a spoke has moved", "a1", "a1", "B", .action = ILS_MERGE_TAKE},
-        {"its new hub says so", "B", "a1", "B", .action = ILS_MERGE_TAKE},
+        {"its new hub reports the move", "B", "a1", "B", .action = ILS_MERGE_TAKE},
         {"it has left for another network", "a1", "a1", "X", .action = ILS_MERGE_DROP},
         {"a removed spoke comes back", "B", "gone", "A", .action = ILS_MERGE_IGNORE},
         {"an unknown hub", "B", "E", "", .action = ILS_MERGE_TAKE},

@@ -51,7 +51,7 @@ static void repeats_are_counted(void **state)
     assert_int_equal(found->time_us - found->first_us, 24);
 }
 
-static void floods_push_out_only_their_own_kind(void **state)
+static void a_flood_evicts_only_its_own_kind(void **state)
 {
     CLEANUP(login_record_done) struct login_record record = {0};
     char name[32];
@@ -104,7 +104,7 @@ static void queries_select(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(repeats_are_counted),
-                                       cmocka_unit_test(floods_push_out_only_their_own_kind),
+                                       cmocka_unit_test(a_flood_evicts_only_its_own_kind),
                                        cmocka_unit_test(queries_select)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

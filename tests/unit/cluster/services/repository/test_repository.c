@@ -18,7 +18,7 @@ static struct tempdir dir;
 static struct target target;
 static struct repository repo;
 static FILE *index_file;
-static int changes_left; /* that the fence allows; negative: any number */
+static int changes_left; /* changes that the fence still allows; negative: no limit */
 
 static int fence(void *arg)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The texts of targets, and the lines of SFTP listings. */
+/* Parsing of target locations and of SFTP listing lines. */
 #include "tests/support/unit.h"
 
 #include "cluster/services/repository/target_sftp.h"

@@ -8,7 +8,7 @@
 #define NODE(name)  RESTORE_VERDICT_NODE_##name
 #define LINK(name)  RESTORE_VERDICT_LINK_##name
 
-static void links_are_judged(void **state)
+static void link_states_are_classified(void **state)
 {
     static const struct {
         const char *name;
@@ -16,10 +16,10 @@ static void links_are_judged(void **state)
         enum restore_verdict_link link;
         bool is_up, is_waiting;
     } rows[] = {
-        {"a heartbeat since we watch", 400, 500, LINK(ALIVE), true, true},
-        {"the same beside our own link", 400, 500, LINK(ALIVE), true, false},
-        {"it may be the last before its death", 400, 10, LINK(UNDECIDED), false, true},
-        {"an election in the original", 5000, 4000, LINK(UNDECIDED), true, true},
+        {"a heartbeat since the watch began", 400, 500, LINK(ALIVE), true, true},
+        {"the same, while our own link is up", 400, 500, LINK(ALIVE), true, false},
+        {"the heartbeat may be the last before a crash", 400, 10, LINK(UNDECIDED), false, true},
+        {"an election in the original cluster", 5000, 4000, LINK(UNDECIDED), true, true},
         {"a peer's node that has just started", UINT64_MAX, 4000, LINK(UNDECIDED), true, true},
         {"silent and down", 5000, 4000, LINK(DOWN), false, true},
         {"the link that is up is ours", UINT64_MAX, 4000, LINK(DOWN), true, false},
@@ -45,11 +45,13 @@ static const struct {
 } steps[] = {
     {"dead", STATE(CHECKING), NODE(GONE), LINK(DOWN), .to = STATE(PROVISIONAL)},
     {"powered off", STATE(CHECKING), NODE(SILENT), LINK(DOWN), .to = STATE(PROVISIONAL)},
-    {"the peer too", STATE(CHECKING), NODE(SILENT), LINK(UNREACHABLE),
+    {"the peer is unreachable too", STATE(CHECKING), NODE(SILENT), LINK(UNREACHABLE),
      .to = STATE(PROVISIONAL)},
-    {"it answers", STATE(CHECKING), NODE(RUNS), LINK(DOWN), .to = STATE(STANDBY)},
-    {"with a new CA", STATE(CHECKING), NODE(UNKNOWN), LINK(DOWN), .to = STATE(STANDBY)},
-    {"only to the peer", STATE(CHECKING), NODE(SILENT), LINK(ALIVE), .to = STATE(STANDBY)},
+    {"the original answers", STATE(CHECKING), NODE(RUNS), LINK(DOWN), .to = STATE(STANDBY)},
+    {"the original answers with a new CA", STATE(CHECKING), NODE(UNKNOWN), LINK(DOWN),
+     .to = STATE(STANDBY)},
+    {"only the peer hears the original", STATE(CHECKING), NODE(SILENT), LINK(ALIVE),
+     .to = STATE(STANDBY)},
     {"not yet known", STATE(CHECKING), NODE(GONE), LINK(UNDECIDED), .to = STATE(CHECKING)},
     {"old peer, closed ports", STATE(CHECKING), NODE(GONE), LINK(UNSUPPORTED),
      .to = STATE(PROVISIONAL)},
@@ -59,8 +61,8 @@ static const struct {
      .to = STATE(FINAL), .is_confirmed = true},
     {"confirmed, but it runs", STATE(CHECKING), NODE(RUNS), LINK(DOWN), .to = STATE(STANDBY),
      .is_confirmed = true},
-    {"it returns", STATE(PROVISIONAL), NODE(RUNS), LINK(DOWN), .to = STATE(STANDBY)},
-    {"it returns to the peer", STATE(PROVISIONAL), NODE(SILENT), LINK(ALIVE),
+    {"the original returns", STATE(PROVISIONAL), NODE(RUNS), LINK(DOWN), .to = STATE(STANDBY)},
+    {"the original returns to the peer", STATE(PROVISIONAL), NODE(SILENT), LINK(ALIVE),
      .to = STATE(STANDBY)},
     {"another cluster has its address", STATE(PROVISIONAL), NODE(UNKNOWN), LINK(DOWN),
      .to = STATE(PROVISIONAL)},
@@ -68,8 +70,8 @@ static const struct {
      .is_late = true},
     {"standby never ends by itself", STATE(STANDBY), NODE(GONE), LINK(DOWN),
      .to = STATE(STANDBY), .is_late = true},
-    {"nor does isolation", STATE(ISOLATED), NODE(GONE), LINK(DOWN), .to = STATE(ISOLATED),
-     .is_late = true},
+    {"isolation never ends by itself", STATE(ISOLATED), NODE(GONE), LINK(DOWN),
+     .to = STATE(ISOLATED), .is_late = true},
     {"final is final", STATE(FINAL), NODE(RUNS), LINK(ALIVE), .to = STATE(FINAL)},
 };
 
@@ -97,7 +99,7 @@ static void states_follow_the_evidence(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(links_are_judged),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(link_states_are_classified),
                                        cmocka_unit_test(states_follow_the_evidence)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
