@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/util/backoff.h"
 #include "base/util/err.h"
 #include "replication/raft/command.h"
 #include "replication/raft/peermessage.h"
@@ -152,8 +153,7 @@ static void submit_again(struct replicator *r, uint64_t leader, uint64_t now_ms)
     if (is_new)
         r->patience_ms = SUBMIT_TIMEOUT_MS;
     else if (r->own.in_flight.head && now_ms - r->moved_ms >= r->patience_ms)
-        r->patience_ms = r->patience_ms < SUBMIT_TIMEOUT_MAX_MS / 2 ? r->patience_ms * 2
-                                                                    : SUBMIT_TIMEOUT_MAX_MS;
+        r->patience_ms = backoff_next(r->patience_ms, SUBMIT_TIMEOUT_MS, SUBMIT_TIMEOUT_MAX_MS);
     else
         return;
     r->sent_leader = leader;

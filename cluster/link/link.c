@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/net/dial.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -149,9 +150,9 @@ static void link_set_pause(struct link *l, int rc)
     if (l->up_since_ms && now_ms - l->up_since_ms >= STEADY_MS)
         l->pause_ms = 0;
     l->up_since_ms = 0;
-    l->pause_ms = l->pause_ms ? 2 * l->pause_ms : LINK_PAUSE_MIN_MS;
+    l->pause_ms = backoff_next(l->pause_ms, LINK_PAUSE_MIN_MS, LINK_PAUSE_MAX_MS);
     /* A denial is unlikely to end soon. */
-    if (l->pause_ms > LINK_PAUSE_MAX_MS || rc == ERR_DENIED)
+    if (rc == ERR_DENIED)
         l->pause_ms = LINK_PAUSE_MAX_MS;
     const uint64_t half_ms = l->pause_ms / 2;
     wheel_set(loop_wheel(l->home->loop), &l->pause,

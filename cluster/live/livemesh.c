@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/util/backoff.h"
 #include "base/util/err.h"
 #include "cluster/link/link_batch.h"
 
@@ -118,9 +119,7 @@ static void peer_fail_run(struct livemesh_peer *p, uint64_t least_ms, uint64_t n
     const bool was_good = p->is_open && now_ms - p->opened_ms >= LIVEMESH_STEADY_MS;
     const uint64_t pause_ms = was_good ? 0 : p->pause_ms;
     p->begin_ms = now_ms + (pause_ms > least_ms ? pause_ms : least_ms);
-    p->pause_ms = pause_ms ? 2 * pause_ms : LIVEMESH_PAUSE_MIN_MS;
-    if (p->pause_ms > LIVEMESH_PAUSE_MAX_MS)
-        p->pause_ms = LIVEMESH_PAUSE_MAX_MS;
+    p->pause_ms = backoff_next(pause_ms, LIVEMESH_PAUSE_MIN_MS, LIVEMESH_PAUSE_MAX_MS);
     peer_end_run(p, now_ms);
 }
 

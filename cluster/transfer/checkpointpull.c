@@ -7,6 +7,7 @@
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -168,7 +169,8 @@ static void pull_unusable(struct checkpointpull *p, int rc)
     log_warn("cluster: the received snapshot is unusable", LOG_RC(rc));
     /* It is likely to fail again, and each try may copy everything: wait up to a minute. */
     p->not_before_ms =
-        loop_now_ms(p->loop) + ((uint64_t)CHECKPOINTPULL_PAUSE_MS << p->unusable_count);
+        loop_now_ms(p->loop) +
+        backoff_delay(p->unusable_count, CHECKPOINTPULL_PAUSE_MS, BACKOFF_NO_MAX);
     p->unusable_count += p->unusable_count < PULL_DOUBLINGS_MAX;
     p->unusable_rc = rc;
     if (rc == ERR_NO_SPACE) { /* another source would not help, and would discard the files */

@@ -5,6 +5,7 @@
 
 #include "base/event/rwlock.h"
 #include "base/net/cidr.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
@@ -138,8 +139,7 @@ static uint64_t guess_delay(unsigned failures, unsigned free_count)
 {
     if (failures < free_count)
         return 0;
-    const unsigned doublings = failures - free_count;
-    return doublings >= 6 ? AUTH_PENALTY_DELAY_MAX_MS : 1000ULL << doublings;
+    return backoff_delay(failures - free_count, 1000, AUTH_PENALTY_DELAY_MAX_MS);
 }
 
 static uint64_t guess_wait(const struct guess_entry *e, uint64_t now_ms)

@@ -6,6 +6,7 @@
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -125,9 +126,7 @@ static void poller_adjust_pace(struct calendar_source *source, const struct free
                  LOG_STR("why", f->error));
     if (now_ms >= source->paused_until_ms) /* polls that fail together count once */
         source->back_off_ms =
-            source->back_off_ms ? source->back_off_ms * 2 : POLLER_BACK_OFF_MIN_MS;
-    if (source->back_off_ms > POLLER_BACK_OFF_MAX_MS)
-        source->back_off_ms = POLLER_BACK_OFF_MAX_MS;
+            backoff_next(source->back_off_ms, POLLER_BACK_OFF_MIN_MS, POLLER_BACK_OFF_MAX_MS);
     uint64_t pause_ms =
         f->state == FREEBUSY_UNAUTHORIZED ? POLLER_UNAUTHORIZED_MS : source->back_off_ms;
     if (f->retry_after_s)

@@ -7,6 +7,7 @@
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -218,9 +219,7 @@ static void egress_ended(enum federation_client_outcome outcome, const char *why
     r->client = NULL;
     r->unsent = r->first;
     r->retry_ms = egress_now(r) + r->backoff_ms;
-    r->backoff_ms = r->backoff_ms < EGRESS_BACKOFF_MIN_MS       ? EGRESS_BACKOFF_MIN_MS
-                    : 2 * r->backoff_ms < EGRESS_BACKOFF_MAX_MS ? 2 * r->backoff_ms
-                                                                : EGRESS_BACKOFF_MAX_MS;
+    r->backoff_ms = backoff_next(r->backoff_ms, EGRESS_BACKOFF_MIN_MS, EGRESS_BACKOFF_MAX_MS);
     egress_set_status(r, NULL, was_ready && !r->first ? "" : why);
     if (outcome == FEDERATION_CLIENT_NO_SUCH_DOMAIN)
         egress_fail(r, "remote-server-not-found", true);

@@ -5,6 +5,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
 #include "cluster/services/object/object_batch.h"
@@ -21,10 +22,7 @@ enum {
 
 uint64_t push_channel_next_backoff(uint64_t backoff_ms)
 {
-    if (backoff_ms == 0)
-        return PUSH_CHANNEL_BACKOFF_MIN_MS;
-    return 2 * backoff_ms < PUSH_CHANNEL_BACKOFF_MAX_MS ? 2 * backoff_ms
-                                                        : PUSH_CHANNEL_BACKOFF_MAX_MS;
+    return backoff_next(backoff_ms, PUSH_CHANNEL_BACKOFF_MIN_MS, PUSH_CHANNEL_BACKOFF_MAX_MS);
 }
 
 static void push_channel_reported(int rc, const Store__Result *result, void *arg)

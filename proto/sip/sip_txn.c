@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/sip/sip_txn.h"
 
+#include "base/util/backoff.h"
+
 struct sip_txn sip_txn_client(bool is_reliable, uint64_t now_ms)
 {
     return (struct sip_txn){.due_ms =
@@ -30,9 +32,10 @@ enum sip_txn_action sip_txn_client_step(struct sip_txn *txn, enum sip_txn_event 
         return SIP_TXN_NOTHING;
     if (now_ms >= txn->deadline_ms)
         return txn_terminate(txn, SIP_TXN_TIME_OUT);
-    const bool is_slow =
-        txn->state == SIP_TXN_PROCEEDING || txn->interval_ms * 2 > SIP_TXN_T2_MS;
-    txn->interval_ms = is_slow ? SIP_TXN_T2_MS : (uint16_t)(txn->interval_ms * 2);
+    txn->interval_ms =
+        txn->state == SIP_TXN_PROCEEDING
+            ? SIP_TXN_T2_MS
+            : (uint16_t)backoff_next(txn->interval_ms, SIP_TXN_T1_MS, SIP_TXN_T2_MS);
     txn->due_ms = now_ms + txn->interval_ms;
     if (txn->due_ms > txn->deadline_ms)
         txn->due_ms = txn->deadline_ms;

@@ -11,6 +11,7 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/sys/token_bucket.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -136,9 +137,8 @@ static void repair_returned(struct message *self, void *owner)
     if (r->rc < 0 && r->pause_ms == REPAIR_RETRY_MAX_MS)
         log_warn("files: some uploads have no second copy", LOG_RC(r->rc));
     r->done_members = r->rc == 0 ? r->members : 0;
-    r->pause_ms = r->rc == 0 ? REPAIR_POLL_MS : 2 * r->pause_ms;
-    if (r->pause_ms > REPAIR_RETRY_MAX_MS)
-        r->pause_ms = REPAIR_RETRY_MAX_MS;
+    r->pause_ms =
+        backoff_next(r->rc == 0 ? 0 : r->pause_ms, REPAIR_POLL_MS, REPAIR_RETRY_MAX_MS);
     repair_later(r, r->pause_ms);
     services_context_release(r->services);
 }

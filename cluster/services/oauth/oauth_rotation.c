@@ -6,6 +6,7 @@
 #include "base/event/loop.h"
 #include "base/event/pool.h"
 #include "base/sys/monoclock.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
@@ -175,8 +176,7 @@ static void first_poll(struct wheel_timer *timer, void *arg)
         first_poll_later(first);
         return;
     }
-    first->pause_ms = 2 * first->pause_ms < ROTATION_RETRY_MAX_MS ? 2 * first->pause_ms
-                                                                  : ROTATION_RETRY_MAX_MS;
+    first->pause_ms = backoff_next(first->pause_ms, ROTATION_POLL_MS, ROTATION_RETRY_MAX_MS);
     if (first->generated)
         first_store(first);
     else if (rotation_submit(&job, first_generated))

@@ -7,6 +7,7 @@
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
@@ -140,9 +141,8 @@ static void runner_worked(struct message *message, void *owner)
 
     (void)owner;
     metric_add(slot->runner->sent, (int64_t)send->sent_count);
-    slot->pause_ms = !send->is_failed || !slot->pause_ms ? RUNNER_PAUSE_MS : 2 * slot->pause_ms;
-    if (slot->pause_ms > RUNNER_PAUSE_MAX_MS)
-        slot->pause_ms = RUNNER_PAUSE_MAX_MS;
+    slot->pause_ms = backoff_next(send->is_failed ? slot->pause_ms : 0, RUNNER_PAUSE_MS,
+                                  RUNNER_PAUSE_MAX_MS);
     slot->due_ms = send->has_more ? 0 : loop_now_ms(services->loop) + slot->pause_ms;
     if (state && runner_is_current(slot) && runner_update(send, state, &arena)) {
         (void)object_batch_put(&batch, &kinds_feed_state, state, OBJECT_BATCH_REPLACE);

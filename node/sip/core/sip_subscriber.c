@@ -2,6 +2,7 @@
 #include "node/sip/core/sip_subscriber.h"
 
 #include "base/sys/metric.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
@@ -167,9 +168,8 @@ static void subscriber_lose(struct sip_subscriber *s, struct sip_subscriber_news
     if (was_stable)
         s->retry_ms = 0;
     uint64_t delay_ms = wait_s < 0 && s->retry_ms == 0 ? SUBSCRIBER_RETRY_MS : s->retry_ms;
-    s->retry_ms = (uint32_t)(delay_ms ? 2 * delay_ms : SUBSCRIBER_RETRY_MS);
-    if (s->retry_ms > SUBSCRIBER_RETRY_MAX_MS)
-        s->retry_ms = SUBSCRIBER_RETRY_MAX_MS;
+    s->retry_ms =
+        (uint32_t)backoff_next(delay_ms, SUBSCRIBER_RETRY_MS, SUBSCRIBER_RETRY_MAX_MS);
     if (wait_s > 0)
         delay_ms =
             (uint64_t)(wait_s < SUBSCRIBER_WAIT_MAX_S ? wait_s : SUBSCRIBER_WAIT_MAX_S) * 1000;

@@ -3,6 +3,7 @@
 
 #include "base/sys/entropy.h"
 #include "base/sys/metric.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/hex.h"
@@ -94,8 +95,9 @@ static void line_dialog_retry_later(struct line_dialog *d, const struct sipmsg *
 
     d->retry = (struct wheel_timer){.expired = line_dialog_retry, .arg = d};
     wheel_set(loop_wheel(loop), &d->retry,
-              loop_now_ms(loop) +
-                  (wait_s ? wait_s * 1000 : (uint64_t)LINE_RETRY_MS << (d->failure_count - 1)));
+              loop_now_ms(loop) + (wait_s ? wait_s * 1000
+                                          : backoff_delay(d->failure_count - 1U, LINE_RETRY_MS,
+                                                          BACKOFF_NO_MAX)));
 }
 
 static void line_dialog_answered(const struct sip_client_result *result, void *arg)

@@ -5,6 +5,7 @@
 
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
@@ -118,9 +119,8 @@ static void published_user_wait(struct published_user *user, uint64_t ms)
 
 static void published_user_back_off(struct published_user *user)
 {
-    user->retry_ms = user->retry_ms ? user->retry_ms * 2 : PUBLISHER_RETRY_MIN_MS;
-    if (user->retry_ms > PUBLISHER_RETRY_MAX_MS)
-        user->retry_ms = PUBLISHER_RETRY_MAX_MS;
+    user->retry_ms =
+        (uint32_t)backoff_next(user->retry_ms, PUBLISHER_RETRY_MIN_MS, PUBLISHER_RETRY_MAX_MS);
     published_user_wait(user, user->retry_ms);
 }
 

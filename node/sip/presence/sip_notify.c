@@ -3,6 +3,7 @@
 
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/mem.h"
@@ -75,9 +76,9 @@ static void notify_failed(struct sip_subscription *s, const struct sip_client_re
     if (s->failure_count >= NOTIFY_TRIES_MAX)
         s->retry_ms = UINT64_MAX;
     else
-        s->retry_ms =
-            notify_now(s) +
-            (wait_s ? wait_s * 1000ULL : (uint64_t)NOTIFY_RETRY_MS << (s->failure_count - 1));
+        s->retry_ms = notify_now(s) + (wait_s ? wait_s * 1000ULL
+                                              : backoff_delay(s->failure_count - 1U,
+                                                              NOTIFY_RETRY_MS, BACKOFF_NO_MAX));
     if (result->status == 500) /* CSeq out of order: the dialog had two owners in a partition */
         s->cseq = s->usable_cseq + SIP_DIALOG_CSEQ_BLOCK;
     sip_notify_schedule(s);

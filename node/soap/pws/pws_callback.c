@@ -5,6 +5,7 @@
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "cluster/services/http/webclient.h"
@@ -135,7 +136,8 @@ static void pws_callback_wait(struct pws_entry *e, uint64_t delay_ms)
 
 static void pws_callback_back_off(struct pws_entry *e)
 {
-    pws_callback_wait(e, (uint64_t)PWS_CALLBACK_RETRY_MS << e->failure_count);
+    pws_callback_wait(e,
+                      backoff_delay(e->failure_count, PWS_CALLBACK_RETRY_MS, BACKOFF_NO_MAX));
     e->failure_count += e->failure_count < PWS_CALLBACK_DOUBLINGS;
 }
 
