@@ -7,12 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/config/node_config.h"
 #include "node/node_identity.h"
 #include "node/presence_node.h"
@@ -37,11 +37,8 @@ static int recovery_failed(const struct node_config *config, int rc, const struc
 static void recovery_print(const struct node_config *config,
                            const struct recovery_report *report)
 {
-    char time[32] = "";
-    struct tm parts;
-    const time_t seconds = (time_t)(report->stamp_us / 1000000);
-    if (gmtime_r(&seconds, &parts))
-        (void)strftime(time, sizeof(time), "%Y-%m-%d %H:%M:%S UTC", &parts);
+    char time[UTC_TIME_SIZE];
+    (void)utc_time_format(report->stamp_us, UTC_TIME_SQL, time);
     (void)fprintf(
         stderr, "%s would continue as the only node of the cluster %s.\n\nRemoved permanently:",
         config->name, report->domain);
@@ -50,7 +47,7 @@ static void recovery_print(const struct node_config *config,
     (void)fprintf(
         stderr,
         "%s\n"
-        "Last log entry on %s:  entry %" PRIu64 " of term %" PRIu64 ", %s\n\n"
+        "Last log entry on %s:  entry %" PRIu64 " of term %" PRIu64 ", %s UTC\n\n"
         "WHAT MAY BE LOST: messages and changes that the other nodes acknowledged\n"
         "and this node did not receive. If another node survives too, run this there first\n"
         "without confirming, and recover the one with the higher term, then the higher "

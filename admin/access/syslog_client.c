@@ -5,11 +5,11 @@
 #include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
-#include <time.h>
 
 #include "base/net/tlsctx.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "base/util/utc_time.h"
 #include "proto/rpc/rpc_json.h"
 
 enum { SYSLOG_WARNING = 4, SYSLOG_NOTICE = 5, SYSLOG_SEVERITIES = 8 };
@@ -20,20 +20,17 @@ void syslog_client_frame(const Presenced__Admin__V1__AuditRecord *record, unsign
     static const char *const unused[] = {"uuid", "version", "notice"};
     CLEANUP(strbuf_done) struct strbuf message = {0};
     const unsigned severity = strcmp(record->code, "OK") == 0 ? SYSLOG_NOTICE : SYSLOG_WARNING;
-    const time_t seconds = (time_t)(record->time_us / 1000000);
-    char stamp[sizeof("2000-01-01T00:00:00")] = "";
+    char stamp[UTC_TIME_SIZE];
     json_t *document = rpc_json_of(&record->base);
-    struct tm utc;
 
     for (size_t i = 0; i < sizeof(unused) / sizeof(unused[0]); i++)
         (void)json_object_del(document, unused[i]);
     CLEANUP(mem_release) char *json = json_dumps(document, JSON_COMPACT | JSON_ENSURE_ASCII);
     json_decref(document);
-    (void)strftime(stamp, sizeof(stamp), "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &utc));
-    strbuf_printf(&message, "<%u>1 %s.%06uZ %s presenced - audit - %s",
-                  facility * SYSLOG_SEVERITIES + severity, stamp,
-                  (unsigned)(record->time_us % 1000000), record->node[0] ? record->node : "-",
-                  json ? json : "{}");
+    strbuf_printf(&message, "<%u>1 %s %s presenced - audit - %s",
+                  facility * SYSLOG_SEVERITIES + severity,
+                  utc_time_format(record->time_us, UTC_TIME_RFC3339_US, stamp),
+                  record->node[0] ? record->node : "-", json ? json : "{}");
     strbuf_printf(out, "%zu %s", message.size, message.data);
 }
 

@@ -2,12 +2,12 @@
 #include "admin/cli/cli_audit.h"
 
 #include <stdio.h>
-#include <time.h>
 
 #include "admin/cli/core/cli_time.h"
 #include "base/util/cleanup.h"
 #include "base/util/csv.h"
 #include "base/util/decimal.h"
+#include "base/util/utc_time.h"
 #include "presenced/admin/v1/access.pb-c.h"
 #include "proto/rpc/rpc_json.h"
 
@@ -42,28 +42,18 @@ static void audit_print_csv(const char *const cells[AUDIT_CSV_COLUMNS])
     (void)fwrite(line.data, 1, line.size, stdout);
 }
 
-/* RFC 3339, in UTC. */
-static const char *audit_time(char room[CLI_OUTPUT_CELL], uint64_t time_us)
-{
-    const time_t seconds = (time_t)(time_us / 1000000);
-    struct tm utc;
-    const size_t size =
-        strftime(room, CLI_OUTPUT_CELL, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &utc));
-    (void)snprintf(room + size, CLI_OUTPUT_CELL - size, ".%06uZ",
-                   (unsigned)(time_us % 1000000));
-    return room;
-}
-
 static void audit_print_record(const struct audit_output *out, const audit_record *r)
 {
-    char time[CLI_OUTPUT_CELL];
+    char time[UTC_TIME_SIZE];
     if (out->is_csv) {
-        audit_print_csv((const char *[]){audit_time(time, r->time_us), r->caller, r->address,
-                                         r->node, r->summary, r->method, r->code, r->message,
-                                         r->users, r->request, r->name});
+        audit_print_csv((const char *[]){utc_time_format(r->time_us, UTC_TIME_RFC3339_US, time),
+                                         r->caller, r->address, r->node, r->summary, r->method,
+                                         r->code, r->message, r->users, r->request, r->name});
     } else if (out->is_jsonl) {
         json_t *record = rpc_json_of(&r->base);
-        (void)json_object_set_new(record, "time", json_string(audit_time(time, r->time_us)));
+        (void)json_object_set_new(
+            record, "time",
+            json_string(utc_time_format(r->time_us, UTC_TIME_RFC3339_US, time)));
         (void)json_dumpf(record, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
         (void)putchar('\n');
         json_decref(record);

@@ -5,11 +5,11 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/mman.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "presenced/admin/v1/diag.pb-c.h"
 
 #define BUNDLE_FOLDER "presenced-diag/"
@@ -155,12 +155,11 @@ static void bundle_add_all(struct bundle *b)
 
 int cli_bundle_run(struct cli_command *command)
 {
-    const time_t now = (time_t)(wallclock_us() / 1000000);
-    struct tm utc;
+    char now[UTC_TIME_SIZE];
     char standard[64];
 
-    (void)strftime(standard, sizeof(standard), "presenced-diag-%Y%m%d-%H%M%S.tar",
-                   gmtime_r(&now, &utc));
+    (void)snprintf(standard, sizeof(standard), "presenced-diag-%s.tar",
+                   utc_time_format(wallclock_us(), UTC_TIME_NAME, now));
     const char *path = command->arg_count > 0 ? command->args[0] : standard;
     if (strcmp(path, "-") == 0) {
         cli_output_error("name a file", "a bundle is not written to standard output");

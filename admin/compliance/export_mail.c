@@ -8,6 +8,7 @@
 #include "admin/compliance/compliance_scan.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 #include "cluster/services/directory/directory_user.h"
 #include "proto/archive/mail_writer.h"
@@ -57,12 +58,9 @@ static time_t mail_local_s(const struct export_mail *mail, uint64_t time_us)
 /* "2027-01-31 14:00:00" */
 static char *mail_time(const struct export_mail *mail, uint64_t time_us, struct arena *arena)
 {
-    const time_t seconds = mail_local_s(mail, time_us);
-    struct tm fields = {0};
-    char text[40] = "";
+    char text[UTC_TIME_SIZE];
 
-    (void)gmtime_r(&seconds, &fields);
-    (void)strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &fields);
+    (void)utc_time_format_s(mail_local_s(mail, time_us), UTC_TIME_SQL, text);
     return arena_text(arena, span_text(text));
 }
 

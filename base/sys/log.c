@@ -5,16 +5,16 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "base/sys/log_output.h"
 #include "base/sys/log_ring.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/utc_time.h"
 #include "base/util/utf8char.h"
 
-enum { LOG_NODE_MAX = 63, LOG_US_PER_S = 1000000 };
+enum { LOG_NODE_MAX = 63 };
 
 struct module_level {
     char name[LOG_MODULE_MAX + 1];
@@ -83,12 +83,8 @@ static void line_add_quoted(struct strbuf *out, enum log_format format, struct s
 
 static void line_add_stamp(struct strbuf *out, uint64_t wall_us)
 {
-    const time_t seconds = (time_t)(wall_us / LOG_US_PER_S);
-    struct tm utc;
-    (void)gmtime_r(&seconds, &utc);
-    strbuf_printf(out, "%04d-%02d-%02dT%02d:%02d:%02d.%03uZ", utc.tm_year + 1900,
-                  utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec,
-                  (unsigned)(wall_us % LOG_US_PER_S / 1000));
+    char text[UTC_TIME_SIZE];
+    strbuf_add_text(out, utc_time_format(wall_us, UTC_TIME_RFC3339_MS, text));
 }
 
 static void line_add_key(struct strbuf *out, enum log_format format, const char *key,

@@ -2,10 +2,10 @@
 #include "proto/archive/mail_writer.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 #include "proto/archive/transcript.h"
 #include "proto/auth/address.h"
@@ -101,20 +101,14 @@ static void mail_add_party(const struct mail_writer_party *party, struct strbuf 
     strbuf_printf(out, "<%s>", address.data);
 }
 
-/* strftime() would use the locale's names. */
 static void mail_add_date(uint64_t time_us, int offset_minutes, struct strbuf *out)
 {
-    static const char days[] = "SunMonTueWedThuFriSat";
-    static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
-    const time_t seconds = (time_t)(time_us / 1000000) + (time_t)offset_minutes * 60;
-    struct tm t = {0};
+    const int64_t seconds = (int64_t)(time_us / 1000000) + (int64_t)offset_minutes * 60;
+    char text[UTC_TIME_SIZE];
 
-    (void)gmtime_r(&seconds, &t);
-    strbuf_printf(out, "Date: %.3s, %02d %.3s %d %02d:%02d:%02d %c%02d%02d\r\n",
-                  &days[3 * (size_t)t.tm_wday], t.tm_mday, &months[3 * (size_t)t.tm_mon],
-                  1900 + t.tm_year, t.tm_hour, t.tm_min, t.tm_sec,
-                  offset_minutes < 0 ? '-' : '+', abs(offset_minutes) / 60,
-                  abs(offset_minutes) % 60);
+    strbuf_printf(
+        out, "Date: %s %c%02d%02d\r\n", utc_time_format_s(seconds, UTC_TIME_RFC5322, text),
+        offset_minutes < 0 ? '-' : '+', abs(offset_minutes) / 60, abs(offset_minutes) % 60);
 }
 
 void mail_writer_begin(const struct mail_writer_header *header, struct strbuf *out)

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/archive/message_content.h"
 
-#include <time.h>
-
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "proto/xml/xml_reader.h"
 #include "proto/xml/xml_writer.h"
 
@@ -228,11 +227,9 @@ void message_content_stanza(const struct message_content_envelope *envelope,
 
 void message_content_tombstone(uint64_t stamp_us, struct span id, struct strbuf *out)
 {
-    const time_t seconds = (time_t)(stamp_us / 1000000);
-    struct tm utc;
-    char stamp[32];
+    char stamp[UTC_TIME_SIZE];
 
-    (void)strftime(stamp, sizeof(stamp), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&seconds, &utc));
+    (void)utc_time_format(stamp_us, UTC_TIME_RFC3339, stamp);
     strbuf_printf(out, "<retracted xmlns='urn:xmpp:message-retract:1' stamp='%s'", stamp);
     xml_writer_attr(out, "id", id.size ? id : SPAN_NONE);
     strbuf_add_text(out, "/>");

@@ -3,9 +3,9 @@
 
 #include <inttypes.h>
 #include <strings.h>
-#include <time.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 
 enum { TRANSCRIPT_EXTENSION_MAX = 12 };
@@ -68,13 +68,8 @@ void transcript_file_name(struct span name, struct strbuf *out)
 
 void transcript_time(uint64_t time_us, struct strbuf *out)
 {
-    const time_t seconds = (time_t)(time_us / 1000000);
-    struct tm utc = {0};
-    char text[40] = "";
-
-    (void)gmtime_r(&seconds, &utc);
-    (void)strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%S", &utc);
-    strbuf_printf(out, "%s.%06" PRIu64 "Z", text, time_us % 1000000);
+    char text[UTC_TIME_SIZE];
+    strbuf_add_text(out, utc_time_format(time_us, UTC_TIME_RFC3339_US, text));
 }
 
 static void transcript_part(const char *before, const char *text, struct strbuf *out)

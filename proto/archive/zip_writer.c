@@ -7,6 +7,7 @@
 #include <zlib.h>
 
 #include "base/util/mem.h"
+#include "base/util/utc_time.h"
 
 enum {
     ZIP_VERSION = 20,
@@ -43,13 +44,11 @@ static uint64_t zip_at_most(uint64_t number, uint64_t max)
 struct zip_writer *zip_writer_new(int64_t local_s, uint64_t offset)
 {
     struct zip_writer *w = mem_zeroed(1, sizeof(*w));
-    const time_t seconds = local_s;
-    struct tm t = {0};
+    const struct tm t = utc_time_fields(local_s);
 
     if (deflateInit2(&w->stream, ZIP_LEVEL, Z_DEFLATED, -MAX_WBITS, ZIP_MEMORY_LEVEL,
                      Z_DEFAULT_STRATEGY) != Z_OK)
         abort(); /* out of memory */
-    (void)gmtime_r(&seconds, &t);
     w->dos_time = (uint32_t)(t.tm_year > 80 ? t.tm_year - 80 : 0) << 25 |
                   (uint32_t)((t.tm_mon + 1) << 21 | t.tm_mday << 16 | t.tm_hour << 11 |
                              t.tm_min << 5 | t.tm_sec / 2);

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/calendar/busy_time.h"
 
-#include <time.h>
-
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "proto/xmpp/core/xmpp_time.h"
@@ -47,17 +45,4 @@ bool busy_time_parse(struct span text, int64_t *ret_s)
         return false;
     *ret_s = (int64_t)(us / 1000000);
     return true;
-}
-
-const char *busy_time_format(int64_t time_s, bool is_basic, char text[BUSY_TIME_TEXT_SIZE])
-{
-    const time_t time = (time_t)time_s;
-    struct tm fields = {0};
-
-    (void)gmtime_r(&time, &fields);
-    if (is_basic)
-        (void)strftime(text, BUSY_TIME_TEXT_SIZE, "%Y%m%dT%H%M%SZ", &fields);
-    else
-        (void)strftime(text, BUSY_TIME_TEXT_SIZE, "%Y-%m-%dT%H:%M:%S", &fields);
-    return text;
 }

@@ -11,7 +11,6 @@
 
 enum {
     BUSY_TIME_PERIODS_MAX = 64, /* the earliest are kept */
-    BUSY_TIME_TEXT_SIZE = 32,
     BUSY_TIME_DAY_S = 86400,
 };
 
@@ -31,6 +30,3 @@ void busy_time_add(struct busy_time *busy, int64_t start_s, int64_t end_s);
 
 /* Reads an xs:dateTime; without an offset it is UTC. */
 bool busy_time_parse(struct span text, int64_t *ret_s);
-
-/* Writes "2026-01-02T03:04:05" in UTC, or with is_basic "20260102T030405Z". Returns text. */
-const char *busy_time_format(int64_t time_s, bool is_basic, char text[BUSY_TIME_TEXT_SIZE]);

@@ -2,6 +2,7 @@
 #include "proto/calendar/freebusy_caldav.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "proto/calendar/icalendar.h"
 #include "proto/http/http_params.h"
 #include "proto/xml/xml_document.h"
@@ -61,20 +62,21 @@ static void caldav_ask_events(struct freebusy *poll)
                                              "ORGANIZER",
                                              ICALENDAR_BUSY_STATUS};
     CLEANUP(strbuf_done) struct strbuf body = {0};
-    char start[BUSY_TIME_TEXT_SIZE], end[BUSY_TIME_TEXT_SIZE];
+    char start[UTC_TIME_SIZE], end[UTC_TIME_SIZE];
 
     strbuf_add_text(&body, CALDAV_PROLOGUE "<c:calendar-query" CALDAV_XMLNS
                                            "><d:prop><c:calendar-data><c:comp name='VCALENDAR'>"
                                            "<c:prop name='VERSION'/><c:comp name='VEVENT'>");
     for (size_t i = 0; i < sizeof(properties) / sizeof(properties[0]); i++)
         strbuf_printf(&body, "<c:prop name='%s'/>", properties[i]);
-    strbuf_printf(&body,
-                  "</c:comp><c:comp name='VTIMEZONE'/></c:comp></c:calendar-data></d:prop>"
-                  "<c:filter><c:comp-filter name='VCALENDAR'><c:comp-filter name='VEVENT'>"
-                  "<c:time-range start='%s' end='%s'/></c:comp-filter></c:comp-filter>"
-                  "</c:filter></c:calendar-query>",
-                  busy_time_format(poll->window.start_s - BUSY_TIME_DAY_S, true, start),
-                  busy_time_format(poll->window.end_s + BUSY_TIME_DAY_S, true, end));
+    strbuf_printf(
+        &body,
+        "</c:comp><c:comp name='VTIMEZONE'/></c:comp></c:calendar-data></d:prop>"
+        "<c:filter><c:comp-filter name='VCALENDAR'><c:comp-filter name='VEVENT'>"
+        "<c:time-range start='%s' end='%s'/></c:comp-filter></c:comp-filter>"
+        "</c:filter></c:calendar-query>",
+        utc_time_format_s(poll->window.start_s - BUSY_TIME_DAY_S, UTC_TIME_BASIC, start),
+        utc_time_format_s(poll->window.end_s + BUSY_TIME_DAY_S, UTC_TIME_BASIC, end));
     caldav_ask(poll, "REPORT", poll->urls[--poll->url_count], strbuf_span(&body));
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "proto/soap/soap_envelope.h"
 #include "proto/xml/xml_builder.h"
 #include "proto/xml/xml_node.h"
@@ -26,7 +27,7 @@ enum { EWS_MAILBOXES_MAX = 100 };
 static void ews_begin(struct freebusy *poll)
 {
     CLEANUP(xml_builder_done) struct xml_builder b = {0};
-    char time[BUSY_TIME_TEXT_SIZE];
+    char time[UTC_TIME_SIZE];
     const int64_t first_day = poll->window.start_s / BUSY_TIME_DAY_S;
     const int64_t last_day = poll->window.end_s / BUSY_TIME_DAY_S;
 
@@ -49,9 +50,10 @@ static void ews_begin(struct freebusy *poll)
     xml_builder_open(&b, "t:FreeBusyViewOptions");
     xml_builder_open(&b, "t:TimeWindow"); /* whole days, like Microsoft's own client */
     xml_builder_leaf(&b, "t:StartTime",
-                     busy_time_format(first_day * BUSY_TIME_DAY_S, false, time));
-    xml_builder_leaf(&b, "t:EndTime",
-                     busy_time_format((last_day + 1) * BUSY_TIME_DAY_S, false, time));
+                     utc_time_format_s(first_day * BUSY_TIME_DAY_S, UTC_TIME_NO_ZONE, time));
+    xml_builder_leaf(
+        &b, "t:EndTime",
+        utc_time_format_s((last_day + 1) * BUSY_TIME_DAY_S, UTC_TIME_NO_ZONE, time));
     xml_builder_close(&b);
     xml_builder_leaf(&b, "t:RequestedView", "FreeBusy");
     poll->request = (struct freebusy_request){

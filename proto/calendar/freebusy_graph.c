@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "proto/http/http_params.h"
 
 #define GRAPH_URL       "https://graph.microsoft.com"
@@ -60,16 +61,17 @@ static void graph_ask_token(struct freebusy *poll)
 static void graph_ask_schedules(struct freebusy *poll)
 {
     CLEANUP(strbuf_done) struct strbuf url = {0};
-    char start[BUSY_TIME_TEXT_SIZE], end[BUSY_TIME_TEXT_SIZE];
+    char start[UTC_TIME_SIZE], end[UTC_TIME_SIZE];
     json_t *schedules = json_array();
 
     for (size_t i = 0; i < poll->mailbox_count; i++)
         (void)json_array_append_new(schedules, json_string(poll->mailboxes[i].address));
-    json_t *body = json_pack(
-        "{s:o, s:{s:s, s:s}, s:{s:s, s:s}, s:i}", "schedules", schedules, "startTime",
-        "dateTime", busy_time_format(poll->window.start_s, false, start), "timeZone", "UTC",
-        "endTime", "dateTime", busy_time_format(poll->window.end_s, false, end), "timeZone",
-        "UTC", "availabilityViewInterval", GRAPH_SLOT_MINUTES);
+    json_t *body =
+        json_pack("{s:o, s:{s:s, s:s}, s:{s:s, s:s}, s:i}", "schedules", schedules, "startTime",
+                  "dateTime", utc_time_format_s(poll->window.start_s, UTC_TIME_NO_ZONE, start),
+                  "timeZone", "UTC", "endTime", "dateTime",
+                  utc_time_format_s(poll->window.end_s, UTC_TIME_NO_ZONE, end), "timeZone",
+                  "UTC", "availabilityViewInterval", GRAPH_SLOT_MINUTES);
     char *text = json_dumps(body, JSON_COMPACT);
     strbuf_printf(&url, "%.*s/v1.0/users/", SPAN_ARG(graph_origin(poll)));
     const struct freebusy_mailbox *first = &poll->mailboxes[0];

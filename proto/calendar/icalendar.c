@@ -9,6 +9,7 @@
 #include <unicode/ustring.h>
 
 #include "base/util/hashmap.h"
+#include "base/util/utc_time.h"
 
 enum {
     ICALENDAR_COMPONENTS_MAX = 4000, /* libical frees nested components recursively */
@@ -171,10 +172,7 @@ static int64_t icalendar_local_s(struct icaltimetype local)
 
 static int64_t icalendar_utc_s(int64_t local_s, icaltimezone *zone)
 {
-    const time_t time = (time_t)local_s;
-    struct tm f = {0};
-
-    (void)gmtime_r(&time, &f);
+    const struct tm f = utc_time_fields(local_s);
     struct icaltimetype local = {.year = f.tm_year + 1900,
                                  .month = f.tm_mon + 1,
                                  .day = f.tm_mday,

@@ -2,9 +2,9 @@
 #include "cluster/services/jobs/job_store.h"
 
 #include <stdio.h>
-#include <time.h>
 
 #include "base/sys/monoclock.h"
+#include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 
 enum { JOB_NAME_SIZE = 96, JOB_SUBJECT_MAX = 256 };
@@ -25,12 +25,10 @@ Presenced__Admin__V1__Job *job_store_new(const char *type, const char *subject,
 {
     Presenced__Admin__V1__Job *job = object_value_new(kinds_ldap_job.type, arena);
     job->submitted_us = wallclock_us();
-    const time_t seconds = (time_t)(job->submitted_us / 1000000);
-    struct tm utc;
+    char time[UTC_TIME_SIZE];
     job->name = arena_zeroed(arena, JOB_NAME_SIZE);
-    const size_t size =
-        strftime(job->name, JOB_NAME_SIZE, "%Y%m%d-%H%M%S-", gmtime_r(&seconds, &utc));
-    (void)snprintf(job->name + size, JOB_NAME_SIZE - size, "%06u",
+    (void)snprintf(job->name, JOB_NAME_SIZE, "%s-%06u",
+                   utc_time_format(job->submitted_us, UTC_TIME_NAME, time),
                    (unsigned)(job->submitted_us % 1000000));
     job->type = arena_text(arena, span_text(type));
     job->state = arena_text(arena, SPAN(JOB_QUEUED));

@@ -3,7 +3,9 @@
 
 #include <time.h>
 
-enum { SCHEDULE_US = 1000000, SCHEDULE_TEXT_SIZE = 32 };
+#include "base/util/utc_time.h"
+
+enum { SCHEDULE_US = 1000000 };
 
 bool ldapschedule_read_time(const char *text, uint64_t *ret_us)
 {
@@ -27,11 +29,7 @@ bool ldapschedule_read_time(const char *text, uint64_t *ret_us)
 
 char *ldapschedule_write_time(uint64_t us, struct arena *arena)
 {
-    const time_t seconds = (time_t)(us / SCHEDULE_US);
-    struct tm fields;
-    char *text = arena_zeroed(arena, SCHEDULE_TEXT_SIZE);
-    (void)strftime(text, SCHEDULE_TEXT_SIZE, "%Y-%m-%d %H:%M:%S", gmtime_r(&seconds, &fields));
-    return text;
+    return utc_time_format(us, UTC_TIME_SQL, arena_zeroed(arena, UTC_TIME_SIZE));
 }
 
 uint64_t ldapschedule_interval_us(const Presenced__Admin__V1__LdapDirectory *directory)

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/pgfeed/pgfeed_table.h"
 
-#include <time.h>
-
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 
 #define TABLE_CUT_MARK   "..."
@@ -198,27 +197,12 @@ static void table_add_text(struct span text, size_t width, bool counts_bytes,
 static void table_add_time(uint64_t time_us, struct strbuf *out)
 {
     const uint64_t last_s = UINT64_C(253402300799); /* of the year 9999 */
-    const time_t seconds = (time_t)(time_us / 1000000 < last_s ? time_us / 1000000 : last_s);
-    struct tm utc = {0};
+    const uint64_t seconds = time_us / 1000000 < last_s ? time_us / 1000000 : last_s;
+    char text[UTC_TIME_SIZE];
 
-    (void)gmtime_r(&seconds, &utc);
-    char text[] = "0000-00-00 00:00:00.000000+00";
-    const struct {
-        size_t end;
-        int value;
-    } fields[] = {{4, utc.tm_year + 1900},
-                  {7, utc.tm_mon + 1},
-                  {10, utc.tm_mday},
-                  {13, utc.tm_hour},
-                  {16, utc.tm_min},
-                  {19, utc.tm_sec},
-                  {26, (int)(time_us % 1000000)}};
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
-        char *at = text + fields[i].end;
-        for (int value = fields[i].value; value > 0; value /= 10)
-            *--at = (char)('0' + value % 10);
-    }
-    strbuf_add_text(out, text);
+    strbuf_add_text(
+        out, utc_time_format(seconds * 1000000 + time_us % 1000000, UTC_TIME_SQL_US, text));
+    strbuf_add_text(out, "+00");
 }
 
 void pgfeed_table_row(enum pgfeed_table_id id, const struct pgfeed_table_value *values,

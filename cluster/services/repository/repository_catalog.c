@@ -6,19 +6,21 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/utc_time.h"
 #include "proto/rpc/rpc_message.h"
 
-#define CATALOG_NAME_FORMAT "%Y%m%d-%H%M%S"
+#define CATALOG_NAME_FORMAT "%Y%m%d-%H%M%S" /* UTC_TIME_NAME */
 
 enum { CATALOG_SECOND_US = 1000000 };
 
 void repository_catalog_name(uint64_t us, char ret_name[REPOSITORY_CATALOG_NAME_SIZE])
 {
-    const time_t seconds = (time_t)(us / CATALOG_SECOND_US);
-    struct tm fields;
-    if (!gmtime_r(&seconds, &fields) ||
-        strftime(ret_name, REPOSITORY_CATALOG_NAME_SIZE, CATALOG_NAME_FORMAT, &fields) == 0)
-        ret_name[0] = '\0';
+    char text[UTC_TIME_SIZE];
+    const size_t size = strlen(utc_time_format(us, UTC_TIME_NAME, text)) + 1;
+
+    ret_name[0] = '\0';
+    if (size <= REPOSITORY_CATALOG_NAME_SIZE)
+        memcpy(ret_name, text, size);
 }
 
 uint64_t repository_catalog_time(const char *name)

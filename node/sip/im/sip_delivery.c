@@ -2,12 +2,13 @@
 #include "node/sip/im/sip_delivery.h"
 
 #include <stdlib.h>
-#include <time.h>
 
 #include "base/sys/monoclock.h"
 #include "base/util/arena.h"
+#include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
+#include "base/util/utc_time.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/grant/grant.h"
 #include "node/im/core/im.h"
@@ -75,9 +76,8 @@ static void sip_delivery_pause(void *arg)
 {
     struct sip_delivery *d = arg;
     sip_delivery_stop(d);
-    d->retry_ms = d->retry_ms ? d->retry_ms * 2 : SIP_DELIVERY_RETRY_MIN_MS;
-    if (d->retry_ms > SIP_DELIVERY_RETRY_MAX_MS)
-        d->retry_ms = SIP_DELIVERY_RETRY_MAX_MS;
+    d->retry_ms =
+        backoff_next(d->retry_ms, SIP_DELIVERY_RETRY_MIN_MS, SIP_DELIVERY_RETRY_MAX_MS);
     wheel_set(loop_wheel(d->context->loop), &d->retry,
               loop_now_ms(d->context->loop) + d->retry_ms);
 }
@@ -252,16 +252,14 @@ static void sip_delivery_add_headers(struct strbuf *out, const struct packet *p,
                                      const struct stanza_payload_message *content)
 {
     const struct span lang = content->lang.size ? content->lang : p->lang;
-    const time_t seconds = (time_t)(p->stamp_us / 1000000);
-    struct tm parts;
-    char date[40];
+    char date[UTC_TIME_SIZE];
     if (content->subject.size)
         sip_text_add_header(out, "Subject", content->subject);
     if (lang.size && sip_text_is_token(lang))
         sip_text_add_header(out, "Content-Language", lang);
-    if (seconds && gmtime_r(&seconds, &parts) &&
-        strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S GMT", &parts))
-        sip_text_add_header(out, "Date", span_text(date));
+    if (p->stamp_us >= 1000000)
+        sip_text_add_header(out, "Date",
+                            span_text(utc_time_format(p->stamp_us, UTC_TIME_RFC1123, date)));
 }
 
 /* Whether a thread id is a valid Call-ID, "word" or "word@word". A thread that began with a

@@ -2,8 +2,8 @@
 #include "node/soap/axl/axl_ils.h"
 
 #include <strings.h>
-#include <time.h>
 
+#include "base/util/utc_time.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/ils/ils_status.h"
 #include "cluster/services/object/object_store.h"
@@ -34,14 +34,8 @@ axl_ils_clusters(const struct statedb_view *view, struct arena *arena)
 
 static const char *axl_ils_time(struct arena *arena, uint64_t us)
 {
-    enum { SIZE = 32 };
-    const time_t seconds = (time_t)(us / 1000000);
-    char *text = arena_zeroed(arena, SIZE);
-    struct tm utc;
-
-    if (us > 0 && gmtime_r(&seconds, &utc))
-        (void)strftime(text, SIZE, "%Y-%m-%dT%H:%M:%SZ", &utc);
-    return text;
+    return us > 0 ? utc_time_format(us, UTC_TIME_RFC3339, arena_zeroed(arena, UTC_TIME_SIZE))
+                  : "";
 }
 
 static void axl_ils_finish_config(struct axl_call *call,

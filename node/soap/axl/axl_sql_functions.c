@@ -3,7 +3,8 @@
 
 #include <stdbool.h>
 #include <string.h>
-#include <time.h>
+
+#include "base/util/utc_time.h"
 
 static const char *function_text(sqlite3_value *value)
 {
@@ -51,15 +52,13 @@ static void function_to_char(sqlite3_context *context, int count, sqlite3_value 
 static void function_dbinfo(sqlite3_context *context, int count, sqlite3_value **values)
 {
     const bool is_null = sqlite3_value_type(values[1]) == SQLITE_NULL;
-    const time_t seconds = (time_t)sqlite3_value_int64(values[1]);
-    struct tm utc;
-    char text[64];
+    const int64_t seconds = sqlite3_value_int64(values[1]);
+    char text[UTC_TIME_SIZE];
     (void)count;
 
     if (sqlite3_stricmp(function_text(values[0]), "utc_to_datetime") != 0)
         sqlite3_result_error(context, "DBINFO supports only 'utc_to_datetime'", -1);
-    else if (!is_null && gmtime_r(&seconds, &utc) &&
-             strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &utc) > 0)
+    else if (!is_null && utc_time_format_s(seconds, UTC_TIME_SQL, text)[0])
         sqlite3_result_text(context, text, -1, SQLITE_TRANSIENT);
 }
 

@@ -9,6 +9,7 @@
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/utc_time.h"
 #include "proto/auth/sso/saml_metadata.h"
 #include "proto/http/http_params.h"
 #include "proto/xml/xml_builder.h"
@@ -91,10 +92,8 @@ int saml_request_write_url(const struct saml_request *request, struct strbuf *ou
 {
     CLEANUP(xml_builder_done) struct xml_builder b = {0};
     CLEANUP(strbuf_done) struct strbuf query = {0};
-    const time_t now = request->now_s;
-    char instant[32] = "";
-    struct tm parts;
-    (void)strftime(instant, sizeof(instant), "%Y-%m-%dT%H:%M:%SZ", gmtime_r(&now, &parts));
+    char instant[UTC_TIME_SIZE];
+    (void)utc_time_format_s(request->now_s, UTC_TIME_RFC3339, instant);
     xml_builder_open(&b, "samlp:AuthnRequest");
     xml_builder_attr(&b, "xmlns:samlp", SPAN(SAML_METADATA_NS_PROTOCOL));
     xml_builder_attr(&b, "xmlns:saml", SPAN(SAML_METADATA_NS_ASSERTION));

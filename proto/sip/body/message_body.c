@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/sip/body/message_body.h"
 
-#include <time.h>
-
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "base/util/utf8.h"
 #include "proto/sip/body/html_text.h"
 #include "proto/sip/sip_text.h"
@@ -120,14 +119,11 @@ static struct span message_body_wrap(struct cpim m, const struct message_body_en
                                      struct strbuf *out)
 {
     CLEANUP(strbuf_done) struct strbuf id = {0};
-    const time_t seconds = (time_t)(e->stamp_us / 1000000);
-    struct tm parts = {0};
-    char date[32];
-    (void)gmtime_r(&seconds, &parts);
+    char date[UTC_TIME_SIZE];
     imdn_id_encode(m.notifications.size > 0 ? e->id : SPAN(""), e->salt, &id);
     m.from = e->from;
     m.to = e->to;
-    m.datetime = span_of(date, strftime(date, sizeof(date), "%Y-%m-%dT%H:%M:%SZ", &parts));
+    m.datetime = span_text(utc_time_format(e->stamp_us, UTC_TIME_RFC3339, date));
     m.message_id = strbuf_span(&id);
     cpim_render(out, &m);
     return SPAN(CPIM_TYPE);

@@ -3,9 +3,9 @@
 
 #include <ctype.h>
 #include <stdio.h>
-#include <time.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/utc_time.h"
 #include "proto/sip/body/pidf_rich.h"
 #include "proto/sip/sip_text.h"
 #include "proto/xml/xml_builder.h"
@@ -144,9 +144,7 @@ static void render_tuple(struct xml_builder *b, const struct presence_state_tupl
                          struct span rich, struct span entity, enum pidf_render_dialect dialect)
 {
     const struct span elements = pidf_rich_section(rich, PIDF_RICH_ELEMENTS);
-    const time_t seconds = (time_t)(tuple->stamp_us / 1000000);
-    struct tm time;
-    char text[32];
+    char text[UTC_TIME_SIZE];
 
     xml_builder_open(b, "tuple");
     render_tuple_id(b, tuple->id);
@@ -166,9 +164,9 @@ static void render_tuple(struct xml_builder *b, const struct presence_state_tupl
     }
     render_note(b, "note", tuple->note, tuple->lang);
     render_rich(b, rich, PIDF_RICH_NOTES);
-    if (seconds > 0 && gmtime_r(&seconds, &time) &&
-        strftime(text, sizeof(text), "%Y-%m-%dT%H:%M:%SZ", &time) > 0)
-        xml_builder_leaf(b, "timestamp", text);
+    if (tuple->stamp_us >= 1000000)
+        xml_builder_leaf(b, "timestamp",
+                         utc_time_format(tuple->stamp_us, UTC_TIME_RFC3339, text));
     xml_builder_close(b);
 }
 

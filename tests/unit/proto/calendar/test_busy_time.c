@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/support/unit.h"
 
+#include "base/util/utc_time.h"
 #include "proto/calendar/busy_time.h"
 
 static void test_periods_are_clipped_ordered_and_merged(void **state)
@@ -32,7 +33,7 @@ static void test_times_are_utc_without_an_offset(void **state)
 {
     static const char *const same[] = {"1970-01-02T00:00:00", "1970-01-02T00:00:00.0000000",
                                        "1970-01-02T00:00:00Z", "1970-01-02T09:00:00+09:00"};
-    char text[BUSY_TIME_TEXT_SIZE];
+    char text[UTC_TIME_SIZE];
     int64_t time_s = 0;
     (void)state;
     for (size_t i = 0; i < COUNT_OF(same); i++) {
@@ -40,8 +41,8 @@ static void test_times_are_utc_without_an_offset(void **state)
         assert_int_equal(time_s, BUSY_TIME_DAY_S);
     }
     assert_false(busy_time_parse(SPAN(""), &time_s));
-    assert_string_equal(busy_time_format(time_s, false, text), same[0]);
-    assert_string_equal(busy_time_format(time_s, true, text), "19700102T000000Z");
+    assert_string_equal(utc_time_format_s(time_s, UTC_TIME_NO_ZONE, text), same[0]);
+    assert_string_equal(utc_time_format_s(time_s, UTC_TIME_BASIC, text), "19700102T000000Z");
 }
 
 int main(void)

@@ -3,6 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
+#include "base/util/utc_time.h"
 #include "proto/calendar/icalendar.h"
 
 #define EVENT(lines)  "BEGIN:VEVENT\nUID:1\n" lines "END:VEVENT\n"
@@ -111,13 +112,13 @@ static void test_rows(void **state)
         CLEANUP(strbuf_done) struct strbuf text = {0}, seen = {0};
         struct icalendar_reader reader = reader_of_al();
         struct busy_time busy = two_days();
-        char start[BUSY_TIME_TEXT_SIZE], end[BUSY_TIME_TEXT_SIZE];
+        char start[UTC_TIME_SIZE], end[UTC_TIME_SIZE];
         strbuf_printf(&text, "BEGIN:VCALENDAR\n%sEND:VCALENDAR\n", rows[i].components);
         assert_null(icalendar_read(&reader, text.data, &busy));
         for (size_t k = 0; k < busy.count; k++)
             strbuf_printf(&seen, "%.5s-%.5s ",
-                          busy_time_format(busy.periods[k].start_s, true, start) + 6,
-                          busy_time_format(busy.periods[k].end_s, true, end) + 6);
+                          utc_time_format_s(busy.periods[k].start_s, UTC_TIME_BASIC, start) + 6,
+                          utc_time_format_s(busy.periods[k].end_s, UTC_TIME_BASIC, end) + 6);
         if (!span_is(strbuf_span(&seen), rows[i].busy))
             fail_msg("%s: %s", rows[i].name, strbuf_span(&seen).ptr);
     }
