@@ -235,9 +235,12 @@ void admin_xep0227_restore(struct rpc_call *call, const ProtobufCMessage *reques
     piece->xml = span_of(ask->xml.data, ask->xml.len);
     if (!portable_find_user(call, ask, piece))
         return;
-    if (!services->hooks->read_piece || services->hooks->read_piece(piece) < 0) {
-        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the data of %s is malformed",
-                      piece->user);
+    const int read_rc =
+        services->hooks->read_piece ? services->hooks->read_piece(piece) : ERR_PROTOCOL;
+    if (read_rc < 0) {
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the data of %s is %s",
+                      piece->user,
+                      read_rc == ERR_TOO_BIG ? "too large or nested too deeply" : "malformed");
         return;
     }
     restore->call = call;

@@ -38,10 +38,9 @@ static struct item_rule item_rule_of(const char *name)
 
 struct xml_node *peering_item_parse(ProtobufCBinaryData payload, struct arena *arena)
 {
-    struct xml_reader_limits limits = xml_reader_limits_standard;
+    const struct xml_reader_limits limits = xml_reader_limits_rewritten(payload.len);
     struct xml_node *parent = NULL;
 
-    limits.element_size = limits.renew_size = 2 << 20;
     return xml_reader_fragment(span_of(payload.len ? (char *)payload.data : "", payload.len),
                                SPAN(XMPP_NS_CLIENT), &limits, arena, &parent) == 0
                ? parent

@@ -31,14 +31,14 @@ static const struct in_element {
 
 int xep0227_import_read(struct xep0227_import *in, struct span xml)
 {
-    struct xml_reader_limits limits = xml_reader_limits_standard;
+    struct xml_reader_limits limits = xml_reader_limits_rewritten(xml.size);
     struct xml_node *parent = NULL;
 
-    limits.element_size += xml.size;
-    limits.tag_size += xml.size;
     limits.node_count = IN_NODES_MAX;
-    if (xml_reader_fragment(xml, SPAN(XMPP_NS_PORTABLE), &limits, in->arena, &parent) < 0)
-        return ERR_PROTOCOL;
+    const int rc =
+        xml_reader_fragment(xml, SPAN(XMPP_NS_PORTABLE), &limits, in->arena, &parent);
+    if (rc < 0)
+        return rc;
     import_account_read(in, parent);
     for (const struct xml_node *n = xml_node_child(parent, NULL, NULL); n;
          n = xml_node_next(n, NULL, NULL)) {

@@ -35,6 +35,6 @@ struct xep0227_import {
     uint64_t archive_end_us;
 };
 
-/* Parses complete elements. Set the first group of members, and zero the rest. Returns 0, or
- * ERR_PROTOCOL for malformed XML. */
+/* Parses complete elements. Set the first group of members, and zero the rest. Returns 0,
+ * ERR_PROTOCOL for malformed XML, or ERR_TOO_BIG if it exceeds a limit of xml_reader. */
 int xep0227_import_read(struct xep0227_import *in, struct span xml);

@@ -145,7 +145,7 @@ void message_content_read(struct span payload, struct arena *arena,
 {
     const struct span empty = SPAN("");
     struct content_reader reader = {.arena = arena, .content = ret_content};
-    struct xml_reader_limits limits = xml_reader_limits_standard;
+    const struct xml_reader_limits limits = xml_reader_limits_rewritten(payload.size);
     struct xml_node *parent = NULL;
 
     *ret_content = (struct message_content){.text = empty,
@@ -154,9 +154,6 @@ void message_content_read(struct span payload, struct arena *arena,
                                             .other_text = empty,
                                             .corrects = empty,
                                             .retracts = empty};
-    /* It was limited when it was received, and escaping may have made it longer. */
-    limits.element_size += payload.size;
-    limits.tag_size += payload.size;
     if (payload.size == 0 ||
         xml_reader_fragment(payload, SPAN(CONTENT_NS_CLIENT), &limits, arena, &parent) < 0)
         return;

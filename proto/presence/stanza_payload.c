@@ -32,9 +32,8 @@ enum {
 static const struct xml_node *stanza_payload_parse(struct span payload, struct arena *arena)
 {
     static const struct xml_node empty = {0};
-    struct xml_reader_limits limits = xml_reader_limits_standard;
+    const struct xml_reader_limits limits = xml_reader_limits_rewritten(payload.size);
     struct xml_node *parent = NULL;
-    limits.element_size += payload.size; /* it was limited when it was received */
     if (payload.size == 0 ||
         xml_reader_fragment(payload, SPAN(STANZA_PAYLOAD_CLIENT), &limits, arena, &parent) < 0)
         return &empty;

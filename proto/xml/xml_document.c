@@ -116,9 +116,7 @@ static void document_on_doctype(void *arg, const char *name, const char *system_
 struct xml_document_parser *xml_document_parser_new(void)
 {
     struct xml_document_parser *parser = mem_zeroed(1, sizeof(*parser));
-    parser->expat = XML_ParserCreateNS(NULL, DOCUMENT_SEPARATOR);
-    if (!parser->expat)
-        abort();
+    parser->expat = xml_expat_new(NULL, DOCUMENT_SEPARATOR);
     entropy_fill(&parser->salt, sizeof(parser->salt));
     return parser;
 }
@@ -146,11 +144,9 @@ int xml_document_parse_with(struct xml_document_parser *parser, struct span byte
         return ERR_TOO_BIG;
     }
     struct document_parser p = {.expat = parser ? parser->expat
-                                                : XML_ParserCreateNS(NULL, DOCUMENT_SEPARATOR),
+                                                : xml_expat_new(NULL, DOCUMENT_SEPARATOR),
                                 .arena = arena,
                                 .depth_max = depth_max};
-    if (!p.expat)
-        abort();
     if (parser)
         xml_expat_set_salt(p.expat, parser->salt);
     XML_SetUserData(p.expat, &p);
@@ -158,8 +154,11 @@ int xml_document_parse_with(struct xml_document_parser *parser, struct span byte
     XML_SetCharacterDataHandler(p.expat, document_on_text);
     XML_SetStartNamespaceDeclHandler(p.expat, document_on_namespace);
     XML_SetStartDoctypeDeclHandler(p.expat, document_on_doctype);
-    if (XML_Parse(p.expat, bytes.ptr, (int)bytes.size, XML_TRUE) != XML_STATUS_OK &&
-        p.rc == 0) {
+    const bool is_refused = xml_expat_parse(p.expat, bytes, true) != XML_STATUS_OK && p.rc == 0;
+    if (is_refused && XML_GetErrorCode(p.expat) == XML_ERROR_NO_MEMORY) {
+        p.rc = ERR_TOO_BIG;
+        p.error = XML_EXPAT_OVER_BUDGET;
+    } else if (is_refused) {
         CLEANUP(strbuf_done) struct strbuf error = {0};
         strbuf_printf(&error, "malformed XML at line %lu, column %lu: %s",
                       (unsigned long)XML_EXPAT_CURRENT(LineNumber, p.expat),

@@ -1,12 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The expat functions that newer versions replace: the hash salt in 2.8, positions in 2.9. */
+/* Expat with a memory budget, and the functions that its newer versions replace: the hash salt
+ * in 2.8, positions in 2.9.
+ *
+ * Expat copies the namespace into the name of every prefixed attribute before it reports a tag,
+ * so a tag of 1 MiB can take gigabytes before any handler could refuse it. A call that exceeds
+ * its budget fails with XML_ERROR_NO_MEMORY instead. */
 #pragma once
 
 #define XML_DTD 1 /* otherwise expat.h hides the entity expansion limits */
 #define XML_GE  1
 #include <expat.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
+
+#include "base/util/span.h"
+
+/* The error text for XML_ERROR_NO_MEMORY. */
+#define XML_EXPAT_OVER_BUDGET "the names are too long together with their namespaces"
+
+/* XML_ParserCreateNS(), XML_Parse() and XML_ResumeParser(). */
+XML_Parser xml_expat_new(const char *encoding, char separator);
+enum XML_Status xml_expat_parse(XML_Parser parser, struct span bytes, bool is_final);
+enum XML_Status xml_expat_resume(XML_Parser parser);
 
 #define XML_EXPAT_VERSION (XML_MAJOR_VERSION * 100 + XML_MINOR_VERSION)
 

@@ -11,23 +11,38 @@
 #include "proto/xml/xml_expat.h"
 #include "proto/xml/xml_writer.h"
 
-#define READER_LIMITS(nodes)                                                                   \
+#define READER_LIMITS(written, nodes)                                                          \
     {                                                                                          \
-        .element_size = 10000, .tag_size = 16384, .renew_size = 65536, .depth = 64,            \
-        .attribute_count = 128, .node_count = (nodes)                                          \
+        .element_size = 10000, .written_size = (written), .tag_size = 16384,                   \
+        .renew_size = 65536, .depth = 64, .attribute_count = 128, .node_count = (nodes)        \
     }
-const struct xml_reader_limits xml_reader_limits_standard = READER_LIMITS(16384);
-const struct xml_reader_limits xml_reader_limits_unauthenticated = READER_LIMITS(128);
+const struct xml_reader_limits xml_reader_limits_standard =
+    READER_LIMITS(XML_WRITER_STANZA_MAX, 16384);
+const struct xml_reader_limits xml_reader_limits_unauthenticated =
+    READER_LIMITS(128 << 10, 128);
 
 enum {
     READER_KEPT = 4096,       /* a larger buffer is freed as soon as it is empty */
     READER_PIECE = 64 * 1024, /* bytes parsed between two checks of the limits */
+    READER_ADDED_NODES = 256, /* more than the server adds to a stanza */
 };
+
+struct xml_reader_limits xml_reader_limits_rewritten(size_t size)
+{
+    struct xml_reader_limits limits = xml_reader_limits_standard;
+    limits.element_size += size;
+    limits.written_size += size;
+    limits.tag_size += size;
+    limits.attribute_count = 2 * limits.attribute_count + 1; /* each may get a declaration */
+    limits.node_count += READER_ADDED_NODES;
+    return limits;
+}
 
 /* An element whose end tag is not yet parsed. */
 struct open_element {
     struct open_element *up;
     struct xml_node *node;
+    struct span inner_ns; /* the default namespace when its content is written */
 };
 
 struct xml_reader {
@@ -43,6 +58,7 @@ struct xml_reader {
     size_t taken;              /* bytes of input passed to the parser */
     size_t boundary;           /* bytes of input that can be discarded */
     size_t element_start;      /* offset in input */
+    size_t written_size;       /* of the element being read, so far */
     XML_Index base;            /* the parser's index of input[0] */
     unsigned depth;            /* open elements, the root included */
     unsigned declared;         /* xmlns attributes of the tag being read */
@@ -122,6 +138,17 @@ static void reader_suspend(struct xml_reader *r, enum xml_reader_kind kind,
     r->event.arena = r->arena;
     r->has_event = true;
     XML_StopParser(r->parser, XML_TRUE);
+}
+
+/* Counts a node that has no children yet. Returns false if the reader has failed. */
+static bool written_add(struct xml_reader *r, const struct xml_node *n)
+{
+    r->written_size += xml_writer_size(n, r->open ? r->open->inner_ns : SPAN(""));
+    if (r->written_size > r->limits.written_size)
+        reader_stop(
+            r, XML_READER_TOO_BIG,
+            "an element is too long once it is escaped and its namespaces are written out");
+    return !r->is_done;
 }
 
 static void text_flush(struct xml_reader *r)
@@ -211,6 +238,10 @@ static void XMLCALL reader_started(void *arg, const char *name, const char **att
     }
     text_flush(r);
     struct xml_node *n = node_build(r, name, attributes);
+    if (!r->open)
+        r->written_size = 0;
+    if (!written_add(r, n))
+        return;
     if (r->depth++ == 0) {
         reader_suspend(r, XML_READER_OPENED, n);
         return;
@@ -218,7 +249,10 @@ static void XMLCALL reader_started(void *arg, const char *name, const char **att
     if (r->open)
         xml_node_add(r->open->node, n);
     struct open_element *open = arena_zeroed(r->arena, sizeof(*open));
-    *open = (struct open_element){.up = r->open, .node = n};
+    *open = (struct open_element){
+        .up = r->open,
+        .node = n,
+        .inner_ns = xml_writer_inner_ns(n, r->open ? r->open->inner_ns : SPAN(""))};
     r->open = open;
 }
 
@@ -249,7 +283,9 @@ static void XMLCALL reader_characters(void *arg, const char *text, int size)
     if (r->is_done)
         return;
     if (r->open) {
-        strbuf_add(&r->text, span_of(text, (size_t)size));
+        const struct xml_node n = {.kind = XML_NODE_TEXT, .text = span_of(text, (size_t)size)};
+        if (written_add(r, &n))
+            strbuf_add(&r->text, n.text);
         return;
     }
     for (int i = 0; i < size; i++)
@@ -315,9 +351,7 @@ static void XMLCALL reader_comment(void *arg, const char *data)
 static void parser_make(struct xml_reader *r)
 {
     /* 0x01 cannot occur in XML, so it is a safe separator of namespace and name. */
-    XML_Parser p = XML_ParserCreateNS("UTF-8", '\1');
-    if (!p)
-        abort(); /* out of memory */
+    XML_Parser p = xml_expat_new("UTF-8", '\1');
     r->parser = p;
     /* Deferral would hold back a complete element until more bytes arrive. */
     (void)XML_SetReparseDeferralEnabled(p, XML_FALSE);
@@ -337,8 +371,7 @@ static void parser_make(struct xml_reader *r)
     r->declared = 0;
     if (r->is_opened) {
         r->is_replaying = true;
-        const enum XML_Status status =
-            XML_Parse(p, r->header.data, (int)r->header.size, XML_FALSE);
+        const enum XML_Status status = xml_expat_parse(p, strbuf_span(&r->header), false);
         assert(status == XML_STATUS_OK); /* the header was parsed successfully before */
         (void)status;
         r->is_replaying = false;
@@ -403,10 +436,15 @@ void xml_reader_feed(struct xml_reader *r, struct span bytes)
     first_bytes_check(r);
 }
 
-static enum xml_reader_error expat_error(enum XML_Error code)
+static void expat_fail(struct xml_reader *r)
 {
-    return code == XML_ERROR_UNBOUND_PREFIX ? XML_READER_BAD_PREFIX
-                                            : XML_READER_NOT_WELL_FORMED;
+    const enum XML_Error code = XML_GetErrorCode(r->parser);
+    if (code == XML_ERROR_NO_MEMORY)
+        event_fail(r, XML_READER_TOO_BIG, XML_EXPAT_OVER_BUDGET);
+    else if (code == XML_ERROR_UNBOUND_PREFIX)
+        event_fail(r, XML_READER_BAD_PREFIX, XML_ErrorString(code));
+    else
+        event_fail(r, XML_READER_NOT_WELL_FORMED, XML_ErrorString(code));
 }
 
 /* Checks the limits after all input was parsed without producing an event. */
@@ -456,12 +494,12 @@ static void reader_turn(struct xml_reader *r)
     enum XML_Status status;
     if (r->is_suspended) {
         r->is_suspended = false;
-        status = XML_ResumeParser(r->parser);
+        status = xml_expat_resume(r->parser);
     } else {
         const struct span rest =
             span_first(span_from(strbuf_span(&r->input), r->taken), READER_PIECE);
         r->taken += rest.size;
-        status = XML_Parse(r->parser, rest.ptr, (int)rest.size, XML_FALSE);
+        status = xml_expat_parse(r->parser, rest, false);
     }
     switch (status) {
     case XML_STATUS_OK:
@@ -471,10 +509,7 @@ static void reader_turn(struct xml_reader *r)
         event_settle(r);
         break;
     case XML_STATUS_ERROR:
-        if (!r->is_done) {
-            const enum XML_Error code = XML_GetErrorCode(r->parser);
-            event_fail(r, expat_error(code), XML_ErrorString(code));
-        }
+        expat_fail(r);
         break;
     }
 }

@@ -23,6 +23,7 @@ struct xml_reader; /* opaque */
 
 struct xml_reader_limits {
     size_t element_size; /* bytes of one child of the root, tags included */
+    size_t written_size; /* the same by xml_writer_size(); this also bounds the tree's memory */
     size_t tag_size; /* bytes of one tag, complete or not; parsing cost is quadratic in this */
     size_t renew_size;        /* bytes after which the parser is recreated */
     unsigned depth;           /* nested elements, the root included */
@@ -30,12 +31,15 @@ struct xml_reader_limits {
     unsigned node_count;      /* per child of the root */
 };
 
-/* 10,000 bytes per element, 16 KiB per tag, depth 64, 128 attributes, 16,384 nodes; the parser
- * is recreated every 64 KiB. */
+/* 10,000 bytes per element and XML_WRITER_STANZA_MAX when it is written, 16 KiB per tag, depth
+ * 64, 128 attributes, 16,384 nodes; the parser is recreated every 64 KiB. */
 extern const struct xml_reader_limits xml_reader_limits_standard;
-/* The same for unauthenticated clients, with 128 nodes: 9 bytes of input can take 300 bytes of
- * memory. SASL2 needs 20 nodes. */
+/* The same for unauthenticated clients, with 128 KiB written and 128 nodes: 9 bytes of input
+ * can take 300 bytes of memory. SASL2 needs 20 nodes. */
 extern const struct xml_reader_limits xml_reader_limits_unauthenticated;
+/* For `size` bytes of content that passed the standard limits and was then written, here or by
+ * a peer cluster. Writing lengthens tags and adds attributes, and the server adds elements. */
+struct xml_reader_limits xml_reader_limits_rewritten(size_t size);
 
 enum xml_reader_kind {
     XML_READER_OPENED,  /* node: the root, without children */

@@ -127,9 +127,7 @@ struct xml_splitter *xml_splitter_new(const struct xml_splitter_events *events)
 {
     struct xml_splitter *s = mem_zeroed(1, sizeof(*s));
     s->events = *events;
-    s->expat = XML_ParserCreateNS(NULL, SPLITTER_SEPARATOR);
-    if (!s->expat)
-        abort(); /* out of memory */
+    s->expat = xml_expat_new(NULL, SPLITTER_SEPARATOR);
     XML_SetUserData(s->expat, s);
     XML_SetElementHandler(s->expat, splitter_on_start, splitter_on_end);
     XML_SetCharacterDataHandler(s->expat, splitter_on_text);
@@ -155,6 +153,8 @@ static const char *splitter_explain(const struct xml_splitter *s)
         return "the file ends early";
     if (code == XML_ERROR_UNKNOWN_ENCODING || code == XML_ERROR_INCORRECT_ENCODING)
         return "the declared encoding is wrong or unsupported; convert the file to UTF-8";
+    if (code == XML_ERROR_NO_MEMORY)
+        return XML_EXPAT_OVER_BUDGET;
     if (code == XML_ERROR_INVALID_TOKEN)
         return "invalid XML: a misplaced character, or text that is not in the declared "
                "encoding (by default UTF-8)";
@@ -166,8 +166,7 @@ const char *xml_splitter_feed(struct xml_splitter *s, struct span bytes)
     if (s->error)
         return s->error;
     s->fed += (int64_t)bytes.size;
-    const bool is_parsed =
-        XML_Parse(s->expat, bytes.ptr, (int)bytes.size, bytes.size == 0) == XML_STATUS_OK;
+    const bool is_parsed = xml_expat_parse(s->expat, bytes, bytes.size == 0) == XML_STATUS_OK;
     const int64_t parsed = XML_EXPAT_CURRENT(ByteIndex, s->expat);
     if (!is_parsed && !s->error)
         s->error = splitter_explain(s);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/xml/xml_writer.h"
 
+#include "base/util/decimal.h"
 #include "base/util/utf8char.h"
 
 #define REPLACEMENT SPAN("\xEF\xBF\xBD") /* U+FFFD */
@@ -113,6 +114,11 @@ static bool has_xml_prefix(const struct xml_node *n)
     return span_is(n->ns, XML_NODE_NS_XML);
 }
 
+struct span xml_writer_inner_ns(const struct xml_node *n, struct span default_ns)
+{
+    return has_xml_prefix(n) ? default_ns : n->ns;
+}
+
 static void add_element_name(struct strbuf *out, const struct xml_node *n)
 {
     if (has_xml_prefix(n))
@@ -171,6 +177,54 @@ void xml_writer_node(struct strbuf *out, const struct xml_node *n, struct span d
         return;
     }
     strbuf_add_byte(out, '>');
-    xml_writer_children(out, n, has_xml_prefix(n) ? default_ns : n->ns);
+    xml_writer_children(out, n, xml_writer_inner_ns(n, default_ns));
     xml_writer_close(out, n);
+}
+
+/* ---- Measuring --------------------------------------------------------------------------- */
+
+static size_t escaped_size(struct span text, struct span (*escape)(unsigned char byte))
+{
+    size_t size = text.size;
+    for (size_t i = 0; i < text.size; i++) {
+        const unsigned char byte = (unsigned char)text.ptr[i];
+        const size_t longer = byte > ESCAPED_MAX ? 0 : escape(byte).size;
+        size += longer ? longer - 1 : 0;
+    }
+    return size;
+}
+
+static size_t quoted_size(struct span value)
+{
+    return strlen("=''") + escaped_size(value, attr_escape);
+}
+
+static size_t attributes_size(const struct xml_node *n)
+{
+    size_t size = 0;
+    unsigned prefixes = 0;
+    for (const struct xml_attr *a = n->attrs; a; a = a->next) {
+        char digits[DECIMAL_SIZE];
+        size += strlen(" ") + a->name.size + quoted_size(a->value);
+        if (span_is(a->ns, XML_NODE_NS_XML))
+            size += strlen("xml:");
+        else if (a->ns.size > 0)
+            size += strlen("xmlns:a a:") + 2 * decimal_write(prefixes++, digits).size +
+                    quoted_size(a->ns);
+    }
+    return size;
+}
+
+size_t xml_writer_size(const struct xml_node *n, struct span default_ns)
+{
+    if (n->kind != XML_NODE_ELEMENT)
+        return n->kind == XML_NODE_TEXT ? escaped_size(n->text, text_escape) : n->text.size;
+    size_t size = strlen("<></>") + 2 * n->name.size + attributes_size(n);
+    if (has_xml_prefix(n))
+        size += 2 * strlen("xml:");
+    else if (!span_equal(n->ns, default_ns))
+        size += strlen(" xmlns") + quoted_size(n->ns);
+    for (const struct xml_node *c = n->first_child; c; c = c->next)
+        size += xml_writer_size(c, xml_writer_inner_ns(n, default_ns));
+    return size;
 }

@@ -10,6 +10,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 
 static const struct xml_reader_limits limits = {.element_size = 2000,
+                                                .written_size = 4000,
                                                 .tag_size = 500,
                                                 .renew_size = 100,
                                                 .depth = 8,
@@ -21,10 +22,11 @@ static void check_round_trip(const struct xml_node *n)
     struct arena arena = {0};
     struct strbuf once = {0};
     struct strbuf again = {0};
-    struct xml_reader_limits wide = xml_reader_limits_standard;
-    wide.element_size = wide.tag_size = 1U << 20;
 
     xml_writer_node(&once, n, SPAN("jabber:client"));
+    assert(once.size <= xml_writer_size(n, SPAN("jabber:client")));
+    assert(xml_writer_size(n, SPAN("")) <= limits.written_size);
+    const struct xml_reader_limits wide = xml_reader_limits_rewritten(once.size);
     struct xml_node *parent = NULL;
     const int rc =
         xml_reader_fragment(strbuf_span(&once), SPAN("jabber:client"), &wide, &arena, &parent);

@@ -264,12 +264,14 @@ static Store__MessagePut *history_convert(struct import_migration *m,
     struct xml_node *n = import_migration_stanza(m, item->stanza);
 
     if (!n && !item->text[0]) {
-        import_migration_refuse(m, "the stanza is not a well-formed message");
+        import_migration_refuse(m,
+                                "the stanza is not a well-formed message of at most 1.5 MiB");
         return NULL;
     }
     if (!n) {
         if (item->stanza[0])
-            import_migration_warn(m, "the stanza is malformed, so only its text is kept");
+            import_migration_warn(
+                m, "the stanza is malformed or too large, so only its text is kept");
         n = xml_node_new(arena, "message", XMPP_NS_CLIENT);
         xml_node_set(arena, n, "type", SPAN("chat"));
         (void)xml_node_add_leaf(arena, n, "body", span_text(item->text));

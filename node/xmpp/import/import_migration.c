@@ -7,6 +7,7 @@
 #include "base/util/utf8.h"
 #include "proto/auth/address.h"
 #include "proto/xml/xml_document.h"
+#include "proto/xml/xml_writer.h"
 #include "proto/xmpp/core/xmpp_ns.h"
 
 enum {
@@ -73,5 +74,5 @@ struct xml_node *import_migration_stanza(const struct import_migration *m, const
     if (!xml_node_is(root, "message", NULL))
         return NULL;
     migration_move_to_client(root, root->ns);
-    return root;
+    return xml_writer_size(root, root->ns) <= XML_WRITER_STANZA_MAX ? root : NULL;
 }

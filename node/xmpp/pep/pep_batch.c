@@ -71,11 +71,9 @@ Store__ItemStep *pep_batch_publish(struct pep_batch *s, struct span node, struct
 
 struct xml_node *pep_batch_content(struct arena *arena, struct span bytes)
 {
-    struct xml_reader_limits limits = xml_reader_limits_standard;
+    const struct xml_reader_limits limits = xml_reader_limits_rewritten(bytes.size);
     struct xml_node *parent = NULL;
 
-    limits.element_size += bytes.size;
-    limits.tag_size += bytes.size;
     return xml_reader_fragment(bytes, SPAN(XMPP_NS_CLIENT), &limits, arena, &parent) == 0
                ? parent
                : NULL;

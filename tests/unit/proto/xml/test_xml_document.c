@@ -61,11 +61,28 @@ static void bad_documents_are_refused(void **state)
     }
 }
 
+static void a_namespace_on_many_attributes_is_refused(void **state)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    struct xml_node *root = NULL;
+    const char *error = NULL;
+    (void)state;
+    strbuf_printf(&text, "<a xmlns:p='%0500d'><b", 0);
+    for (unsigned i = 0; i < 90000; i++)
+        strbuf_printf(&text, " p:a%x=''", i);
+    strbuf_add_text(&text, "/></a>");
+    assert_int_equal(xml_document_parse(strbuf_span(&text), &arena, &root, &error),
+                     ERR_TOO_BIG);
+    assert_non_null(strstr(error, "together with their namespaces"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(real_documents_are_read),
         cmocka_unit_test(bad_documents_are_refused),
+        cmocka_unit_test(a_namespace_on_many_attributes_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -12,6 +12,7 @@
 #include "proto/xml/xml_writer.h"
 
 static const struct xml_reader_limits small = {.element_size = 400,
+                                               .written_size = 800,
                                                .tag_size = 200,
                                                .renew_size = 64,
                                                .depth = 5,
@@ -434,6 +435,100 @@ static void fragment_case_holds(void **state)
     arena_done(&arena);
 }
 
+/* Reads a stanza with the standard limits at the largest xmpp.stanza_max. Returns NULL and the
+ * stanza as it is written, or the error text. */
+static const char *read_stanza(const struct strbuf *stanza, struct strbuf *written)
+{
+    struct xml_reader_limits limits = xml_reader_limits_standard;
+    limits.element_size = 1 << 20;
+    struct xml_reader *r = xml_reader_new(&limits, 1);
+    struct xml_reader_event e;
+    xml_reader_feed(r, SPAN(S));
+    assert_int_equal(xml_reader_next(r, &e), 1);
+    xml_reader_feed(r, strbuf_span(stanza));
+    assert_int_equal(xml_reader_next(r, &e), 1);
+    if (e.kind == XML_READER_ELEMENT)
+        xml_writer_node(written, e.node, SPAN(""));
+    else
+        assert_int_equal(e.error, XML_READER_TOO_BIG);
+    xml_reader_free(r);
+    return e.why;
+}
+
+static void limits_the_written_size(void **state)
+{
+    enum {
+        FRAME = sizeof("<m xmlns='c'></m>") - 1,
+        MOST = (XML_WRITER_STANZA_MAX - FRAME) / 4
+    };
+    static const struct {
+        const char *name, *head, *piece, *tail;
+        size_t count;
+        bool is_accepted;
+    } rows[] = {
+        {"plain text of the largest size", "<m>", "x", "</m>", (1 << 20) - 7, true},
+        {"exactly at the limit", "<m>xxx", ">", "</m>", MOST, true},
+        {"one byte more", "<m>xxxx", ">", "</m>", MOST, false},
+        {"CDATA of the default size", "<m><![CDATA[", "&", "]]></m>", 256 << 10, true},
+        {"more CDATA", "<m><![CDATA[", "&", "]]></m>", 320 << 10, false},
+        {"quotes in attributes", "<m>", "<i a='\"\"\"\"\"\"\"\"\"\"\"\"\"\"\"\"'/>", "</m>",
+         16000, false},
+        {"an inherited namespace", "<m><x xmlns='" X100 "'>", "<i/>", "</x></m>", 16000, true},
+        {"a prefix on elements", "<m xmlns:p='" X100 "'>", "<p:i/>", "</m>", 16000, false},
+        {"a prefix on attributes", "<m xmlns:p='" X100 "'>", "<i p:a=''/>", "</m>", 16000,
+         false},
+    };
+    (void)state;
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
+        struct strbuf stanza = {0}, written = {0};
+        strbuf_add_text(&stanza, rows[i].head);
+        for (size_t k = 0; k < rows[i].count; k++)
+            strbuf_add_text(&stanza, rows[i].piece);
+        strbuf_add_text(&stanza, rows[i].tail);
+        const char *why = read_stanza(&stanza, &written);
+        if (rows[i].is_accepted ? why != NULL : !why || !strstr(why, "once it is escaped"))
+            fail_msg("%s: %s", rows[i].name, why ? why : "accepted");
+        assert_true(written.size <= XML_WRITER_STANZA_MAX);
+        strbuf_done(&stanza);
+        strbuf_done(&written);
+    }
+}
+
+/* Expat expands these names to 64 MB before it reports the tag. */
+static void limits_the_memory_of_one_tag(void **state)
+{
+    struct strbuf stanza = {0}, written = {0};
+    (void)state;
+    strbuf_printf(&stanza, "<m xmlns:p='%016000d'><i", 0);
+    for (unsigned i = 0; i < 4000; i++)
+        strbuf_printf(&stanza, " p:a%x=''", i);
+    strbuf_add_text(&stanza, "/></m>");
+    assert_non_null(strstr(read_stanza(&stanza, &written), "together with their namespaces"));
+    strbuf_done(&stanza);
+}
+
+/* Written, this tag has twice the attributes and five times the length. */
+static void reads_what_was_written(void **state)
+{
+    struct strbuf stanza = {0}, written = {0};
+    struct arena arena = {0};
+    struct xml_node *parent = NULL;
+    (void)state;
+    strbuf_printf(&stanza, "<m xmlns:p='%0600d'><i", 0);
+    for (unsigned i = 0; i < xml_reader_limits_standard.attribute_count; i++)
+        strbuf_printf(&stanza, " p:a%x='" X100 "'", i);
+    strbuf_add_text(&stanza, "/></m>");
+    assert_null(read_stanza(&stanza, &written));
+    const struct xml_reader_limits limits = xml_reader_limits_rewritten(written.size);
+    assert_int_equal(
+        xml_reader_fragment(strbuf_span(&written), SPAN(""), &limits, &arena, &parent), 0);
+    assert_int_equal(xml_writer_size(parent->first_child, SPAN("")),
+                     written.size + strlen("<i>"));
+    strbuf_done(&stanza);
+    strbuf_done(&written);
+    arena_done(&arena);
+}
+
 static const struct CMUnitTest others[] = {
     {.name = "E3 as strict after a restart", .test_func = is_as_strict_after_a_restart},
     {.name = "E4 takes no more of a long tag", .test_func = takes_no_more_of_a_long_tag},
@@ -445,6 +540,9 @@ static const struct CMUnitTest others[] = {
     cmocka_unit_test(works_again_after_a_failure),
     cmocka_unit_test(parks_when_idle),
     cmocka_unit_test(limits_change_on_the_way),
+    cmocka_unit_test(limits_the_written_size),
+    cmocka_unit_test(limits_the_memory_of_one_tag),
+    cmocka_unit_test(reads_what_was_written),
 };
 
 int main(int argc, char **argv)

@@ -58,6 +58,9 @@ static void writes_namespaces_where_they_change(void **state)
                         "<message xml:lang='en' xmlns:a0='k-ns' a0:k='1' xmlns:a1='k-ns' "
                         "a1:l='2'><q xmlns='other'><r>x</r><none xmlns=''/></q>"
                         "<xml:odd><in/></xml:odd></message>");
+    /* The two empty elements are measured with end tags. */
+    assert_int_equal(xml_writer_size(m, SPAN("c")),
+                     out.size + strlen("<none>") + strlen("<in>"));
     strbuf_clear(&out);
     xml_writer_node(&out, q, SPAN(""));
     assert_string_equal(out.data, "<q xmlns='other'><r>x</r><none xmlns=''/></q>");
