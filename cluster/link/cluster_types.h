@@ -25,7 +25,7 @@ enum {
     CLUSTER_TEXT_SIZE = 160,
 };
 
-enum { CLUSTER_LIVE_MAX = 3 * 1024 * 1024 }; /* bytes per message; fits in a frame */
+enum { CLUSTER_LIVE_MAX = 3840 * 1024 }; /* bytes per message; fits in a frame */
 
 /* Where clients reach a node. */
 struct cluster_clients {

@@ -15,7 +15,10 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/routing.h"
 
-enum { RECEIPT_RETRY_MS = 500 };
+enum {
+    RECEIPT_RETRY_MS = 500,
+    RECEIPT_SPREAD_SIZE = 256 << 10, /* bytes of a note; its last item may exceed it */
+};
 
 enum receipt_state {
     RECEIPT_NEW,
@@ -59,6 +62,8 @@ static void receipt_dispatch(struct federation_inbox *inbox, Peering__Item *item
         peering_stanza_take(inbox->context->worker, item, inbox->last_index);
         return;
     }
+    if (inbox->spread.size > RECEIPT_SPREAD_SIZE)
+        federation_inbox_flush(inbox);
     frame.items = &item;
     frame.n_items = 1;
     rpc_message_pack(&frame.base, &inbox->spread);
@@ -91,6 +96,20 @@ static void receipt_refused(struct im_worker *w, const Peering__Item *item,
     }
 }
 
+/* No retry can commit an item that exceeds COMMAND_SIZE_MAX. */
+static void receipt_too_large(struct im_worker *w, const Peering__Item *item)
+{
+    const Peering__Stanza *stanza = item->body_case == PEERING__ITEM__BODY_STANZA ? item->stanza
+                                    : item->body_case == PEERING__ITEM__BODY_ROOM_REQUEST
+                                        ? item->room_request->stanza
+                                        : NULL;
+    if (!stanza)
+        return;
+    struct packet *p = remote_peer_packet_of(stanza, 0);
+    delivery_bounce(w, p, "resource-constraint");
+    packet_unref(p);
+}
+
 static void receipt_answered(int rc, const Store__Result *result, void *arg)
 {
     struct federation_op *op = arg;
@@ -99,7 +118,8 @@ static void receipt_answered(int rc, const Store__Result *result, void *arg)
     const Peering__Item *item = op->item;
     const uint64_t now_ms = loop_now_ms(c->loop);
 
-    if (rc < 0 && !c->is_closing && now_ms - op->received_ms < c->settings.expiry_ms) {
+    if (rc < 0 && rc != ERR_TOO_BIG && !c->is_closing &&
+        now_ms - op->received_ms < c->settings.expiry_ms) {
         op->state = RECEIPT_FAILED;
         inbox->retry.expired = receipt_retry;
         inbox->retry.arg = inbox;
@@ -110,6 +130,8 @@ static void receipt_answered(int rc, const Store__Result *result, void *arg)
     }
     if (rc < 0 && op->state == RECEIPT_DONE)
         log_warn("federation: dropped a stanza that could not be committed", LOG_RC(rc));
+    if (rc == ERR_TOO_BIG)
+        receipt_too_large(c->worker, item);
     if (rc == 0 && result->index > inbox->last_index)
         inbox->last_index = result->index;
     if (rc == 0 && op->needs_record && peering_stanza_is_recorded(c->worker, item, result)) {

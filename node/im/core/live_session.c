@@ -111,15 +111,14 @@ void live_session_direct(struct live_session *l, struct span to, bool is_availab
 void live_session_inherit(struct live_session *l, struct live_session *former)
 {
     struct span to;
-    void *value = NULL;
     if (!l->shown) {
         l->shown = former->shown;
         l->is_hidden = former->is_hidden;
         former->shown = NULL;
     }
-    for (size_t position = 0; hashmap_next(&former->directed, &position, &to, &value);)
-        free(hashmap_set(&l->directed, to, value));
-    hashmap_done(&former->directed);
+    for (size_t position = 0; hashmap_next(&former->directed, &position, &to, NULL);)
+        live_session_direct(l, to, true);
+    live_session_forget_directed(former);
     former->directed = (struct hashmap){0};
     former->is_available = false;
     l->last_put = former->last_put > l->last_put ? former->last_put : l->last_put;

@@ -75,8 +75,8 @@ void live_session_add_event(struct live_session *l, uint64_t number, uint64_t se
 /* Whether a client that has received h stanzas has the event. */
 bool live_session_has_event(const struct live_session *l, uint64_t number, uint64_t h);
 
-/* Limit on recipients of directed presence. Even at maximum length, their JIDs and a presence
- * of maximum size stay below CLUSTER_LIVE_MAX. */
+/* Limit on recipients of directed presence. A record must fit one note, which xmpp_body.c
+ * checks at compile time. */
 enum { LIVE_SESSION_DIRECTED_MAX = 500 };
 
 void live_session_set_address(struct live_session *l, struct span bare, struct span resource);

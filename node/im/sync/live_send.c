@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/sync/live_send.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/sys/log.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
@@ -260,16 +260,21 @@ static struct live_send_post *live_send_batch(struct live_send *o, uint64_t to, 
     return o->open;
 }
 
-static struct live_send_post *live_send_to(struct live_send *o, uint64_t to)
+/* Adds a note to the open batch, which it returns, and frees the note. NULL: the note is too
+ * large and was dropped; a node of an earlier release may have accepted such a stanza. */
+static struct live_send_post *live_send_add(struct im_worker *w, uint64_t to, bool wants_all,
+                                            struct strbuf *note)
 {
-    return live_send_batch(o, to, false);
-}
-
-static void live_send_add(struct live_send_post *p, struct strbuf *note)
-{
-    assert(note->size <= CLUSTER_LIVE_MAX);
-    link_batch_add(&p->post.parcel, LINK_BATCH_LIVE, strbuf_span(note));
+    struct live_send_post *p = NULL;
+    if (note->size > CLUSTER_LIVE_MAX) {
+        log_error("im: dropped a note that is too large for a node link",
+                  LOG_U64("size", note->size));
+    } else {
+        p = live_send_batch(&w->live_send, to, wants_all);
+        link_batch_add(&p->post.parcel, LINK_BATCH_LIVE, strbuf_span(note));
+    }
     strbuf_done(note);
+    return p;
 }
 
 static void live_send_add_effect(struct live_send_post *p, const struct live_session *l,
@@ -296,9 +301,8 @@ static struct live_session_after live_send_after(const struct session *s)
 
 static void live_send_session_note(struct session *s, uint64_t n, struct strbuf *note)
 {
-    struct live_send_post *p = live_send_to(&s->worker->live_send, 0);
-    live_send_add(p, note);
-    if (n) {
+    struct live_send_post *p = live_send_add(s->worker, 0, false, note);
+    if (p && n) {
         hold_queue_expect(s, n);
         live_send_add_effect(p, &s->live, n);
     }
@@ -323,14 +327,14 @@ void live_send_update(struct session *s, uint64_t n, const struct presence *left
 void live_send_safe(struct session *s)
 {
     struct strbuf note = {0};
-    struct live_send_post *p = live_send_batch(&s->worker->live_send, 0, true);
     if (s->inbound.safe > s->live.safe)
         s->live.safe = s->inbound.safe;
     s->live.version++;
     s->is_safe_sent = true;
     live_session_pack(&s->live, NULL, live_send_after(s), &note);
-    live_send_add(p, &note);
-    live_send_add_effect(p, &s->live, s->inbound.safe);
+    struct live_send_post *p = live_send_add(s->worker, 0, true, &note);
+    if (p) /* otherwise the count goes to the log */
+        live_send_add_effect(p, &s->live, s->inbound.safe);
 }
 
 void live_send_directed(struct session *s, uint64_t n, const struct presence *p)
@@ -347,7 +351,7 @@ static void live_send_mirror(struct im_worker *w, uint64_t to, const struct live
 {
     struct strbuf note = {0};
     live_session_pack(l, NULL, (struct live_session_after){.index = l->last_put}, &note);
-    live_send_add(live_send_to(&w->live_send, to), &note);
+    (void)live_send_add(w, to, false, &note);
 }
 
 void live_send_correct(struct im_worker *w, const struct live_session *l)
@@ -362,8 +366,7 @@ int live_send_packet(struct im_worker *w, const struct live_session *to, const s
     if (w->live_send.flight_size > LIVE_SEND_FLIGHT_MAX)
         return ERR_FULL;
     live_session_pack_packet(to, p, wrap, after_index, &note);
-    live_send_add(live_send_to(&w->live_send, to->node_id), &note);
-    return 0;
+    return live_send_add(w, to->node_id, false, &note) ? 0 : ERR_TOO_BIG;
 }
 
 void live_send_bounce(struct im_worker *w, const struct live_session *to,
@@ -371,7 +374,7 @@ void live_send_bounce(struct im_worker *w, const struct live_session *to,
 {
     struct strbuf note = {0};
     live_session_pack_bounce(to, p, reason, &note);
-    live_send_add(live_send_to(&w->live_send, to->node_id), &note);
+    (void)live_send_add(w, to->node_id, false, &note);
 }
 
 void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_t n,
@@ -379,7 +382,7 @@ void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_
 {
     struct strbuf note = {0};
     live_session_pack_taken(to, n, by, &note);
-    live_send_add(live_send_to(&w->live_send, to->node_id), &note);
+    (void)live_send_add(w, to->node_id, false, &note);
 }
 
 void live_send_reserve(struct im_worker *w, const struct live_session *to,
@@ -439,14 +442,14 @@ void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t
 {
     struct strbuf note = {0};
     live_session_pack_echo(user, ticket, is_answer, &note);
-    live_send_add(live_send_to(&w->live_send, to), &note);
+    (void)live_send_add(w, to, false, &note);
 }
 
 void live_send_note(struct im_worker *w, uint64_t to, struct span user, Live__Note *note)
 {
     struct strbuf text = {0};
     live_session_pack_for(user, note, &text);
-    live_send_add(live_send_to(&w->live_send, to), &text);
+    (void)live_send_add(w, to, false, &text);
 }
 
 void live_send_user_mirrors(struct im_worker *w, uint64_t to, const struct user *u)
@@ -465,7 +468,7 @@ void live_send_all_sessions(struct im_worker *w, uint64_t to, uint64_t orphans_s
         if (to == 0)
             break;
         live_session_pack(&s->live, NULL, live_send_after(s), &note);
-        live_send_add(live_send_to(&w->live_send, to), &note);
+        (void)live_send_add(w, to, false, &note);
     }
     for (size_t position = 0; hashmap_next(&w->copies, &position, NULL, &value);) {
         const struct live_session *l = value;

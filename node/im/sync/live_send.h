@@ -82,7 +82,8 @@ void live_send_safe(struct session *s);
 /* Notifies a session's owner that its presence is older than one seen here. */
 void live_send_correct(struct im_worker *w, const struct live_session *l);
 
-/* Sends a transient packet to a session on another node. ERR_FULL: too much is in flight. */
+/* Sends a transient packet to a session on another node. ERR_FULL: too much is in flight;
+ * ERR_TOO_BIG: it exceeds CLUSTER_LIVE_MAX. */
 int live_send_packet(struct im_worker *w, const struct live_session *to, const struct packet *p,
                      enum packet_wrap wrap, uint64_t after_index);
 /* Sends a bounce to a session on another node. */

@@ -25,7 +25,16 @@ static void iq_send_remote(struct im_worker *w, const struct xml_node *answer)
     struct stanza stanza;
     if (stanza_parse((struct xml_node *)(uintptr_t)answer, &stanza, &condition) != 0)
         return;
-    xml_writer_children(&body, answer, SPAN(XMPP_NS_CLIENT));
+    if (xml_writer_size(answer, SPAN(XMPP_NS_CLIENT)) <= XML_WRITER_STANZA_MAX) {
+        xml_writer_children(&body, answer, SPAN(XMPP_NS_CLIENT));
+    } else { /* a long list that was not requested in pages */
+        CLEANUP(arena_done) struct arena arena = {0};
+        stanza.type = STANZA_ERROR;
+        xml_writer_node(&body,
+                        stanza_error_node(&arena, STANZA_ERROR_RESOURCE_CONSTRAINT,
+                                          "The answer is too large"),
+                        SPAN(XMPP_NS_CLIENT));
+    }
     struct packet *p = packet_new(&(struct packet){.kind = xmpp_render_kind_of(&stanza),
                                                    .from = stanza.from,
                                                    .to = stanza.to,

@@ -56,6 +56,18 @@ static void a_message_waits_for_an_earlier_transient_stanza(void **state)
     IMWORLD_UNTIL(t->a.w, (uint32_t)t->a.safe == 3); /* includes the presence */
 }
 
+static void a_stanza_too_large_for_a_link_delays_nothing(void **state)
+{
+    struct test *t = *state;
+    char *text = mem_zeroed(CLUSTER_LIVE_MAX + 1, 1);
+    memset(text, 'x', CLUSTER_LIVE_MAX);
+    gather(t);
+    imclient_hint(&t->a, BOB, text);
+    free(text);
+    imclient_say(&t->a, BOB, "kept");
+    imclient_await(&t->b, "M " ALICE "/x kept");
+}
+
 static void messages_to_others_do_not_wait(void **state)
 {
     struct test *t = *state;
@@ -263,6 +275,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(a_message_waits_for_an_earlier_transient_stanza),
         CASE(messages_to_others_do_not_wait),
+        CASE(a_stanza_too_large_for_a_link_delays_nothing),
         CASE(the_barrier_times_out),
         CASE(order_is_kept_after_the_sender_logs_out),
         CASE(carbons_keep_their_order),
