@@ -25,7 +25,7 @@ enum {
 };
 
 /* A message is one of these type bytes, then numbers, then data. */
-enum { ASK_OPEN = 'O', ASK_CHUNK = 'R', SAY_OPEN = 'M', SAY_CHUNK = 'C', SAY_GONE = 'N' };
+enum { ASK_OPEN = 'O', ASK_CHUNK = 'R', REPLY_OPEN = 'M', REPLY_CHUNK = 'C', REPLY_GONE = 'N' };
 
 struct sim_fetch {
     struct sim_fetch_config config;
@@ -104,20 +104,20 @@ static int fetch_make_checkpoint(struct sim_fetch *f)
     return 0;
 }
 
-static void give_open(struct sim_fetch *f, size_t to, uint64_t index, struct strbuf *answer)
+static void serve_open(struct sim_fetch *f, size_t to, uint64_t index, struct strbuf *answer)
 {
     if (f->config.is_witness || statedb_index(f->statedb) < index) {
-        strbuf_add_byte(answer, SAY_GONE);
+        strbuf_add_byte(answer, REPLY_GONE);
     } else if ((f->checkpoint && f->checkpoint->index >= index) ||
                fetch_make_checkpoint(f) == 0) {
-        strbuf_add_byte(answer, SAY_OPEN);
+        strbuf_add_byte(answer, REPLY_OPEN);
         strbuf_add(answer, strbuf_span(&f->manifest));
     }
     if (answer->size > 0)
         fetch_send(f, to, answer);
 }
 
-static void give_chunk(struct sim_fetch *f, size_t to, struct cursor *c, struct strbuf *answer)
+static void serve_chunk(struct sim_fetch *f, size_t to, struct cursor *c, struct strbuf *answer)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     const uint64_t id = fetch_u64(c);
@@ -125,9 +125,9 @@ static void give_chunk(struct sim_fetch *f, size_t to, struct cursor *c, struct 
     const uint64_t offset = fetch_u64(c);
     if (!f->checkpoint || id != checkpoint_id(strbuf_span(&f->manifest)) ||
         checkpoint_reader_file(f->reader, file, offset, CHECKPOINT_CHUNK_MAX, &bytes) < 0) {
-        strbuf_add_byte(answer, SAY_GONE);
+        strbuf_add_byte(answer, REPLY_GONE);
     } else {
-        strbuf_add_byte(answer, SAY_CHUNK);
+        strbuf_add_byte(answer, REPLY_CHUNK);
         strbuf_add_u64be(answer, id);
         strbuf_add_u32be(answer, file);
         strbuf_add_u64be(answer, offset);
@@ -175,7 +175,7 @@ static void patience_ends(struct sim_clock_event *event, void *arg)
         give_up(f); /* the leader will trigger a new fetch */
 }
 
-static void go_on(struct sim_fetch *f)
+static void continue_fetch(struct sim_fetch *f)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     struct statedb_disk *base = NULL;
@@ -202,7 +202,7 @@ static void take_open(struct sim_fetch *f, struct span manifest)
         return;
     f->id = checkpoint_id(manifest);
     if (checkpoint_receive_open(f->config.dir, manifest, 1, &f->arrival) == 0)
-        go_on(f);
+        continue_fetch(f);
 }
 
 static void take_chunk(struct sim_fetch *f, struct cursor *c)
@@ -218,7 +218,7 @@ static void take_chunk(struct sim_fetch *f, struct cursor *c)
         offset != next_offset)
         return; /* a duplicate, or late */
     if (checkpoint_receive_take(f->arrival, span_of(c->pos, cursor_left(c)), crc) == 0)
-        go_on(f);
+        continue_fetch(f);
 }
 
 void sim_fetch_want(struct sim_fetch *f, uint64_t index, size_t from)
@@ -241,17 +241,17 @@ void sim_fetch_received(struct sim_fetch *f, size_t from, struct span message)
         return;
     switch (cursor_u8(&c)) {
     case ASK_OPEN:
-        give_open(f, from, fetch_u64(&c), &answer);
+        serve_open(f, from, fetch_u64(&c), &answer);
         sim_clock_set(f->config.clock, &f->expiry, f->config.clock->now_us + KEPT_US);
         break;
     case ASK_CHUNK:
-        give_chunk(f, from, &c, &answer);
+        serve_chunk(f, from, &c, &answer);
         sim_clock_set(f->config.clock, &f->expiry, f->config.clock->now_us + KEPT_US);
         break;
-    case SAY_OPEN:
+    case REPLY_OPEN:
         take_open(f, span_from(message, 1));
         break;
-    case SAY_CHUNK:
+    case REPLY_CHUNK:
         take_chunk(f, &c);
         break;
     default:

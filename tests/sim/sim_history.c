@@ -12,7 +12,7 @@
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_scan.h"
 
-enum { BREACH_SIZE = 512 };
+enum { VIOLATION_SIZE = 512 };
 
 void sim_history_done(struct sim_history *h)
 {
@@ -20,25 +20,25 @@ void sim_history_done(struct sim_history *h)
     free(h->votes);
     free(h->hashes);
     free(h->messages);
-    strbuf_done(&h->breach);
+    strbuf_done(&h->violation);
     *h = (struct sim_history){0};
 }
 
 void sim_history_broken(struct sim_history *h, const char *format, ...)
 {
-    char text[BREACH_SIZE];
+    char text[VIOLATION_SIZE];
     va_list arguments;
-    if (h->breach.size > 0)
+    if (h->violation.size > 0)
         return;
     va_start(arguments, format);
     /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): the line above does it */
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    strbuf_add_text(&h->breach, text);
+    strbuf_add_text(&h->violation, text);
 }
 
 /* Grows the array, zero-filled, so that it has the index `at`. */
-static void *history_room(void *items, size_t *count, uint64_t at, size_t item_size)
+static void *history_grow(void *items, size_t *count, uint64_t at, size_t item_size)
 {
     if (at < *count)
         return items;
@@ -51,7 +51,7 @@ static void *history_room(void *items, size_t *count, uint64_t at, size_t item_s
 
 void sim_history_leader(struct sim_history *h, uint64_t term, uint64_t node)
 {
-    h->leaders = history_room(h->leaders, &h->term_count, term, sizeof(*h->leaders));
+    h->leaders = history_grow(h->leaders, &h->term_count, term, sizeof(*h->leaders));
     if (h->leaders[term] && h->leaders[term] != node)
         sim_history_broken(h, "term %" PRIu64 " has two leaders: %" PRIu64 " and %" PRIu64,
                            term, h->leaders[term], node);
@@ -60,7 +60,7 @@ void sim_history_leader(struct sim_history *h, uint64_t term, uint64_t node)
 
 void sim_history_voted(struct sim_history *h, uint64_t voter, uint64_t term, uint64_t candidate)
 {
-    h->votes = history_room(h->votes, &h->voter_count, voter, sizeof(*h->votes));
+    h->votes = history_grow(h->votes, &h->voter_count, voter, sizeof(*h->votes));
     struct sim_history_vote *last = &h->votes[voter];
     if (last->term == term && last->candidate != candidate)
         sim_history_broken(
@@ -72,7 +72,7 @@ void sim_history_voted(struct sim_history *h, uint64_t voter, uint64_t term, uin
 
 void sim_history_applied(struct sim_history *h, uint64_t index, uint64_t hash)
 {
-    h->hashes = history_room(h->hashes, &h->index_count, index, sizeof(*h->hashes));
+    h->hashes = history_grow(h->hashes, &h->index_count, index, sizeof(*h->hashes));
     if (h->hashes[index] && h->hashes[index] != hash)
         sim_history_broken(h, "two states at index %" PRIu64, index);
     h->hashes[index] = hash;
@@ -90,7 +90,7 @@ void sim_history_ended(struct sim_history *h, uint64_t began, uint64_t index)
 
 void sim_history_message(struct sim_history *h, size_t number, enum sim_history_message what)
 {
-    h->messages = history_room(h->messages, &h->message_count, number, 1);
+    h->messages = history_grow(h->messages, &h->message_count, number, 1);
     h->messages[number] = (uint8_t)what;
 }
 
@@ -108,7 +108,7 @@ static size_t history_count(struct sim_history *h, const struct statedb *state, 
         Store__MessageRow *row =
             store__message_row__unpack(NULL, value.size, (const uint8_t *)value.ptr);
         const size_t number = row ? strtoull(row->id, NULL, 10) : 0;
-        seen = history_room(seen, &count, number, 1);
+        seen = history_grow(seen, &count, number, 1);
         if (!row || seen[number]++)
             sim_history_broken(h, "node %" PRIu64 " has message %zu twice", node, number);
         if (row)

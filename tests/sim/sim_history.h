@@ -46,7 +46,7 @@ struct sim_history {
     uint64_t completed; /* highest index of an operation that has ended */
     uint8_t *messages;  /* by number: enum sim_history_message */
     size_t message_count;
-    struct strbuf breach;
+    struct strbuf violation;
 };
 
 void sim_history_done(struct sim_history *h);

@@ -98,7 +98,7 @@ static void life_changed(struct sim_node *node, void *arg)
         sim_history_broken(&l->history,
                            "node %" PRIu64 " has forgotten term %" PRIu64 " and is in %" PRIu64,
                            l->ids[sim_node_number(node)], m->term, term);
-    if (term > m->term && l->relapse.happens)
+    if (term > m->term && l->restart.happens)
         sim_life_fault_elected(l, sim_node_number(node));
     m->term = term;
     if (!atomic_cell_get(&s->is_leader))
@@ -145,8 +145,8 @@ void sim_life_crash(struct sim_life *l, size_t machine, bool is_power_cut)
     struct sim_life_machine *m = &l->machines[machine];
     if (!sim_node_is_running(m->node))
         return;
-    SIM_LIFE_TELL(l, "n%" PRIu64 " %s", l->ids[machine],
-                  is_power_cut ? "loses power" : "is killed");
+    SIM_LIFE_TRACE(l, "n%" PRIu64 " %s", l->ids[machine],
+                   is_power_cut ? "loses power" : "is killed");
     l->report->crashes++;
     sim_node_crash(m->node, is_power_cut);
     sim_life_client_forget(l, machine);
@@ -158,7 +158,7 @@ void sim_life_start(struct sim_life *l, size_t machine)
     struct strbuf why = {0};
     if (sim_node_is_running(m->node))
         return;
-    SIM_LIFE_TELL(l, "n%" PRIu64 " starts", l->ids[machine]);
+    SIM_LIFE_TRACE(l, "n%" PRIu64 " starts", l->ids[machine]);
     sim_rocksdb_limit_space(m->dir, UINT64_MAX); /* the operator has freed disk space */
     int rc = sim_node_start(m->node, &why);
     for (int tries = 0; rc == ERR_STORAGE && tries < DISK_FAULTS_MAX; tries++) {
@@ -201,7 +201,7 @@ static void life_install(struct sim_life *l, size_t machine)
 
 void sim_life_replace(struct sim_life *l, size_t machine)
 {
-    SIM_LIFE_TELL(l, "n%" PRIu64 " is removed permanently", l->ids[machine]);
+    SIM_LIFE_TRACE(l, "n%" PRIu64 " is removed permanently", l->ids[machine]);
     sim_life_crash(l, machine, false);
     sim_node_free(l->machines[machine].node);
     sim_rocksdb_wipe(l->machines[machine].dir);
@@ -255,12 +255,12 @@ static void life_begin(struct sim_life *l)
 static bool life_run(struct sim_life *l, uint64_t duration_us)
 {
     const uint64_t until_us = l->clock.now_us + duration_us;
-    while (l->history.breach.size == 0 && l->clock.now_us < until_us) {
+    while (l->history.violation.size == 0 && l->clock.now_us < until_us) {
         l->report->trace.steps++;
         if (!sim_clock_step(&l->clock))
             break;
     }
-    return l->history.breach.size == 0;
+    return l->history.violation.size == 0;
 }
 
 /* Whether all nodes are members and have applied the whole log, and no operation is pending. */
@@ -278,18 +278,19 @@ static bool life_is_settled(const struct sim_life *l)
     return true;
 }
 
-static void life_tell_all(const struct sim_life *l)
+static void life_trace_nodes(const struct sim_life *l)
 {
     for (size_t i = 0; i < l->machine_count; i++) {
         const struct sim_life_machine *m = &l->machines[i];
         const struct replicator_shared *s = sim_node_shared(m->node);
-        SIM_LIFE_TELL(l,
-                      "n%" PRIu64 ": term %" PRIu64 ", leader %" PRIu64 ", commit %" PRIu64
-                      ", last %" PRIu64 ", applied %" PRIu64 ", %zu open",
-                      l->ids[i], atomic_cell_get(&s->term), atomic_cell_get(&s->leader_id),
-                      atomic_cell_get(&s->commit_index), atomic_cell_get(&s->last_index),
-                      sim_node_is_running(m->node) ? statedb_index(sim_node_state(m->node)) : 0,
-                      m->open_count);
+        SIM_LIFE_TRACE(l,
+                       "n%" PRIu64 ": term %" PRIu64 ", leader %" PRIu64 ", commit %" PRIu64
+                       ", last %" PRIu64 ", applied %" PRIu64 ", %zu open",
+                       l->ids[i], atomic_cell_get(&s->term), atomic_cell_get(&s->leader_id),
+                       atomic_cell_get(&s->commit_index), atomic_cell_get(&s->last_index),
+                       sim_node_is_running(m->node) ? statedb_index(sim_node_state(m->node))
+                                                    : 0,
+                       m->open_count);
     }
 }
 
@@ -299,11 +300,11 @@ static void life_heal(struct sim_life *l)
 {
     const struct sim_node_weather calm = {
         .sync_max_us = 300, .flush_max_us = 5000, .clock_rate = SIM_NET_ALWAYS};
-    SIM_LIFE_TELL(l, "the faults end");
+    SIM_LIFE_TRACE(l, "the faults end");
     l->is_healing = true;
     sim_clock_cancel(&l->clock, &l->nemesis);
-    sim_clock_cancel(&l->clock, &l->relapse);
-    sim_clock_cancel(&l->clock, &l->reunion);
+    sim_clock_cancel(&l->clock, &l->restart);
+    sim_clock_cancel(&l->clock, &l->rejoin);
     sim_net_heal(&l->net, true);
     for (size_t i = 0; i < l->machine_count; i++) {
         sim_life_start(l, i);
@@ -329,11 +330,11 @@ static void life_heal(struct sim_life *l)
 
 static void life_end(struct sim_life *l)
 {
-    if (l->history.breach.size == 0)
+    if (l->history.violation.size == 0)
         sim_life_client_check(l);
-    if (l->history.breach.size > 0) {
-        SIM_LIFE_TELL(l, "%s", l->history.breach.data);
-        life_tell_all(l);
+    if (l->history.violation.size > 0) {
+        SIM_LIFE_TRACE(l, "%s", l->history.violation.data);
+        life_trace_nodes(l);
     }
     for (size_t i = 0; i < l->machine_count; i++) {
         sim_life_client_forget(l, i);
@@ -360,14 +361,14 @@ int sim_life_run(const struct sim_config *config, struct sim_life_report *ret_re
     const size_t drawn = 3 + sim_life_below(l, SIM_LIFE_NODES_MAX - 2);
     l->machine_count = config->node_count ? config->node_count : drawn;
     const uint64_t seconds = config->seconds ? config->seconds : 3 + sim_life_below(l, 12);
-    SIM_LIFE_TELL(l, "seed %" PRIu64 ": %zu nodes, faults %#x, %" PRIu64 " s", config->seed,
-                  l->machine_count, l->faults, seconds);
+    SIM_LIFE_TRACE(l, "seed %" PRIu64 ": %zu nodes, faults %#x, %" PRIu64 " s", config->seed,
+                   l->machine_count, l->faults, seconds);
     life_begin(l);
     if (life_run(l, seconds * SIM_LIFE_SECOND_US))
         life_heal(l);
     life_end(l);
-    const int rc = l->history.breach.size > 0 ? ERR_CORRUPT : 0;
-    strbuf_add(why, strbuf_span(&l->history.breach));
+    const int rc = l->history.violation.size > 0 ? ERR_CORRUPT : 0;
+    strbuf_add(why, strbuf_span(&l->history.violation));
     sim_history_done(&l->history);
     free(l);
     return rc;

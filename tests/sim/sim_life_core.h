@@ -58,8 +58,8 @@ struct sim_life {
     uint64_t moment; /* logical time: counts starts and ends of operations */
     size_t message_count, setup_done;
 
-    struct sim_clock_event nemesis, relapse, reunion;
-    size_t relapsing; /* the machine that `relapse` will restart */
+    struct sim_clock_event nemesis, restart, rejoin;
+    size_t restarting; /* the machine that `restart` will restart */
 
     /* The node table as an administrator keeps it, from which the leader plans membership
      * changes. */
@@ -69,7 +69,7 @@ struct sim_life {
     uint64_t wanted[SIM_LIFE_NODES_MAX]; /* by machine: the index it needs to vote */
 };
 
-#define SIM_LIFE_TELL(l, ...)                                                                  \
+#define SIM_LIFE_TRACE(l, ...)                                                                 \
     do {                                                                                       \
         if ((l)->config->is_told) {                                                            \
             (void)printf("%9.3f ms  ", (double)(l)->clock.now_us / SIM_CLOCK_MS);              \

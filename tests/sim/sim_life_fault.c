@@ -2,7 +2,7 @@
 #include "tests/sim/sim_life_core.h"
 #include "tests/sim/sim_rocksdb.h"
 
-enum { RELAPSE_US = 20 * SIM_CLOCK_MS };
+enum { RESTART_US = 20 * SIM_CLOCK_MS };
 
 static void fault_kill(struct sim_life *l, size_t machine)
 {
@@ -19,7 +19,7 @@ static void fault_isolate(struct sim_life *l, size_t leader)
     uint32_t side = 1U << leader;
     if (sim_life_below(l, 2))
         side |= 1U << sim_life_below(l, l->machine_count);
-    SIM_LIFE_TELL(l, "the leader m%zu is cut off with %#x", leader + 1, side);
+    SIM_LIFE_TRACE(l, "the leader m%zu is cut off with %#x", leader + 1, side);
     sim_net_split(&l->net, side);
     if (!sim_life_may(l, SIM_LIFE_DISKS) || sim_life_below(l, 2))
         return;
@@ -29,11 +29,11 @@ static void fault_isolate(struct sim_life *l, size_t leader)
                                           .flush_max_us = 5000,
                                           .clock_rate = SIM_NET_ALWAYS};
     sim_node_set_weather(l->machines[leader].node, &slow);
-    sim_clock_set(&l->clock, &l->reunion,
+    sim_clock_set(&l->clock, &l->rejoin,
                   l->clock.now_us + SIM_LIFE_SECOND_US + sim_life_below(l, SIM_LIFE_SECOND_US));
 }
 
-static void fault_reunites(struct sim_clock_event *event, void *arg)
+static void fault_rejoins(struct sim_clock_event *event, void *arg)
 {
     (void)event;
     sim_net_heal(&((struct sim_life *)arg)->net, false);
@@ -55,14 +55,14 @@ static void fault_weather(struct sim_life *l, size_t machine)
         weather.flush_max_us = 1 + sim_life_below(l, 200ULL * SIM_CLOCK_MS);
     }
     if (sim_life_may(l, SIM_LIFE_FULL_DISKS) && sim_life_below(l, 3) == 0) {
-        SIM_LIFE_TELL(l, "m%zu is almost out of disk space", machine + 1);
+        SIM_LIFE_TRACE(l, "m%zu is almost out of disk space", machine + 1);
         weather.is_full = true;
         if (sim_life_below(l, 3) == 0) /* other programs use up the rest */
             sim_rocksdb_limit_space(m->dir, sim_life_below(l, 4096));
     }
     sim_node_set_weather(m->node, &weather);
     if (sim_life_may(l, SIM_LIFE_DISKS) && sim_life_below(l, 8) == 0) {
-        SIM_LIFE_TELL(l, "m%zu: the next sync fails", machine + 1);
+        SIM_LIFE_TRACE(l, "m%zu: the next sync fails", machine + 1);
         sim_rocksdb_fail_sync(m->dir);
     }
 }
@@ -121,24 +121,24 @@ static void fault_happens(struct sim_clock_event *event, void *arg)
  * votes have just been cast and logs truncated. */
 void sim_life_fault_elected(struct sim_life *l, size_t machine)
 {
-    if (l->relapse.place || sim_life_below(l, 8) > 0)
+    if (l->restart.place || sim_life_below(l, 8) > 0)
         return;
-    l->relapsing = machine;
-    sim_clock_set(&l->clock, &l->relapse, l->clock.now_us + sim_life_below(l, RELAPSE_US));
+    l->restarting = machine;
+    sim_clock_set(&l->clock, &l->restart, l->clock.now_us + sim_life_below(l, RESTART_US));
 }
 
-static void fault_relapses(struct sim_clock_event *event, void *arg)
+static void fault_restarts(struct sim_clock_event *event, void *arg)
 {
     (void)event;
     struct sim_life *l = arg;
-    fault_kill(l, l->relapsing);
-    sim_life_start(l, l->relapsing);
+    fault_kill(l, l->restarting);
+    sim_life_start(l, l->restarting);
 }
 
 void sim_life_fault_begin(struct sim_life *l)
 {
-    l->relapse = (struct sim_clock_event){.happens = fault_relapses, .arg = l};
-    l->reunion = (struct sim_clock_event){.happens = fault_reunites, .arg = l};
+    l->restart = (struct sim_clock_event){.happens = fault_restarts, .arg = l};
+    l->rejoin = (struct sim_clock_event){.happens = fault_rejoins, .arg = l};
     l->nemesis = (struct sim_clock_event){.happens = fault_happens, .arg = l};
     if (l->faults)
         sim_clock_set(&l->clock, &l->nemesis, SIM_LIFE_SECOND_US);

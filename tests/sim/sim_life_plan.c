@@ -53,7 +53,8 @@ static void plan_look(struct sim_life *l, size_t leader, const struct replica_gr
 
 /* Replaces a removed node once its removal is committed, that is, once the leader has applied
  * the log that it had when its configuration no longer held that member. */
-static void plan_let_go(struct sim_life *l, size_t leader, const struct membership *members)
+static void plan_replace_removed(struct sim_life *l, size_t leader,
+                                 const struct membership *members)
 {
     const struct sim_life_machine *m = &l->machines[leader];
     const uint64_t term = atomic_cell_get(&sim_node_shared(m->node)->term);
@@ -147,13 +148,13 @@ static void plan_happens(struct sim_clock_event *event, void *arg)
                                    .settle_ms = SETTLE_MS};
     const struct voterplan_step step = voterplan_next(&plan);
     if (step.action != VOTERPLAN_NOTHING) {
-        SIM_LIFE_TELL(l, "n%" PRIu64 " plans: %s n%" PRIu64, l->ids[leader],
-                      steps[step.action].name, step.node);
+        SIM_LIFE_TRACE(l, "n%" PRIu64 " plans: %s n%" PRIu64, l->ids[leader],
+                       steps[step.action].name, step.node);
         replicator_change(r, steps[step.action].event, step.node, steps[step.action].role);
         plan_check_vote(l, leader, &step);
         plan_check_overlap(l, &members, replicator_membership(r));
     }
-    plan_let_go(l, leader, &members);
+    plan_replace_removed(l, leader, &members);
 }
 
 void sim_life_plan_begin(struct sim_life *l)
@@ -169,7 +170,7 @@ void sim_life_plan_remove(struct sim_life *l, size_t machine)
     for (size_t i = 0; i < l->machine_count; i++)
         if (l->table[i].is_removed)
             return;
-    SIM_LIFE_TELL(l, "n%" PRIu64 " is being removed", l->ids[machine]);
+    SIM_LIFE_TRACE(l, "n%" PRIu64 " is being removed", l->ids[machine]);
     l->table[machine].is_removed = true;
 }
 

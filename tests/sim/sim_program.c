@@ -16,16 +16,16 @@
 
 static const char usage[] =
     "usage: %s [--from SEED] [--count N] [OPTION...]\n"
-    "  --faults MASK   which there may be (the header of a life names them)\n"
+    "  --faults MASK   the faults to allow (see sim_life.h or service/service_life.h)\n"
     "  --nodes N, --seconds N\n"
-    "                  instead of numbers drawn from the seed\n"
-    "  --strict        judges what is known to be open, too (README.md)\n"
-    "  --tell          says what happens\n"
-    "  --twice         lives each life again, which must be the same\n"
-    "  --seeds FILE    lives of a list instead: SEED and MASK a line, # begins a comment\n"
-    "  --mutant NAME   with a planted bug: ends with the first life that is broken by it\n"
-    "  --mutants       all that can be found, one after the other, each with up to N lives\n"
-    "exit status: 0 every life was good (a mutant: one was not), 1 not so, 2 usage\n";
+    "                  fixed values instead of random ones\n"
+    "  --strict        also fail on the known faults (README.md)\n"
+    "  --tell          print a trace\n"
+    "  --twice         repeat each run and check that it is identical\n"
+    "  --seeds FILE    run a list instead: SEED and MASK on each line; # begins a comment\n"
+    "  --mutant NAME   plant this bug, and stop at the first run that finds it\n"
+    "  --mutants       try every mutant in turn, each with up to N runs\n"
+    "exit status: 0 all runs passed (or all mutants were found), 1 failure, 2 usage\n";
 
 struct runner {
     const struct sim_program *program;
@@ -42,7 +42,7 @@ struct runner {
 static void print_command(const struct runner *l)
 {
     const struct sim_config *c = &l->config;
-    (void)printf("  again: %s --from %" PRIu64 " --faults %#x", l->program->name, c->seed,
+    (void)printf("  to repeat: %s --from %" PRIu64 " --faults %#x", l->program->name, c->seed,
                  c->faults);
     if (c->node_count)
         (void)printf(" --nodes %u", c->node_count);

@@ -61,8 +61,8 @@ static int judge_start(const struct crash_judge *judge, const char *dir, uint32_
 
 /* Cuts the power and restarts the machine, then does so again during or soon after that
  * start. */
-static int judge_relapse(const struct crash_judge *judge, const struct crash_disk *disk,
-                         uint32_t machine, size_t at, struct prng *prng, struct strbuf *why)
+static int judge_two_cuts(const struct crash_judge *judge, const struct crash_disk *disk,
+                          uint32_t machine, size_t at, struct prng *prng, struct strbuf *why)
 {
     CLEANUP(strbuf_done) struct strbuf first = {0};
     CLEANUP(crash_disk_done) struct crash_disk again = {0};
@@ -115,7 +115,7 @@ static int judge_machine(const struct crash_judge *judge, uint32_t machine, stru
         if (++seen * wanted / items == judged)
             continue;
         judged++;
-        if (judge_relapse(judge, &disk, machine, i + 1, &prng, &fault) < 0) {
+        if (judge_two_cuts(judge, &disk, machine, i + 1, &prng, &fault) < 0) {
             strbuf_printf(why, "machine %" PRIu32 " after a power cut at %zu of %zu: %s",
                           machine, i + 1, count, fault.data);
             return ERR_CORRUPT;

@@ -17,7 +17,7 @@ static void block_ask(struct service_device *d, size_t other, bool is_closed)
 {
     struct service *s = d->service;
     struct service_block *b = &s->blocks[d->user][other];
-    SERVICE_TELL(s, "%s %s u%zu", d->address, is_closed ? "blocks" : "unblocks", other);
+    SERVICE_TRACE(s, "%s %s u%zu", d->address, is_closed ? "blocks" : "unblocks", other);
     b->state = SERVICE_BLOCK_ASKED;
     b->asked = 2 * other + is_closed;
     b->asked_us = s->clock.now_us;

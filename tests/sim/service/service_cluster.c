@@ -16,8 +16,8 @@ static uint64_t cluster_now_ms(const struct service_cluster *c)
 
 /* ---- Reports ---------------------------------------------------------------------------- */
 
-static void service_cluster_tell_others(struct service_cluster *c,
-                                        const struct cluster_report *report)
+static void service_cluster_broadcast_report(struct service_cluster *c,
+                                             const struct cluster_report *report)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     nodereport_pack(report, monoclock_wall_us(), &bytes);
@@ -53,7 +53,7 @@ static void service_cluster_look_due(struct wheel_timer *timer, void *arg)
     livemesh_set_nodes(livelink_mesh(&c->live), life, nodes, count, now_ms);
     leases_look(&c->leases, &c->view, *c->links, &c->group, c->replica, now_ms);
     own.reached_count = nodeview_reached(&c->view, own.reached);
-    service_cluster_tell_others(c, &own);
+    service_cluster_broadcast_report(c, &own);
     wheel_set(loop_wheel(c->loop), timer, now_ms + CLUSTER_LOOK_MS);
 }
 
@@ -62,7 +62,8 @@ static void service_cluster_hurry(struct service_cluster *c)
     wheel_set(loop_wheel(c->loop), &c->look, cluster_now_ms(c));
 }
 
-static void service_cluster_heard(struct service_cluster *c, uint64_t from, struct span message)
+static void service_cluster_report_received(struct service_cluster *c, uint64_t from,
+                                            struct span message)
 {
     struct cluster_report report;
     uint64_t now_us = 0;
@@ -86,7 +87,7 @@ void service_cluster_received(struct service_cluster *c, uint64_t from,
     if (channel == LINK_BATCH_STREAM)
         livemesh_received(livelink_mesh(&c->live), from, message, cluster_now_ms(c));
     else
-        service_cluster_heard(c, from, message);
+        service_cluster_report_received(c, from, message);
 }
 
 void service_cluster_link_changed(struct service_cluster *c, uint64_t peer, bool is_up,

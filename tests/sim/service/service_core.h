@@ -55,14 +55,14 @@ struct service_node {
 
 enum service_stanza_kind {
     SERVICE_MESSAGE,
-    SERVICE_HINT,
+    SERVICE_CHAT_STATE,
     SERVICE_PRESENCE,
     SERVICE_GONE,
     SERVICE_BLOCK,
 };
 
 struct service_message {
-    enum service_stanza_kind kind; /* MESSAGE, or HINT (a chat state) */
+    enum service_stanza_kind kind; /* MESSAGE, or CHAT_STATE */
     uint8_t from, to_user;         /* device, user */
     int to_device;                 /* -1: the bare JID */
     bool is_acknowledged, is_refused;
@@ -92,7 +92,7 @@ struct service_stanza {
 };
 
 /* One device's view of another device's presence. */
-struct service_sight {
+struct service_view {
     bool is_available;
     uint64_t session, presence;
 };
@@ -115,19 +115,19 @@ struct service_device {
     uint64_t answered;
     struct service_stanza *open; /* the sent - told stanzas that are not acknowledged */
     size_t open_count, open_capacity;
-    uint64_t told_stored;    /* count at the last acknowledged persistent message */
-    uint64_t told_us;        /* when it sent its last acknowledged stanza */
-    uint64_t shown_n;        /* count at the last acknowledged presence */
-    uint64_t shown_us;       /* when that presence was sent */
-    bool is_shown_alone;     /* sent in a partition, so maybe only one node has it */
-    bool is_doubted;         /* its node lacks that presence, so it must resend */
-    uint64_t presence;       /* counts the presence updates it sent */
-    bool is_available;       /* according to its last presence */
-    uint64_t there_since;    /* since when availability is acked; or UINT64_MAX */
-    uint64_t there_n;        /* the stanza whose ack sets there_since */
-    uint64_t gone_session;   /* last session in which it went unavailable */
-    uint64_t missed_session; /* session in which it was wrongly shown as offline */
-    struct service_sight sights[SERVICE_DEVICES];
+    uint64_t told_stored;     /* count at the last acknowledged persistent message */
+    uint64_t told_us;         /* when it sent its last acknowledged stanza */
+    uint64_t shown_n;         /* count at the last acknowledged presence */
+    uint64_t shown_us;        /* when that presence was sent */
+    bool is_shown_alone;      /* sent in a partition, so maybe only one node has it */
+    bool is_doubted;          /* its node lacks that presence, so it must resend */
+    uint64_t presence;        /* counts the presence updates it sent */
+    bool is_available;        /* according to its last presence */
+    uint64_t available_since; /* since when availability is acked; or UINT64_MAX */
+    uint64_t available_n;     /* the stanza whose ack sets available_since */
+    uint64_t gone_session;    /* last session in which it went unavailable */
+    uint64_t missed_session;  /* session in which it was wrongly shown as offline */
+    struct service_view views[SERVICE_DEVICES];
     size_t last_message[SERVICE_DEVICES]; /* highest number from each device; 0: none */
 };
 
@@ -151,8 +151,8 @@ struct service {
     struct sim_history history;
     uint32_t faults;
     uint64_t crashes_max;
-    bool are_parted;    /* the network is partitioned */
-    uint64_t parted_us; /* end of the last partition or pause; 0: none */
+    bool is_partitioned;     /* the network is partitioned */
+    uint64_t partitioned_us; /* end of the last partition or pause; 0: none */
     bool is_healing, is_quiet;
 
     size_t node_count;
@@ -171,7 +171,7 @@ struct service {
     size_t message_count, message_capacity;
 };
 
-#define SERVICE_TELL(s, ...)                                                                   \
+#define SERVICE_TRACE(s, ...)                                                                  \
     do {                                                                                       \
         if ((s)->config->is_told) {                                                            \
             (void)printf("%9.3f ms  ", (double)(s)->clock.now_us / SIM_CLOCK_MS);              \
@@ -214,7 +214,7 @@ void service_setup_answered(struct service *s, struct proposal *p);
 /* ---- service_stream.c ------------------------------------------------------------------- */
 
 /* The events of a stream: UP goes from the device to the node, DOWN the other way. */
-enum service_word {
+enum service_event {
     SERVICE_UP_BIND,
     SERVICE_UP_RESUME,   /* number: h */
     SERVICE_UP_MESSAGE,  /* number: of the message or chat state */
@@ -235,7 +235,8 @@ enum service_word {
 
 /* Connects a device to a node. Returns NULL if the node is not serving. */
 struct service_stream *service_stream_open(struct service_device *d, size_t node);
-void service_stream_say(struct service_stream *stream, enum service_word word, uint64_t number);
+void service_stream_send_up(struct service_stream *stream, enum service_event event,
+                            uint64_t number);
 /* The device drops the connection. The node notices after a delay. */
 void service_stream_leave(struct service_stream *stream);
 size_t service_stream_node(const struct service_stream *stream);
@@ -247,8 +248,8 @@ void service_stream_done(struct service *life);
 
 void service_device_begin(struct service *s);
 /* Handles an event from the device's current stream. */
-void service_device_hear(struct service_device *d, enum service_word word, uint64_t number,
-                         uint64_t other, struct span text);
+void service_device_receive(struct service_device *d, enum service_event event, uint64_t number,
+                            uint64_t other, struct span text);
 void service_device_done(struct service_device *d);
 void service_device_send(struct service_device *d, enum service_stanza_kind kind,
                          size_t number);
@@ -288,7 +289,7 @@ void service_judge_got(struct service_device *d, struct span text);
  * knows. */
 void service_judge_resumed(struct service_device *d, uint64_t presence_n);
 /* Whether the final invariants hold. If not, why describes the first violation. */
-bool service_judge_is_content(struct service *s, struct strbuf *why);
+bool service_judge_is_settled(struct service *s, struct strbuf *why);
 
 /* ---- service_doubt.c -------------------------------------------------------------------- */
 
@@ -299,7 +300,7 @@ void service_doubt(struct service_device *d, uint64_t presence_n);
  * transient stanzas, and two nodes have lost their memory since. */
 bool service_doubt_allows_h(const struct service_device *d, uint64_t h);
 /* Whether the network was partitioned at any time since since_us, or shortly before. */
-bool service_doubt_were_parted(const struct service *s, uint64_t since_us);
+bool service_doubt_was_partitioned(const struct service *s, uint64_t since_us);
 
 /* ---- service_fault.c -------------------------------------------------------------------- */
 

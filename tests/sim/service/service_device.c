@@ -37,14 +37,14 @@ static void device_leave(struct service_device *d)
 
 /* ---- Sending ---------------------------------------------------------------------------- */
 
-static void device_say(struct service_device *d, const struct service_stanza *stanza)
+static void device_transmit(struct service_device *d, const struct service_stanza *stanza)
 {
-    static const enum service_word words[] = {[SERVICE_MESSAGE] = SERVICE_UP_MESSAGE,
-                                              [SERVICE_HINT] = SERVICE_UP_MESSAGE,
-                                              [SERVICE_PRESENCE] = SERVICE_UP_PRESENCE,
-                                              [SERVICE_GONE] = SERVICE_UP_GONE,
-                                              [SERVICE_BLOCK] = SERVICE_UP_BLOCK};
-    service_stream_say(d->stream, words[stanza->kind], stanza->number);
+    static const enum service_event events[] = {[SERVICE_MESSAGE] = SERVICE_UP_MESSAGE,
+                                                [SERVICE_CHAT_STATE] = SERVICE_UP_MESSAGE,
+                                                [SERVICE_PRESENCE] = SERVICE_UP_PRESENCE,
+                                                [SERVICE_GONE] = SERVICE_UP_GONE,
+                                                [SERVICE_BLOCK] = SERVICE_UP_BLOCK};
+    service_stream_send_up(d->stream, events[stanza->kind], stanza->number);
 }
 
 void service_device_send(struct service_device *d, enum service_stanza_kind kind, size_t number)
@@ -55,34 +55,34 @@ void service_device_send(struct service_device *d, enum service_stanza_kind kind
     }
     d->open[d->open_count++] = (struct service_stanza){kind, number, d->service->clock.now_us};
     d->sent++;
-    device_say(d, &d->open[d->open_count - 1]);
+    device_transmit(d, &d->open[d->open_count - 1]);
 }
 
-static void device_show(struct service_device *d, bool is_available)
+static void device_send_presence(struct service_device *d, bool is_available)
 {
     if (is_available && (!d->is_available || d->is_doubted)) {
-        d->there_n = d->sent + 1;
-        d->there_since = UINT64_MAX;
+        d->available_n = d->sent + 1;
+        d->available_since = UINT64_MAX;
     }
     if (is_available && !d->is_available)
         service_judge_available(d);
     d->is_available = is_available;
     if (!is_available) {
-        d->there_since = UINT64_MAX;
-        d->there_n = 0;
+        d->available_since = UINT64_MAX;
+        d->available_n = 0;
         d->gone_session = d->session;
     }
     d->is_doubted = false;
-    SERVICE_TELL(d->service, "%s is %s: %" PRIu64 ".%" PRIu64, d->address,
-                 is_available ? "available" : "unavailable", d->session, d->presence + 1);
+    SERVICE_TRACE(d->service, "%s is %s: %" PRIu64 ".%" PRIu64, d->address,
+                  is_available ? "available" : "unavailable", d->session, d->presence + 1);
     service_device_send(d, is_available ? SERVICE_PRESENCE : SERVICE_GONE, ++d->presence);
 }
 
-static void device_talk(struct service_device *d)
+static void device_send_message(struct service_device *d)
 {
     struct service *s = d->service;
     const size_t to = service_below(s, SERVICE_DEVICES);
-    const struct service_message m = {.kind = service_below(s, 5) == 0 ? SERVICE_HINT
+    const struct service_message m = {.kind = service_below(s, 5) == 0 ? SERVICE_CHAT_STATE
                                                                        : SERVICE_MESSAGE,
                                       .from = (uint8_t)d->number,
                                       .to_user = (uint8_t)s->devices[to].user,
@@ -93,8 +93,8 @@ static void device_talk(struct service_device *d)
     const size_t number = service_judge_sent(s, &m);
     char user[SERVICE_ADDRESS_SIZE];
     service_user_name(m.to_user, user);
-    SERVICE_TELL(s, "%s sends %zu to %s", d->address, number,
-                 m.to_device < 0 ? user : s->devices[to].address);
+    SERVICE_TRACE(s, "%s sends %zu to %s", d->address, number,
+                  m.to_device < 0 ? user : s->devices[to].address);
     service_device_send(d, m.kind, number);
 }
 
@@ -112,8 +112,8 @@ static void device_told(struct service_device *d, uint64_t h)
     }
     const size_t count = h - d->told;
     if (count > 0)
-        SERVICE_TELL(s, "%s is acknowledged up to %" PRIu64 " of %" PRIu64, d->address, h,
-                     d->sent);
+        SERVICE_TRACE(s, "%s is acknowledged up to %" PRIu64 " of %" PRIu64, d->address, h,
+                      d->sent);
     for (size_t i = 0; i < count; i++) {
         service_judge_acknowledged(d, &d->open[i]);
         if (d->open[i].kind == SERVICE_MESSAGE)
@@ -122,15 +122,15 @@ static void device_told(struct service_device *d, uint64_t h)
         if (d->open[i].kind == SERVICE_PRESENCE || d->open[i].kind == SERVICE_GONE) {
             d->shown_n = d->told + i + 1;
             d->shown_us = d->open[i].said_us;
-            d->is_shown_alone = service_doubt_were_parted(s, d->shown_us);
+            d->is_shown_alone = service_doubt_was_partitioned(s, d->shown_us);
         }
     }
     memmove(d->open, d->open + count, (d->open_count - count) * sizeof(*d->open));
     d->open_count -= count;
     d->told = h;
-    if (d->there_n && h >= d->there_n) {
-        d->there_n = 0;
-        d->there_since = s->clock.now_us;
+    if (d->available_n && h >= d->available_n) {
+        d->available_n = 0;
+        d->available_since = s->clock.now_us;
     }
 }
 
@@ -141,7 +141,7 @@ static void answer_happens(struct sim_clock_event *event, void *arg)
     if (d->state != SERVICE_ONLINE)
         return;
     d->answered = d->has;
-    service_stream_say(d->stream, SERVICE_UP_ANSWER, d->has);
+    service_stream_send_up(d->stream, SERVICE_UP_ANSWER, d->has);
 }
 
 static void device_received(struct service_device *d, uint64_t place, struct span text)
@@ -151,7 +151,7 @@ static void device_received(struct service_device *d, uint64_t place, struct spa
         sim_history_broken(&s->history, "%s was sent stanza %" PRIu64 " and has %" PRIu64,
                            d->address, place, d->has);
     d->has++;
-    SERVICE_TELL(s, "%s gets %" PRIu64 ": %.*s", d->address, d->has, SPAN_ARG(text));
+    SERVICE_TRACE(s, "%s gets %" PRIu64 ": %.*s", d->address, d->has, SPAN_ARG(text));
     service_judge_got(d, text);
     if (!d->answer.place)
         sim_clock_set(&s->clock, &d->answer, s->clock.now_us + service_below(s, ANSWER_US));
@@ -163,12 +163,12 @@ static void patience_ends(struct sim_clock_event *event, void *arg)
 {
     struct service_device *d = arg;
     (void)event;
-    SERVICE_TELL(d->service, "%s gives up", d->address);
+    SERVICE_TRACE(d->service, "%s gives up", d->address);
     device_leave(d);
     device_wait(d, AGAIN_US);
 }
 
-static void device_come(struct service_device *d)
+static void device_connect(struct service_device *d)
 {
     struct service *s = d->service;
     d->stream = service_stream_open(d, service_below(s, s->node_count));
@@ -176,11 +176,11 @@ static void device_come(struct service_device *d)
         device_wait(d, AGAIN_US);
         return;
     }
-    SERVICE_TELL(s, "%s connects to n%zu and %s", d->address,
-                 service_stream_node(d->stream) + 1, d->has_id ? "resumes" : "signs in");
+    SERVICE_TRACE(s, "%s connects to n%zu and %s", d->address,
+                  service_stream_node(d->stream) + 1, d->has_id ? "resumes" : "signs in");
     d->state = SERVICE_ASKING;
     d->moves++;
-    service_stream_say(d->stream, d->has_id ? SERVICE_UP_RESUME : SERVICE_UP_BIND, d->has);
+    service_stream_send_up(d->stream, d->has_id ? SERVICE_UP_RESUME : SERVICE_UP_BIND, d->has);
     const bool is_hurried = !s->is_healing && service_below(s, 8) == 0;
     sim_clock_set(&s->clock, &d->patience,
                   s->clock.now_us + (is_hurried ? service_below(s, HURRY_US) : PATIENCE_US));
@@ -198,15 +198,15 @@ static void device_forget_session(struct service_device *d)
     d->open_count = left;
     d->has_id = d->is_available = d->is_doubted = false;
     d->shown_n = 0;
-    d->there_since = UINT64_MAX;
-    d->there_n = 0;
+    d->available_since = UINT64_MAX;
+    d->available_n = 0;
 }
 
 static void device_bound(struct service_device *d, uint64_t rc, struct span id)
 {
     struct service *s = d->service;
     if (rc) {
-        SERVICE_TELL(s, "%s may not sign in: %" PRIu64, d->address, rc);
+        SERVICE_TRACE(s, "%s may not sign in: %" PRIu64, d->address, rc);
         device_leave(d);
         device_wait(d, AGAIN_US);
         return;
@@ -218,13 +218,13 @@ static void device_bound(struct service_device *d, uint64_t rc, struct span id)
     d->has_id = true;
     memcpy(d->id, id.ptr, SESSION_ID_SIZE);
     d->told = d->told_stored = d->sent = d->has = d->answered = 0;
-    memset(d->sights, 0, sizeof(d->sights));
-    SERVICE_TELL(s, "%s is signed in", d->address);
+    memset(d->views, 0, sizeof(d->views));
+    SERVICE_TRACE(s, "%s is signed in", d->address);
     const size_t count = d->open_count;
     struct service_stanza *open = d->open;
     d->open = NULL;
     d->open_count = d->open_capacity = 0;
-    device_show(d, true);
+    device_send_presence(d, true);
     for (size_t i = 0; i < count; i++)
         service_device_send(d, open[i].kind, open[i].number);
     free(open);
@@ -234,22 +234,22 @@ static void device_bound(struct service_device *d, uint64_t rc, struct span id)
 static void device_resumed(struct service_device *d, uint64_t h, uint64_t presence_n)
 {
     struct service *s = d->service;
-    SERVICE_TELL(s, "%s resumed at n%zu: %" PRIu64 " of %" PRIu64, d->address,
-                 service_stream_node(d->stream) + 1, h, d->sent);
+    SERVICE_TRACE(s, "%s resumed at n%zu: %" PRIu64 " of %" PRIu64, d->address,
+                  service_stream_node(d->stream) + 1, h, d->sent);
     s->report->resumes++;
     d->moved_us = s->clock.now_us;
     d->state = SERVICE_ONLINE;
     device_told(d, h);
     service_judge_resumed(d, presence_n);
     for (size_t i = 0; i < d->open_count; i++)
-        device_say(d, &d->open[i]);
+        device_transmit(d, &d->open[i]);
     device_wait(d, ACT_US);
 }
 
 static void device_refused(struct service_device *d, enum session_resumed outcome, uint64_t h)
 {
     struct service *s = d->service;
-    SERVICE_TELL(s, "%s cannot resume: %d, %" PRIu64, d->address, (int)outcome, h);
+    SERVICE_TRACE(s, "%s cannot resume: %d, %" PRIu64, d->address, (int)outcome, h);
     switch (outcome) {
     case SESSION_RESUME_FAILED:
         s->report->failed_resumes++;
@@ -273,13 +273,13 @@ static void device_refused(struct service_device *d, enum session_resumed outcom
     device_wait(d, AGAIN_US);
 }
 
-void service_device_hear(struct service_device *d, enum service_word word, uint64_t number,
-                         uint64_t other, struct span text)
+void service_device_receive(struct service_device *d, enum service_event event, uint64_t number,
+                            uint64_t other, struct span text)
 {
     struct service *s = d->service;
-    if (word != SERVICE_DOWN_STANZA && word != SERVICE_DOWN_TOLD)
+    if (event != SERVICE_DOWN_STANZA && event != SERVICE_DOWN_TOLD)
         sim_clock_cancel(&s->clock, &d->patience);
-    switch (word) {
+    switch (event) {
     case SERVICE_DOWN_STANZA:
         device_received(d, number, text);
         break;
@@ -296,8 +296,8 @@ void service_device_hear(struct service_device *d, enum service_word word, uint6
         device_refused(d, (enum session_resumed)number, other);
         break;
     default: /* the session ended, or the node crashed */
-        SERVICE_TELL(s, "%s loses its stream: %s %" PRIu64, d->address,
-                     word == SERVICE_DOWN_ENDED ? "ended" : "broken", number);
+        SERVICE_TRACE(s, "%s loses its stream: %s %" PRIu64, d->address,
+                      event == SERVICE_DOWN_ENDED ? "ended" : "broken", number);
         device_leave(d);
         device_wait(d, AWAY_US);
         break;
@@ -314,16 +314,17 @@ static void device_settle(struct service_device *d)
     if (service_block_open(d))
         return;
     if (!d->is_available || d->is_doubted)
-        device_show(d, true);
+        device_send_presence(d, true);
     else if (!s->is_quiet)
-        device_talk(d);
+        device_send_message(d);
 }
 
 static void device_sign_out(struct service_device *d)
 {
-    SERVICE_TELL(d->service, "%s signs out", d->address);
-    service_stream_say(d->stream, SERVICE_UP_ANSWER, d->has); /* or the node redelivers them */
-    service_stream_say(d->stream, SERVICE_UP_CLOSE, 0);
+    SERVICE_TRACE(d->service, "%s signs out", d->address);
+    service_stream_send_up(d->stream, SERVICE_UP_ANSWER,
+                           d->has); /* or the node redelivers them */
+    service_stream_send_up(d->stream, SERVICE_UP_CLOSE, 0);
     d->gone_session = d->session;
     service_judge_signed_out(d);
     device_forget_session(d);
@@ -336,16 +337,16 @@ static void device_act(struct service_device *d)
     struct service *s = d->service;
     const uint64_t choice = service_below(s, 100);
     if (choice < 60) {
-        device_talk(d);
+        device_send_message(d);
     } else if (choice < 70) { /* a burst, which must stay in order */
         for (uint64_t i = 1 + service_below(s, BURST_MAX); i > 0; i--)
-            device_talk(d);
+            device_send_message(d);
     } else if (choice < 85) {
-        device_show(d, !d->is_available || service_below(s, 4) > 0);
+        device_send_presence(d, !d->is_available || service_below(s, 4) > 0);
         if (choice < 78)
-            device_talk(d);
+            device_send_message(d);
     } else if (choice < 92 && s->faults & SERVICE_FAULT_STREAMS) {
-        SERVICE_TELL(s, "%s loses its stream", d->address);
+        SERVICE_TRACE(s, "%s loses its stream", d->address);
         device_leave(d);
         device_wait(d, AWAY_US);
     } else if (choice == 92) {
@@ -360,7 +361,7 @@ static void act_happens(struct sim_clock_event *event, void *arg)
     struct service_device *d = arg;
     (void)event;
     if (d->state == SERVICE_AWAY) {
-        device_come(d);
+        device_connect(d);
     } else if (d->state == SERVICE_ONLINE) {
         device_wait(d, ACT_US);
         if (d->service->is_healing)
@@ -380,7 +381,7 @@ void service_device_begin(struct service *s)
         d->service = s;
         d->number = i;
         d->user = i % SERVICE_USERS;
-        d->there_since = UINT64_MAX;
+        d->available_since = UINT64_MAX;
         service_user_name(d->user, user);
         (void)snprintf(d->resource, sizeof(d->resource), "d%zu", i);
         (void)snprintf(d->address, sizeof(d->address), "%.20s/d%zu", user, i);

@@ -10,7 +10,7 @@
 #include "node/im/sync/live_receive.h"
 #include "tests/sim/service/service_core.h"
 
-enum { PARTED_US = 2000 * SIM_CLOCK_MS }; /* time to resynchronize after a partition */
+enum { RESYNC_US = 2000 * SIM_CLOCK_MS }; /* time to resynchronize after a partition */
 
 static struct im_worker *doubt_worker(const struct service_node *n,
                                       const struct service_device *d)
@@ -36,9 +36,9 @@ static bool doubt_is_heard(const struct service_node *n, const struct service_no
                               atomic_cell_get(&sim_node_shared(by->node)->epoch));
 }
 
-bool service_doubt_were_parted(const struct service *s, uint64_t since_us)
+bool service_doubt_was_partitioned(const struct service *s, uint64_t since_us)
 {
-    return s->are_parted || (s->parted_us && since_us < s->parted_us + PARTED_US);
+    return s->is_partitioned || (s->partitioned_us && since_us < s->partitioned_us + RESYNC_US);
 }
 
 /* Whether the doubt is a bug: the node could have learned the presence from another node, or no
@@ -46,8 +46,8 @@ bool service_doubt_were_parted(const struct service *s, uint64_t since_us)
 static bool doubt_is_wrong(const struct service_device *d, const struct service_node *here)
 {
     const struct service *s = d->service;
-    const bool can_hear = !service_doubt_were_parted(s, s->clock.now_us) &&
-                          s->clock.now_us >= here->hung_until_us + PARTED_US;
+    const bool can_hear = !service_doubt_was_partitioned(s, s->clock.now_us) &&
+                          s->clock.now_us >= here->hung_until_us + RESYNC_US;
     size_t lost_count = 0, known_count = 0;
     for (size_t i = 0; i < s->node_count; i++) {
         const struct service_node *n = &s->nodes[i];
@@ -74,13 +74,13 @@ void service_doubt(struct service_device *d, uint64_t presence_n)
 {
     struct service *s = d->service;
     const struct service_node *here = &s->nodes[service_stream_node(d->stream)];
-    SERVICE_TELL(s, "%s sent its last presence as stanza %" PRIu64 ", n%zu knows %" PRIu64,
-                 d->address, d->shown_n, here->number + 1, presence_n);
+    SERVICE_TRACE(s, "%s sent its last presence as stanza %" PRIu64 ", n%zu knows %" PRIu64,
+                  d->address, d->shown_n, here->number + 1, presence_n);
     s->report->doubts++;
     if (s->config->is_strict || doubt_is_wrong(d, here))
         sim_history_broken(&s->history, "n%zu does not know the last presence of %s",
                            here->number + 1, d->address);
     d->is_doubted = true;
-    d->there_since = UINT64_MAX;
-    d->there_n = 0;
+    d->available_since = UINT64_MAX;
+    d->available_n = 0;
 }

@@ -33,12 +33,12 @@ static void fault_cut(struct service *s, size_t node)
     const size_t other = service_below(s, s->node_count);
     if (!may(s, SERVICE_FAULT_CUTS))
         return;
-    s->are_parted = true;
+    s->is_partitioned = true;
     if (service_below(s, 2) == 0) {
-        SERVICE_TELL(s, "n%zu is cut off", node + 1);
+        SERVICE_TRACE(s, "n%zu is cut off", node + 1);
         sim_net_split(&s->net, 1U << node);
     } else if (other != node) {
-        SERVICE_TELL(s, "n%zu and n%zu are cut off from each other", node + 1, other + 1);
+        SERVICE_TRACE(s, "n%zu and n%zu are cut off from each other", node + 1, other + 1);
         sim_net_cut(&s->net, node, other, true);
         sim_net_cut(&s->net, other, node, true);
     }
@@ -47,9 +47,9 @@ static void fault_cut(struct service *s, size_t node)
 static void fault_heal(struct service *s, bool is_lasting)
 {
     sim_net_heal(&s->net, is_lasting);
-    if (s->are_parted && s->parted_us < s->clock.now_us)
-        s->parted_us = s->clock.now_us;
-    s->are_parted = false;
+    if (s->is_partitioned && s->partitioned_us < s->clock.now_us)
+        s->partitioned_us = s->clock.now_us;
+    s->is_partitioned = false;
 }
 
 static void fault_slow(struct service *s, size_t node)
@@ -68,10 +68,10 @@ static void fault_pause(struct service *s, size_t node)
     const uint64_t pause_us = service_below(s, 4 * SERVICE_SECOND_US);
     if (!may(s, SERVICE_FAULT_PAUSES))
         return;
-    SERVICE_TELL(s, "n%zu pauses for %d ms", node + 1, (int)(pause_us / SIM_CLOCK_MS));
+    SERVICE_TRACE(s, "n%zu pauses for %d ms", node + 1, (int)(pause_us / SIM_CLOCK_MS));
     service_node_pause(&s->nodes[node], s->clock.now_us + pause_us);
-    if (s->parted_us < s->clock.now_us + pause_us)
-        s->parted_us = s->clock.now_us + pause_us;
+    if (s->partitioned_us < s->clock.now_us + pause_us)
+        s->partitioned_us = s->clock.now_us + pause_us;
 }
 
 /* Stalls only the cluster thread: the log continues, but the node sends no transient messages
@@ -79,8 +79,8 @@ static void fault_pause(struct service *s, size_t node)
 static void fault_hang(struct service *s, size_t node)
 {
     const uint64_t hang_us = 1 + service_below(s, SERVICE_SECOND_US);
-    SERVICE_TELL(s, "the cluster thread of n%zu hangs for %d ms", node + 1,
-                 (int)(hang_us / SIM_CLOCK_MS));
+    SERVICE_TRACE(s, "the cluster thread of n%zu hangs for %d ms", node + 1,
+                  (int)(hang_us / SIM_CLOCK_MS));
     service_node_hang(&s->nodes[node], s->clock.now_us + hang_us);
     s->hanging = node;
     if (s->hung_until_us < s->clock.now_us)
@@ -91,7 +91,7 @@ static void fault_hang(struct service *s, size_t node)
         sim_clock_set(&s->clock, &s->watchdog, s->clock.now_us + service_below(s, hang_us));
 }
 
-static void fault_watchdog_bites(struct sim_clock_event *event, void *arg)
+static void fault_watchdog_fires(struct sim_clock_event *event, void *arg)
 {
     struct service *s = arg;
     (void)event;
@@ -147,7 +147,7 @@ static void fault_happens(struct sim_clock_event *event, void *arg)
 void service_fault_begin(struct service *s)
 {
     s->nemesis = (struct sim_clock_event){.happens = fault_happens, .arg = s};
-    s->watchdog = (struct sim_clock_event){.happens = fault_watchdog_bites, .arg = s};
+    s->watchdog = (struct sim_clock_event){.happens = fault_watchdog_fires, .arg = s};
     if (s->faults)
         sim_clock_set(&s->clock, &s->nemesis, s->clock.now_us + SERVICE_SECOND_US);
 }

@@ -62,10 +62,10 @@ void service_judge_available(struct service_device *d)
 }
 
 /* Whether the device was a recipient, and available when the message was sent. */
-static bool judge_was_there(const struct service_device *d, const struct service_message *m)
+static bool judge_was_available(const struct service_device *d, const struct service_message *m)
 {
     const bool is_meant = m->to_device < 0 || (size_t)m->to_device == d->number;
-    return is_meant && d->there_since < m->sent_us;
+    return is_meant && d->available_since < m->sent_us;
 }
 
 /* Whether a duplicate is allowed because the device had an early copy. It is if both ends have
@@ -107,10 +107,10 @@ static void judge_message(struct service_device *d, size_t number, bool is_early
     if (m->got[d->number]++ && is_strict && !m->may_return[d->number])
         sim_history_broken(&s->history, "%s gets message %zu twice", d->address, number);
     /* A chat state can be out of order when its sender reconnects and resends it. */
-    const bool is_hint_in_order =
+    const bool must_be_in_order =
         m->kind != SERVICE_MESSAGE && !(s->faults & SERVICE_FAULT_ROUGH) &&
         s->devices[m->from].moves == m->sent_moves && !judge_is_slow(s);
-    if (number < *last && (is_strict || is_hint_in_order) && judge_was_there(d, m))
+    if (number < *last && (is_strict || must_be_in_order) && judge_was_available(d, m))
         sim_history_broken(&s->history, "%s gets message %zu after %zu", d->address, number,
                            *last);
     if (number > *last && (is_stored || !(s->faults & SERVICE_FAULT_ROUGH)))
@@ -135,12 +135,12 @@ static struct service_device *judge_device(struct service *s, const char *addres
 }
 
 static void judge_gone(struct service_device *d, struct service_device *of,
-                       struct service_sight *sight)
+                       struct service_view *seen_as)
 {
     struct service *s = d->service;
-    const bool is_wrong = sight->is_available && sight->session == of->session && of->has_id &&
-                          of->gone_session != of->session;
-    sight->is_available = false;
+    const bool is_wrong = seen_as->is_available && seen_as->session == of->session &&
+                          of->has_id && of->gone_session != of->session;
+    seen_as->is_available = false;
     /* A device that has just connected to a partitioned node first gets that node's stale
      * presence. */
     if (!is_wrong || s->clock.now_us - d->moved_us < MOVED_US ||
@@ -157,16 +157,16 @@ static void judge_presence(struct service_device *d, const char *text)
     struct service_device *of = judge_device(d->service, text + 2);
     if (!of)
         return;
-    struct service_sight *sight = &d->sights[of->number];
+    struct service_view *seen_as = &d->views[of->number];
     if (*text == 'U') {
-        judge_gone(d, of, sight);
+        judge_gone(d, of, seen_as);
         return;
     }
     char *dot = NULL;
-    sight->is_available = true;
-    sight->session = strtoull(text + 2 + strlen(of->address), &dot, 10);
-    sight->presence = strtoull(dot + 1, NULL, 10);
-    service_block_judge(d, of, sight->presence);
+    seen_as->is_available = true;
+    seen_as->session = strtoull(text + 2 + strlen(of->address), &dot, 10);
+    seen_as->presence = strtoull(dot + 1, NULL, 10);
+    service_block_judge(d, of, seen_as->presence);
 }
 
 void service_judge_resumed(struct service_device *d, uint64_t presence_n)
@@ -236,7 +236,7 @@ static bool judge_messages(struct service *s, struct strbuf *why)
             if (d->user != m->to_user)
                 continue;
             has_anybody |= m->got[k] > 0;
-            if (m->got[k] == 0 && judge_was_there(d, m)) {
+            if (m->got[k] == 0 && judge_was_available(d, m)) {
                 strbuf_printf(why, "%s has not got message %zu", d->address, i);
                 return false;
             }
@@ -273,15 +273,15 @@ static bool judge_devices(const struct service *s, struct strbuf *why)
         }
         for (size_t k = 0; k < SERVICE_DEVICES; k++) {
             const struct service_device *of = &s->devices[k];
-            const struct service_sight *sight = &d->sights[k];
-            if (sight->is_available && sight->session == of->session &&
-                sight->presence == of->presence)
+            const struct service_view *seen_as = &d->views[k];
+            if (seen_as->is_available && seen_as->session == of->session &&
+                seen_as->presence == of->presence)
                 continue;
             strbuf_printf(why,
                           "%s sees %s as %s %" PRIu64 ".%" PRIu64 ", but it is at %" PRIu64
                           ".%" PRIu64,
-                          d->address, of->address, sight->is_available ? "available" : "gone",
-                          sight->session, sight->presence, of->session, of->presence);
+                          d->address, of->address, seen_as->is_available ? "available" : "gone",
+                          seen_as->session, seen_as->presence, of->session, of->presence);
             return false;
         }
     }
@@ -357,7 +357,7 @@ static bool judge_stores(struct service *s, struct strbuf *why)
     return sessions == SERVICE_DEVICES;
 }
 
-bool service_judge_is_content(struct service *s, struct strbuf *why)
+bool service_judge_is_settled(struct service *s, struct strbuf *why)
 {
     strbuf_clear(why);
     for (size_t i = 0; i < s->node_count; i++)

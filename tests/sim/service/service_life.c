@@ -40,14 +40,14 @@ static void life_begin(struct service *s)
 static bool life_run(struct service *s, uint64_t duration_us)
 {
     const uint64_t until_us = s->clock.now_us + duration_us;
-    while (s->history.breach.size == 0 && s->clock.now_us < until_us) {
+    while (s->history.violation.size == 0 && s->clock.now_us < until_us) {
         s->report->trace.steps++;
         s->report->trace.hash =
             (s->report->trace.hash ^ s->clock.now_us) * 0x9e3779b97f4a7c15ULL;
         if (!sim_clock_step(&s->clock))
             break;
     }
-    return s->history.breach.size == 0;
+    return s->history.violation.size == 0;
 }
 
 static bool life_all_serve(const struct service *s)
@@ -73,13 +73,13 @@ static bool life_set_up(struct service *s)
 static void life_heal(struct service *s)
 {
     struct strbuf why = {0};
-    SERVICE_TELL(s, "the faults end");
+    SERVICE_TRACE(s, "the faults end");
     service_fault_end(s);
     s->is_healing = true;
     const uint64_t began_us = s->clock.now_us;
     bool is_good = life_run(s, (uint64_t)TALK_MS * SIM_CLOCK_MS);
     s->is_quiet = true;
-    while (is_good && !service_judge_is_content(s, &why) &&
+    while (is_good && !service_judge_is_settled(s, &why) &&
            s->clock.now_us < began_us + HEALING_S * SERVICE_SECOND_US)
         is_good = life_run(s, LOOK_US);
     if (why.size > 0)
@@ -92,8 +92,8 @@ static void life_heal(struct service *s)
 
 static void life_end(struct service *s)
 {
-    if (s->history.breach.size > 0)
-        SERVICE_TELL(s, "%s", s->history.breach.data);
+    if (s->history.violation.size > 0)
+        SERVICE_TRACE(s, "%s", s->history.violation.data);
     for (size_t i = 0; i < SERVICE_DEVICES; i++)
         service_device_done(&s->devices[i]);
     for (size_t i = 0; i < s->node_count; i++)
@@ -122,8 +122,8 @@ int service_life_run(const struct sim_config *config, struct service_report *ret
     if (service_below(s, 5) == 0)
         s->faults &= ~(uint32_t)SERVICE_FAULT_ROUGH;
     s->crashes_max = service_below(s, 3) == 0 ? 1 : UINT64_MAX;
-    SERVICE_TELL(s, "seed %" PRIu64 ": %zu nodes, faults %#x, %" PRIu64 " s", config->seed,
-                 s->node_count, s->faults, seconds);
+    SERVICE_TRACE(s, "seed %" PRIu64 ": %zu nodes, faults %#x, %" PRIu64 " s", config->seed,
+                  s->node_count, s->faults, seconds);
     life_begin(s);
     if (life_set_up(s)) {
         service_device_begin(s);
@@ -132,8 +132,8 @@ int service_life_run(const struct sim_config *config, struct service_report *ret
             life_heal(s);
     }
     life_end(s);
-    const int rc = s->history.breach.size > 0 ? ERR_CORRUPT : 0;
-    strbuf_add(why, strbuf_span(&s->history.breach));
+    const int rc = s->history.violation.size > 0 ? ERR_CORRUPT : 0;
+    strbuf_add(why, strbuf_span(&s->history.violation));
     sim_history_done(&s->history);
     free(s);
     return rc;

@@ -56,7 +56,7 @@ static struct service_cluster *process_of(const struct service_links *all, size_
     return all->cluster_of(node, all->arg);
 }
 
-static bool wire_is_sound(const struct service_link *l)
+static bool wire_is_intact(const struct service_link *l)
 {
     const struct sim_net *net = l->all->net;
     return !net->links[l->from][l->to].is_cut && !net->links[l->to][l->from].is_cut;
@@ -103,7 +103,7 @@ static void frame_arrives(struct sim_clock_event *event, void *arg)
     struct service_link *l = arg;
     struct service_cluster *to = process_of(l->all, l->to);
     (void)event;
-    if (!wire_is_sound(l) || !to) {
+    if (!wire_is_intact(l) || !to) {
         wire_wait(l, RETRY_US);
         return;
     }
@@ -191,12 +191,12 @@ static void wire_look(struct service_link *l)
     const uint64_t now_us = l->all->net->clock->now_us;
     const bool is_there = process_of(l->all, l->from) && process_of(l->all, l->to);
     if (!l->is_up) {
-        if (is_there && wire_is_sound(l) && prng_below(&l->all->prng, 4) == 0)
+        if (is_there && wire_is_intact(l) && prng_below(&l->all->prng, 4) == 0)
             wire_change(l, true, false);
     } else if (!is_there) {
-        if (wire_is_sound(l)) /* the machine refuses the connection */
+        if (wire_is_intact(l)) /* the machine refuses the connection */
             wire_change(l, false, true);
-    } else if (wire_is_sound(l)) {
+    } else if (wire_is_intact(l)) {
         l->silent_us = 0;
         return;
     }

@@ -80,11 +80,11 @@ bool service_mutant_silences(uint64_t from, struct span message)
     if (alive != SERVICE_MUTANT_SHORT_COPY)
         return false;
     Live__Note *note = live__note__unpack(NULL, message.size, (const uint8_t *)message.ptr);
-    const bool is_hearsay =
+    const bool is_forwarded =
         note && note->body_case == LIVE__NOTE__BODY_SESSION && note->session->node_id != from;
     if (note)
         live__note__free_unpacked(note, NULL);
-    return is_hearsay;
+    return is_forwarded;
 }
 
 /* ---- Corrupting commands as they are applied --------------------------------------------- */

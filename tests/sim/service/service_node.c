@@ -157,7 +157,7 @@ static void node_open_worker(void *arg)
         abort();
 }
 
-static void node_hear_others(void *arg)
+static void node_connect_mesh(void *arg)
 {
     struct service_node *n = arg;
     const struct cluster_live live = {.opened = peer_opened,
@@ -188,8 +188,8 @@ static void node_open_im(struct service_node *n)
         struct opening opening = {n, i};
         service_loop_call(n->loops[i], node_open_worker, &opening);
     }
-    service_loop_call(cluster_loop_of(n), node_hear_others, n);
-    SERVICE_TELL(n->service, "n%zu serves, epoch %" PRIu64, n->number + 1, config.node_epoch);
+    service_loop_call(cluster_loop_of(n), node_connect_mesh, n);
+    SERVICE_TRACE(n->service, "n%zu serves, epoch %" PRIu64, n->number + 1, config.node_epoch);
 }
 
 static void look_happens(struct sim_clock_event *event, void *arg)
@@ -213,7 +213,7 @@ void service_node_start(struct service_node *n)
     struct strbuf why = {0};
     if (n->is_running)
         return;
-    SERVICE_TELL(s, "n%zu starts", n->number + 1);
+    SERVICE_TRACE(s, "n%zu starts", n->number + 1);
     if (sim_node_start(n->node, &why) < 0)
         sim_history_broken(&s->history, "node %zu does not start: %s", n->number + 1, why.data);
     strbuf_done(&why);
@@ -256,7 +256,7 @@ static void node_close_cluster(void *arg)
 }
 
 /* Shuts down a crashed process in isolation, only to free its memory. */
-static void node_bury(struct service_node *n)
+static void node_shut_down(struct service_node *n)
 {
     service_loop_call(cluster_loop_of(n), node_close_cluster, n);
     service_replica_close(n->replica);
@@ -282,14 +282,14 @@ void service_node_crash(struct service_node *n, bool is_power_cut)
     struct service *s = n->service;
     if (!n->is_running)
         return;
-    SERVICE_TELL(s, "n%zu %s", n->number + 1, is_power_cut ? "loses power" : "is killed");
+    SERVICE_TRACE(s, "n%zu %s", n->number + 1, is_power_cut ? "loses power" : "is killed");
     s->report->crashes++;
     n->is_running = false;
     n->paused_until_us = 0;
     sim_clock_cancel(&s->clock, &n->look);
     service_stream_crash(n);
     service_links_forget(s->links, n->number);
-    node_bury(n);
+    node_shut_down(n);
     sim_node_crash(n->node, is_power_cut);
     service_replica_free(n->replica);
     n->replica = NULL;

@@ -23,7 +23,7 @@ struct service_stream {
     struct service_device *device;
     struct service_node *node;
     uint64_t life; /* incarnation of the node's process */
-    struct words *first;
+    struct stream_event *first;
     uint64_t up_us, down_us; /* arrival time of the last event */
     uint64_t cut_us;         /* crash time; later events are lost */
     bool is_left;            /* the device has dropped it */
@@ -36,12 +36,12 @@ struct service_stream {
 
 /* A stream event in flight: on the wire and then, if it goes to the node, in the worker's
  * mailbox. */
-struct words {
+struct stream_event {
     struct message message; /* first */
     struct sim_clock_event event;
-    struct words *next, **where;
+    struct stream_event *next, **where;
     struct service_stream *stream;
-    enum service_word word;
+    enum service_event kind;
     uint64_t number, other;
     char text[64];
     size_t size;
@@ -60,47 +60,49 @@ static bool node_is_there(const struct service_stream *s)
 
 /* ---- The wire --------------------------------------------------------------------------- */
 
-static void words_take_off(struct words *w)
+static void event_unlink(struct stream_event *w)
 {
     *w->where = w->next;
     if (w->next)
         w->next->where = w->where;
 }
 
-static void words_discard(struct message *m)
+static void event_discard(struct message *m)
 {
     free(m);
 }
 
-static void node_heard(struct message *m, void *owner);
+static void node_received(struct message *m, void *owner);
 
-static void words_arrive(struct sim_clock_event *event, void *arg)
+static void event_arrives(struct sim_clock_event *event, void *arg)
 {
-    struct words *w = arg;
+    struct stream_event *w = arg;
     struct service_stream *s = w->stream;
     (void)event;
-    words_take_off(w);
-    if (w->word <= SERVICE_UP_LOST) {
+    event_unlink(w);
+    if (w->kind <= SERVICE_UP_LOST) {
         if (node_is_there(s) && s->node->im) {
-            w->message = (struct message){.deliver = node_heard, .discard = words_discard};
+            w->message = (struct message){.deliver = node_received, .discard = event_discard};
             loop_reply(im_loop_of(s->node->im, user_of(s->device)), &w->message);
             return;
         }
-    } else if (!s->is_left && (w->word == SERVICE_DOWN_LOST || w->event.due_us <= s->cut_us)) {
-        service_device_hear(s->device, w->word, w->number, w->other, span_of(w->text, w->size));
+    } else if (!s->is_left && (w->kind == SERVICE_DOWN_LOST || w->event.due_us <= s->cut_us)) {
+        service_device_receive(s->device, w->kind, w->number, w->other,
+                               span_of(w->text, w->size));
     }
     free(w);
 }
 
-static void words_send(struct service_stream *s, const struct words *what, uint64_t least_us)
+static void event_send(struct service_stream *s, const struct stream_event *what,
+                       uint64_t least_us)
 {
     struct service *life = s->device->service;
-    struct words *w = mem_zeroed(1, sizeof(*w));
-    uint64_t *last_us = what->word <= SERVICE_UP_LOST ? &s->up_us : &s->down_us;
+    struct stream_event *w = mem_zeroed(1, sizeof(*w));
+    uint64_t *last_us = what->kind <= SERVICE_UP_LOST ? &s->up_us : &s->down_us;
     const uint64_t due_us = life->clock.now_us + least_us + service_below(life, DELAY_US);
     *w = *what;
     w->stream = s;
-    w->event = (struct sim_clock_event){.happens = words_arrive, .arg = w};
+    w->event = (struct sim_clock_event){.happens = event_arrives, .arg = w};
     w->next = s->first;
     w->where = &s->first;
     if (w->next)
@@ -111,17 +113,17 @@ static void words_send(struct service_stream *s, const struct words *what, uint6
     sim_clock_set(&life->clock, &w->event, *last_us);
 }
 
-static void tell_device(struct service_stream *s, enum service_word word, uint64_t number,
-                        uint64_t other, struct span text)
+static void send_down(struct service_stream *s, enum service_event kind, uint64_t number,
+                      uint64_t other, struct span text)
 {
-    struct words w = {.word = word, .number = number, .other = other, .size = text.size};
+    struct stream_event w = {.kind = kind, .number = number, .other = other, .size = text.size};
     if (!node_is_there(s))
         return; /* a crashed process is shutting down */
     if (text.size > sizeof(w.text))
         abort(); /* everything rendered here is short */
     if (text.size)
         memcpy(w.text, text.ptr, text.size);
-    words_send(s, &w, 0);
+    event_send(s, &w, 0);
 }
 
 /* ---- struct frontend -----------------------------------------------------------------------
@@ -173,12 +175,12 @@ static void front_bounce(void *arg, const struct packet *p, const char *reason,
 
 static void service_stream_write(void *arg, uint64_t seq, struct span wire)
 {
-    tell_device(arg, SERVICE_DOWN_STANZA, seq, 0, wire);
+    send_down(arg, SERVICE_DOWN_STANZA, seq, 0, wire);
 }
 
 static void service_stream_safe_moved(void *arg, uint64_t safe)
 {
-    tell_device(arg, SERVICE_DOWN_TOLD, safe, 0, SPAN(""));
+    send_down(arg, SERVICE_DOWN_TOLD, safe, 0, SPAN(""));
 }
 
 static void service_stream_window(void *arg, bool is_open)
@@ -191,7 +193,7 @@ static void service_stream_ended(void *arg, enum session_end why)
     struct service_stream *s = arg;
     s->session = NULL;
     s->is_over = true;
-    tell_device(s, SERVICE_DOWN_ENDED, why, 0, SPAN(""));
+    send_down(s, SERVICE_DOWN_ENDED, why, 0, SPAN(""));
 }
 
 static const struct frontend frontend = {.describe = service_stream_describe,
@@ -217,8 +219,8 @@ static void node_bound(void *arg, int rc, struct session *session)
         session_enable_acks(session, true);
         session_set_carbons(session, s->device->number % 2);
     }
-    tell_device(s, SERVICE_DOWN_BOUND, (uint64_t)-rc, 0,
-                session ? session_info_id(session) : SPAN(""));
+    send_down(s, SERVICE_DOWN_BOUND, (uint64_t)-rc, 0,
+              session ? session_info_id(session) : SPAN(""));
 }
 
 static void node_resumed(void *arg, enum session_resumed outcome, struct session *session,
@@ -229,10 +231,9 @@ static void node_resumed(void *arg, enum session_resumed outcome, struct session
     s->session = outcome == SESSION_RESUMED ? session : NULL;
     s->is_over = !s->session;
     if (s->session)
-        tell_device(s, SERVICE_DOWN_RESUMED, h, session->live.presence_n & UINT32_MAX,
-                    SPAN(""));
+        send_down(s, SERVICE_DOWN_RESUMED, h, session->live.presence_n & UINT32_MAX, SPAN(""));
     else
-        tell_device(s, SERVICE_DOWN_REFUSED, outcome, h, SPAN(""));
+        send_down(s, SERVICE_DOWN_REFUSED, outcome, h, SPAN(""));
 }
 
 static void service_stream_send(struct service_stream *s, size_t number)
@@ -260,7 +261,7 @@ static void service_stream_send(struct service_stream *s, size_t number)
     session_send(s->session, n, p);
     packet_unref(p);
     if (service_mutant_is(SERVICE_MUTANT_HASTY_ANSWER))
-        tell_device(s, SERVICE_DOWN_TOLD, n & UINT32_MAX, 0, SPAN(""));
+        send_down(s, SERVICE_DOWN_TOLD, n & UINT32_MAX, 0, SPAN(""));
 }
 
 static void node_show(struct service_stream *s, bool is_available, uint64_t number,
@@ -296,19 +297,19 @@ static void node_answered(struct service_stream *s, uint64_t h)
                            s->node->number + 1, s->device->address, h);
 }
 
-static void node_served(struct service_stream *s, const struct words *w)
+static void node_served(struct service_stream *s, const struct stream_event *w)
 {
     if (!s->session)
         return;
-    if (w->word == SERVICE_UP_MESSAGE)
+    if (w->kind == SERVICE_UP_MESSAGE)
         service_stream_send(s, w->number);
-    else if (w->word == SERVICE_UP_PRESENCE || w->word == SERVICE_UP_GONE)
-        node_show(s, w->word == SERVICE_UP_PRESENCE, w->number, w->other);
-    else if (w->word == SERVICE_UP_BLOCK)
+    else if (w->kind == SERVICE_UP_PRESENCE || w->kind == SERVICE_UP_GONE)
+        node_show(s, w->kind == SERVICE_UP_PRESENCE, w->number, w->other);
+    else if (w->kind == SERVICE_UP_BLOCK)
         service_block_serve(s->session, w->number);
-    else if (w->word == SERVICE_UP_ANSWER)
+    else if (w->kind == SERVICE_UP_ANSWER)
         node_answered(s, w->number);
-    else if (w->word == SERVICE_UP_CLOSE) {
+    else if (w->kind == SERVICE_UP_CLOSE) {
         session_close(s->session);
         s->session = NULL;
         s->is_over = true;
@@ -317,22 +318,22 @@ static void node_served(struct service_stream *s, const struct words *w)
         session_request_ack(s->session);
 }
 
-static void node_heard(struct message *m, void *owner)
+static void node_received(struct message *m, void *owner)
 {
-    struct words *w = (struct words *)m;
+    struct stream_event *w = (struct stream_event *)m;
     struct service_stream *s = w->stream;
     struct im_worker *worker = im_worker_of(s->node->im, user_of(s->device));
     (void)owner;
     if (!node_is_there(s) || s->is_over)
         (void)0;
-    else if (w->word == SERVICE_UP_LOST)
+    else if (w->kind == SERVICE_UP_LOST)
         node_lost(s);
-    else if (w->word == SERVICE_UP_BIND)
+    else if (w->kind == SERVICE_UP_BIND)
         session_bind(worker,
                      &(struct session_options){.user = user_of(s->device),
                                                .resource = span_text(s->device->resource)},
                      &frontend, s, node_bound, &s->request);
-    else if (w->word == SERVICE_UP_RESUME)
+    else if (w->kind == SERVICE_UP_RESUME)
         session_resume(worker, user_of(s->device), span_of(w->text, w->size),
                        (uint32_t)w->number, &frontend, s, node_resumed, &s->request);
     else
@@ -357,24 +358,24 @@ struct service_stream *service_stream_open(struct service_device *d, size_t node
     return s;
 }
 
-void service_stream_say(struct service_stream *s, enum service_word word, uint64_t number)
+void service_stream_send_up(struct service_stream *s, enum service_event kind, uint64_t number)
 {
-    struct words w = {.word = word, .number = number, .other = s->device->session};
-    if (word == SERVICE_UP_RESUME) {
+    struct stream_event w = {.kind = kind, .number = number, .other = s->device->session};
+    if (kind == SERVICE_UP_RESUME) {
         memcpy(w.text, s->device->id, SESSION_ID_SIZE);
         w.size = SESSION_ID_SIZE;
     }
-    words_send(s, &w, 0);
+    event_send(s, &w, 0);
 }
 
 void service_stream_leave(struct service_stream *s)
 {
-    const struct words w = {.word = SERVICE_UP_LOST};
+    const struct stream_event w = {.kind = SERVICE_UP_LOST};
     /* A client that abandons a bind or resume closes the connection at once. Otherwise a paused
      * node could not tell that stale request from a new one. */
     const bool is_said = s->device->state == SERVICE_ASKING;
     s->is_left = true;
-    words_send(s, &w, is_said ? 0 : service_below(s->device->service, NOTICE_US));
+    event_send(s, &w, is_said ? 0 : service_below(s->device->service, NOTICE_US));
 }
 
 size_t service_stream_node(const struct service_stream *s)
@@ -391,8 +392,8 @@ void service_stream_crash(struct service_node *n)
         s->cut_us = life->clock.now_us + service_below(life, DELAY_US);
         if (s->is_left)
             continue;
-        const struct words w = {.word = SERVICE_DOWN_LOST};
-        words_send(s, &w, DELAY_US + service_below(life, BROKEN_US));
+        const struct stream_event w = {.kind = SERVICE_DOWN_LOST};
+        event_send(s, &w, DELAY_US + service_below(life, BROKEN_US));
     }
 }
 
@@ -402,7 +403,7 @@ void service_stream_done(struct service *life)
         struct service_stream *s = life->streams;
         life->streams = s->next;
         while (s->first) {
-            struct words *w = s->first;
+            struct stream_event *w = s->first;
             s->first = w->next;
             sim_clock_cancel(&life->clock, &w->event);
             free(w);
