@@ -10,6 +10,11 @@ set(our_warnings
     -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes
     -Wvla -Wundef -Wpointer-arith -Wwrite-strings -Wimplicit-fallthrough -Wformat=2)
 
+find_program(CCACHE ccache)
+if(CCACHE AND NOT CMAKE_C_COMPILER_LAUNCHER)
+    set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
+endif()
+
 include(deploy/cmake/libraries.cmake)
 include(deploy/cmake/protos.cmake)
 include(deploy/cmake/web.cmake)

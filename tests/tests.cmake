@@ -1,5 +1,28 @@
 # SPDX-License-Identifier: Apache-2.0
 pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
+set(PYTHON /usr/bin/python3 -B) # Debian's, which its python3-* packages belong to
+
+# One translation unit for a folder halves the time to compile. The other layers and node/im keep
+# one object for each module, because tests wrap or replace their functions. If a new static name
+# collides with one in another file of its folder, configure again.
+option(PRESENCED_UNITY "Compile the upper layers a folder at a time" OFF)
+function(compile_by_folder target)
+    get_target_property(sources ${target} SOURCES)
+    list(FILTER sources EXCLUDE REGEX "^node/im/")
+    execute_process(COMMAND ${PYTHON} tests/support/source_groups.py ${sources}
+                    WORKING_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE groups
+                    COMMAND_ERROR_IS_FATAL ANY)
+    foreach(source group IN ZIP_LISTS sources groups)
+        set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
+    endforeach()
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+    target_compile_options(${target} PRIVATE -Wno-shadow) # it would compare different files
+endfunction()
+if(PRESENCED_UNITY)
+    foreach(target services admin node presencectl)
+        compile_by_folder(${target})
+    endforeach()
+endif()
 
 # The load generator: its parts as a library, which unit tests and fuzzers link too.
 file(GLOB load_sources CONFIGURE_DEPENDS tests/bench/load/*.c)
@@ -12,9 +35,9 @@ if(PRESENCED_JEMALLOC) # it shares the cores with the server, and glibc's malloc
     target_link_libraries(xmpp_load PRIVATE PkgConfig::JEMALLOC)
 endif()
 
-# Nodes of other days, which speak other versions of the link protocol: what tomorrow's says to
-# today's (tests/scenario/cluster_care.py). Their own objects come before those of the library.
-function(add_other_day name oldest newest)
+# Nodes that speak other versions of the link protocol (tests/scenario/cluster_care.py). Their own
+# objects replace those of the library.
+function(add_link_variant name oldest newest)
     add_program(${name} node node/presenced_main.c cluster/link/linkhello.c cluster/join/join_client.c
                 cluster/join/join_server.c)
     target_link_libraries(${name} PRIVATE build_version)
@@ -22,8 +45,8 @@ function(add_other_day name oldest newest)
     target_compile_definitions(${name} PRIVATE LINKHELLO_OLDEST=${oldest}
                                LINKHELLO_NEWEST=${newest})
 endfunction()
-add_other_day(presenced_tomorrow 1 2)
-add_other_day(presenced_later 2 2)
+add_link_variant(presenced_tomorrow 1 2)
+add_link_variant(presenced_later 2 2)
 
 # For nodes under libfaketime: jemalloc asks for the time before that is ready.
 add_program(presenced_libc node node/presenced_main.c)
@@ -34,22 +57,22 @@ set_target_properties(presenced_libc PROPERTIES EXCLUDE_FROM_ALL ON)
 add_library(failing_sync MODULE EXCLUDE_FROM_ALL tests/support/failing_sync.c)
 target_compile_options(failing_sync PRIVATE ${our_warnings})
 
-# What a link between nodes costs (tests/bench/README.md), live messages, and a disk's synced
-# writes; built when asked for.
+# Benchmarks of a link between nodes, of transient messages and of synced writes
+# (tests/bench/README.md); built only by name.
 foreach(bench link_bench live_bench sync_bench)
     add_executable(${bench} EXCLUDE_FROM_ALL tests/bench/${bench}.c)
     target_compile_options(${bench} PRIVATE ${our_warnings})
     target_link_libraries(${bench} PRIVATE cluster PkgConfig::CMOCKA)
 endforeach()
 
-# Hundreds of programs follow: where lld is there, each is linked in a third of the time.
+# Hundreds of programs follow. lld, if it is installed, links each in a third of the time.
 include(CheckLinkerFlag)
 check_linker_flag(C -fuse-ld=lld HAS_LLD)
 if(HAS_LLD)
     add_link_options(-fuse-ld=lld)
 endif()
 
-# Their state databases are copies of one that is made here, on a disk without patience.
+# Unit tests copy an empty state database that is made here, and skip its syncs to disk.
 set(blankstate ${PROJECT_BINARY_DIR}/blankstate)
 add_executable(make_blankstate tests/support/blankstate_main.c)
 target_compile_options(make_blankstate PRIVATE ${our_warnings})
@@ -64,10 +87,23 @@ target_link_libraries(quickdisk PUBLIC replication)
 target_link_options(quickdisk INTERFACE LINKER:--wrap=rocks_open)
 add_dependencies(quickdisk blankstate)
 
+# The program test_NAME, as the test unit.NAME. In the release build only the libraries under
+# test are optimized, and the programs have no debug information, which would be most of each link.
+add_custom_target(unit_tests)
+function(add_unit_test name source)
+    add_executable(test_${name} ${source})
+    target_compile_options(test_${name} PRIVATE ${our_warnings}
+                           $<$<CONFIG:RelWithDebInfo>:-O0 -g0 -U_FORTIFY_SOURCE>)
+    target_link_options(test_${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:LINKER:--strip-debug>)
+    target_link_libraries(test_${name} PRIVATE ${ARGN} PkgConfig::CMOCKA)
+    add_dependencies(unit_tests test_${name})
+    add_test(NAME unit.${name} COMMAND test_${name})
+    set_tests_properties(unit.${name} PROPERTIES LABELS unit)
+endfunction()
+
 # tests/unit/FOLDER/test_X.c tests FOLDER/X.c or X.h and links only that file's layer and
 # the lower ones, so that a call into a higher layer cannot link.
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS tests/unit/test_*.c)
-file(GLOB test_support CONFIGURE_DEPENDS tests/support/*.c)
 foreach(folder base proto replication cluster cluster/services admin node)
     cmake_path(GET folder FILENAME layer)
     file(GLOB_RECURSE files ${folder}/*.[ch])
@@ -85,19 +121,15 @@ foreach(test ${unit_tests})
     if(NOT found)
         message(FATAL_ERROR "${test}: no layer has a file ${name}.c or ${name}.h")
     endif()
-    add_executable(test_${name} ${test})
-    target_compile_options(test_${name} PRIVATE ${our_warnings})
-    target_link_libraries(test_${name} PRIVATE ${found} PkgConfig::CMOCKA)
+    add_unit_test(${name} ${test} ${found})
     if(NOT found MATCHES "^(base|proto|load)$")
         target_link_libraries(test_${name} PRIVATE quickdisk)
     endif()
     target_compile_definitions(test_${name} PRIVATE
                                GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/unit/golden")
-    add_test(NAME unit.${name} COMMAND test_${name})
-    set_tests_properties(unit.${name} PROPERTIES LABELS unit)
 endforeach()
 
-# Without libFuzzer the fuzzers are only compiled, by name: so the lint sees them.
+# Without libFuzzer the fuzzers are only an object library, so that the lint sees them.
 if(NOT PRESENCED_FUZZ)
     file(GLOB fuzzers CONFIGURE_DEPENDS tests/fuzz/fuzz_*.c)
     add_library(fuzzers OBJECT EXCLUDE_FROM_ALL ${fuzzers})
@@ -108,7 +140,7 @@ endif()
 include(tests/blackbox/blackbox.cmake)
 include(tests/sim/sim.cmake)
 
-# Our code against a library that nobody here wrote, in one process.
+# Our SASL server against GNU SASL's client, in one process.
 pkg_check_modules(GSASL REQUIRED IMPORTED_TARGET libgsasl)
 add_executable(interop_gsasl tests/interop/gsasl_client.c)
 target_compile_options(interop_gsasl PRIVATE ${our_warnings})
@@ -130,7 +162,6 @@ add_test(NAME tidy.names COMMAND ${PROJECT_SOURCE_DIR}/tests/tidy/check_names.sh
 set_tests_properties(tidy.layers tidy.names PROPERTIES LABELS tidy)
 
 # Each check of check_source.py is a test; check_faults.py sees each of them fail.
-set(PYTHON /usr/bin/python3 -B) # Debian's, which its python3-* packages belong to
 execute_process(COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_source.py --list
                 OUTPUT_VARIABLE checks COMMAND_ERROR_IS_FATAL ANY)
 string(REGEX MATCHALL "[a-z_]+" checks "${checks}")
@@ -145,6 +176,9 @@ add_test(NAME tidy.cycles COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/che
 add_test(NAME tidy.cycles_faults
          COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_cycles_faults.py)
 set_tests_properties(tidy.cycles tidy.cycles_faults PROPERTIES LABELS tidy)
+if(PRESENCED_UNITY) # both read one object for each module
+    set_tests_properties(tidy.names tidy.cycles PROPERTIES DISABLED ON)
+endif()
 add_test(NAME tidy.systemd COMMAND ${PROJECT_SOURCE_DIR}/tests/tidy/check_systemd.sh
          ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.python COMMAND ${PYTHON} ${PROJECT_SOURCE_DIR}/tests/tidy/check_python.py)

@@ -72,7 +72,11 @@ foreach(test ${sim_tests})
 endforeach()
 target_compile_definitions(sim_rocksdb_real PRIVATE ROCKSDB_LIBRARY="${ROCKSDB_LINK_LIBRARIES}")
 
-# The units of the storage layer once more, over the database in memory.
+# The rest repeats the storage layer's unit tests over the database in memory (tests/run --all).
+option(PRESENCED_SIM_STORE_TESTS "Build the store's unit tests over the simulated RocksDB" OFF)
+if(NOT PRESENCED_SIM_STORE_TESTS)
+    return()
+endif()
 set(storage_tests)
 foreach(name apply_* read* statedb raftdb applier logwriter storemetrics replica)
     file(GLOB_RECURSE found CONFIGURE_DEPENDS tests/unit/replication/test_${name}.c)

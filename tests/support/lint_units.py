@@ -3,8 +3,7 @@
 
     lint_units.py BUILD
 
-Most of the time goes into the headers, so the files of a folder are checked as one translation
-unit. Files that define the same name go into different units. If a unit has a finding, its
+The files are checked in the translation units of source_groups.py. If a unit has a finding, its
 files are checked one by one, and only that result counts.
 """
 
@@ -12,49 +11,30 @@ import collections
 import json
 import os
 import pathlib
-import re
 import shlex
 import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 
+from source_groups import groups_of
+
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 FOLDERS = ("base", "proto", "replication", "cluster", "admin", "node", "tests")
 CHECKS = "-clang-analyzer-*"
-DEFINITIONS = (
-    r"^static [^=(;{]*?(\w+)\s*[(\[=;,]",
-    r"^(?:static )?(?:const )?(?:struct|union|enum) (\w+) \{",
-    r"^#define (\w+)",
-    r"^(?:typedef .*|\}) \*?(\w+)(?:\[\w*\])*(?: =|;)",
-)
 ENTRIES = ("main", "LLVMFuzzerTestOneInput")  # renamed in a unit
 UNIT_FLAGS = ("-Wno-missing-prototypes", "-Wno-shadow")  # both would come from the joining
 
 
-def defined_names(path):
-    text = path.read_text()
-    names = {name for pattern in DEFINITIONS for name in re.findall(pattern, text, re.M)}
-    for body in re.findall(r"^enum[^{(;]*\{(.*?)\}", text, re.M | re.S):
-        names.update(re.findall(r"\b[A-Z]\w*(?=\s*(?:[=,]|/\*|$))", body))
-    return names
-
-
 def units_of(build):
     """Lists of (file, flags), for files with the same folder and flags."""
-    groups = collections.defaultdict(list)
+    paths = collections.defaultdict(list)
     for entry in json.loads((build / "compile_commands.json").read_text()):
         path = pathlib.Path(entry["file"])
         if not any(path.is_relative_to(ROOT / folder) for folder in FOLDERS):
             continue
         flags = shlex.split(entry["command"])[1:]
-        flags = tuple(flags[: flags.index("-o")])
-        names, units = defined_names(path), groups[path.parent, flags]
-        unit = next((unit for unit in units if not unit[1] & names), None)
-        if not unit:
-            units.append(unit := ([], set()))
-        unit[0].append(path)
-        unit[1].update(names)
-    return [(files, flags) for (_, flags), units in groups.items() for files, _ in units]
+        paths[tuple(flags[: flags.index("-o")])].append(path)
+    return [(files, flags) for flags in paths for files in groups_of(paths[flags])]
 
 
 def tidy(build, path, flags, *options):

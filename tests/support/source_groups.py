@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Sorts C files into groups that compile as one translation unit.
+
+    source_groups.py FILE...     prints the group of each file, as a CMake list
+
+Half of a file's compile time goes into its headers, which a group reads once. A group holds files
+of one folder that define no name twice.
+"""
+
+import collections
+import pathlib
+import re
+import sys
+
+DEFINITIONS = (
+    r"^static [^=(;{]*?(\w+)\s*[(\[=;,]",
+    r"^(?:static )?(?:const )?(?:struct|union|enum) (\w+) \{",
+    r"^#define (\w+)",
+    r"^(?:typedef .*|\}) \*?(\w+)(?:\[\w*\])*(?: =|;)",
+)
+
+
+def defined_names(path):
+    text = path.read_text()
+    names = {name for pattern in DEFINITIONS for name in re.findall(pattern, text, re.M)}
+    for body in re.findall(r"^enum[^{(;]*\{(.*?)\}", text, re.M | re.S):
+        names.update(re.findall(r"\b[A-Z]\w*(?=\s*(?:[=,]|/\*|$))", body))
+    return names
+
+
+def groups_of(paths):
+    """Lists of paths."""
+    folders = collections.defaultdict(list)
+    for path in paths:
+        names, groups = defined_names(path), folders[path.parent]
+        group = next((group for group in groups if not group[1] & names), None)
+        if not group:
+            groups.append(group := ([], set()))
+        group[0].append(path)
+        group[1].update(names)
+    return [files for groups in folders.values() for files, _ in groups]
+
+
+if __name__ == "__main__":
+    sources = [pathlib.Path(argument) for argument in sys.argv[1:]]
+    first = {path: group[0].stem for group in groups_of(sources) for path in group}
+    print(";".join(first[path] for path in sources), end="")
