@@ -13,7 +13,7 @@
 #include "tests/sim/sim_rocksdb.h"
 
 enum {
-    DISK_FAULTS_MAX = 4, /* one for each database, twice */
+    DISK_FAULTS_MAX = 4, /* restart attempts: two for each database */
     LEADER_S = 5,        /* virtual time after the faults end, until a commit */
     HEALING_S = 60,      /* the same, until full recovery */
     /* Protobuf tags of RequestVote and its result (fields 6 and 7 of a Raft message). */
@@ -31,7 +31,7 @@ bool sim_life_may(const struct sim_life *l, enum sim_life_fault fault)
     return !l->is_healing && (l->faults & (uint32_t)fault);
 }
 
-/* Two runs of one seed must agree in this. */
+/* Adds an event to the trace hash, which must be equal for two runs of one seed. */
 static void life_trace(struct sim_life *l, uint64_t number)
 {
     l->report->trace.hash =

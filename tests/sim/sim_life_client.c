@@ -21,7 +21,7 @@ struct sim_life_op {
     struct sim_life_op *next; /* the machine's pending operations */
     size_t machine;
     enum op_kind kind;
-    size_t number;             /* of the message, or the value */
+    size_t number;             /* the message's number, or the value written */
     size_t at;                 /* register */
     uint64_t began, completed; /* logical time and history.completed at the start */
 };

@@ -117,7 +117,7 @@ static struct sim_rocksdb_database *find_live(const struct marker *m)
     return NULL;
 }
 
-/* The rows that a directory stands for, or NULL and why. */
+/* Returns the rows that a directory refers to, or NULL with a message in why. */
 static const struct sim_store *find_store(const char *path, const struct marker *m,
                                           struct strbuf *why)
 {
@@ -340,8 +340,8 @@ void rocksdb_checkpoint_object_destroy(rocksdb_checkpoint_t *checkpoint)
     free(checkpoint);
 }
 
-/* With a log_size_for_flush of 0 it writes tables first, which syncs; beyond, it copies the
- * log as it is. */
+/* If log_size_for_flush is 0, it first flushes the tables, which syncs. Otherwise it copies the
+ * write-ahead log as it is. */
 void rocksdb_checkpoint_create(rocksdb_checkpoint_t *checkpoint, const char *checkpoint_dir,
                                uint64_t log_size_for_flush, char **errptr)
 {

@@ -27,7 +27,7 @@ struct rocksdb_column_family_handle_t {
     uint32_t family;
 };
 
-/* The few options that mean something here. */
+/* The few options that the simulation uses. */
 struct rocksdb_options_t {
     bool may_create, may_create_families;
 };

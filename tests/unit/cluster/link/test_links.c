@@ -284,7 +284,7 @@ static void only_a_node_certificate_is_accepted(void **state)
     assert_string_equal(why.data, "not a node certificate");
     pem.key = SPAN("none");
     assert_int_equal(links_set_credentials(w.nodes[0].links, &pem, &why), ERR_TLS);
-    linkworld_introduce(&w, 0, 1); /* the former ones are still good */
+    linkworld_introduce(&w, 0, 1); /* the previous credentials still work */
     LINKWORLD_UNTIL(&w, w.nodes[0].ups == 1);
     strbuf_done(&why);
     clustercert_done(&admin);

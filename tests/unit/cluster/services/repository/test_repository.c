@@ -193,7 +193,7 @@ static void which_backups_stay(void **unused)
 {
     static const struct {
         const char *name;
-        const char *backups; /* of days 1, 2, ...: good, with a warning, damaged */
+        const char *backups; /* for days 1, 2, ...: g good, w warning, d damaged */
         uint32_t count, since_day;
         const char *latest, *kept;
     } rows[] = {
