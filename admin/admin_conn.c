@@ -216,7 +216,7 @@ static void conn_idle_expired(struct wheel_timer *timer, void *arg)
         bytestream_close(conn->endpoint.stream);
         return;
     }
-    conn->had_request = false;
+    conn->had_request = is_busy; /* IDLE_MS starts only after that request has ended */
     wheel_set(loop_wheel(conn->home->loop), timer,
               loop_now_ms(conn->home->loop) + (is_busy ? BUSY_MS : IDLE_MS));
 }

@@ -2,16 +2,24 @@
 #include "admin/cli/core/cli_client.h"
 
 #include "admin/cli/core/cli_transport.h"
+#include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "proto/http/h2_client.h"
 #include "proto/rpc/rpc_client.h"
 
-enum { ANSWER_MAX = 64 << 20 }; /* bytes; list pages are far smaller */
+enum {
+    ANSWER_MAX = 64 << 20, /* bytes; list pages are far smaller */
+    /* A node closes a connection that has no request within 15 s, or none for 5 minutes after
+     * that. These are far shorter, so that no request is on its way when the node closes. */
+    UNUSED_MAX_MS = 3000,
+    IDLE_MAX_MS = 60000,
+};
 
 struct cli_client {
     struct cli_transport *transport;
     struct h2_client *http;
+    uint64_t usable_until_ms; /* a later call needs a new connection */
     uint32_t timeout_ms;
     bool is_consistent;
     const char *token;
@@ -25,6 +33,14 @@ static void client_wrote(void *arg)
     (void)arg; /* client_run() fetches the output itself */
 }
 
+static void client_start_http(struct cli_client *c)
+{
+    const struct h2_client_events events = {.wrote = client_wrote};
+    h2_client_free(c->http);
+    c->http = h2_client_new(&events);
+    c->usable_until_ms = monoclock_ms() + UNUSED_MAX_MS;
+}
+
 struct cli_client *cli_client_open(const struct cli_endpoint *where, struct strbuf *why,
                                    struct strbuf *hint)
 {
@@ -32,12 +48,11 @@ struct cli_client *cli_client_open(const struct cli_endpoint *where, struct strb
     if (!transport)
         return NULL;
     struct cli_client *c = mem_zeroed(1, sizeof(*c));
-    const struct h2_client_events events = {.wrote = client_wrote};
     c->transport = transport;
     c->timeout_ms = where->timeout_ms;
     c->is_consistent = where->is_consistent;
     c->token = where->token;
-    c->http = h2_client_new(&events);
+    client_start_http(c);
     return c;
 }
 
@@ -100,6 +115,20 @@ static int client_run(struct cli_client *c)
     return 0;
 }
 
+/* Returns false, with the reply filled in, if the node is unreachable. */
+static bool client_ensure_connection(struct cli_client *c, struct cli_reply *reply)
+{
+    if (monoclock_ms() < c->usable_until_ms && !h2_client_is_done(c->http) &&
+        !cli_transport_is_closed(c->transport))
+        return true;
+    if (cli_transport_reconnect(c->transport, &reply->message, &reply->hint) < 0) {
+        reply->status = RPC_STATUS_UNAVAILABLE;
+        return false;
+    }
+    client_start_http(c);
+    return true;
+}
+
 void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMessage *request,
                      const ProtobufCMessageDescriptor *answer, struct cli_reply *ret_reply)
 {
@@ -119,6 +148,8 @@ void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMess
                                              .events = &events,
                                              .arg = c};
     *ret_reply = (struct cli_reply){0};
+    if (!client_ensure_connection(c, ret_reply))
+        return;
     c->reply = ret_reply;
     c->type = answer;
     c->is_over = false;
@@ -128,6 +159,7 @@ void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMess
         rpc_client_finish(call);
     }
     const int rc = call ? client_run(c) : RPC_STATUS_UNAVAILABLE;
+    c->usable_until_ms = rc == 0 ? monoclock_ms() + IDLE_MAX_MS : 0;
     if (c->is_over)
         return;
     if (call)

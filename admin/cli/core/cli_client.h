@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A blocking gRPC client for sequential calls over the admin socket or TLS. */
+/* A blocking gRPC client for sequential calls over the admin socket or TLS.
+ *
+ * Any time may pass before a call. The client connects again first if the node has closed the
+ * connection, or may soon close it as idle. It never repeats a request that it has begun to
+ * send, because the node may have applied it. */
 #pragma once
 
 #include <protobuf-c/protobuf-c.h>
@@ -28,7 +32,8 @@ struct cli_endpoint {
 
 struct cli_client;
 
-/* Returns NULL and fills in why and hint if the node is unreachable. */
+/* Connects at once, so that nobody answers a prompt for a node that is down. Returns NULL and
+ * fills in why and hint if the node is unreachable. The endpoint's texts are borrowed. */
 struct cli_client *cli_client_open(const struct cli_endpoint *where, struct strbuf *why,
                                    struct strbuf *hint);
 void cli_client_free(struct cli_client *c);

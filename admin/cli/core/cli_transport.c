@@ -18,6 +18,8 @@
 enum { AUTHORITY_SIZE = 300 };
 
 struct cli_transport {
+    const char *socket; /* borrowed; NULL: TCP to place */
+    uint32_t timeout_ms;
     int fd;
     SSL_CTX *ctx;
     SSL *ssl;
@@ -25,14 +27,21 @@ struct cli_transport {
     char authority[AUTHORITY_SIZE];
 };
 
+static void transport_close(struct cli_transport *t)
+{
+    SSL_free(t->ssl);
+    t->ssl = NULL;
+    if (t->fd >= 0)
+        (void)close(t->fd);
+    t->fd = -1;
+}
+
 void cli_transport_free(struct cli_transport *t)
 {
     if (!t)
         return;
-    SSL_free(t->ssl);
+    transport_close(t);
     SSL_CTX_free(t->ctx);
-    if (t->fd >= 0)
-        (void)close(t->fd);
     free(t);
 }
 
@@ -139,8 +148,8 @@ static int transport_fail_tls(struct cli_transport *t, struct strbuf *why, struc
     return -1;
 }
 
-static int transport_start_tls(struct cli_transport *t, const struct cli_endpoint *where,
-                               struct strbuf *why, struct strbuf *hint)
+static int transport_configure_tls(struct cli_transport *t, const struct cli_endpoint *where,
+                                   struct strbuf *why, struct strbuf *hint)
 {
     static const unsigned char alpn[] = {2, 'h', '2'};
     t->ctx = SSL_CTX_new(TLS_client_method());
@@ -159,7 +168,12 @@ static int transport_start_tls(struct cli_transport *t, const struct cli_endpoin
         return transport_fail_tls(t, why, hint, "the key cannot be used");
     }
     (void)SSL_CTX_set_alpn_protos(t->ctx, alpn, sizeof(alpn));
+    return 0;
+}
 
+static int transport_start_tls(struct cli_transport *t, struct strbuf *why, struct strbuf *hint)
+{
+    ERR_clear_error(); /* of an earlier connection */
     t->ssl = SSL_new(t->ctx);
     uint8_t bytes[16];
     const bool is_ip = inet_pton(AF_INET, t->place.host, bytes) == 1 ||
@@ -184,29 +198,46 @@ static int transport_start_tls(struct cli_transport *t, const struct cli_endpoin
     return 0;
 }
 
+int cli_transport_reconnect(struct cli_transport *t, struct strbuf *why, struct strbuf *hint)
+{
+    transport_close(t);
+    int rc = t->socket ? transport_open_socket(t, t->socket, why, hint)
+                       : transport_open_tcp(t, t->timeout_ms, why, hint);
+    if (rc == 0 && !t->socket)
+        rc = transport_start_tls(t, why, hint);
+    if (rc == 0)
+        transport_set_timeout(t->fd, t->timeout_ms);
+    else
+        transport_close(t);
+    return rc;
+}
+
 struct cli_transport *cli_transport_open(const struct cli_endpoint *where, struct strbuf *why,
                                          struct strbuf *hint)
 {
     struct cli_transport *t = mem_zeroed(1, sizeof(*t));
     t->fd = -1;
-    int rc;
-    if (where->socket) {
-        rc = transport_open_socket(t, where->socket, why, hint);
-    } else {
+    t->socket = where->socket;
+    t->timeout_ms = where->timeout_ms;
+    int rc = 0;
+    if (!where->socket) {
         cli_transport_split(where->node, "9443", &t->place);
         (void)snprintf(t->authority, sizeof(t->authority),
                        strchr(t->place.host, ':') ? "[%s]:%s" : "%s:%s", t->place.host,
                        t->place.port);
-        rc = transport_open_tcp(t, where->timeout_ms, why, hint);
-        if (rc == 0)
-            rc = transport_start_tls(t, where, why, hint);
+        rc = transport_configure_tls(t, where, why, hint);
     }
-    if (rc < 0) {
+    if (rc < 0 || cli_transport_reconnect(t, why, hint) < 0) {
         cli_transport_free(t);
         return NULL;
     }
-    transport_set_timeout(t->fd, where->timeout_ms);
     return t;
+}
+
+bool cli_transport_is_closed(const struct cli_transport *t)
+{
+    struct pollfd watched = {.fd = t->fd, .events = POLLRDHUP};
+    return t->fd < 0 || poll(&watched, 1, 0) > 0;
 }
 
 int cli_transport_write(struct cli_transport *t, const void *bytes, size_t size)

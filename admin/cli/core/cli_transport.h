@@ -18,9 +18,17 @@ struct cli_transport_place {
 void cli_transport_split(const char *node, const char *port,
                          struct cli_transport_place *ret_place);
 
+/* Reads the endpoint's TLS files, which may prompt for a passphrase, and then connects. Returns
+ * NULL and fills in why and hint on failure. */
 struct cli_transport *cli_transport_open(const struct cli_endpoint *where, struct strbuf *why,
                                          struct strbuf *hint);
 void cli_transport_free(struct cli_transport *t);
+
+/* Replaces the connection with a new one. Returns 0, or -1 with why and hint filled in. */
+int cli_transport_reconnect(struct cli_transport *t, struct strbuf *why, struct strbuf *hint);
+
+/* Whether the node has closed the connection. It does not block. */
+bool cli_transport_is_closed(const struct cli_transport *t);
 
 /* Writes all bytes. Returns 0 or -1. */
 int cli_transport_write(struct cli_transport *t, const void *bytes, size_t size);
