@@ -72,7 +72,7 @@ static void chat_wakes_only_the_shards_of_local_users(void **state)
     loop_free(loop);
 }
 
-static void the_interest_table_misses_nobody(void **state)
+static void the_interest_table_has_no_false_negatives(void **state)
 {
     (void)state;
     enum { USERS = 25000 };
@@ -95,7 +95,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(chat_wakes_only_the_shards_of_local_users),
-        cmocka_unit_test(the_interest_table_misses_nobody),
+        cmocka_unit_test(the_interest_table_has_no_false_negatives),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

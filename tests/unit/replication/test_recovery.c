@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A node whose cluster has lost its majority, as it lies on the disk, and what becomes of it.
- */
+/* Offline recovery of a node whose cluster has lost its quorum. */
 #include "tests/support/unit.h"
 
 #include "base/util/mem.h"
@@ -20,8 +19,8 @@ struct world {
     uint64_t last_index;
 };
 
-/* The log of node 1 of three: nothing of its state was flushed, and the last entries may not be
- * committed. */
+/* Writes the log of node 1 of three. No state is flushed, and the last entries may be
+ * uncommitted. */
 static void write_log(struct world *w, struct span entries, bool is_alone)
 {
     struct raftdb *db = NULL;
@@ -125,7 +124,7 @@ static void assert_node(const struct statedb_view *view, uint64_t id, bool is_lo
     store__node_row__free_unpacked(row, NULL);
 }
 
-static void the_survivor_leads_with_all_it_had(void **state)
+static void the_survivor_leads_with_its_whole_log(void **state)
 {
     (void)state;
     struct world w;
@@ -162,7 +161,7 @@ static void the_survivor_leads_with_all_it_had(void **state)
     tempdir_remove(&w.dir);
 }
 
-static void looking_changes_nothing(void **state)
+static void inspecting_changes_nothing(void **state)
 {
     (void)state;
     struct world w;
@@ -180,7 +179,7 @@ static void looking_changes_nothing(void **state)
     tempdir_remove(&w.dir);
 }
 
-static void who_needs_none_is_told(void **state)
+static void needless_or_impossible_recovery_is_refused(void **state)
 {
     (void)state;
     struct world w;
@@ -200,9 +199,9 @@ static void who_needs_none_is_told(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_survivor_leads_with_all_it_had),
-        cmocka_unit_test(looking_changes_nothing),
-        cmocka_unit_test(who_needs_none_is_told),
+        cmocka_unit_test(the_survivor_leads_with_its_whole_log),
+        cmocka_unit_test(inspecting_changes_nothing),
+        cmocka_unit_test(needless_or_impossible_recovery_is_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

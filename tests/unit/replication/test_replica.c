@@ -30,11 +30,11 @@ struct client {
     uint64_t open_count;
     uint64_t done_count;
     uint64_t stamp_us, index;
-    int acked_fd;          /* numbers are told here once they are acknowledged; -1: nowhere */
+    int acked_fd;          /* acknowledged numbers are written here; -1: none */
     int rc;                /* of the first refusal */
     struct wakeup *wakeup; /* closed at the end, if open */
     uint64_t heard;
-    const Store__Command *command; /* proposed instead of settings, if there is one */
+    const Store__Command *command; /* if set, proposed instead of settings */
 };
 
 struct setting_proposal {
@@ -64,7 +64,7 @@ static void setting_answered(struct proposal *p, void *owner)
         assert_non_null(p->result);
         assert_int_equal(p->result->outcome, STORE__RESULT__OUTCOME__DONE);
         assert_true(p->result->stamp_us >= c->stamp_us);
-        assert_true(p->result->index > c->index); /* answers come in log order */
+        assert_true(p->result->index > c->index); /* results arrive in log order */
         assert_true(replica_applied(c->replica) >= p->result->index);
         c->stamp_us = p->result->stamp_us;
         c->index = p->result->index;
@@ -126,7 +126,7 @@ static void propose_begin(struct message *self, void *owner)
     free(self);
 }
 
-/* Runs a client's loop until all that it proposes is answered. */
+/* Runs a client's loop until all its proposals are answered. */
 static void client_live(struct client *c, void (*begin)(struct message *self, void *owner))
 {
     assert_int_equal(loop_new("client", 1024, &c->home), 0);
@@ -160,7 +160,7 @@ static struct replica_config config_of(const char *dir)
                                    .is_founder = true,
                                    .seed = 7,
                                    .free_space_min = 1 << 20,
-                                   .flush_size = 16 << 10}; /* often */
+                                   .flush_size = 16 << 10}; /* flush often */
 }
 
 static struct replica *replica_of(const struct replica_config *config)
@@ -217,7 +217,7 @@ static int store_teardown(void **state)
 
 /* ---- Tests ---------------------------------------------------------------------------- */
 
-static void ten_thousand_are_there_after_a_reopen(void **state)
+static void ten_thousand_entries_survive_a_reopen(void **state)
 {
     struct tempdir *dir = *state;
     const struct replica_config config = config_of(dir->path);
@@ -235,7 +235,7 @@ static void ten_thousand_are_there_after_a_reopen(void **state)
     struct replica_status status;
     replica_status(r, &status);
     assert_true(status.is_leader && status.is_ready && !status.is_failed);
-    assert_int_equal(status.epoch, 2); /* its second life */
+    assert_int_equal(status.epoch, 2); /* the second start */
     assert_int_equal(status.applied_index, status.last_index);
     replica_free(r);
 }
@@ -258,7 +258,7 @@ static void the_state_is_rebuilt_from_the_log(void **state)
     replica_free(r);
 }
 
-static void compaction_keeps_what_it_must(void **state)
+static void compaction_keeps_the_trailing_entries(void **state)
 {
     struct tempdir *dir = *state;
     struct replica_config config = config_of(dir->path);
@@ -283,7 +283,7 @@ static void compaction_keeps_what_it_must(void **state)
         assert_setting(r, i);
     replica_free(r);
 
-    char path[96]; /* now the log alone does not make the state */
+    char path[96]; /* the compacted log cannot rebuild the state */
     (void)snprintf(path, sizeof(path), "%s/statedb", dir->path);
     tempdir_remove_tree(path);
     refuse_open(&config, ERR_CORRUPT, "the state was lost");
@@ -302,7 +302,7 @@ static void a_lost_log_is_noticed(void **state)
     refuse_open(&config, ERR_CORRUPT, "the log was lost");
 }
 
-static void others_are_kept_out(void **state)
+static void a_locked_or_foreign_directory_is_refused(void **state)
 {
     struct tempdir *dir = *state;
     struct replica_config config = config_of(dir->path);
@@ -326,7 +326,7 @@ static void others_are_kept_out(void **state)
     refuse_open(&config, -ENOENT, "/nonexistent/presenced");
 }
 
-static void a_write_error_ends_it(void **state)
+static void a_write_error_stops_the_replica(void **state)
 {
     struct tempdir *dir = *state;
     const char *point = "raftdb.write";
@@ -345,7 +345,7 @@ static void a_write_error_ends_it(void **state)
         replica_free(r);
         faults_reset();
 
-        r = replica_of(&config); /* what was acknowledged is there, when the log is replayed */
+        r = replica_of(&config); /* replay restores all acknowledged entries */
         assert_int_equal(propose_range(r, 5000, 5000, -1).done_count, 1);
         for (uint64_t i = 1; i <= 100 + c.done_count; i++)
             assert_setting(r, i);
@@ -353,8 +353,8 @@ static void a_write_error_ends_it(void **state)
     }
 }
 
-/* A state that is not that of the others serves nobody, now or after another start. */
-static void a_wrong_state_ends_it_for_good(void **state)
+/* A replica whose state differs from the others' stops, and refuses to start again. */
+static void a_diverged_state_stops_the_replica_permanently(void **state)
 {
     struct tempdir *dir = *state;
     const struct replica_config config = config_of(dir->path);
@@ -380,13 +380,13 @@ static void a_wrong_state_ends_it_for_good(void **state)
     refuse_open(&config, ERR_CORRUPT, "diverged from the others");
 }
 
-static void a_disk_that_fails_at_the_start_is_told_at_once(void **state)
+static void a_disk_error_at_startup_is_reported_at_once(void **state)
 {
     struct tempdir *dir = *state;
     const struct replica_config config = config_of(dir->path);
     const char *const says[] = {"first disk write", "first log entry", "term and vote"};
     for (unsigned i = 0; i < COUNT_OF(says); i++) {
-        /* What the start before has written is there. */
+        /* Each start keeps what the previous one wrote. */
         assert_int_equal(faults_arm("raftdb.write", i == 0 ? 1 : 2, 1), 0);
         refuse_open(&config, ERR_STORAGE, says[i]);
         faults_reset();
@@ -427,7 +427,7 @@ static void proposals_in_flight_are_limited(void **state)
     config.in_flight_size_max = 100; /* less than two entries */
     r = replica_of(&config);
     struct replica_status status;
-    do /* its own first entry counts as well */
+    do /* wait: its startup entry counts too */
         replica_status(r, &status);
     while (!status.is_ready);
     assert_int_equal(propose_range(r, 1, 2, -1).rc, ERR_FULL);
@@ -442,7 +442,7 @@ static uint64_t test_clock(void)
     return clock_us;
 }
 
-static void stamps_never_go_back(void **state)
+static void timestamps_never_decrease(void **state)
 {
     struct tempdir *dir = *state;
     struct replica_config config = config_of(dir->path);
@@ -477,7 +477,7 @@ static void listener_begin(struct message *self, void *owner)
     propose_begin(self, owner);
 }
 
-static void listeners_hear_of_what_is_applied(void **state)
+static void listeners_are_notified_of_applied_entries(void **state)
 {
     struct tempdir *dir = *state;
     const struct replica_config config = config_of(dir->path);
@@ -489,9 +489,9 @@ static void listeners_hear_of_what_is_applied(void **state)
     replica_free(c.replica);
 }
 
-/* ---- Messages of other members ---------------------------------------------------------- */
+/* ---- Messages from other members --------------------------------------------------------- */
 
-/* Keeps the replication thread from all else. */
+/* A message that blocks the replication thread until it is released. */
 struct holdup {
     struct message message;
     struct atomic_cell has_begun, is_over;
@@ -511,7 +511,7 @@ static void holdup_never_happens(struct message *self)
     (void)self;
 }
 
-static void mail_has_a_size_limit(void **state)
+static void the_receive_queue_has_a_size_limit(void **state)
 {
     struct tempdir *dir = *state;
     const struct replica_config config = config_of(dir->path);
@@ -528,7 +528,8 @@ static void mail_has_a_size_limit(void **state)
         assert_int_equal(replica_receive(r, 2, mail), 0);
     assert_int_equal(replica_receive(r, 2, span_of(bytes, 1)), ERR_FULL);
     atomic_cell_set(&holdup.is_over, true);
-    assert_int_equal(propose_range(r, 1, 1, -1).done_count, 1); /* all of it was read before */
+    /* the queue is drained by now */
+    assert_int_equal(propose_range(r, 1, 1, -1).done_count, 1);
     assert_int_equal(replica_receive(r, 2, mail), 0);
     replica_free(r);
     free(bytes);
@@ -536,7 +537,7 @@ static void mail_has_a_size_limit(void **state)
 
 /* ---- Killed at any moment ------------------------------------------------------------- */
 
-/* This program again, as the process to be killed: proposes without end from a number on. */
+/* The child process that is killed: proposes numbers from `from` on until then. */
 static int run_child(const char *dir, uint64_t from, int acked_fd)
 {
     const struct replica_config config = config_of(dir);
@@ -589,7 +590,7 @@ static void what_was_acknowledged_survives_kill(void **state)
         assert_true(acked >= kill_at);
 
         struct replica *r = replica_of(&config);
-        /* What the child had in the log unacknowledged may be there or not. */
+        /* Entries that the child logged but did not acknowledge may or may not be present. */
         for (uint64_t i = 1; i <= acked; i++)
             assert_setting(r, i);
         replica_free(r);
@@ -601,26 +602,29 @@ int main(int argc, char **argv)
     if (argc == 5 && strcmp(argv[1], "child") == 0)
         return run_child(argv[2], strtoull(argv[3], NULL, 10), (int)strtol(argv[4], NULL, 10));
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(mail_has_a_size_limit, store_setup, store_teardown),
-        cmocka_unit_test_setup_teardown(ten_thousand_are_there_after_a_reopen, store_setup,
+        cmocka_unit_test_setup_teardown(the_receive_queue_has_a_size_limit, store_setup,
+                                        store_teardown),
+        cmocka_unit_test_setup_teardown(ten_thousand_entries_survive_a_reopen, store_setup,
                                         store_teardown),
         cmocka_unit_test_setup_teardown(the_state_is_rebuilt_from_the_log, store_setup,
                                         store_teardown),
-        cmocka_unit_test_setup_teardown(compaction_keeps_what_it_must, store_setup,
+        cmocka_unit_test_setup_teardown(compaction_keeps_the_trailing_entries, store_setup,
                                         store_teardown),
         cmocka_unit_test_setup_teardown(a_lost_log_is_noticed, store_setup, store_teardown),
-        cmocka_unit_test_setup_teardown(others_are_kept_out, store_setup, store_teardown),
-        cmocka_unit_test_setup_teardown(a_write_error_ends_it, store_setup, store_teardown),
-        cmocka_unit_test_setup_teardown(a_wrong_state_ends_it_for_good, store_setup,
+        cmocka_unit_test_setup_teardown(a_locked_or_foreign_directory_is_refused, store_setup,
                                         store_teardown),
-        cmocka_unit_test_setup_teardown(a_disk_that_fails_at_the_start_is_told_at_once,
+        cmocka_unit_test_setup_teardown(a_write_error_stops_the_replica, store_setup,
+                                        store_teardown),
+        cmocka_unit_test_setup_teardown(a_diverged_state_stops_the_replica_permanently,
+                                        store_setup, store_teardown),
+        cmocka_unit_test_setup_teardown(a_disk_error_at_startup_is_reported_at_once,
                                         store_setup, store_teardown),
         cmocka_unit_test_setup_teardown(a_full_disk_refuses_and_recovers, store_setup,
                                         store_teardown),
         cmocka_unit_test_setup_teardown(proposals_in_flight_are_limited, store_setup,
                                         store_teardown),
-        cmocka_unit_test_setup_teardown(stamps_never_go_back, store_setup, store_teardown),
-        cmocka_unit_test_setup_teardown(listeners_hear_of_what_is_applied, store_setup,
+        cmocka_unit_test_setup_teardown(timestamps_never_decrease, store_setup, store_teardown),
+        cmocka_unit_test_setup_teardown(listeners_are_notified_of_applied_entries, store_setup,
                                         store_teardown),
         cmocka_unit_test_setup_teardown(what_was_acknowledged_survives_kill, store_setup,
                                         store_teardown),

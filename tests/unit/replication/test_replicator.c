@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What replicators do to each other. */
+/* Interactions between replicators: forwarding, reads, snapshots and shutdown. */
 #include "replication/replicator.h"
 
 #include "tests/support/replicatorworld.h"
 
 /* ---- One node --------------------------------------------------------------------------- */
 
-static void a_founder_answers_alone(void **state)
+static void a_single_node_serves_proposals_and_reads(void **state)
 {
     (void)state;
     struct world *w = world_new(1);
@@ -23,7 +23,7 @@ static void a_founder_answers_alone(void **state)
     world_free(w);
 }
 
-static void a_blank_node_waits_until_it_founds(void **state)
+static void an_empty_node_waits_until_it_is_bootstrapped(void **state)
 {
     (void)state;
     struct world *w = world_new(0);
@@ -33,28 +33,28 @@ static void a_blank_node_waits_until_it_founds(void **state)
     world_pass(w, 10000);
     assert_false(is_up(n));
     assert_int_equal(atomic_cell_get(&n->shared.last_index), 0);
-    assert_true(n->wake_count <= 20); /* it sleeps */
+    assert_true(n->wake_count <= 20); /* no busy polling */
     assert_int_equal(replicator_found(n->replicator), 0);
     world_pass(w, 100);
     assert_true(is_up(n));
     world_free(w);
 }
 
-static void each_life_has_an_epoch(void **state)
+static void each_start_has_a_new_epoch(void **state)
 {
     (void)state;
     struct world *w = world_new(1);
     assert_int_equal(atomic_cell_get(&w->nodes[0].shared.epoch), 1);
     node_kill(&w->nodes[0]);
-    node_start(w, 1, true, 12); /* and what founded a cluster does not found another */
+    node_start(w, 1, true, 12); /* must not bootstrap again */
     world_pass(w, 1000);
     assert_true(is_up(&w->nodes[0]));
     assert_int_equal(atomic_cell_get(&w->nodes[0].shared.epoch), 2);
     world_free(w);
 }
 
-/* All nodes, this one alone, have been of the next version. */
-static void an_older_program_does_not_come_back(void **state)
+/* Every node (here the only one) has run the next version. */
+static void an_older_version_cannot_start_again(void **state)
 {
     (void)state;
     struct world *w = world_new(1);
@@ -80,8 +80,8 @@ static void an_older_program_does_not_come_back(void **state)
     world_free(w);
 }
 
-/* It waits for its disk before it can say that it is up. */
-static void a_slow_disk_keeps_nobody_busy(void **state)
+/* The restarted node must wait for its disk before it can commit its NodeUp. */
+static void a_slow_disk_causes_no_busy_polling(void **state)
 {
     (void)state;
     struct world *w = world_new(2);
@@ -103,8 +103,8 @@ static void a_slow_disk_keeps_nobody_busy(void **state)
     world_free(w);
 }
 
-/* A replay of a second would cost a leader its office, a follower its leader. */
-static void a_long_replay_leaves_room_for_messages(void **state)
+/* A replay that blocked for a second would cause an election timeout. */
+static void a_long_replay_yields_to_messages(void **state)
 {
     (void)state;
     enum { CALLS = 12000 };
@@ -144,7 +144,7 @@ static void followers_proposals_are_answered_in_order(void **state)
     world_free(w);
 }
 
-static void a_lost_run_is_sent_again(void **state)
+static void a_lost_batch_is_resent(void **state)
 {
     (void)state;
     struct world *w = world_new(2);
@@ -153,7 +153,7 @@ static void a_lost_run_is_sent_again(void **state)
     w->lost_count = 1;
     propose(&w->nodes[1], &calls[0]);
     world_pass(w, 10);
-    propose(&w->nodes[1], &calls[1]); /* what follows must not overtake it */
+    propose(&w->nodes[1], &calls[1]); /* must not overtake the lost one */
     world_pass(w, 10);
     assert_int_equal(calls[0].proposal.rc, OPEN);
     assert_int_equal(calls[1].proposal.rc, OPEN);
@@ -161,7 +161,7 @@ static void a_lost_run_is_sent_again(void **state)
     assert_int_equal(calls[0].proposal.rc, 0);
     assert_int_equal(calls[1].proposal.rc, 0);
     assert_true(calls[0].order < calls[1].order);
-    w->lost_count = 1; /* the second loss is not waited for any longer */
+    w->lost_count = 1; /* the retry timeout has not grown */
     propose(&w->nodes[1], &calls[2]);
     world_pass(w, 600);
     assert_int_equal(calls[2].proposal.rc, 0);
@@ -169,7 +169,7 @@ static void a_lost_run_is_sent_again(void **state)
     world_free(w);
 }
 
-static void without_a_leader_it_says_so_after_two_seconds(void **state)
+static void without_a_leader_requests_fail_after_two_seconds(void **state)
 {
     (void)state;
     struct world *w = world_new(2);
@@ -177,7 +177,7 @@ static void without_a_leader_it_says_so_after_two_seconds(void **state)
     struct readindex_read read = {.rc = OPEN};
     w->nodes[0].is_cut_off = true;
     propose(&w->nodes[1], &sent);
-    world_pass(w, 1200); /* the leader is given up */
+    world_pass(w, 1200); /* the leader times out */
     assert_int_equal(atomic_cell_get(&w->nodes[1].shared.leader_id), 0);
     propose(&w->nodes[1], &waiting);
     replicator_read(w->nodes[1].replicator, &read);
@@ -186,7 +186,7 @@ static void without_a_leader_it_says_so_after_two_seconds(void **state)
     world_pass(w, 1500);
     assert_int_equal(waiting.proposal.rc, ERR_NOT_LEADER);
     assert_int_equal(read.rc, ERR_NOT_LEADER);
-    assert_int_equal(sent.proposal.rc, OPEN); /* it may be in the log: nobody guesses */
+    assert_int_equal(sent.proposal.rc, OPEN); /* may be in the log, so it stays pending */
     w->nodes[0].is_cut_off = false;
     world_pass(w, 3000);
     assert_int_equal(sent.proposal.rc, 0);
@@ -195,8 +195,8 @@ static void without_a_leader_it_says_so_after_two_seconds(void **state)
     world_free(w);
 }
 
-/* Node 3 says that node 2 has proposed this. */
-static void nobody_proposes_in_anothers_name(void **state)
+/* Node 3 forwards a proposal whose header names node 2 as the proposer. */
+static void a_forged_proposer_is_ignored(void **state)
 {
     (void)state;
     struct world *w = world_new(3);
@@ -229,7 +229,7 @@ static void nobody_proposes_in_anothers_name(void **state)
     world_free(w);
 }
 
-static void a_leader_without_room_hands_over(void **state)
+static void a_leader_with_a_full_disk_transfers_leadership(void **state)
 {
     (void)state;
     struct world *w = world_new(3);
@@ -246,9 +246,9 @@ static void a_leader_without_room_hands_over(void **state)
     world_free(w);
 }
 
-/* What the next leader cannot take yet would be lost, and missed only after half a second. Its
- * disk may be the last one to have the entry that its term begins with. */
-static void a_change_of_leader_keeps_nobody_waiting(void **state)
+/* A proposal that the new leader dropped would be resent only after half a second. The new
+ * leader's disk may be the last to store the first entry of its term. */
+static void a_leadership_transfer_delays_no_proposal(void **state)
 {
     (void)state;
     struct world *w = world_new(3);
@@ -276,14 +276,14 @@ struct lost_case {
 };
 
 static const struct lost_case lost_cases[] = {
-    {"a lost question for an index is asked again", PEERMESSAGE_READ_ASK},
-    {"a lost index is asked for again", PEERMESSAGE_READ_ANSWER},
-    {"a lost question for a term is asked again", PEERMESSAGE_TERM_ASK},
-    {"a lost term is asked for again", PEERMESSAGE_TERM_ANSWER},
+    {"a lost read index request is retried", PEERMESSAGE_READ_ASK},
+    {"a lost read index response is retried", PEERMESSAGE_READ_ANSWER},
+    {"a lost term request is retried", PEERMESSAGE_TERM_ASK},
+    {"a lost term response is retried", PEERMESSAGE_TERM_ANSWER},
 };
 
-/* Though proposals go on all the while. */
-static void what_a_read_needs_is_asked_again(void **state)
+/* The read is retried even while proposals keep succeeding. */
+static void lost_read_messages_are_retried(void **state)
 {
     const struct lost_case *c = *state;
     struct world *w = world_new(2);
@@ -304,8 +304,8 @@ static void what_a_read_needs_is_asked_again(void **state)
     world_free(w);
 }
 
-/* Else the answer to a question of its former life, which is older, would do. */
-static void a_new_life_asks_in_other_rounds(void **state)
+/* Otherwise a stale response to a request from before the restart could satisfy a new read. */
+static void a_restarted_node_uses_different_read_rounds(void **state)
 {
     (void)state;
     struct world *w = world_new(2);
@@ -324,9 +324,9 @@ static void a_new_life_asks_in_other_rounds(void **state)
     world_free(w);
 }
 
-/* ---- The state of another node ---------------------------------------------------------- */
+/* ---- Snapshots --------------------------------------------------------------------------- */
 
-/* Behind its replicator's back. */
+/* Changes a node's state directly, bypassing its replicator. */
 static void node_spoil(const struct node *n)
 {
     const struct statedb_applied applied = *statedb_get_applied(n->statedb);
@@ -335,7 +335,7 @@ static void node_spoil(const struct node *n)
     assert_int_equal(statedb_batch_commit(b, applied.index, applied.term), 0);
 }
 
-/* The logs of all but one node are cut behind its end. */
+/* Compacts the other nodes' logs past the end of this node's log. */
 static void leave_behind(struct world *w, struct node *late)
 {
     late->is_cut_off = true;
@@ -369,7 +369,7 @@ static void standby_that_needs_a_snapshot_is_not_caught_up(void **state)
     world_free(w);
 }
 
-static void a_new_state_is_not_judged_by_the_former(void **state)
+static void a_verdict_on_the_old_state_ignores_a_new_snapshot(void **state)
 {
     (void)state;
     struct world *w = world_new(3);
@@ -420,8 +420,8 @@ static void closing_answers_what_is_in_flight(void **state)
     world_free(w);
 }
 
-/* The leader vanishes while the last proposal is on its way. */
-static void closing_ends_though_nobody_answers(void **state)
+/* The leader is partitioned while the last proposal is in flight. */
+static void closing_completes_without_a_leader(void **state)
 {
     (void)state;
     struct world *w = world_new(2);
@@ -441,30 +441,30 @@ static void closing_ends_though_nobody_answers(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_founder_answers_alone),
-        cmocka_unit_test(a_blank_node_waits_until_it_founds),
-        cmocka_unit_test(each_life_has_an_epoch),
-        cmocka_unit_test(an_older_program_does_not_come_back),
-        cmocka_unit_test(a_slow_disk_keeps_nobody_busy),
-        cmocka_unit_test(a_long_replay_leaves_room_for_messages),
+        cmocka_unit_test(a_single_node_serves_proposals_and_reads),
+        cmocka_unit_test(an_empty_node_waits_until_it_is_bootstrapped),
+        cmocka_unit_test(each_start_has_a_new_epoch),
+        cmocka_unit_test(an_older_version_cannot_start_again),
+        cmocka_unit_test(a_slow_disk_causes_no_busy_polling),
+        cmocka_unit_test(a_long_replay_yields_to_messages),
         cmocka_unit_test(followers_proposals_are_answered_in_order),
-        cmocka_unit_test(a_lost_run_is_sent_again),
-        cmocka_unit_test(without_a_leader_it_says_so_after_two_seconds),
-        cmocka_unit_test(nobody_proposes_in_anothers_name),
-        cmocka_unit_test(a_leader_without_room_hands_over),
-        cmocka_unit_test(a_change_of_leader_keeps_nobody_waiting),
-        cmocka_unit_test(a_new_life_asks_in_other_rounds),
+        cmocka_unit_test(a_lost_batch_is_resent),
+        cmocka_unit_test(without_a_leader_requests_fail_after_two_seconds),
+        cmocka_unit_test(a_forged_proposer_is_ignored),
+        cmocka_unit_test(a_leader_with_a_full_disk_transfers_leadership),
+        cmocka_unit_test(a_leadership_transfer_delays_no_proposal),
+        cmocka_unit_test(a_restarted_node_uses_different_read_rounds),
         cmocka_unit_test(standby_that_needs_a_snapshot_is_not_caught_up),
-        cmocka_unit_test(a_new_state_is_not_judged_by_the_former),
+        cmocka_unit_test(a_verdict_on_the_old_state_ignores_a_new_snapshot),
         cmocka_unit_test(closing_answers_what_is_in_flight),
-        cmocka_unit_test(closing_ends_though_nobody_answers),
+        cmocka_unit_test(closing_completes_without_a_leader),
     };
     struct CMUnitTest rows[COUNT_OF(tests) + COUNT_OF(lost_cases)];
     memcpy(rows, tests, sizeof(tests));
     for (size_t i = 0; i < COUNT_OF(lost_cases); i++)
         rows[COUNT_OF(tests) + i] =
             (struct CMUnitTest){.name = lost_cases[i].name,
-                                .test_func = what_a_read_needs_is_asked_again,
+                                .test_func = lost_read_messages_are_retried,
                                 .initial_state = (void *)&lost_cases[i]};
     return cmocka_run_group_tests(rows, NULL, NULL);
 }

@@ -82,7 +82,7 @@ static void the_state_is_not_flushed_ahead_of_the_log(void **state)
         commit_one(w, leader_of(w), 1);
     assert_int_equal(statedb_get_flushed(n->statedb)->index, 0);
     n->is_stuck = false;
-    world_pass(w, 2); /* the refused flush is made up for */
+    world_pass(w, 2); /* the refused flush is retried */
     assert_true(statedb_get_flushed(n->statedb)->index > 0);
     assert_true(statedb_get_flushed(n->statedb)->index <= replicator_durable(n->replicator));
     world_free(w);
@@ -191,7 +191,7 @@ static void entries_wait_for_a_running_commit_but_not_for_long(void **state)
     world_free(w);
 }
 
-static void a_patient_proposal_goes_with_the_next(void **state)
+static void a_deferrable_proposal_is_batched_with_the_next(void **state)
 {
     (void)state;
     struct world *w = world_new(3);
@@ -228,7 +228,7 @@ int main(void)
         cmocka_unit_test(a_follower_that_cannot_apply_stops_taking_entries),
         cmocka_unit_test(nothing_waits_when_the_log_is_committed),
         cmocka_unit_test(entries_wait_for_a_running_commit_but_not_for_long),
-        cmocka_unit_test(a_patient_proposal_goes_with_the_next),
+        cmocka_unit_test(a_deferrable_proposal_is_batched_with_the_next),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

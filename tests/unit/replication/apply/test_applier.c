@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Exactly once, and the same end from the same log. */
+/* The applier: each proposal is applied exactly once, and the same log produces the same
+ * state. */
 #include "tests/support/unit.h"
 
 #include "base/util/err.h"
@@ -39,25 +40,25 @@ static unsigned number_set(struct store *s)
     return number;
 }
 
-/* In this order into one store; `is_applied`: the value is set by it. */
+/* The rows are applied in order to one store. is_applied: the row changes the value. */
 static const struct once_case {
     const char *name;
     uint64_t epoch, sequence, oldest;
     bool is_applied;
     int outcome;
-    uint64_t first_index; /* of the entry whose result comes back */
+    uint64_t first_index; /* of the entry whose result is returned */
 } once[] = {
     {"first", 1, 1, 1, true, DONE, 1},
     {"retried", 1, 1, 1, false, DONE, 1},
     {"a later one overtakes", 1, 3, 1, true, DONE, 3},
     {"the one it overtook", 1, 2, 1, true, DONE, 4},
-    {"both again", 1, 3, 1, false, DONE, 3},
+    {"the later one is retried", 1, 3, 1, false, DONE, 3},
     {"the window moves", 1, 4, 4, true, DONE, 6},
     {"below the window", 1, 3, 1, false, DUPLICATE, 7},
-    {"a window that says less moves nothing", 1, 5, 2, true, DONE, 8},
+    {"a lower oldest does not move the window", 1, 5, 2, true, DONE, 8},
     {"still below", 1, 2, 2, false, DUPLICATE, 9},
-    {"a new life of the node", 2, 1, 1, true, DONE, 10},
-    {"the old one speaks", 1, 6, 4, false, STALE, 11},
+    {"a new epoch of the node", 2, 1, 1, true, DONE, 10},
+    {"a proposal from the old epoch", 1, 6, 4, false, STALE, 11},
     {"oldest above its own sequence", 2, 2, 1ULL << 60, true, DONE, 12},
     {"retried after that", 2, 2, 1ULL << 60, false, DONE, 12},
 };
@@ -94,8 +95,8 @@ static void node_comes_up(struct store *s, uint64_t node_id, uint64_t epoch, uin
     assert_int_equal(store_apply(s, STORE_COMMAND(NODE_UP, node_up, &up)).outcome, DONE);
 }
 
-/* Before the new one has proposed anything. */
-static void a_new_life_ends_the_former(void **state)
+/* NodeUp fences the old epoch even before the new one has proposed anything. */
+static void a_new_epoch_fences_the_previous_one(void **state)
 {
     (void)state;
     struct store s;
@@ -110,12 +111,13 @@ static void a_new_life_ends_the_former(void **state)
     const Store__Result first = set_number(&s, 4, 3, 1, 1);
     assert_int_equal(first.outcome, DONE);
     node_comes_up(&s, 7, 3, 0);
-    assert_int_equal(set_number(&s, 5, 3, 1, 1).index, first.index); /* and forgets nothing */
+    /* the retry is still detected */
+    assert_int_equal(set_number(&s, 5, 3, 1, 1).index, first.index);
     assert_int_equal(number_set(&s), 4);
     store_close(&s);
 }
 
-static void what_cannot_be_parsed_is_malformed_and_takes_its_place(void **state)
+static void an_unparsable_command_is_malformed_and_uses_its_sequence(void **state)
 {
     (void)state;
     struct store s;
@@ -133,7 +135,7 @@ static void what_cannot_be_parsed_is_malformed_and_takes_its_place(void **state)
     store_close(&s);
 }
 
-/* A life of a small cluster, long enough for everything that is trimmed. */
+/* Applies the traffic of a small cluster, over enough time for every kind of row to expire. */
 static void live(struct store *s, unsigned entries)
 {
     uint64_t prev = 0;
@@ -193,15 +195,15 @@ static size_t rows_of(const struct store *s, enum keyspace_cf cf)
     return count;
 }
 
-static void what_is_kept_for_a_while_goes(void **state)
+static void expired_rows_are_trimmed(void **state)
 {
     (void)state;
     struct store s;
-    live(&s, 300); /* five hours; origin ids live 70 minutes, ended sessions 10 */
+    live(&s, 300); /* five hours; origin IDs are kept 70 minutes, ended sessions 10 */
     assert_in_range(rows_of(&s, KEYSPACE_ORIGIN_IDS), 70 / 3, (70 + 5 + 64) / 3);
-    assert_in_range(rows_of(&s, KEYSPACE_ENDED), 0, 5); /* of 18 */
+    assert_in_range(rows_of(&s, KEYSPACE_ENDED), 0, 5); /* out of 18 */
     assert_int_equal(rows_of(&s, KEYSPACE_SESSIONS), 2 + rows_of(&s, KEYSPACE_ENDED));
-    (void)store_end(&s, 'a', 1, -1, true); /* its archived messages get theirs */
+    (void)store_end(&s, 'a', 1, -1, true); /* records the IDs of its archived messages */
     assert_in_range(rows_of(&s, KEYSPACE_ORIGIN_IDS), 70, 70 + 5 + 64);
     store_close(&s);
 }
@@ -219,9 +221,9 @@ static void feed_keeps_its_newest_entries(void **state)
     (void)state;
     struct store s;
     live(&s, 700);
-    const uint64_t last = s.index, to = 1100; /* trimming goes on by 1024 */
+    const uint64_t last = s.index, to = 1100; /* a trim needs at least 1024 entries */
     assert_true(last > to + APPLY_TRIM_EVERY);
-    s.index = APPLIER_FEED_KEPT + to; /* as if as many entries had changed nothing */
+    s.index = APPLIER_FEED_KEPT + to; /* skip ahead, as if by no-op entries */
     for (int i = 0; i < APPLY_TRIM_EVERY; i++)
         (void)store_message(&s, (struct store_message){.from = STORE_CAROL, .to = STORE_ALICE});
     uint64_t trimmed = 0, first = 0, first_of = 0;
@@ -241,11 +243,11 @@ static void feed_keeps_its_newest_entries(void **state)
     store_close(&s);
 }
 
-/* ---- Two versions at once --------------------------------------------------------------- */
+/* ---- Mixed versions ---------------------------------------------------------------------- */
 
 enum { NEXT_LEVEL = COMMAND_LEVEL + 1 };
 
-/* What the applier says to a command of the next version: an error or the outcome. */
+/* Applies a command of the next command level. Returns an error or the outcome. */
 static int apply_next_level(struct store *s)
 {
     const struct command_header h = {.level = NEXT_LEVEL};
@@ -265,15 +267,15 @@ static int apply_next_level(struct store *s)
     return (int)r.outcome;
 }
 
-static void what_one_node_does_not_know_nobody_does(void **state)
+static void a_command_level_needs_support_from_all_nodes(void **state)
 {
     (void)state;
     struct store s;
     store_open(&s);
     (void)store_init(&s);
-    assert_int_equal(apply_next_level(&s), MALFORMED); /* nobody was up */
+    assert_int_equal(apply_next_level(&s), MALFORMED); /* no node has started */
     node_comes_up(&s, 1, 1, NEXT_LEVEL);
-    assert_int_equal(apply_next_level(&s), ERR_FOREIGN); /* the others would apply it */
+    assert_int_equal(apply_next_level(&s), ERR_FOREIGN); /* other nodes would apply it */
     node_comes_up(&s, 2, 1, COMMAND_LEVEL);
     assert_int_equal(apply_next_level(&s), MALFORMED);
     (void)store_node_remove(&s, 2, "");
@@ -285,12 +287,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(proposal_is_applied_once),
-        cmocka_unit_test(a_new_life_ends_the_former),
-        cmocka_unit_test(what_cannot_be_parsed_is_malformed_and_takes_its_place),
+        cmocka_unit_test(a_new_epoch_fences_the_previous_one),
+        cmocka_unit_test(an_unparsable_command_is_malformed_and_uses_its_sequence),
         cmocka_unit_test(same_log_makes_the_same_state),
-        cmocka_unit_test(what_is_kept_for_a_while_goes),
+        cmocka_unit_test(expired_rows_are_trimmed),
         cmocka_unit_test(feed_keeps_its_newest_entries),
-        cmocka_unit_test(what_one_node_does_not_know_nobody_does),
+        cmocka_unit_test(a_command_level_needs_support_from_all_nodes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Groups, orders and states, and the list of what happened. */
+/* Redundancy groups, administrators' orders (failover, fallback, drain), node states and their
+ * event history. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/apply_group.h"
@@ -17,7 +18,7 @@ enum {
     IDLE = STORE__NODE_CONDITION__CONDITION_IDLE,
     BACKUP = STORE__NODE_CONDITION__CONDITION_BACKUP,
     ADMIN_REQUEST = STORE__NODE_REASON__REASON_ADMIN_REQUEST,
-    WITNESS = 4, /* the node */
+    WITNESS = 4, /* its node ID */
 };
 
 /* Nodes n1, n2, n3 and the witness w. */
@@ -90,10 +91,10 @@ static Store__NodeRow node(struct store *s, uint64_t node_id)
     assert_int_equal(read_node(store_view(s), node_id, &row), 1);
     const Store__NodeRow copy = *row;
     store__node_row__free_unpacked(row, NULL);
-    return copy; /* its numbers */
+    return copy; /* only its numeric fields are valid */
 }
 
-/* Each row follows on those before it. */
+/* The rows run in order and share state. */
 static const struct put_case {
     const char *name;
     int mode, outcome;
@@ -105,15 +106,15 @@ static const struct put_case {
     {"the same name again", CREATE, EXISTS, "pair1", 3, 0, ""},
     {"a node of another group", CREATE, 0, "pair2", 3, 2, "node-taken"},
     {"a witness", CREATE, 0, "pair2", 3, WITNESS, "node-unknown"},
-    {"nobody", CREATE, 0, "pair2", 9, 0, "node-unknown"},
-    {"no group yet", REPLACE, NOT_FOUND, "pair2", 3, 0, ""},
+    {"an unknown node", CREATE, 0, "pair2", 9, 0, "node-unknown"},
+    {"replace a missing group", REPLACE, NOT_FOUND, "pair2", 3, 0, ""},
     {"one node", CREATE, DONE, "pair2", 3, 0, ""},
     {"a node twice", CREATE, MALFORMED, "pair3", 3, 3, ""},
     {"no name", CREATE, MALFORMED, "", 3, 0, ""},
     {"a bad name", CREATE, MALFORMED, "a b", 3, 0, ""},
-    {"another mode", 2, MALFORMED, "pair2", 3, 0, ""},
-    {"other nodes", REPLACE, DONE, "pair1", 2, 0, ""},
-    {"and who is free now", REPLACE, DONE, "pair2", 3, 1, ""},
+    {"an unknown mode", 2, MALFORMED, "pair2", 3, 0, ""},
+    {"replace the nodes", REPLACE, DONE, "pair1", 2, 0, ""},
+    {"add the node that was freed", REPLACE, DONE, "pair2", 3, 1, ""},
 };
 
 static bool add_name(const Store__GroupRow *row, void *arg)
@@ -149,7 +150,7 @@ static void groups_are_made_of_free_nodes(void **state)
     assert_true(row->node_ids[0] == 3 && row->node_ids[1] == 1 && row->fallback_s == 300);
     store__group_row__free_unpacked(row, NULL);
 
-    assert_int_equal(store_node_remove(&s, 2, "").outcome, DONE); /* and its group */
+    assert_int_equal(store_node_remove(&s, 2, "").outcome, DONE); /* removes pair1 too */
     assert_int_equal(store_node_remove(&s, 1, "").outcome, DONE);
     expect_groups(&s, "pair2:1 ");
     assert_int_equal(remove_group(&s, "pair2").outcome, DONE);
@@ -158,14 +159,14 @@ static void groups_are_made_of_free_nodes(void **state)
     store_close(&s);
 }
 
-static void new_company_has_no_past(void **state)
+static void changing_a_group_resets_node_states(void **state)
 {
     (void)state;
     struct store s;
     open_cluster(&s);
     (void)put(&s, CREATE, "pair1", 1, 2, true);
     assert_int_equal(was_found(&s, 1, IDLE, ADMIN_REQUEST, 0).outcome, DONE);
-    (void)put(&s, REPLACE, "pair1", 2, 1, true); /* in another order */
+    (void)put(&s, REPLACE, "pair1", 2, 1, true); /* same nodes, reordered */
     assert_int_equal(node(&s, 1).condition, IDLE);
     (void)put(&s, REPLACE, "pair1", 2, 3, true);
     assert_int_equal(node(&s, 1).condition, 0);
@@ -189,7 +190,7 @@ static void orders_last_until_they_are_fulfilled(void **state)
     assert_true(first_us == s.stamp_us);
     s.stamp_us += STORE_SECOND_US;
     (void)order(&s, 1, STORE__ORDER_KIND__ORDER_FALLBACK);
-    (void)was_found(&s, 1, NORMAL, 0, first_us); /* another one came in the meantime */
+    (void)was_found(&s, 1, NORMAL, 0, first_us); /* refers to the superseded order */
     assert_int_equal(node(&s, 1).order, STORE__ORDER_KIND__ORDER_FALLBACK);
     (void)was_found(&s, 1, NORMAL, 0, s.stamp_us);
     assert_int_equal(node(&s, 1).order, 0);
@@ -213,19 +214,19 @@ static void expect_events(struct store *s, const char *events)
     strbuf_done(&told);
 }
 
-static void an_order_for_one_changes_both_of_a_pair(void **state)
+static void an_order_is_credited_for_both_nodes_of_a_pair(void **state)
 {
     (void)state;
     struct store s;
     open_cluster(&s);
     (void)put(&s, CREATE, "pair1", 1, 2, true);
-    (void)order_by(&s, 2, STORE__ORDER_KIND__ORDER_FALLBACK, "uid 7"); /* long ago */
+    (void)order_by(&s, 2, STORE__ORDER_KIND__ORDER_FALLBACK, "uid 7"); /* an earlier order */
     s.stamp_us += STORE_SECOND_US;
     (void)order(&s, 1, STORE__ORDER_KIND__ORDER_FAILOVER);
     (void)was_found(&s, 1, IDLE, ADMIN_REQUEST, 0);
     (void)was_found(&s, 2, BACKUP, ADMIN_REQUEST, 0);
     expect_events(&s, "n2 0>4 by uid 0, n1 0>2 by uid 0, ");
-    (void)put(&s, REPLACE, "pair1", 1, 2, false); /* each for itself */
+    (void)put(&s, REPLACE, "pair1", 1, 2, false); /* HA off: orders are per node */
     (void)was_found(&s, 2, IDLE, ADMIN_REQUEST, 0);
     expect_events(&s, "n2 0>2 by uid 7, n2 0>4 by uid 0, n1 0>2 by uid 0, ");
     store_close(&s);
@@ -238,7 +239,7 @@ static bool count_event(const Store__NodeEventRow *row, void *arg)
     return true;
 }
 
-static void what_happened_is_kept_for_a_time(void **state)
+static void the_event_history_is_bounded(void **state)
 {
     (void)state;
     struct store s;
@@ -247,7 +248,7 @@ static void what_happened_is_kept_for_a_time(void **state)
     assert_int_equal(was_found(&s, 1, 99, 0, 0).outcome, MALFORMED);
     assert_int_equal(was_found(&s, 1, 0, 99, 0).outcome, MALFORMED);
     (void)was_found(&s, 1, NORMAL, 0, 0);
-    (void)was_found(&s, 1, NORMAL, 0, 0); /* nothing new */
+    (void)was_found(&s, 1, NORMAL, 0, 0); /* no change */
     assert_string_equal(store_feed(&s, s.index - 1), "");
     (void)order(&s, 1, 1);
     (void)was_found(&s, 1, IDLE, ADMIN_REQUEST, 0);
@@ -263,10 +264,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(groups_are_made_of_free_nodes),
-        cmocka_unit_test(new_company_has_no_past),
+        cmocka_unit_test(changing_a_group_resets_node_states),
         cmocka_unit_test(orders_last_until_they_are_fulfilled),
-        cmocka_unit_test(an_order_for_one_changes_both_of_a_pair),
-        cmocka_unit_test(what_happened_is_kept_for_a_time),
+        cmocka_unit_test(an_order_is_credited_for_both_nodes_of_a_pair),
+        cmocka_unit_test(the_event_history_is_bounded),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the cluster is, and who belongs to it. */
+/* Cluster creation, node membership, epochs, join tokens and the cluster CA. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/apply_node.h"
@@ -36,7 +36,7 @@ static Store__Result put(struct store *s, uint64_t node_id, const char *group)
     return store_apply(s, STORE_COMMAND(NODE_PUT, node_put, &c));
 }
 
-/* The row of a node, which must be there. */
+/* Returns the row of a node, which must exist. */
 static Store__NodeRow node(struct store *s, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
@@ -57,7 +57,7 @@ static void open_cluster(struct store *s)
     assert_int_equal(store_token(s, 't', 3600).outcome, DONE);
 }
 
-static void cluster_is_made_once(void **state)
+static void cluster_is_initialized_once(void **state)
 {
     (void)state;
     struct store s;
@@ -72,7 +72,7 @@ static void cluster_is_made_once(void **state)
     assert_int_equal(store_apply(&s, STORE_COMMAND(CLUSTER_INIT, cluster_init, &c)).outcome,
                      MALFORMED);
     c.node->n_addresses = 1;
-    assert_int_equal(up(&s, 1, "n1", 1, 5).outcome, DONE); /* comes first in every log */
+    assert_int_equal(up(&s, 1, "n1", 1, 5).outcome, DONE); /* NodeUp precedes it in every log */
     assert_int_equal(store_apply(&s, STORE_COMMAND(CLUSTER_INIT, cluster_init, &c)).outcome,
                      DONE);
     const Store__NodeRow row = node(&s, 1);
@@ -86,7 +86,7 @@ static void cluster_is_made_once(void **state)
     store_close(&s);
 }
 
-static void epochs_follow_each_other(void **state)
+static void epochs_are_consecutive(void **state)
 {
     (void)state;
     struct store s;
@@ -94,14 +94,14 @@ static void epochs_follow_each_other(void **state)
     assert_int_equal(up(&s, 0, "n1", 1, 0).outcome, MALFORMED);
     assert_int_equal(up(&s, 1, "n1", 2, 0).outcome, STALE);
     assert_int_equal(up(&s, 1, "n1", 1, 0).outcome, DONE);
-    assert_int_equal(store_init(&s).outcome, DONE); /* leaves the epoch as it is */
+    assert_int_equal(store_init(&s).outcome, DONE); /* keeps the epoch */
     assert_int_equal(up(&s, 1, "n1", 1, 0).outcome, STALE);
     assert_int_equal(up(&s, 1, "n1", 2, 0).outcome, DONE);
-    assert_string_equal(store_feed(&s, 0), ""); /* as it always was without a boot_id */
+    assert_string_equal(store_feed(&s, 0), ""); /* no feed row without a boot_id */
     store_close(&s);
 }
 
-static void a_start_may_be_told_twice(void **state)
+static void node_up_is_idempotent(void **state)
 {
     (void)state;
     struct store s;
@@ -124,7 +124,7 @@ static Store__Result down(struct store *s, uint64_t node_id, uint64_t epoch)
     return store_apply(s, STORE_COMMAND(NODE_DOWN, node_down, &c));
 }
 
-static void a_life_ends_once_and_may_continue(void **state)
+static void a_node_goes_down_once_and_can_return_in_its_epoch(void **state)
 {
     (void)state;
     struct store s;
@@ -146,16 +146,16 @@ static void a_life_ends_once_and_may_continue(void **state)
 
     s.stamp_us += STORE_SECOND_US;
     assert_int_equal(up(&s, 1, "n1", 1, 8).outcome, STALE); /* another process */
-    assert_int_equal(up(&s, 1, "n1", 1, 7).outcome, DONE);  /* it was only cut off */
+    assert_int_equal(up(&s, 1, "n1", 1, 7).outcome, DONE);  /* it was only partitioned */
     assert_string_equal(store_feed(&s, s.index - 1), "node:");
     assert_true(!node(&s, 1).is_down && node(&s, 1).up_us == s.stamp_us);
     assert_int_equal(node(&s, 1).epoch, 1);
 
     assert_int_equal(down(&s, 1, 1).outcome, DONE);
     s.stamp_us += STORE_SECOND_US;
-    assert_int_equal(up(&s, 1, "n1", 2, 8).outcome, DONE); /* a new life */
+    assert_int_equal(up(&s, 1, "n1", 2, 8).outcome, DONE); /* a restart */
     assert_true(!node(&s, 1).is_down && node(&s, 1).up_us == s.stamp_us);
-    assert_int_equal(down(&s, 1, 1).outcome, STALE); /* said late of the former */
+    assert_int_equal(down(&s, 1, 1).outcome, STALE); /* for the previous epoch */
 
     assert_int_equal(store_join(&s, 't', 2, "n2", FULL).outcome, DONE);
     assert_int_equal(store_node_remove(&s, 1, "").outcome, DONE);
@@ -163,20 +163,20 @@ static void a_life_ends_once_and_may_continue(void **state)
     store_close(&s);
 }
 
-static void a_name_has_one_living_node(void **state)
+static void active_nodes_have_unique_names(void **state)
 {
     (void)state;
     struct store s;
     open_cluster(&s);
     assert_int_equal(store_join(&s, 't', 2, "n2", FULL).outcome, DONE);
     assert_int_equal(up(&s, 2, "n1", 1, 1).outcome, DONE);
-    assert_string_equal(node(&s, 2).name, "n2"); /* n1 is somebody else */
+    assert_string_equal(node(&s, 2).name, "n2"); /* the name n1 is in use */
     assert_int_equal(up(&s, 2, "n3", 2, 1).outcome, DONE);
     assert_string_equal(node(&s, 2).name, "n3");
     store_close(&s);
 }
 
-static void node_says_where_it_is(void **state)
+static void node_put_updates_the_node(void **state)
 {
     (void)state;
     struct store s;
@@ -191,28 +191,28 @@ static void node_says_where_it_is(void **state)
     store_close(&s);
 }
 
-/* Each row is a join; rows follow each other in one cluster of n1, n2 (id 2) and a removed
- * n0 (id 9). Token t lasts an hour, e has expired, u was used by n2. */
+/* Each row is a join request. The rows run in order in a cluster of n1, n2 (ID 2) and the
+ * removed n0 (ID 9). Token t lasts an hour, e has expired, and u was used by n2. */
 static const struct join_case {
     const char *name;
     char token;
     uint64_t node_id;
     const char *node_name;
-    const char *reason; /* NULL: done */
+    const char *reason; /* NULL: accepted */
 } joins[] = {
-    {"a token that nobody made", 'x', 3, "n3", "token-unknown"},
-    {"too late", 'e', 3, "n3", "token-expired"},
+    {"an unknown token", 'x', 3, "n3", "token-unknown"},
+    {"an expired token", 'e', 3, "n3", "token-expired"},
     {"used by another node", 'u', 3, "n3", "token-used"},
-    {"the same node, whose answer was lost", 'u', 2, "n2", NULL},
+    {"a retry by the same node", 'u', 2, "n2", NULL},
     {"the same node under another name", 'u', 2, "n3", "token-used"},
-    {"the name of a living node", 't', 3, "n2", "name-taken"},
-    {"the id of a living node", 't', 2, "n3", "node-known"},
+    {"the name of an active node", 't', 3, "n2", "name-taken"},
+    {"the id of an active node", 't', 2, "n3", "node-known"},
     {"the id of a removed node", 't', 9, "n3", "node-removed"},
     {"the name of a removed node", 't', 3, "n0", NULL},
     {"the token again", 't', 4, "n4", "token-used"},
 };
 
-static void join_is_let_in_or_told_why(void **state)
+static void join_is_accepted_or_refused_with_a_reason(void **state)
 {
     (void)state;
     struct store s;
@@ -234,14 +234,15 @@ static void join_is_let_in_or_told_why(void **state)
             fail_msg("%s: %s", c->name, reason);
     }
     assert_int_equal(up(&s, 2, "n2", 1, 1).outcome, DONE);
-    assert_string_equal(store_join(&s, 'u', 2, "n2", FULL).reason, "token-used"); /* it is up */
+    /* n2 has started since */
+    assert_string_equal(store_join(&s, 'u', 2, "n2", FULL).reason, "token-used");
     assert_int_equal(store_join(&s, 'x', 0, "n5", FULL).outcome, MALFORMED);
     assert_int_equal(store_join(&s, 'x', 5, "", FULL).outcome, MALFORMED);
     assert_int_equal(store_join(&s, 'x', 5, "n5", 2).outcome, MALFORMED);
     store_close(&s);
 }
 
-static void seven_nodes_are_all(void **state)
+static void a_cluster_has_at_most_seven_nodes(void **state)
 {
     (void)state;
     struct store s;
@@ -266,7 +267,8 @@ static void removed_node_never_returns(void **state)
     (void)store_token(&s, 'w', 3600);
     assert_string_equal(store_node_remove(&s, 1, "").reason, "last-node");
     assert_int_equal(store_join(&s, 'w', 3, "w", WITNESS).outcome, DONE);
-    assert_string_equal(store_node_remove(&s, 1, "").reason, "last-node"); /* no copy there */
+    /* a witness has no data */
+    assert_string_equal(store_node_remove(&s, 1, "").reason, "last-node");
     assert_int_equal(store_join(&s, 't', 2, "n2", FULL).outcome, DONE);
     assert_int_equal(store_node_remove(&s, 0, "n7").outcome, NOT_FOUND);
     assert_int_equal(store_node_remove(&s, 7, "").outcome, NOT_FOUND);
@@ -288,7 +290,7 @@ static Store__Result recover(struct store *s, uint64_t node_id)
     return store_apply(s, STORE_COMMAND(CLUSTER_RECOVER, cluster_recover, &c));
 }
 
-static void one_is_left_and_the_others_are_lost(void **state)
+static void recovery_removes_all_other_nodes(void **state)
 {
     (void)state;
     struct store s;
@@ -302,15 +304,15 @@ static void one_is_left_and_the_others_are_lost(void **state)
     assert_int_equal(recover(&s, 1).outcome, DONE);
     assert_string_equal(store_feed(&s, s.index - 1), "node:");
     assert_false(node(&s, 1).is_removed);
-    assert_true(node(&s, 2).is_removed && !node(&s, 2).is_lost); /* long before */
+    assert_true(node(&s, 2).is_removed && !node(&s, 2).is_lost); /* removed earlier */
     assert_true(node(&s, 3).is_removed && node(&s, 3).is_lost);
     assert_string_equal(up(&s, 3, "n3", 1, 1).reason, "node-removed");
-    assert_int_equal(recover(&s, 1).outcome, DONE); /* it is alone already */
+    assert_int_equal(recover(&s, 1).outcome, DONE); /* already the only node */
     assert_string_equal(store_feed(&s, s.index - 1), "");
     store_close(&s);
 }
 
-static void tokens_are_few_and_go(void **state)
+static void join_tokens_are_limited_and_expire(void **state)
 {
     (void)state;
     struct store s;
@@ -329,7 +331,7 @@ static void tokens_are_few_and_go(void **state)
     store_close(&s);
 }
 
-static void authority_is_replaced_by_who_knows_it(void **state)
+static void replacing_the_ca_needs_its_fingerprint(void **state)
 {
     (void)state;
     static const char first[] = "0123456789abcdef0123456789abcdef";
@@ -347,7 +349,7 @@ static void authority_is_replaced_by_who_knows_it(void **state)
     assert_int_equal(read_node_authority(store_view(&s), &row), 1);
     assert_memory_equal(row->fingerprint.data, second, sizeof(second) - 1);
     assert_string_equal(row->former,
-                        "certificate"); /* who knows the first alone is not cut off */
+                        "certificate"); /* for nodes that trust only the first CA */
     assert_int_equal(row->index, s.index);
     store__authority_row__free_unpacked(row, NULL);
     store_close(&s);
@@ -356,18 +358,18 @@ static void authority_is_replaced_by_who_knows_it(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cluster_is_made_once),
-        cmocka_unit_test(epochs_follow_each_other),
-        cmocka_unit_test(a_start_may_be_told_twice),
-        cmocka_unit_test(a_life_ends_once_and_may_continue),
-        cmocka_unit_test(a_name_has_one_living_node),
-        cmocka_unit_test(node_says_where_it_is),
-        cmocka_unit_test(join_is_let_in_or_told_why),
-        cmocka_unit_test(seven_nodes_are_all),
+        cmocka_unit_test(cluster_is_initialized_once),
+        cmocka_unit_test(epochs_are_consecutive),
+        cmocka_unit_test(node_up_is_idempotent),
+        cmocka_unit_test(a_node_goes_down_once_and_can_return_in_its_epoch),
+        cmocka_unit_test(active_nodes_have_unique_names),
+        cmocka_unit_test(node_put_updates_the_node),
+        cmocka_unit_test(join_is_accepted_or_refused_with_a_reason),
+        cmocka_unit_test(a_cluster_has_at_most_seven_nodes),
         cmocka_unit_test(removed_node_never_returns),
-        cmocka_unit_test(one_is_left_and_the_others_are_lost),
-        cmocka_unit_test(tokens_are_few_and_go),
-        cmocka_unit_test(authority_is_replaced_by_who_knows_it),
+        cmocka_unit_test(recovery_removes_all_other_nodes),
+        cmocka_unit_test(join_tokens_are_limited_and_expire),
+        cmocka_unit_test(replacing_the_ca_needs_its_fingerprint),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -98,7 +98,7 @@ static void modes_and_versions(void **state)
     assert_false(exists(SERVICE, "a"));
 }
 
-static void references_hold_their_target(void **state)
+static void a_referenced_object_cannot_be_removed(void **state)
 {
     (void)state;
     Store__ObjectOp *profile = referring(op_of(MODE(PUT), PROFILE, "p"), SERVICE, "s");
@@ -158,7 +158,7 @@ static void expired_objects_are_purged(void **state)
     assert_int_equal(store_count_keys(&store, "short-lived"), 0);
 }
 
-static void users_hold_their_domain_and_leave_nothing(void **state)
+static void users_reference_their_domain_and_are_fully_removed(void **state)
 {
     (void)state;
     Store__ObjectOp *erin = indexed(op_of(MODE(CREATE), READ_OBJECT_USER, "erin@corp"), "erin");
@@ -204,11 +204,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(modes_and_versions),
-        TEST(references_hold_their_target),
+        TEST(a_referenced_object_cannot_be_removed),
         TEST(a_unique_value_has_one_owner),
         TEST(only_a_required_operation_stops_the_rest),
         TEST(expired_objects_are_purged),
-        TEST(users_hold_their_domain_and_leave_nothing),
+        TEST(users_reference_their_domain_and_are_fully_removed),
         TEST(a_user_without_im_has_no_session),
         TEST(an_entry_without_its_level_is_malformed),
     };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Registers, lists and counters for tests of the store: what each change makes of them. */
+/* Probes (registers, lists and counters for testing the store): the effect of each change. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/apply_probe.h"
@@ -50,8 +50,8 @@ static const struct change_case {
     int kind;
     const char *key, *value, *expected;
     uint32_t amount;
-    const char *reason, *told; /* of a refusal */
-    unsigned number;           /* that was answered */
+    const char *reason, *told; /* expected for a refusal */
+    unsigned number;           /* expected in the result */
     const char *is;            /* the probe afterwards */
 } changes[] = {
     {SWAP, "a", "1", "0", 0, "other-value", "", 0, "||0"},
@@ -70,7 +70,7 @@ static const struct change_case {
     {APPEND, "a", "again", "", 0, "", "", 1, "|again,|0"},
 };
 
-static void each_change_does_what_it_says(void **state)
+static void each_change_has_its_effect(void **state)
 {
     struct store s;
     struct strbuf is = {0};
@@ -97,7 +97,7 @@ static void sizes_and_rows_have_limits(void **state)
     char key[APPLY_PROBE_KEY_MAX + 2] = {0}, value[APPLY_PROBE_VALUE_MAX + 2] = {0};
     (void)state;
     store_populate(&s);
-    s.batch = statedb_batch_begin(s.db); /* many entries */
+    s.batch = statedb_batch_begin(s.db); /* one batch for many entries */
     memset(key, 'k', APPLY_PROBE_KEY_MAX);
     memset(value, 'v', APPLY_PROBE_VALUE_MAX);
     assert_int_equal(change(&s, PUT, "", "", "", 0).outcome, STORE__RESULT__OUTCOME__MALFORMED);
@@ -113,7 +113,7 @@ static void sizes_and_rows_have_limits(void **state)
     for (unsigned i = 1; i <= APPLY_PROBE_LIST_MAX; i++)
         assert_int_equal(change(&s, APPEND, "l", "", "", 0).number, i);
     assert_string_equal(change(&s, APPEND, "l", "", "", 0).reason, "list-full");
-    /* As if there were that many. */
+    /* Set the row counter just below the limit. */
     struct strbuf count = {0}, number = {0};
     keyspace_probe(&count, KEYSPACE_GROUP, KEYSPACE_PROBE_COUNT, SPAN(""));
     strbuf_add_u64be(&number, APPLY_PROBE_ROWS_MAX - 1);
@@ -133,7 +133,7 @@ static void sizes_and_rows_have_limits(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_change_does_what_it_says),
+        cmocka_unit_test(each_change_has_its_effect),
         cmocka_unit_test(sizes_and_rows_have_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

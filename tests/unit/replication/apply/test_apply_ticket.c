@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The secret of the TLS tickets: one at a time, whoever proposes. */
+/* The TLS ticket secret is replaced by compare-and-set, so concurrent proposals have one
+ * winner. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/apply_ticket.h"

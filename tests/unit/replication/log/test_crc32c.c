@@ -11,7 +11,7 @@ struct crc_case {
 
 static const char zeros[32];
 
-/* RFC 3720, B.4, and the check value of the catalogues. */
+/* Test vectors from RFC 3720, B.4, and the standard CRC check value. */
 static const struct crc_case cases[] = {
     {"nothing", {"", 0}, 0},
     {"check value", {"123456789", 9}, 0xe3069283},

@@ -7,7 +7,7 @@
 #include "base/util/err.h"
 #include "replication/log/freespace.h"
 
-static void the_mark_is_five_percent_or_a_gigabyte(void **state)
+static void the_minimum_is_five_percent_or_a_gigabyte(void **state)
 {
     (void)state;
     const uint64_t gb = 1000000000;
@@ -27,7 +27,7 @@ static void reads_the_disk(void **state)
     assert_int_equal(freespace_read("/nonexistent/presenced", &space), -ENOENT);
 }
 
-static void a_full_disk_can_be_rehearsed(void **state)
+static void a_full_disk_can_be_simulated(void **state)
 {
     (void)state;
     struct freespace space = {0};
@@ -37,7 +37,7 @@ static void a_full_disk_can_be_rehearsed(void **state)
     faults_reset();
 }
 
-static void below_the_mark_there_is_no_space(void **state)
+static void below_the_minimum_there_is_no_space(void **state)
 {
     (void)state;
     struct atomic_cell free = {0}, size = {0};
@@ -52,10 +52,10 @@ static void below_the_mark_there_is_no_space(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_mark_is_five_percent_or_a_gigabyte),
+        cmocka_unit_test(the_minimum_is_five_percent_or_a_gigabyte),
         cmocka_unit_test(reads_the_disk),
-        cmocka_unit_test(a_full_disk_can_be_rehearsed),
-        cmocka_unit_test(below_the_mark_there_is_no_space),
+        cmocka_unit_test(a_full_disk_can_be_simulated),
+        cmocka_unit_test(below_the_minimum_there_is_no_space),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -7,7 +7,7 @@
 #include "base/util/mem.h"
 #include "replication/log/logrecord.h"
 
-/* The forms on disk, for ever: what is in the golden file must be read by every version. */
+/* The on-disk record formats. Every version must be able to read the golden file. */
 static void make_golden(struct strbuf *text)
 {
     struct strbuf key = {0};
@@ -63,7 +63,7 @@ static void make_golden(struct strbuf *text)
     strbuf_done(&value);
 }
 
-static void the_forms_do_not_change(void **state)
+static void the_formats_do_not_change(void **state)
 {
     (void)state;
     struct strbuf text = {0};
@@ -97,7 +97,7 @@ static void reads_back_what_it_wrote(void **state)
     strbuf_done(&value);
 }
 
-/* Every bit counts, of the value and of the key, and so does every byte's being there. */
+/* Any flipped bit in the value or the key is detected, and so is any truncation. */
 static void any_flipped_bit_is_found(void **state)
 {
     (void)state;
@@ -150,7 +150,7 @@ static void impossible_snapshots_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_forms_do_not_change),
+        cmocka_unit_test(the_formats_do_not_change),
         cmocka_unit_test(reads_back_what_it_wrote),
         cmocka_unit_test(any_flipped_bit_is_found),
         cmocka_unit_test(impossible_snapshots_are_refused),

@@ -9,7 +9,7 @@
 #include "replication/log/raftdb.h"
 #include "tests/support/tempdir.h"
 
-/* The home of the writer: keeps what was reported. */
+/* The writer's owning loop, which records the completion reports. */
 struct home {
     struct tempdir dir;
     struct loop *loop;
@@ -107,7 +107,7 @@ static void many_requests_share_few_syncs(void **state)
     assert_int_equal(count_log(h), 1001);
 }
 
-static void a_truncation_goes_with_its_entries(void **state)
+static void a_truncation_is_written_with_its_entries(void **state)
 {
     struct home *h = *state;
     h->stop_at = 6;
@@ -118,7 +118,7 @@ static void a_truncation_goes_with_its_entries(void **state)
     assert_int_equal(count_log(h), 6);
 }
 
-static void a_failure_is_the_last_word(void **state)
+static void a_write_failure_is_final(void **state)
 {
     struct home *h = *state;
     assert_int_equal(faults_arm("raftdb.write", 1, 1), 0);
@@ -127,10 +127,10 @@ static void a_failure_is_the_last_word(void **state)
     loop_run(h->loop);
     assert_int_equal(h->failed_count, 1);
     assert_int_equal(h->index, 0);
-    write_entries(h, 0, 0, 4, 1); /* its report finds no home */
+    write_entries(h, 0, 0, 4, 1); /* its report is discarded */
 }
 
-static void what_is_queued_is_written_before_the_end(void **state)
+static void queued_entries_are_written_before_closing(void **state)
 {
     struct home *h = *state;
     write_entries(h, 0, 0, 2, 9);
@@ -147,11 +147,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(many_requests_share_few_syncs, writer_setup,
                                         writer_teardown),
-        cmocka_unit_test_setup_teardown(a_truncation_goes_with_its_entries, writer_setup,
+        cmocka_unit_test_setup_teardown(a_truncation_is_written_with_its_entries, writer_setup,
                                         writer_teardown),
-        cmocka_unit_test_setup_teardown(a_failure_is_the_last_word, writer_setup,
+        cmocka_unit_test_setup_teardown(a_write_failure_is_final, writer_setup,
                                         writer_teardown),
-        cmocka_unit_test_setup_teardown(what_is_queued_is_written_before_the_end, writer_setup,
+        cmocka_unit_test_setup_teardown(queued_entries_are_written_before_closing, writer_setup,
                                         writer_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

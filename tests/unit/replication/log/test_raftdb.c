@@ -61,7 +61,7 @@ static void append(struct raftdb *db, uint64_t index, uint64_t term, const char 
                      &(struct logrecord){.term = term, .type = 1, .payload = span_text(text)});
 }
 
-/* A log of ENTRIES entries, each synced alone. */
+/* Writes a log of ENTRIES entries, each synced separately. */
 static void fill(const struct fixture *f)
 {
     struct raftdb *db = must_open(f);
@@ -83,7 +83,7 @@ static void check_entry(uint64_t index, const struct logrecord *r, void *arg)
     *last = index;
 }
 
-/* Returns what loading says, and the last entry that it gave. */
+/* Returns the result of raftdb_load() and the index of the last entry loaded. */
 static int load(struct raftdb *db, uint64_t *ret_last, struct raftdb_boot *ret_boot)
 {
     struct strbuf why = {0};
@@ -94,7 +94,7 @@ static int load(struct raftdb *db, uint64_t *ret_last, struct raftdb_boot *ret_b
     return rc;
 }
 
-static void gives_back_what_was_written(void **state)
+static void reads_back_what_was_written(void **state)
 {
     struct fixture *f = *state;
     fill(f);
@@ -163,7 +163,7 @@ static void compacts(void **state)
     raftdb_close(db);
 }
 
-static void a_hole_is_found(void **state)
+static void a_missing_entry_is_detected(void **state)
 {
     struct fixture *f = *state;
     fill(f);
@@ -176,7 +176,7 @@ static void a_hole_is_found(void **state)
     raftdb_close(db);
 }
 
-static void a_term_that_falls_is_found(void **state)
+static void a_decreasing_term_is_detected(void **state)
 {
     struct fixture *f = *state;
     fill(f);
@@ -189,7 +189,7 @@ static void a_term_that_falls_is_found(void **state)
     raftdb_close(db);
 }
 
-static void a_failed_log_write_is_the_last(void **state)
+static void a_failed_log_write_is_final(void **state)
 {
     struct fixture *f = *state;
     fill(f);
@@ -198,11 +198,11 @@ static void a_failed_log_write_is_the_last(void **state)
     append(db, ENTRIES + 1, 3, "x");
     assert_int_equal(raftdb_batch_commit(db), ERR_STORAGE);
     append(db, ENTRIES + 1, 3, "x");
-    assert_int_equal(raftdb_batch_commit(db), ERR_STORAGE); /* the fault is over */
+    assert_int_equal(raftdb_batch_commit(db), ERR_STORAGE); /* although the fault has passed */
     raftdb_close(db);
 }
 
-static void knows_its_owner(void **state)
+static void another_node_cannot_open_the_log(void **state)
 {
     struct fixture *f = *state;
     fill(f);
@@ -219,7 +219,7 @@ static void knows_its_owner(void **state)
     raftdb_close(db);
 }
 
-static void a_condemned_log_starts_no_more(void **state)
+static void a_diverged_log_does_not_load(void **state)
 {
     struct fixture *f = *state;
     struct raftdb_boot boot;
@@ -234,9 +234,9 @@ static void a_condemned_log_starts_no_more(void **state)
     raftdb_close(db);
 }
 
-/* ---- Damage to the files of a log that was not closed ---------------------------------- */
+/* ---- File damage in a log that was not closed cleanly ------------------------------------ */
 
-/* The newest write-ahead log file, into path. */
+/* Writes the path of the newest write-ahead log file to `path`. */
 static void find_wal(const struct fixture *f, char path[PATH_SIZE])
 {
     DIR *dir = opendir(f->dir.path);
@@ -283,7 +283,7 @@ struct damage {
     const char *name;
     void (*apply)(int fd, off_t size);
     bool is_whole;   /* all synced entries are still there */
-    bool is_refused; /* what is left shows that more was there */
+    bool is_refused; /* the remaining data proves a loss */
 };
 
 static const struct damage damages[] = {
@@ -293,9 +293,9 @@ static const struct damage damages[] = {
     {"log file emptied", empty_file, false, false},
 };
 
-/* Recovery refuses, or gives a log without its last write: never a wrong or a holey one. That
- * the last one was synced and is lost, is the caller's to find by the state (test_replica). */
-static void damage_never_passes_for_the_whole(void **state)
+/* Recovery either fails or returns a prefix of the log, never wrong entries or gaps. Only the
+ * caller can detect the loss of a synced tail, by comparing with the state (test_replica.c). */
+static void a_damaged_log_never_loads_as_complete(void **state)
 {
     void *inner = NULL;
     (void)log_setup(&inner);
@@ -312,7 +312,7 @@ static void damage_never_passes_for_the_whole(void **state)
     (void)close(fd);
 
     struct raftdb *db = NULL;
-    for (int i = 0; d->is_refused && i < 3; i++) /* looking at it does not mend it */
+    for (int i = 0; d->is_refused && i < 3; i++) /* opening does not repair it */
         assert_int_equal(open_log(f, &db), ERR_CORRUPT);
     if (open_log(f, &db) == 0) {
         struct raftdb_boot boot;
@@ -329,9 +329,9 @@ static void damage_never_passes_for_the_whole(void **state)
     (void)log_teardown(&inner);
 }
 
-/* A start removes a torn log when it has begun another. Power may fail again before the removal
- * is on the disk. */
-static void a_torn_log_may_come_back(void **state)
+/* On start, a torn write-ahead log file is removed once a new one exists. A second power
+ * failure can undo that removal. */
+static void a_torn_wal_file_may_reappear(void **state)
 {
     struct fixture *f = *state;
     fill(f);
@@ -361,22 +361,21 @@ static void a_torn_log_may_come_back(void **state)
 int main(void)
 {
     struct CMUnitTest tests[COUNT_OF(damages) + 9] = {
-        cmocka_unit_test_setup_teardown(gives_back_what_was_written, log_setup, log_teardown),
+        cmocka_unit_test_setup_teardown(reads_back_what_was_written, log_setup, log_teardown),
         cmocka_unit_test_setup_teardown(truncates_and_appends_in_one_write, log_setup,
                                         log_teardown),
         cmocka_unit_test_setup_teardown(compacts, log_setup, log_teardown),
-        cmocka_unit_test_setup_teardown(a_hole_is_found, log_setup, log_teardown),
-        cmocka_unit_test_setup_teardown(a_term_that_falls_is_found, log_setup, log_teardown),
-        cmocka_unit_test_setup_teardown(a_failed_log_write_is_the_last, log_setup,
+        cmocka_unit_test_setup_teardown(a_missing_entry_is_detected, log_setup, log_teardown),
+        cmocka_unit_test_setup_teardown(a_decreasing_term_is_detected, log_setup, log_teardown),
+        cmocka_unit_test_setup_teardown(a_failed_log_write_is_final, log_setup, log_teardown),
+        cmocka_unit_test_setup_teardown(another_node_cannot_open_the_log, log_setup,
                                         log_teardown),
-        cmocka_unit_test_setup_teardown(knows_its_owner, log_setup, log_teardown),
-        cmocka_unit_test_setup_teardown(a_condemned_log_starts_no_more, log_setup,
-                                        log_teardown),
-        {"torn log that comes back", a_torn_log_may_come_back, log_setup, log_teardown, NULL},
+        cmocka_unit_test_setup_teardown(a_diverged_log_does_not_load, log_setup, log_teardown),
+        {"torn WAL file reappears", a_torn_log_may_come_back, log_setup, log_teardown, NULL},
     };
     for (size_t i = 0; i < COUNT_OF(damages); i++)
         tests[9 + i] = (struct CMUnitTest){.name = damages[i].name,
-                                           .test_func = damage_never_passes_for_the_whole,
+                                           .test_func = a_damaged_log_never_loads_as_complete,
                                            .initial_state = (void *)(uintptr_t)&damages[i]};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

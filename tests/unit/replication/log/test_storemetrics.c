@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The store's numbers as a scrape sees them. */
+/* The store's metrics in the Prometheus output. */
 #include "tests/support/unit.h"
 
 #include <string.h>
@@ -7,7 +7,7 @@
 #include "base/sys/metric.h"
 #include "replication/log/storemetrics.h"
 
-static void what_is_noted_is_rendered(void **state)
+static void recorded_values_are_rendered(void **state)
 {
     (void)state;
     struct storemetrics m;
@@ -31,7 +31,7 @@ static void what_is_noted_is_rendered(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(what_is_noted_is_rendered),
+        cmocka_unit_test(recorded_values_are_rendered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

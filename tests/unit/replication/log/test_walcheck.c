@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Logs of a few records, written by hand, with damage where a crash leaves it and where only a
- * disk can. */
+/* Small synthetic write-ahead logs, with damage that a crash can cause (accepted) and damage
+ * that only a disk fault can cause (refused). */
 #include "tests/support/unit.h"
 
 #include <endian.h>
@@ -12,30 +12,30 @@
 #include "replication/log/walcheck.h"
 #include "tests/support/tempdir.h"
 
-/* A letter a record: f(ull), b(egin), m(iddle), e(nd); in capitals: damaged. '0': zeros, '-': a
- * write of nothing, '|': the next file. */
+/* One letter per record: f(ull), b(egin), m(iddle), e(nd); upper case: damaged. '0': zeros,
+ * '-': an empty write, '|': the next file. */
 struct wal_case {
     const char *name, *records;
     bool is_refused;
 };
 
 static const struct wal_case cases[] = {
-    {"nothing there", "", false},
-    {"whole", "ffbmef", false},
+    {"no files", "", false},
+    {"intact", "ffbmef", false},
     {"last write torn", "ffF", false},
-    {"last write torn at its begin", "ffBme", false},
+    {"last write torn at its start", "ffBme", false},
     {"last write torn in the middle", "ffbMe", false},
-    {"zeros behind the end", "ff00", false},
-    {"a write behind a damaged one", "fFf", true},
-    {"a long write behind a damaged one", "fFbe", true},
-    {"a write behind a damaged long one", "fbMef", true},
-    {"a write behind zeros", "f0f", true},
+    {"zeros after the end", "ff00", false},
+    {"a write after a damaged one", "fFf", true},
+    {"a long write after a damaged one", "fFbe", true},
+    {"a write after a damaged long one", "fbMef", true},
+    {"a write after zeros", "f0f", true},
     {"a write in the next file", "fF|f", true},
-    {"two whole files", "fbe|ff", false},
-    {"a start after a torn write", "ffF|-ff", false},
-    {"a start after a torn write, itself torn", "ffF|-fF", false},
-    {"a damaged write after that start", "ffF|-fFf", true},
-    {"a write of nothing that begins no file", "ffF-f", true},
+    {"two intact files", "fbe|ff", false},
+    {"a restart after a torn write", "ffF|-ff", false},
+    {"a restart after a torn write, torn again", "ffF|-fF", false},
+    {"a damaged write after that restart", "ffF|-fFf", true},
+    {"an empty write inside a file", "ffF-f", true},
 };
 
 static void wal_add(FILE *file, char letter)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The form of entries and rows. The golden files are a log that holds every command, and
- * the state it makes: what was once written is read for ever. After a deliberate addition,
- * run with GOLDEN_WRITE=1 and look at the difference: lines may come, none may change. */
+/* The encoding of log entries and rows. The golden files hold a log with every command and the
+ * state that it produces; all later versions must read them. After a deliberate addition, run
+ * with GOLDEN_WRITE=1 and review the diff: lines may be added, but none may change. */
 #include "tests/support/unit.h"
 
 #include "base/util/mem.h"
@@ -24,7 +24,7 @@ static struct span golden_read(struct store *s, const char *name)
     return copy;
 }
 
-/* Compares with a golden file, or writes it when asked to. */
+/* Compares with a golden file, or writes it if GOLDEN_WRITE is set. */
 static void golden_check(struct store *s, const char *name, const struct strbuf *text)
 {
     if (getenv("GOLDEN_WRITE")) {
@@ -60,7 +60,7 @@ static struct strbuf dump(const struct store *s)
     return out;
 }
 
-static void encoder_writes_what_it_always_wrote(void **state)
+static void the_encoding_is_stable(void **state)
 {
     (void)state;
     struct store s;
@@ -112,7 +112,7 @@ static void old_log_still_makes_the_same_state(void **state)
     store_close(&s);
 }
 
-/* ---- What is no entry ------------------------------------------------------------------- */
+/* ---- Malformed entries ------------------------------------------------------------------- */
 
 #define HEAD                                                                                   \
     "\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0" \
@@ -133,7 +133,7 @@ static const struct parse_case {
     {"header alone: an empty command", BYTES(HEAD), 0},
     {"another format", {"\2\0\0\0" HEAD, COMMAND_HEADER_SIZE}, ERR_PROTOCOL},
     {"of a later level", {"\1\7\0\0" HEAD, COMMAND_HEADER_SIZE}, 0},
-    {"what must be zero", {"\1\0\0\1" HEAD, COMMAND_HEADER_SIZE}, ERR_PROTOCOL},
+    {"reserved byte not zero", {"\1\0\0\1" HEAD, COMMAND_HEADER_SIZE}, ERR_PROTOCOL},
     {"a setting",
      BYTES(HEAD "\x32\x05\x0a\x03"
                 "abc"),
@@ -153,17 +153,17 @@ static const struct parse_case {
      ERR_PROTOCOL},
     {"a surrogate", BYTES(HEAD "\x32\x05\x0a\x03\xed\xa0\x80"), ERR_PROTOCOL},
     {"UTF-8", BYTES(HEAD "\x32\x05\x0a\x03\xe2\x82\xac"), 0},
-    {"a number longer than need be",
+    {"an overlong varint",
      BYTES(HEAD "\x32\x85\x00\x0a\x03"
                 "abc"),
      ERR_PROTOCOL},
-    {"not UTF-8 in a repeated text of a list", /* block_set.add */
+    {"not UTF-8 in a repeated string", /* block_set.add */
      BYTES(HEAD "\x7a\x03\x1a\x01\xff"), ERR_PROTOCOL},
-    {"not UTF-8 in a message of a list", /* user_import.rows.user */
+    {"not UTF-8 in a repeated message", /* user_import.rows.user */
      BYTES(HEAD "\x2a\x05\x0a\x03\x12\x01\xff"), ERR_PROTOCOL},
 };
 
-static void only_entries_are_parsed(void **state)
+static void only_valid_entries_are_parsed(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(parses); i++) {
@@ -196,7 +196,7 @@ static struct strbuf entry_of_size(size_t size)
     } while (value_size > 0);
     assert_non_null(c.value);
     const Store__Command *command = STORE_COMMAND(SETTING_SET, setting_set, &c);
-    /* format refuses what is too big, so the bytes are made by hand */
+    /* command_format() refuses oversized commands, so pack the body directly. */
     Store__Command nothing = STORE__COMMAND__INIT;
     assert_int_equal(command_format(&entry, &h, &nothing), 0);
     store__command__pack(command, (uint8_t *)strbuf_reserve(&entry, size));
@@ -228,7 +228,7 @@ static void size_has_a_limit(void **state)
     }
 }
 
-/* Two bytes of an empty row become a struct of a hundred. */
+/* An empty row takes two bytes when encoded, but about a hundred when unpacked. */
 static void memory_has_a_limit(void **state)
 {
     (void)state;
@@ -271,9 +271,9 @@ static void header_is_read_and_stamped(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(encoder_writes_what_it_always_wrote),
+        cmocka_unit_test(the_encoding_is_stable),
         cmocka_unit_test(old_log_still_makes_the_same_state),
-        cmocka_unit_test(only_entries_are_parsed),
+        cmocka_unit_test(only_valid_entries_are_parsed),
         cmocka_unit_test(size_has_a_limit),
         cmocka_unit_test(memory_has_a_limit),
         cmocka_unit_test(header_is_read_and_stamped),

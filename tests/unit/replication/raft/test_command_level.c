@@ -33,7 +33,7 @@ static bool has_rule(uint32_t body, const ProtobufCMessageDescriptor *type, cons
     return false;
 }
 
-/* A new enum value cannot be told by a rule: it needs a new field beside it. */
+/* A rule cannot detect a new enum value, so the value needs a new field alongside it. */
 static int enum_faults(const ProtobufCEnumDescriptor *type, int level)
 {
     int faults = 0;
@@ -44,7 +44,7 @@ static int enum_faults(const ProtobufCEnumDescriptor *type, int level)
     return faults;
 }
 
-/* outer: the level that a command has anyway when it holds this message. */
+/* outer: the level that a command already has if it contains this message. */
 static int message_faults(const ProtobufCMessageDescriptor *type, uint32_t body, int outer)
 {
     int faults = 0;

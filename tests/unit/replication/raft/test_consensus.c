@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One and three voters agree, and what strangers and damaged disks say does no harm. */
+/* Consensus with one and three voters, and its handling of invalid messages and damaged
+ * logs. */
 #include "replication/raft/consensus.h"
 
 #include "tests/support/consensusworld.h"
@@ -12,7 +13,7 @@ static void sole_voter_leads_and_commits_what_is_durable(void **state)
     struct world *w = world_new(1);
     struct node *n = &w->nodes[0];
     assert_int_equal(consensus_role(n->core), CONSENSUS_LEADER);
-    assert_int_equal(n->term, 2); /* not the term of any earlier life */
+    assert_int_equal(n->term, 2); /* every start uses a new term */
     assert_int_equal(n->voted_for, 1);
     assert_true(consensus_is_settled(n->core));
     assert_int_equal(n->log[2].type, CONSENSUS_BARRIER);
@@ -30,7 +31,7 @@ static void sole_voter_leads_and_commits_what_is_durable(void **state)
     world_free(w);
 }
 
-static void each_life_of_a_sole_voter_has_its_own_term(void **state)
+static void a_sole_voter_takes_a_new_term_on_each_start(void **state)
 {
     (void)state;
     struct world *w = world_new(1);
@@ -47,7 +48,7 @@ static void each_life_of_a_sole_voter_has_its_own_term(void **state)
     world_free(w);
 }
 
-static void a_follower_left_alone_takes_a_new_term_to_lead(void **state)
+static void the_last_remaining_voter_leads_in_a_new_term(void **state)
 {
     (void)state;
     struct world *w = world_new(2);
@@ -63,9 +64,9 @@ static void a_follower_left_alone_takes_a_new_term_to_lead(void **state)
     world_free(w);
 }
 
-/* ---- Three ---------------------------------------------------------------------------- */
+/* ---- Three voters ------------------------------------------------------------------------ */
 
-static void three_agree(void **state)
+static void three_voters_replicate_the_same_log(void **state)
 {
     (void)state;
     struct world *w = world_new(3);
@@ -75,7 +76,8 @@ static void three_agree(void **state)
     for (int i = 0; i < 50; i++) {
         world_propose(w, leader, "entry", 3, 0);
         world_settle(w);
-        /* Fence k: followers know it without another entry or heartbeat. */
+        /* Fence k (ADR 0007): followers learn the commit index without waiting for another
+         * entry or a heartbeat. */
         for (size_t k = 0; k < 3; k++)
             assert_int_equal(w->nodes[k].applied, leader->last);
     }
@@ -87,7 +89,7 @@ static void three_agree(void **state)
     world_free(w);
 }
 
-static void a_dead_leader_is_replaced_and_loses_what_was_not_committed(void **state)
+static void a_partitioned_leader_is_replaced_and_loses_uncommitted_entries(void **state)
 {
     (void)state;
     struct world *w = world_new(3);
@@ -114,7 +116,7 @@ static void a_dead_leader_is_replaced_and_loses_what_was_not_committed(void **st
     world_free(w);
 }
 
-static void the_same_events_make_the_same_history(void **state)
+static void runs_are_deterministic(void **state)
 {
     (void)state;
     uint64_t terms[2];
@@ -130,7 +132,7 @@ static void the_same_events_make_the_same_history(void **state)
     assert_int_equal(leaders[0], leaders[1]);
 }
 
-/* ---- What strangers and damaged disks say --------------------------------------------- */
+/* ---- Invalid messages and damaged logs --------------------------------------------------- */
 
 struct bad_message {
     const char *name;
@@ -139,15 +141,15 @@ struct bad_message {
 };
 
 static const struct bad_message bad_messages[] = {
-    {"from nobody", {.type = CONSENSUS_APPEND, .term = 5, .prev_log_index = 1}, {0}},
+    {"no sender", {.type = CONSENSUS_APPEND, .term = 5, .prev_log_index = 1}, {0}},
     {"from itself", {.type = CONSENSUS_VOTE, .from = 1, .term = 5}, {0}},
     {"no term", {.type = CONSENSUS_VOTE, .from = 2}, {0}},
-    {"a term from nowhere", {.type = CONSENSUS_VOTE, .from = 2, .term = 1ULL << 40}, {0}},
+    {"an implausibly high term", {.type = CONSENSUS_VOTE, .from = 2, .term = 1ULL << 40}, {0}},
     {"unknown type", {.type = (enum consensus_message_type)77, .from = 2, .term = 5}, {0}},
     {"index without term",
      {.type = CONSENSUS_APPEND, .from = 2, .term = 5, .prev_log_index = 1},
      {0}},
-    {"index at the end of numbers",
+    {"index UINT64_MAX",
      {.type = CONSENSUS_APPEND,
       .from = 2,
       .term = 5,
@@ -170,7 +172,7 @@ static const struct bad_message bad_messages[] = {
       .prev_log_term = 1,
       .entry_count = 1},
      {5, (enum consensus_entry_type)9, {"x", 1}}},
-    {"membership of garbage",
+    {"malformed configuration",
      {.type = CONSENSUS_APPEND,
       .from = 2,
       .term = 5,
@@ -178,7 +180,7 @@ static const struct bad_message bad_messages[] = {
       .prev_log_term = 1,
       .entry_count = 1},
      {5, CONSENSUS_CHANGE, {"\1\377\377\377\377\377\377\377\377", 9}}},
-    {"snapshot of nothing", {.type = CONSENSUS_INSTALL, .from = 2, .term = 5}, {0}},
+    {"empty snapshot", {.type = CONSENSUS_INSTALL, .from = 2, .term = 5}, {0}},
 };
 
 static void a_bad_message_is_dropped(void **state)
@@ -190,7 +192,7 @@ static void a_bad_message_is_dropped(void **state)
     receive(w, &m, ERR_PROTOCOL);
     assert_int_equal(w->nodes[0].last, 1);
     assert_int_equal(w->nodes[0].sent_count, 0);
-    world_pass(w, 3000); /* and nothing is broken */
+    world_pass(w, 3000); /* the cluster still elects a leader */
     assert_true(consensus_is_settled(world_leader(w)->core));
     world_free(w);
 }
@@ -234,17 +236,17 @@ static void a_damaged_log_does_not_start(void **state)
     world_crash(n);
     n->log[3].term = 7; /* beyond the stored term */
     assert_int_equal(world_boot(w, n), ERR_CORRUPT);
-    n->log[3].term = 1; /* below the entry before */
+    n->log[3].term = 1; /* below the previous entry's term */
     assert_int_equal(world_boot(w, n), ERR_CORRUPT);
     n->log[3].term = 2;
-    n->applied = 9; /* the state has what the log has not */
+    n->applied = 9; /* applied index beyond the log */
     assert_int_equal(world_boot(w, n), ERR_CORRUPT);
     n->applied = 3;
     assert_int_equal(world_boot(w, n), 0);
     world_free(w);
 }
 
-static void compaction_needs_what_is_applied(void **state)
+static void only_applied_entries_can_be_compacted(void **state)
 {
     (void)state;
     struct world *w = world_new(1);
@@ -257,9 +259,9 @@ static void compaction_needs_what_is_applied(void **state)
                                                  .configuration = n->log[1].payload},
                                     .trailing = 5};
     world_step(w, n, event, 0);
-    world_step(w, n, event, ERR_INVALID); /* again */
+    world_step(w, n, event, ERR_INVALID); /* already compacted */
     event.snapshot.index = 33;
-    world_step(w, n, event, ERR_INVALID); /* not there */
+    world_step(w, n, event, ERR_INVALID); /* beyond the log */
     event.snapshot.index = 25;
     event.snapshot.term = 9;
     world_step(w, n, event, ERR_INVALID);
@@ -307,14 +309,14 @@ int main(void)
 {
     struct CMUnitTest tests[COUNT_OF(bad_messages) + 32] = {
         cmocka_unit_test(sole_voter_leads_and_commits_what_is_durable),
-        cmocka_unit_test(each_life_of_a_sole_voter_has_its_own_term),
-        cmocka_unit_test(a_follower_left_alone_takes_a_new_term_to_lead),
-        cmocka_unit_test(three_agree),
-        cmocka_unit_test(a_dead_leader_is_replaced_and_loses_what_was_not_committed),
-        cmocka_unit_test(the_same_events_make_the_same_history),
+        cmocka_unit_test(a_sole_voter_takes_a_new_term_on_each_start),
+        cmocka_unit_test(the_last_remaining_voter_leads_in_a_new_term),
+        cmocka_unit_test(three_voters_replicate_the_same_log),
+        cmocka_unit_test(a_partitioned_leader_is_replaced_and_loses_uncommitted_entries),
+        cmocka_unit_test(runs_are_deterministic),
         cmocka_unit_test(a_conflict_below_commit_stops_the_node),
         cmocka_unit_test(a_damaged_log_does_not_start),
-        cmocka_unit_test(compaction_needs_what_is_applied),
+        cmocka_unit_test(only_applied_entries_can_be_compacted),
         cmocka_unit_test(an_append_from_the_first_entry_keeps_a_compacted_log),
     };
     size_t count = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A member that is far behind gets the log that was retained for it. */
+/* A member that is far behind catches up from the log that was retained for it. */
 #include "replication/raft/consensus_backlog.h"
 
 #include "tests/support/replicatorworld.h"
@@ -31,7 +31,7 @@ static struct world *world_with_absent_member(void)
     return w;
 }
 
-/* Each millisecond may bring one batch at most. */
+/* Checks that the member receives at most one batch per millisecond. */
 static void catch_up_in_batches(struct world *w)
 {
     struct node *late = &w->nodes[2];
@@ -57,7 +57,7 @@ static void old_entries_come_compressed_in_batches(void **state)
     world_free(w);
 }
 
-/* The retained log has several terms, and a start reads only its end. */
+/* The retained log spans several terms, and a restart loads only its tail. */
 static void the_retained_log_outlasts_restarts(void **state)
 {
     (void)state;
@@ -99,7 +99,7 @@ static void compaction_ends_a_backlog(void **state)
     world_free(w);
 }
 
-/* Fence o. */
+/* Fence o (ADR 0007). */
 static void a_lost_acknowledgement_costs_no_second_snapshot(void **state)
 {
     (void)state;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The fences around the core: what libraft would do wrong by itself
- * (docs/internals/adr/0007). */
+/* The fences (guards) around libraft, each against a case that the library alone gets wrong.
+ * ADR 0007 lists them by letter. */
 #include "tests/support/consensusworld.h"
 
-static void fence_a_change_is_recorded_where_it_stands(void **state)
+static void fence_a_configuration_change_keeps_its_index(void **state)
 {
     (void)state;
     struct world *w = follower_with(1);
@@ -30,7 +30,7 @@ static void fence_a_change_is_recorded_where_it_stands(void **state)
             0);
     assert_int_equal(w->nodes[0].last, 4);
     assert_int_equal(consensus_membership(w->nodes[0].core)->count, 4);
-    /* A leader of term 6 has another entry 3: the change is rolled back, not kept. */
+    /* A leader of term 6 overwrites entry 3, so the configuration change is rolled back. */
     const struct consensus_entry other = {6, CONSENSUS_COMMAND, SPAN("three")};
     receive(w,
             &(struct consensus_message){.type = CONSENSUS_APPEND,
@@ -50,7 +50,7 @@ static void fence_a_change_is_recorded_where_it_stands(void **state)
     world_free(w);
 }
 
-static void fence_a_nothing_is_fed_behind_a_refused_part(void **state)
+static void fence_a_entries_after_a_rejected_part_are_dropped(void **state)
 {
     (void)state;
     struct world *w = follower_with(3);
@@ -108,7 +108,7 @@ static void fences_c_d_one_change_at_a_time(void **state)
     world_step(w, n, member(CONSENSUS_MEMBER_SET, 2, MEMBERSHIP_STANDBY), 0);
     const uint64_t last = n->last;
     world_step(w, n, member(CONSENSUS_MEMBER_SET, 3, MEMBERSHIP_STANDBY), ERR_FULL);
-    assert_int_equal(n->last, last); /* no ghost */
+    assert_int_equal(n->last, last); /* nothing was appended */
     assert_int_equal(consensus_last(n->core), last);
     world_step(w, n,
                (struct consensus_event){
@@ -119,7 +119,7 @@ static void fences_c_d_one_change_at_a_time(void **state)
     world_free(w);
 }
 
-static void fence_e_commit_never_goes_back(void **state)
+static void fence_e_commit_index_never_decreases(void **state)
 {
     (void)state;
     struct world *w = follower_with(8);
@@ -140,7 +140,7 @@ static void fence_e_commit_never_goes_back(void **state)
     world_free(w);
 }
 
-static void fence_f_an_old_write_reports_nothing_of_the_new_log(void **state)
+static void fence_f_a_write_from_before_a_truncation_is_ignored(void **state)
 {
     (void)state;
     struct world *w = follower_with(2);
@@ -263,7 +263,7 @@ static void fence_h_an_early_tick_does_nothing(void **state)
     world_free(w);
 }
 
-static void fence_i_large_batches_travel_in_pieces(void **state)
+static void fence_i_large_batches_are_split(void **state)
 {
     (void)state;
     struct world *w = world_new(3);
@@ -299,7 +299,7 @@ static void lagging_followers_are_served_from_disk(void **state)
     world_free(w);
 }
 
-/* Node `id` joins as a standby and is ready to vote. */
+/* Adds node `id` as a standby and lets it catch up, so that it can be promoted. */
 static void add_standby(struct world *w, uint64_t id)
 {
     struct node *leader = world_leader(w);
@@ -310,7 +310,7 @@ static void add_standby(struct world *w, uint64_t id)
     world_pass(w, 500);
 }
 
-static void fence_l_one_left_alone_leads_once_its_disk_is_done(void **state)
+static void fence_l_a_sole_voter_leads_once_its_log_is_durable(void **state)
 {
     (void)state;
     struct world *w = world_new(2);
@@ -321,7 +321,7 @@ static void fence_l_one_left_alone_leads_once_its_disk_is_done(void **state)
     world_step(w, leader, member(CONSENSUS_MEMBER_REMOVED, id_of(w, leader), 0), 0);
     world_settle(w);
     w->cut_off = id_of(w, leader);
-    world_pass(w, 2000); /* there is nobody to ask, and nothing it may rely on */
+    world_pass(w, 2000); /* the new configuration is not durable yet */
     assert_int_not_equal(consensus_role(other->core), CONSENSUS_LEADER);
     other->is_slow = false;
     other->durable = other->last;
@@ -335,7 +335,7 @@ static void fence_l_one_left_alone_leads_once_its_disk_is_done(void **state)
     world_free(w);
 }
 
-static void fence_m_one_that_does_not_know_of_its_vote_gives_it(void **state)
+static void fence_m_a_voter_unaware_of_its_promotion_still_votes(void **state)
 {
     (void)state;
     struct world *w = world_new(1);
@@ -353,7 +353,7 @@ static void fence_m_one_that_does_not_know_of_its_vote_gives_it(void **state)
     world_free(w);
 }
 
-static void fence_n_a_standby_gives_up_a_silent_leader(void **state)
+static void fence_n_a_standby_times_out_a_silent_leader(void **state)
 {
     (void)state;
     struct world *w = world_new(2);
@@ -367,7 +367,7 @@ static void fence_n_a_standby_gives_up_a_silent_leader(void **state)
     world_settle(w);
     world_crash(leader);
     w->cut_off = 0;
-    world_pass(w, 5000); /* the other needs a vote that is still faithful to the dead one */
+    world_pass(w, 5000); /* needs the vote of node 3, which still follows the failed leader */
     assert_ptr_equal(world_leader(w), other);
     world_free(w);
 }
@@ -375,20 +375,20 @@ static void fence_n_a_standby_gives_up_a_silent_leader(void **state)
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fence_a_change_is_recorded_where_it_stands),
-        cmocka_unit_test(fence_a_nothing_is_fed_behind_a_refused_part),
+        cmocka_unit_test(fence_a_configuration_change_keeps_its_index),
+        cmocka_unit_test(fence_a_entries_after_a_rejected_part_are_dropped),
         cmocka_unit_test(fence_b_no_change_before_the_own_term_commits),
         cmocka_unit_test(fences_c_d_one_change_at_a_time),
-        cmocka_unit_test(fence_e_commit_never_goes_back),
-        cmocka_unit_test(fence_f_an_old_write_reports_nothing_of_the_new_log),
+        cmocka_unit_test(fence_e_commit_index_never_decreases),
+        cmocka_unit_test(fence_f_a_write_from_before_a_truncation_is_ignored),
         cmocka_unit_test(followers_apply_only_what_they_have_on_disk),
         cmocka_unit_test(fence_g_catch_up_needs_a_leader_and_a_standby),
         cmocka_unit_test(a_standby_catches_up_and_votes),
         cmocka_unit_test(fence_h_an_early_tick_does_nothing),
-        cmocka_unit_test(fence_i_large_batches_travel_in_pieces),
-        cmocka_unit_test(fence_l_one_left_alone_leads_once_its_disk_is_done),
-        cmocka_unit_test(fence_m_one_that_does_not_know_of_its_vote_gives_it),
-        cmocka_unit_test(fence_n_a_standby_gives_up_a_silent_leader),
+        cmocka_unit_test(fence_i_large_batches_are_split),
+        cmocka_unit_test(fence_l_a_sole_voter_leads_once_its_log_is_durable),
+        cmocka_unit_test(fence_m_a_voter_unaware_of_its_promotion_still_votes),
+        cmocka_unit_test(fence_n_a_standby_times_out_a_silent_leader),
         cmocka_unit_test(lagging_followers_are_served_from_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -49,13 +49,13 @@ static void holds_a_window_of_the_log(void **state)
     logcache_truncate(&c, 5);
     assert_int_equal(c.count, 0);
     assert_int_equal(released, 3);
-    add(&c, 77, 1, 4); /* an empty one begins anywhere */
+    add(&c, 77, 1, 4); /* an empty cache accepts any index */
     assert_int_equal(logcache_find(&c, 77)->term, 4);
     logcache_done(&c);
     assert_int_equal(released, 4);
 }
 
-static void a_window_wanders_without_growing(void **state)
+static void the_window_slides_without_growing(void **state)
 {
     (void)state;
     struct logcache c = {0};
@@ -74,7 +74,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(holds_a_window_of_the_log),
-        cmocka_unit_test(a_window_wanders_without_growing),
+        cmocka_unit_test(the_window_slides_without_growing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -20,8 +20,8 @@ static const struct parse_case cases[] = {
     {"no members", {"\1\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0", 16}, 0},
     {"one voter", {COUNT_1 ID_1 "1\0\1\0\0\0\0", 24}, 1},
     {"not padded", {COUNT_1 ID_1 "1\0\1", 20}, ERR_PROTOCOL},
-    {"padded too far", {COUNT_1 ID_1 "1\0\1\0\0\0\0\0\0\0\0\0\0\0\0", 32}, ERR_PROTOCOL},
-    {"padded with something", {COUNT_1 ID_1 "1\0\1\0\0\0\1", 24}, ERR_PROTOCOL},
+    {"too much padding", {COUNT_1 ID_1 "1\0\1\0\0\0\0\0\0\0\0\0\0\0\0", 32}, ERR_PROTOCOL},
+    {"non-zero padding", {COUNT_1 ID_1 "1\0\1\0\0\0\1", 24}, ERR_PROTOCOL},
     {"unknown format", {"\2\1\0\0\0\0\0\0\0" ID_1 "1\0\1\0\0\0\0", 24}, ERR_PROTOCOL},
     {"id 0",
      {COUNT_1 "\0\0\0\0\0\0\0\0"
@@ -30,16 +30,16 @@ static const struct parse_case cases[] = {
      ERR_PROTOCOL},
     {"role 3", {COUNT_1 ID_1 "1\0\3\0\0\0\0", 24}, ERR_PROTOCOL},
     {"no address", {COUNT_1 ID_1 "\0\1\0\0\0\0\0", 24}, ERR_PROTOCOL},
-    {"address without end", {COUNT_1 ID_1 "1111111", 24}, ERR_PROTOCOL},
+    {"unterminated address", {COUNT_1 ID_1 "1111111", 24}, ERR_PROTOCOL},
     {"address too long",
      {COUNT_1 ID_1 "11111111111111111111111111111111\0\1\0\0\0\0\0\0\0\0", 57},
      ERR_TOO_BIG},
     {"two", {COUNT_2 ID_1 "1\0\1" ID_2 "2\0\0\0\0", 32}, 2},
-    {"two of one id", {COUNT_2 ID_1 "1\0\1" ID_1 "2\0\0\0\0", 32}, ERR_PROTOCOL},
-    {"two of one address", {COUNT_2 ID_1 "1\0\1" ID_2 "1\0\0\0\0", 32}, ERR_PROTOCOL},
-    {"more than there are", {"\1\20\0\0\0\0\0\0\0" ID_1 "1\0\1\0\0\0\0", 24}, ERR_PROTOCOL},
+    {"duplicate id", {COUNT_2 ID_1 "1\0\1" ID_1 "2\0\0\0\0", 32}, ERR_PROTOCOL},
+    {"duplicate address", {COUNT_2 ID_1 "1\0\1" ID_2 "1\0\0\0\0", 32}, ERR_PROTOCOL},
+    {"count exceeds the data", {"\1\20\0\0\0\0\0\0\0" ID_1 "1\0\1\0\0\0\0", 24}, ERR_PROTOCOL},
     {"more than allowed", {"\1\21\0\0\0\0\0\0\0" ID_1 "1\0\1\0\0\0\0", 24}, ERR_TOO_BIG},
-    {"absurdly many",
+    {"count UINT64_MAX",
      {"\1\377\377\377\377\377\377\377\377" ID_1 "1\0\1\0\0\0\0", 24},
      ERR_TOO_BIG},
 };
@@ -84,19 +84,19 @@ static void holds_a_bounded_number(void **state)
     assert_int_equal(membership_find(&m, 4)->id, 4);
 }
 
-static void one_step_is_one_member(void **state)
+static void one_step_changes_one_member(void **state)
 {
     (void)state;
     const struct membership three = of(3, 0);
     struct membership m = three;
-    assert_false(membership_is_one_step(&three, &m)); /* nothing */
+    assert_false(membership_is_one_step(&three, &m)); /* no change */
     (void)membership_set(&m, 4, MEMBERSHIP_STANDBY);
     assert_true(membership_is_one_step(&three, &m));
     assert_true(membership_is_one_step(&m, &three));
     struct membership two_more = m;
     (void)membership_set(&two_more, 5, MEMBERSHIP_STANDBY);
     assert_false(membership_is_one_step(&three, &two_more));
-    (void)membership_set(&m, 1, MEMBERSHIP_SPARE); /* added and re-roled */
+    (void)membership_set(&m, 1, MEMBERSHIP_SPARE); /* one added, one role changed */
     assert_false(membership_is_one_step(&three, &m));
 
     m = three;
@@ -109,7 +109,7 @@ static void one_step_is_one_member(void **state)
         m = three;
         (void)membership_remove(&m, id);
         assert_true(membership_is_one_step(&three, &m));
-        (void)membership_set(&m, 9, MEMBERSHIP_VOTER); /* swapped */
+        (void)membership_set(&m, 9, MEMBERSHIP_VOTER); /* one removed, one added */
         assert_false(membership_is_one_step(&three, &m));
     }
 }
@@ -118,7 +118,7 @@ int main(void)
 {
     struct CMUnitTest tests[COUNT_OF(cases) + 2] = {
         cmocka_unit_test(holds_a_bounded_number),
-        cmocka_unit_test(one_step_is_one_member),
+        cmocka_unit_test(one_step_changes_one_member),
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[2 + i] = (struct CMUnitTest){.name = cases[i].name,

@@ -17,7 +17,7 @@ struct peer_case {
     struct peermessage message;
 };
 
-/* One of each kind, every field of it set: those of the golden file, in its order. */
+/* One message of each kind with all fields set, in the order of the golden file. */
 static const struct peer_case cases[] = {
     {"append",
      {.kind = PEERMESSAGE_CONSENSUS,
@@ -110,7 +110,7 @@ static void assert_same(const struct peermessage *a, const struct peermessage *b
     }
 }
 
-static void what_is_said_is_heard(void **state)
+static void a_message_survives_a_round_trip(void **state)
 {
     const struct peer_case *c = *state;
     struct strbuf bytes = {0};
@@ -119,7 +119,7 @@ static void what_is_said_is_heard(void **state)
     peermessage_format(&c->message, &bytes);
     assert_int_equal(peermessage_parse(strbuf_span(&bytes), &arena, &heard), 0);
     assert_same(&c->message, &heard);
-    /* Cut anywhere it is another message or none, and never read beyond its end. */
+    /* Parsing a truncated message may succeed or fail, but never reads beyond its end. */
     for (size_t size = 0; size < bytes.size; size++) {
         char *cut = mem_zeroed(1, size + 1);
         memcpy(cut, bytes.data, size);
@@ -130,9 +130,9 @@ static void what_is_said_is_heard(void **state)
     strbuf_done(&bytes);
 }
 
-/* Two versions of the program may talk: GOLDEN_WRITE=1 writes the file, on purpose only. Lines
- * may come, none may change. */
-static void the_wire_form_stays(void **state)
+/* Nodes of different versions exchange these messages. After a deliberate addition,
+ * GOLDEN_WRITE=1 rewrites the file: lines may be added, but none may change. */
+static void the_wire_format_is_stable(void **state)
 {
     (void)state;
     struct strbuf text = {0};
@@ -159,7 +159,7 @@ static void the_wire_form_stays(void **state)
     strbuf_done(&text);
 }
 
-static void no_message_is_refused(void **state)
+static void malformed_messages_are_refused(void **state)
 {
     (void)state;
     struct arena arena = {0};
@@ -172,7 +172,7 @@ static void no_message_is_refused(void **state)
     arena_done(&arena);
 }
 
-/* The largest entry and its frame fit; what exceeds the limit is not even read. */
+/* The largest entry fits with its framing. A message above the limit is refused unparsed. */
 static void sizes_have_a_limit(void **state)
 {
     (void)state;
@@ -232,10 +232,11 @@ int main(void)
     struct CMUnitTest rows[COUNT_OF(cases) + 4];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         rows[i] = (struct CMUnitTest){.name = cases[i].name,
-                                      .test_func = what_is_said_is_heard,
+                                      .test_func = a_message_survives_a_round_trip,
                                       .initial_state = (void *)&cases[i]};
-    rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(the_wire_form_stays);
-    rows[COUNT_OF(cases) + 1] = (struct CMUnitTest)cmocka_unit_test(no_message_is_refused);
+    rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(the_wire_format_is_stable);
+    rows[COUNT_OF(cases) + 1] =
+        (struct CMUnitTest)cmocka_unit_test(malformed_messages_are_refused);
     rows[COUNT_OF(cases) + 2] = (struct CMUnitTest)cmocka_unit_test(sizes_have_a_limit);
     rows[COUNT_OF(cases) + 3] =
         (struct CMUnitTest)cmocka_unit_test(compressed_messages_keep_the_size_limit);

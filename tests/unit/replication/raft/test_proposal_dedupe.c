@@ -12,33 +12,33 @@ struct filter_step {
 
 struct filter_case {
     const char *name;
-    struct filter_step steps[STEPS_MAX]; /* up to one of term 0 */
+    struct filter_step steps[STEPS_MAX]; /* ends at a step with term 0 */
 };
 
 static const struct filter_case cases[] = {
-    {"a run passes once",
+    {"each proposal passes once",
      {{1, 2, 1, 1, 1, true}, {1, 2, 1, 2, 1, true}, {1, 2, 1, 1, 1, false}}},
-    {"a stranger begins with its oldest", {{1, 2, 1, 5, 4, false}, {1, 2, 1, 4, 4, true}}},
-    {"what follows a lost one waits",
+    {"an unknown node starts at its oldest", {{1, 2, 1, 5, 4, false}, {1, 2, 1, 4, 4, true}}},
+    {"a proposal after a gap is dropped",
      {{1, 2, 1, 1, 1, true},
       {1, 2, 1, 3, 1, false},
       {1, 2, 1, 2, 1, true},
       {1, 2, 1, 3, 1, true}}},
-    {"answered ones leave no gap",
-     /* A late copy of an old run came first; its follow-ups are in the log since long. */
+    {"answered proposals leave no gap",
+     /* A late copy of an old batch arrives first; its successors were committed long ago. */
      {{7, 2, 1, 8, 8, true}, {7, 2, 1, 12, 12, true}, {7, 2, 1, 13, 12, true}}},
-    {"an old run does not go back",
+    {"an old batch does not rewind the sequence",
      {{1, 2, 1, 12, 12, true}, {1, 2, 1, 8, 8, false}, {1, 2, 1, 13, 12, true}}},
-    {"another term begins anew", {{1, 2, 1, 1, 1, true}, {2, 2, 1, 1, 1, true}}},
-    {"another epoch begins anew",
+    {"a new term resets the sequence", {{1, 2, 1, 1, 1, true}, {2, 2, 1, 1, 1, true}}},
+    {"a new epoch resets the sequence",
      {{1, 2, 1, 9, 9, true}, {1, 2, 2, 1, 1, true}, {1, 2, 1, 10, 10, false}}},
-    {"an epoch's first must be its oldest", {{1, 2, 1, 9, 9, true}, {1, 2, 2, 2, 1, false}}},
-    {"nodes do not mind each other",
+    {"a new epoch starts at its oldest", {{1, 2, 1, 9, 9, true}, {1, 2, 2, 2, 1, false}}},
+    {"nodes are independent",
      {{1, 2, 1, 1, 1, true},
       {1, 3, 1, 1, 1, true},
       {1, 2, 1, 2, 1, true},
       {1, 3, 1, 2, 1, true}}},
-    {"nobody's are not numbered", {{1, 0, 0, 0, 0, true}, {1, 0, 0, 0, 0, true}}},
+    {"entries without a proposer always pass", {{1, 0, 0, 0, 0, true}, {1, 0, 0, 0, 0, true}}},
 };
 
 static void filtering(void **state)
@@ -62,17 +62,17 @@ static bool take_first(struct proposal_dedupe *f, uint64_t node)
     return proposal_dedupe_take(f, 1, &header);
 }
 
-static void one_more_than_it_can_know_replaces_another(void **state)
+static void a_full_table_evicts_a_node(void **state)
 {
     (void)state;
     struct proposal_dedupe f = {.term = 0};
     for (uint64_t node = 1; node <= MEMBERSHIP_MAX + 1; node++)
         assert_true(take_first(&f, node));
     assert_false(take_first(&f, 2));
-    assert_true(take_first(&f, 1)); /* forgotten: the applier drops the copy */
+    assert_true(take_first(&f, 1)); /* evicted: the applier drops the duplicate */
 }
 
-static void after_a_reset_all_begin_anew(void **state)
+static void a_reset_forgets_all_nodes(void **state)
 {
     (void)state;
     struct proposal_dedupe f = {.term = 0};
@@ -87,9 +87,7 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         rows[i] = (struct CMUnitTest){
             .name = cases[i].name, .test_func = filtering, .initial_state = (void *)&cases[i]};
-    rows[COUNT_OF(cases)] =
-        (struct CMUnitTest)cmocka_unit_test(one_more_than_it_can_know_replaces_another);
-    rows[COUNT_OF(cases) + 1] =
-        (struct CMUnitTest)cmocka_unit_test(after_a_reset_all_begin_anew);
+    rows[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(a_full_table_evicts_a_node);
+    rows[COUNT_OF(cases) + 1] = (struct CMUnitTest)cmocka_unit_test(a_reset_forgets_all_nodes);
     return cmocka_run_group_tests(rows, NULL, NULL);
 }

@@ -58,20 +58,20 @@ static struct proposal *apply(struct desk *d, uint64_t epoch, uint64_t sequence)
     return proposer_applied(&d->proposer, &header);
 }
 
-static void runs_have_limits(void **state)
+static void batches_have_limits(void **state)
 {
     struct desk *d = *state;
-    assert_run(d, SIZE_MAX, RUN_MAX, 0, 0, 0); /* what waits is not sent */
+    assert_run(d, SIZE_MAX, RUN_MAX, 0, 0, 0); /* unnumbered proposals are not sent */
     proposer_number(&d->proposer);
     assert_null(d->proposer.waiting.head);
     const size_t size = d->proposals[0].command.size;
     assert_run(d, SIZE_MAX, 2, 1, 1, 2);
-    assert_run(d, 1, RUN_MAX, 3, 1, 1); /* one at least */
+    assert_run(d, 1, RUN_MAX, 3, 1, 1); /* at least one */
     assert_run(d, size + 1, RUN_MAX, 4, 1, 2);
     assert_run(d, SIZE_MAX, RUN_MAX, 0, 0, 0);
 }
 
-static void what_is_unanswered_is_sent_again_as_it_was(void **state)
+static void unanswered_proposals_are_resent_unchanged(void **state)
 {
     struct desk *d = *state;
     proposer_number(&d->proposer);
@@ -86,18 +86,18 @@ static void an_entry_answers_once_and_in_order(void **state)
     struct desk *d = *state;
     proposer_number(&d->proposer);
     assert_run(d, SIZE_MAX, RUN_MAX, 1, 1, PROPOSALS);
-    assert_null(apply(d, 6, 1)); /* an earlier life's */
-    assert_null(apply(d, 7, 2)); /* not yet its turn: a copy will come */
+    assert_null(apply(d, 6, 1)); /* from an earlier epoch */
+    assert_null(apply(d, 7, 2)); /* out of order: it will be resent */
     assert_ptr_equal(apply(d, 7, 1), &d->proposals[0]);
-    assert_null(apply(d, 7, 1)); /* a copy */
+    assert_null(apply(d, 7, 1)); /* a duplicate */
     const struct command_header other = {
         .proposer_node = 4, .proposer_epoch = 7, .sequence = 2};
     assert_null(proposer_applied(&d->proposer, &other));
     assert_ptr_equal(apply(d, 7, 2), &d->proposals[1]);
 }
 
-/* A former leader may have got it into the log before this one was sent it. */
-static void what_is_answered_is_not_sent_again(void **state)
+/* The previous leader may have committed a proposal before it is resent to the new one. */
+static void answered_proposals_are_not_resent(void **state)
 {
     struct desk *d = *state;
     proposer_number(&d->proposer);
@@ -110,11 +110,11 @@ static void what_is_answered_is_not_sent_again(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(runs_have_limits, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_is_unanswered_is_sent_again_as_it_was, set_up,
+        cmocka_unit_test_setup_teardown(batches_have_limits, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(unanswered_proposals_are_resent_unchanged, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(an_entry_answers_once_and_in_order, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(what_is_answered_is_not_sent_again, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(answered_proposals_are_not_resent, set_up, tear_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

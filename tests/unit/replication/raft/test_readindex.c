@@ -15,30 +15,30 @@ static struct membership voters(uint64_t count)
 
 /* ---- The reader's side ------------------------------------------------------------------ */
 
-static void one_question_serves_all_that_wait(void **state)
+static void one_request_serves_all_waiting_reads(void **state)
 {
     (void)state;
     struct readindex r = {.round = 100};
     struct readindex_read reads[3];
-    assert_false(readindex_ask(&r)); /* nobody reads */
+    assert_false(readindex_ask(&r)); /* no reads are waiting */
     assert_int_equal(readindex_add(&r, &reads[0]), 0);
     assert_int_equal(readindex_add(&r, &reads[1]), 0);
     assert_true(readindex_ask(&r));
     assert_int_equal(r.round, 101);
     assert_int_equal(readindex_add(&r, &reads[2]), 0);
-    assert_false(readindex_ask(&r)); /* one question at a time */
+    assert_false(readindex_ask(&r)); /* one request at a time */
     readindex_answered(&r, 101, 7);
     assert_null(readindex_pop(&r, 6));
     assert_ptr_equal(readindex_pop(&r, 7), &reads[0]);
     assert_ptr_equal(readindex_pop(&r, 7), &reads[1]);
-    assert_null(readindex_pop(&r, 7)); /* it came after the question */
+    assert_null(readindex_pop(&r, 7)); /* added after the request */
     assert_true(readindex_ask(&r));
     readindex_answered(&r, 102, 7);
     assert_ptr_equal(readindex_pop(&r, 7), &reads[2]);
     assert_null(readindex_drop(&r));
 }
 
-static void a_late_answer_serves_those_it_was_for(void **state)
+static void a_late_response_serves_only_its_own_reads(void **state)
 {
     (void)state;
     struct readindex r = {.round = 0};
@@ -51,14 +51,14 @@ static void a_late_answer_serves_those_it_was_for(void **state)
     readindex_answered(&r, 1, 5);
     assert_ptr_equal(readindex_pop(&r, 5), &reads[0]);
     assert_null(readindex_pop(&r, 5));
-    assert_false(readindex_ask(&r)); /* the second question is still out */
-    readindex_answered(&r, 3, 9);    /* none of ours */
+    assert_false(readindex_ask(&r)); /* the second request is still pending */
+    readindex_answered(&r, 3, 9);    /* an unknown round */
     assert_null(readindex_pop(&r, 9));
     readindex_answered(&r, 2, 6);
     assert_ptr_equal(readindex_pop(&r, 6), &reads[1]);
 }
 
-static void reads_that_wait_have_a_limit(void **state)
+static void waiting_reads_are_limited(void **state)
 {
     (void)state;
     struct readindex r = {.round = 0};
@@ -75,14 +75,14 @@ static void reads_that_wait_have_a_limit(void **state)
 
 /* ---- The leader's side ------------------------------------------------------------------ */
 
-static void a_majority_decides(void **state)
+static void a_majority_confirms_the_term(void **state)
 {
     (void)state;
     struct readindex r = {.round = 0};
     const struct membership five = voters(5);
-    assert_false(readindex_begin(&r, 3, 10)); /* nobody asks */
+    assert_false(readindex_begin(&r, 3, 10)); /* no requests */
     assert_int_equal(readindex_asked(&r, 4, 70), 0);
-    assert_int_equal(readindex_asked(&r, 4, 71), 0); /* its newer question */
+    assert_int_equal(readindex_asked(&r, 4, 71), 0); /* replaces the node's earlier request */
     assert_true(readindex_begin(&r, 3, 10));
     assert_int_equal(readindex_asked(&r, 2, 5), 0); /* for the next round */
     assert_false(readindex_begin(&r, 3, 12));
@@ -90,22 +90,22 @@ static void a_majority_decides(void **state)
     const uint64_t round = r.term_round;
     assert_false(readindex_agreed(&r, 1, round, 3, &five, 1));
     assert_false(readindex_agreed(&r, 2, round, 4, &five, 1));     /* another term */
-    assert_false(readindex_agreed(&r, 2, round - 1, 3, &five, 1)); /* of a former round */
-    assert_false(readindex_agreed(&r, 9, round, 3, &five, 1));     /* no voter */
+    assert_false(readindex_agreed(&r, 2, round - 1, 3, &five, 1)); /* an earlier round */
+    assert_false(readindex_agreed(&r, 9, round, 3, &five, 1));     /* not a voter */
     assert_false(readindex_agreed(&r, 2, round, 3, &five, 1));
-    assert_false(readindex_agreed(&r, 2, round, 3, &five, 1)); /* the same again */
+    assert_false(readindex_agreed(&r, 2, round, 3, &five, 1)); /* a duplicate */
     assert_true(readindex_agreed(&r, 3, round, 3, &five, 1));
     assert_int_equal(r.asking_count, 1);
     assert_int_equal(r.asking[0].node, 4);
     assert_int_equal(r.asking[0].round, 71);
     assert_int_equal(r.index, 10);
     readindex_end(&r);
-    assert_false(readindex_agreed(&r, 5, round, 3, &five, 1)); /* decided */
+    assert_false(readindex_agreed(&r, 5, round, 3, &five, 1)); /* the round is over */
     assert_true(readindex_begin(&r, 3, 12));
     assert_int_equal(r.asking[0].node, 2);
 }
 
-static void a_new_term_drops_who_waited(void **state)
+static void a_new_term_drops_waiting_requests(void **state)
 {
     (void)state;
     struct readindex r = {.round = 0};
@@ -113,11 +113,11 @@ static void a_new_term_drops_who_waited(void **state)
     assert_int_equal(readindex_asked(&r, 2, 1), 0);
     assert_true(readindex_begin(&r, 3, 10));
     const uint64_t round = r.term_round;
-    assert_false(readindex_begin(&r, 5, 11)); /* it asks again */
+    assert_false(readindex_begin(&r, 5, 11)); /* the reader will retry */
     assert_false(readindex_agreed(&r, 3, round, 5, &three, 1));
 }
 
-static void more_than_there_can_be_members_are_refused(void **state)
+static void requests_beyond_the_member_limit_are_refused(void **state)
 {
     (void)state;
     struct readindex r = {.round = 0};
@@ -130,12 +130,12 @@ static void more_than_there_can_be_members_are_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(one_question_serves_all_that_wait),
-        cmocka_unit_test(a_late_answer_serves_those_it_was_for),
-        cmocka_unit_test(reads_that_wait_have_a_limit),
-        cmocka_unit_test(a_majority_decides),
-        cmocka_unit_test(a_new_term_drops_who_waited),
-        cmocka_unit_test(more_than_there_can_be_members_are_refused),
+        cmocka_unit_test(one_request_serves_all_waiting_reads),
+        cmocka_unit_test(a_late_response_serves_only_its_own_reads),
+        cmocka_unit_test(waiting_reads_are_limited),
+        cmocka_unit_test(a_majority_confirms_the_term),
+        cmocka_unit_test(a_new_term_drops_waiting_requests),
+        cmocka_unit_test(requests_beyond_the_member_limit_are_refused),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Walks: where they begin, where they end, and that a callback can end them. */
+/* Iteration over users and sessions: paging, ended sessions and corrupt rows. */
 #include "tests/support/unit.h"
 
 #include "replication/read/read.h"
@@ -18,12 +18,9 @@ static const struct users_case {
     size_t max;
     const char *users;
 } users_cases[] = {
-    {"all", NULL, 10, "alice bob carol "},
-    {"a page", NULL, 2, "alice bob "},
-    {"the next", STORE_BOB, 2, "carol "},
-    {"after a name that is not there", "bo", 10, "bob carol "},
-    {"after the last", STORE_CAROL, 10, ""},
-    {"none", NULL, 0, ""},
+    {"all", NULL, 10, "alice bob carol "},   {"a page", NULL, 2, "alice bob "},
+    {"the next", STORE_BOB, 2, "carol "},    {"after an unknown name", "bo", 10, "bob carol "},
+    {"after the last", STORE_CAROL, 10, ""}, {"none", NULL, 0, ""},
 };
 
 static void users_come_in_pages(void **state)
@@ -50,7 +47,7 @@ static bool count_session(const Store__SessionRow *row, void *arg)
     return true;
 }
 
-static void only_living_sessions_are_walked(void **state)
+static void only_active_sessions_are_listed(void **state)
 {
     (void)state;
     struct store s;
@@ -85,7 +82,7 @@ static void rows_that_cannot_be_read_are_an_error(void **state)
     assert_int_equal(read_user(store_view(&s), SPAN("broken"), &row), ERR_CORRUPT);
     assert_int_equal(read_users(store_view(&s), SPAN_NONE, 10, add_user, &out), ERR_CORRUPT);
 
-    /* The applier meets it too, and says so. */
+    /* The applier also reports a corrupt row. */
     Store__UserPut c = STORE__USER_PUT__INIT;
     Store__Result result;
     c.mode = STORE__USER_PUT__MODE__REPLACE;
@@ -107,7 +104,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(users_come_in_pages),
-        cmocka_unit_test(only_living_sessions_are_walked),
+        cmocka_unit_test(only_active_sessions_are_listed),
         cmocka_unit_test(rows_that_cannot_be_read_are_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* read_note: users with a policy in their order, from any place on. The rest stands beside the
- * commands that write it (test_apply_account.c, test_apply_policy.c). */
+/* Listing the users with an archive policy, in order and from any position. The other account
+ * reads are tested with their commands (test_apply_account.c, test_apply_policy.c). */
 #include "tests/support/unit.h"
 
 #include "replication/read/read_account.h"
@@ -29,11 +29,11 @@ static const struct policies_case {
 } cases[] = {
     {"all", NULL, STORE_ALICE " " STORE_CAROL " "},
     {"after one", STORE_ALICE, STORE_CAROL " "},
-    {"after somebody without", STORE_BOB, STORE_CAROL " "},
+    {"after a user without a policy", STORE_BOB, STORE_CAROL " "},
     {"after the last", STORE_CAROL, ""},
 };
 
-static void policies_stand_in_order(void **state)
+static void policies_are_listed_in_order(void **state)
 {
     (void)state;
     struct store s;
@@ -52,7 +52,7 @@ static void policies_stand_in_order(void **state)
     store_close(&s);
 }
 
-static void nobody_has_a_standard_policy(void **state)
+static void the_default_policy_is_standard(void **state)
 {
     (void)state;
     struct store s;
@@ -69,8 +69,8 @@ static void nobody_has_a_standard_policy(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(policies_stand_in_order),
-        cmocka_unit_test(nobody_has_a_standard_policy),
+        cmocka_unit_test(policies_are_listed_in_order),
+        cmocka_unit_test(the_default_policy_is_standard),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

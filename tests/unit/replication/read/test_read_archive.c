@@ -16,8 +16,8 @@ static bool page_add(const struct read_archive_row *row, void *arg)
     return true;
 }
 
-/* Alice's archive: entries 5 to 14, one a second; even indexes with carol, else with bob;
- * 5, 9, 13 are received, from bob's phone. */
+/* Fills Alice's archive with entries 5 to 14, one per second. Even indexes are with carol, odd
+ * ones with bob. She receives 5, 9 and 13 from bob's phone and sends the rest. */
 static void setup_ten(struct store *s)
 {
     store_populate(s);
@@ -45,7 +45,7 @@ static const struct page_case {
     {"all", {.max = 50}, NULL, "5< 6> 7> 8> 9< 10> 11> 12> 13< 14>", true, 10},
     {"exactly as many", {.max = 10}, NULL, "5< 6> 7> 8> 9< 10> 11> 12> 13< 14>", true, 10},
     {"first page", {.max = 3}, NULL, "5< 6> 7>", false, 10},
-    {"none asked for", {.max = 0}, NULL, "", false, 10},
+    {"max 0", {.max = 0}, NULL, "", false, 10},
     {"after", {.max = 3, .after = 7}, NULL, "8> 9< 10>", false, 7},
     {"after the last", {.max = 3, .after = 14}, NULL, "", true, 0},
     {"last page", {.max = 3, .is_backwards = true}, NULL, "14> 13< 12>", false, 10},
@@ -57,14 +57,19 @@ static const struct page_case {
     {"end exactly", {.max = 50, .end_us = AT(2)}, NULL, "5< 6>", true, 2},
     {"end between", {.max = 50, .end_us = AT(3) - 1}, NULL, "5< 6>", true, 2},
     {"end too early", {.max = 50, .end_us = AT(0)}, NULL, "", true, 0},
-    {"both", {.max = 50, .start_us = AT(3), .end_us = AT(5)}, NULL, "7> 8> 9<", true, 3},
-    {"crossed", {.max = 50, .start_us = AT(5), .end_us = AT(3)}, NULL, "", true, 0},
-    {"time and place", {.max = 1, .start_us = AT(3), .after = 8}, NULL, "9<", false, 6},
+    {"start and end",
+     {.max = 50, .start_us = AT(3), .end_us = AT(5)},
+     NULL,
+     "7> 8> 9<",
+     true,
+     3},
+    {"start after end", {.max = 50, .start_us = AT(5), .end_us = AT(3)}, NULL, "", true, 0},
+    {"start and after", {.max = 1, .start_us = AT(3), .after = 8}, NULL, "9<", false, 6},
     {"with bob", {.max = 50}, STORE_BOB, "5< 7> 9< 11> 13<", true, 5},
     {"with bob, later", {.max = 2, .start_us = AT(4)}, STORE_BOB, "9< 11>", false, 3},
     {"with bob's phone", {.max = 50}, STORE_BOB "/phone", "5< 9< 13<", true, 3},
     {"with bob's phone, a page", {.max = 2}, STORE_BOB "/phone", "5< 9<", false, 3},
-    {"with nobody", {.max = 50}, "nobody@demo.example", "", true, 0},
+    {"with an unknown user", {.max = 50}, "nobody@demo.example", "", true, 0},
 };
 
 static void assert_pages(const struct store *s)
@@ -88,13 +93,14 @@ static void assert_pages(const struct store *s)
     }
 }
 
-static void page_holds_what_the_bounds_say(void **state)
+static void pages_respect_their_bounds(void **state)
 {
     (void)state;
     struct store s;
     setup_ten(&s);
     assert_pages(&s);
-    /* What both sides keep stands elsewhere than what one of them does. */
+    /* Messages archived by both sides use a different index than those archived by one.
+     * Trimming bob's archive moves them over, which must not change alice's pages. */
     Store__ArchiveTrim trim = STORE__ARCHIVE_TRIM__INIT;
     trim.user = store_text(&s, STORE_BOB);
     trim.before_us = AT(6);
@@ -109,7 +115,7 @@ static void page_holds_what_the_bounds_say(void **state)
     store_close(&s);
 }
 
-/* Writes the rows of an archive without the commands that would make them. */
+/* Writes the rows of a large archive directly, without commands. */
 static void setup_large(struct store *s)
 {
     struct strbuf key = {0};
@@ -133,7 +139,8 @@ static void setup_large(struct store *s)
                     span_of(bytes, store__archive_row__pack(&row, bytes)));
         struct strbuf stamp = {0};
         strbuf_add_u64be(&stamp, m.stamp_us);
-        const bool is_both = i / 1000 % 2 == 0; /* in turn, so that a page has some of each */
+        /* alternate, so that a page uses both indexes */
+        const bool is_both = i / 1000 % 2 == 0;
         (is_both ? keyspace_archive_both : keyspace_archive_with)(
             &key, KEYSPACE_GROUP, span_text(STORE_ALICE), span_text(m.to), i);
         statedb_put(batch, is_both ? KEYSPACE_ARCHIVE_BOTH : KEYSPACE_ARCHIVE_WITH,
@@ -148,7 +155,7 @@ static void setup_large(struct store *s)
     strbuf_done(&key);
 }
 
-/* CPU time of this thread: what else the machine does is not in it. */
+/* CPU time of this thread, which excludes other load on the machine. */
 static uint64_t cpu_ns(void)
 {
     struct timespec now;
@@ -156,7 +163,7 @@ static uint64_t cpu_ns(void)
     return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
 }
 
-/* What it takes to pass all rows of a query. */
+/* Returns the CPU time for scanning all rows of a query. */
 static uint64_t walk_ns(const struct store *s, const struct read_archive_query *query)
 {
     uint64_t count = 0;
@@ -167,7 +174,7 @@ static uint64_t walk_ns(const struct store *s, const struct read_archive_query *
     return cpu_ns() - began;
 }
 
-static void page_of_a_large_archive_costs_what_it_shows(void **state)
+static void a_page_of_a_large_archive_needs_no_full_scan(void **state)
 {
     (void)state;
     struct store s;
@@ -181,7 +188,7 @@ static void page_of_a_large_archive_costs_what_it_shows(void **state)
     static const struct read_archive_query with_bob = {
         .with = {STORE_BOB, sizeof(STORE_BOB) - 1}};
     setup_large(&s);
-    /* The first walk puts the rows in order, too, which were all written at once. */
+    /* Warm up: the first scan also sorts the rows, which were written in bulk. */
     (void)walk_ns(&s, &with_bob);
     (void)walk_ns(&s, &queries[0]);
     const uint64_t walk = walk_ns(&s, &queries[0]);
@@ -206,8 +213,8 @@ static void page_of_a_large_archive_costs_what_it_shows(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(page_holds_what_the_bounds_say),
-        cmocka_unit_test(page_of_a_large_archive_costs_what_it_shows),
+        cmocka_unit_test(pages_respect_their_bounds),
+        cmocka_unit_test(a_page_of_a_large_archive_needs_no_full_scan),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The change feed: messages show in it without rows of their own, in the order of the log,
- * once each, and for as long as they are there. */
+/* The change feed. Messages appear in it without feed rows of their own: in log order, once
+ * each, and for as long as they are stored. */
 #include "tests/support/unit.h"
 
 #include "replication/read/read_feed.h"
@@ -20,7 +20,7 @@ static bool feed_line(uint64_t index, const Store__FeedRow *row,
     return true;
 }
 
-/* "5 message:bob with its message of a": of the session a. */
+/* Formats the feed as "5 message:bob with its message of a", where a is the sending session. */
 static const char *feed_lines(struct store *s, const char *user, uint64_t after)
 {
     struct strbuf out = {0};
@@ -65,16 +65,16 @@ static void never_archive(struct store *s, const char *user)
     (void)store_apply(s, STORE_COMMAND(ARCHIVE_PREFS_SET, archive_prefs_set, &set));
 }
 
-static void message_shows_without_a_row(void **state)
+static void a_message_appears_without_a_feed_row(void **state)
 {
     (void)state;
     struct store s;
     store_populate(&s);
-    (void)store_bind(&s, 'a', STORE_ALICE, "a", true); /* 5 */
+    (void)store_bind(&s, 'a', STORE_ALICE, "a", true); /* entry 5 */
     (void)store_message(
         &s, (struct store_message){
                 .from = STORE_ALICE "/a", .to = STORE_BOB "/b", .session = 'a', .n = 1});
-    (void)store_block(&s, STORE_CAROL, "x@spam.example"); /* 7 */
+    (void)store_block(&s, STORE_CAROL, "x@spam.example"); /* entry 7 */
     (void)store_message(&s, (struct store_message){.from = STORE_CAROL, .to = STORE_CAROL});
     assert_int_equal(feed_count(&s, KEYSPACE_FEED), 1);
     assert_int_equal(feed_count(&s, KEYSPACE_FEED_OF), 0);
@@ -93,12 +93,12 @@ static void message_shows_without_a_row(void **state)
     store_close(&s);
 }
 
-static void who_keeps_no_archive_is_led_to_it(void **state)
+static void a_user_without_an_archive_gets_index_rows(void **state)
 {
     (void)state;
     struct store s;
     store_populate(&s);
-    never_archive(&s, STORE_BOB); /* 5 */
+    never_archive(&s, STORE_BOB); /* entry 5 */
     (void)store_message(&s, (struct store_message){.from = STORE_ALICE, .to = STORE_BOB});
     (void)store_message(
         &s, (struct store_message){.from = STORE_BOB, .to = STORE_ALICE, .is_queue = true});
@@ -109,7 +109,7 @@ static void who_keeps_no_archive_is_led_to_it(void **state)
     assert_string_equal(feed_lines(&s, STORE_BOB, 0),
                         "6 message:bob with its message, 7 sent:bob with its message, "
                         "8 message:bob with its message, 8 sent:bob with its message");
-    /* Erased when it was delivered: nobody is led anywhere. */
+    /* Delivery deletes the unarchived message and its index rows. */
     (void)store_bind(&s, 'a', STORE_ALICE, "a", false);
     (void)store_progress(&s, 'a', 1, -1, 7, 0);
     assert_int_equal(feed_count(&s, KEYSPACE_FEED_OF), 1 + 1);
@@ -120,7 +120,7 @@ static void who_keeps_no_archive_is_led_to_it(void **state)
     store_close(&s);
 }
 
-static void message_that_left_the_archive_but_waits_is_found(void **state)
+static void a_trimmed_but_undelivered_message_is_found(void **state)
 {
     (void)state;
     struct store s;
@@ -132,19 +132,19 @@ static void message_that_left_the_archive_but_waits_is_found(void **state)
     assert_int_equal(feed_count(&s, KEYSPACE_ARCHIVE), 0);
     assert_string_equal(feed_lines(&s, STORE_ALICE, 0), "5 sent:alice with its message");
     assert_string_equal(feed_lines(&s, STORE_BOB, 0), "5 message:bob with its message");
-    (void)store_remove(&s, STORE_ALICE); /* and goes with its sender */
+    (void)store_remove(&s, STORE_ALICE); /* deletes her message too */
     assert_string_equal(store_inbox(&s, STORE_BOB), "");
     assert_int_equal(store_count_keys(&s, STORE_ALICE), 0);
     store_close(&s);
 }
 
-static void bounce_shows_to_its_sender_alone(void **state)
+static void a_bounce_appears_only_for_its_sender(void **state)
 {
     (void)state;
     struct store s;
     store_populate(&s);
     (void)store_bind(&s, 'a', STORE_ALICE, "a", true);
-    (void)store_block(&s, STORE_BOB, STORE_ALICE); /* 6 */
+    (void)store_block(&s, STORE_BOB, STORE_ALICE); /* entry 6 */
     (void)store_message(&s,
                         (struct store_message){
                             .from = STORE_ALICE "/a", .to = STORE_BOB, .session = 'a', .n = 1});
@@ -154,8 +154,9 @@ static void bounce_shows_to_its_sender_alone(void **state)
     store_close(&s);
 }
 
-/* What builds before 0.3 left: a row for each side, and a bounce that only its row tells. */
-static void rows_of_an_earlier_build_double_nothing(void **state)
+/* The format of builds before 0.3: a feed row for each side of a message, and bounces that only
+ * their feed row identifies. */
+static void rows_in_the_old_format_cause_no_duplicates(void **state)
 {
     (void)state;
     struct store s;
@@ -197,7 +198,7 @@ static bool stop_at_once(uint64_t index, const Store__FeedRow *row,
     return false;
 }
 
-static void callback_ends_a_walk(void **state)
+static void a_callback_can_stop_the_iteration(void **state)
 {
     (void)state;
     struct store s;
@@ -287,12 +288,12 @@ static void broken_rows_are_an_error(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(message_shows_without_a_row),
-        cmocka_unit_test(who_keeps_no_archive_is_led_to_it),
-        cmocka_unit_test(message_that_left_the_archive_but_waits_is_found),
-        cmocka_unit_test(bounce_shows_to_its_sender_alone),
-        cmocka_unit_test(rows_of_an_earlier_build_double_nothing),
-        cmocka_unit_test(callback_ends_a_walk),
+        cmocka_unit_test(a_message_appears_without_a_feed_row),
+        cmocka_unit_test(a_user_without_an_archive_gets_index_rows),
+        cmocka_unit_test(a_trimmed_but_undelivered_message_is_found),
+        cmocka_unit_test(a_bounce_appears_only_for_its_sender),
+        cmocka_unit_test(rows_in_the_old_format_cause_no_duplicates),
+        cmocka_unit_test(a_callback_can_stop_the_iteration),
         cmocka_unit_test(unwanted_messages_are_skipped),
         cmocka_unit_test(broken_rows_are_an_error),
     };

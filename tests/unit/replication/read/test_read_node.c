@@ -10,7 +10,7 @@ static bool add_name(const Store__NodeRow *row, void *arg)
     return row->node_id != 3;
 }
 
-static void table_shows_all_and_names_the_living(void **state)
+static void the_table_lists_all_nodes_and_names_find_active_ones(void **state)
 {
     (void)state;
     struct store s;
@@ -36,7 +36,7 @@ static void table_shows_all_and_names_the_living(void **state)
     store_close(&s);
 }
 
-static void token_and_authority_are_there_or_not(void **state)
+static void tokens_and_the_ca_are_read_if_present(void **state)
 {
     (void)state;
     struct store s;
@@ -62,8 +62,8 @@ static void token_and_authority_are_there_or_not(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(table_shows_all_and_names_the_living),
-        cmocka_unit_test(token_and_authority_are_there_or_not),
+        cmocka_unit_test(the_table_lists_all_nodes_and_names_find_active_ones),
+        cmocka_unit_test(tokens_and_the_ca_are_read_if_present),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

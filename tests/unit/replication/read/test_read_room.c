@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads of rooms: pages, members, who has a nick, where a session is. */
+/* Room reads: paging, members, the occupant of a nick, and the rooms of a session. */
 #include "tests/support/roomcase.h"
 
 static bool add_room(struct span room, const Store__RoomRow *row, void *arg)
@@ -16,7 +16,7 @@ static const char *roomcase_after(struct store *s, struct span after, size_t max
     return roomcase_take_text(s, &out);
 }
 
-static void roomcase_come_by_the_page(void **state)
+static void rooms_are_listed_in_pages(void **state)
 {
     (void)state;
     static const char sessions[] = "ab";
@@ -50,7 +50,7 @@ static bool add_entered(struct span room, void *arg)
     return true;
 }
 
-static void people_are_found(void **state)
+static void members_and_occupants_are_found(void **state)
 {
     (void)state;
     static const struct roomcase before[] = {
@@ -83,8 +83,8 @@ static void people_are_found(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(roomcase_come_by_the_page),
-        cmocka_unit_test(people_are_found),
+        cmocka_unit_test(rooms_are_listed_in_pages),
+        cmocka_unit_test(members_and_occupants_are_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* realm: whose an address is. */
+/* Routing of a JID to the local domain, a component or elsewhere. */
 #include "tests/support/unit.h"
 
 #include "replication/read/routing.h"
@@ -28,7 +28,7 @@ static const struct realm_case {
     {"", "", ROUTING_ELSEWHERE},
 };
 
-static void each_address(void **state)
+static void each_jid_is_classified(void **state)
 {
     (void)state;
     struct store s;
@@ -47,6 +47,6 @@ static void each_address(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(each_address)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_jid_is_classified)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

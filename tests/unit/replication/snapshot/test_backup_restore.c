@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What of a cluster's state is that of the next one, too. */
+/* Which parts of a cluster's state a restore carries over into the new cluster. */
 #include "tests/support/unit.h"
 
 #include "base/util/cleanup.h"
@@ -18,7 +18,7 @@ enum { NEW_NODE = 9 };
 
 struct world {
     struct store former;
-    struct statedb *db; /* the new one */
+    struct statedb *db; /* the restored state */
     Store__Checkpoint about;
     struct strbuf why;
     bool is_isolated;
@@ -39,7 +39,7 @@ static struct strbuf founding(struct store *s, const char *domain, uint64_t stam
     return entry;
 }
 
-/* A cluster of two nodes with people who are there, and all that a cluster has beside them. */
+/* Builds a two-node cluster with users, sessions, a message, tokens and a CA. */
 static void live(struct store *s)
 {
     store_populate(s);
@@ -112,7 +112,7 @@ static bool count_node(const Store__NodeRow *row, void *arg)
     return true;
 }
 
-static void people_stay_and_the_cluster_goes(void **state)
+static void user_data_is_kept_and_cluster_identity_is_replaced(void **state)
 {
     (void)state;
     struct world w = {.db = NULL};
@@ -146,7 +146,7 @@ static void people_stay_and_the_cluster_goes(void **state)
     world_close(&w);
 }
 
-/* Whoever resumes is told how far the server got, as after any end of a session. */
+/* Ended sessions keep their stanza count, which a failed resume reports to the client. */
 static void sessions_have_ended(void **state)
 {
     (void)state;
@@ -161,7 +161,7 @@ static void sessions_have_ended(void **state)
     world_close(&w);
 }
 
-static void this_node_alone_votes(void **state)
+static void this_node_is_the_only_voter(void **state)
 {
     (void)state;
     struct world w = {.db = NULL};
@@ -176,7 +176,7 @@ static void this_node_alone_votes(void **state)
     assert_int_equal(members.members[0].id, NEW_NODE);
     assert_int_equal(members.members[0].role, MEMBERSHIP_VOTER);
     assert_true(w.about.configuration_index == w.about.index);
-    assert_true(w.about.stamp_us == w.former.stamp_us); /* a late clock turns nothing back */
+    assert_true(w.about.stamp_us == w.former.stamp_us); /* log time does not go back */
     world_close(&w);
 }
 
@@ -257,9 +257,9 @@ static void another_domain_is_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(people_stay_and_the_cluster_goes),
+        cmocka_unit_test(user_data_is_kept_and_cluster_identity_is_replaced),
         cmocka_unit_test(sessions_have_ended),
-        cmocka_unit_test(this_node_alone_votes),
+        cmocka_unit_test(this_node_is_the_only_voter),
         cmocka_unit_test(the_original_is_recorded),
         cmocka_unit_test(another_domain_is_refused),
     };

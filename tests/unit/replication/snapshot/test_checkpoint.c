@@ -19,7 +19,7 @@ static void add_file(Store__Checkpoint *c, char *name, uint64_t size)
     c->files[c->n_files++] = file;
 }
 
-/* A good manifest of two files. */
+/* Builds a valid manifest of two files. */
 static void fill(Store__Checkpoint *c, struct strbuf *configuration)
 {
     struct membership m = {.count = 0};
@@ -57,7 +57,7 @@ static int parse(const Store__Checkpoint *c)
     return rc;
 }
 
-/* What nodes of other versions write and read. */
+/* Nodes of different versions exchange this encoding. */
 static void the_manifest_does_not_change(void **state)
 {
     (void)state;
@@ -81,11 +81,11 @@ static void the_manifest_does_not_change(void **state)
     release(&c, &configuration);
 }
 
-static void refuses_names_that_lead_away(void **state)
+static void refuses_unsafe_file_names(void **state)
 {
     static const char *const names[] = {"",        ".",    "..",
                                         ".hidden", "a/b",  "/etc/passwd",
-                                        "a b",     "a\\b", "000010.sst" /* twice */};
+                                        "a b",     "a\\b", "000010.sst" /* a duplicate */};
     (void)state;
     for (size_t i = 0; i < COUNT_OF(names); i++) {
         Store__Checkpoint c;
@@ -98,7 +98,7 @@ static void refuses_names_that_lead_away(void **state)
     }
 }
 
-static void refuses_what_cannot_be(void **state)
+static void refuses_invalid_manifests(void **state)
 {
     (void)state;
     for (int fault = 0; fault < 9; fault++) {
@@ -199,8 +199,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_manifest_does_not_change),
-        cmocka_unit_test(refuses_names_that_lead_away),
-        cmocka_unit_test(refuses_what_cannot_be),
+        cmocka_unit_test(refuses_unsafe_file_names),
+        cmocka_unit_test(refuses_invalid_manifests),
         cmocka_unit_test(identities_tell_table_files_apart),
         cmocka_unit_test(a_reference_stands_for_a_million_files),
     };

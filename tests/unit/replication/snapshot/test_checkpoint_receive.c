@@ -19,7 +19,7 @@ static struct checkpoint_receive *open_arrival(const struct checkpointworld *w)
     return in;
 }
 
-/* Gives pieces of at most size_max bytes until so many bytes are there, or all. */
+/* Transfers chunks of at most size_max bytes, until `until` bytes or all have been received. */
 static void carry(const struct checkpointworld *w, struct checkpoint_receive *in,
                   size_t size_max, uint64_t until)
 {
@@ -48,7 +48,7 @@ static void assert_finishes(struct checkpoint_receive *in, uint64_t index)
     strbuf_done(&why);
 }
 
-static void goes_on_where_it_stopped(void **state)
+static void an_interrupted_transfer_resumes(void **state)
 {
     (void)state;
     struct checkpointworld w;
@@ -59,7 +59,7 @@ static void goes_on_where_it_stopped(void **state)
         const uint64_t had = checkpoint_receive_received(in);
         assert_true(had + 1000 > until - size / 7 || until == 1);
         carry(&w, in, 1000, until);
-        checkpoint_receive_close(in); /* as a crash does, but for what was not written yet */
+        checkpoint_receive_close(in); /* like a crash, except for buffered data */
     }
     struct checkpoint_receive *in = open_arrival(&w);
     carry(&w, in, 1000, UINT64_MAX);
@@ -69,7 +69,7 @@ static void goes_on_where_it_stopped(void **state)
     checkpointworld_close(&w);
 }
 
-static void asks_again_for_what_was_damaged(void **state)
+static void a_damaged_chunk_is_requested_again(void **state)
 {
     (void)state;
     struct checkpointworld w;
@@ -81,7 +81,7 @@ static void asks_again_for_what_was_damaged(void **state)
     assert_true(checkpoint_receive_next(in, &file, &offset));
     assert_int_equal(checkpointworld_read(&w, file, offset, &bytes, &crc), 0);
     assert_int_equal(checkpoint_receive_take(in, strbuf_span(&bytes), crc + 1), ERR_CORRUPT);
-    bytes.data[0] ^= 1; /* where it lay: the checksum is right, the file is not */
+    bytes.data[0] ^= 1; /* damaged at the source: the CRC matches, the hash does not */
     crc = crc32c_add(0, strbuf_span(&bytes));
     assert_int_equal(checkpoint_receive_take(in, strbuf_span(&bytes), crc), ERR_CORRUPT);
     assert_int_equal(checkpoint_receive_received(in), 0);
@@ -93,7 +93,7 @@ static void asks_again_for_what_was_damaged(void **state)
     checkpointworld_close(&w);
 }
 
-static void begins_anew_with_another_checkpoint(void **state)
+static void another_checkpoint_restarts_the_transfer(void **state)
 {
     (void)state;
     struct checkpointworld w, other;
@@ -113,7 +113,7 @@ static void begins_anew_with_another_checkpoint(void **state)
     checkpointworld_close(&w);
 }
 
-static void refuses_a_state_that_is_not_what_it_says(void **state)
+static void refuses_a_state_that_contradicts_its_manifest(void **state)
 {
     (void)state;
     struct checkpointworld w;
@@ -132,7 +132,7 @@ static void refuses_a_state_that_is_not_what_it_says(void **state)
     checkpointworld_close(&w);
 }
 
-static void leaves_alone_what_is_in_use(void **state)
+static void does_not_replace_a_state_in_use(void **state)
 {
     (void)state;
     struct checkpointworld w;
@@ -151,7 +151,7 @@ static void leaves_alone_what_is_in_use(void **state)
     checkpointworld_close(&w);
 }
 
-static void says_why_the_disk_will_not_do(void **state)
+static void reports_disk_errors(void **state)
 {
     (void)state;
     struct checkpointworld w;
@@ -250,7 +250,7 @@ static void keeps_the_table_files_of_an_older_checkpoint(void **state)
     checkpointworld_close(&w);
 }
 
-static void asks_again_for_a_damaged_manifest(void **state)
+static void a_damaged_manifest_is_requested_again(void **state)
 {
     (void)state;
     struct checkpointworld w;
@@ -267,7 +267,7 @@ static void asks_again_for_a_damaged_manifest(void **state)
     checkpointworld_close(&w);
 }
 
-/* The manifest takes several chunks, and a chunk several files. */
+/* The manifest spans several chunks, and one chunk spans several files. */
 static void takes_many_small_files(void **state)
 {
     enum { COUNT = 1000 };
@@ -284,7 +284,7 @@ static void takes_many_small_files(void **state)
     struct checkpoint_receive *in = open_stream(&w);
     (void)carry_stream(&w, in, 1000, w.manifest.size);
     checkpoint_receive_close(in);
-    /* Those in the middle are here already. */
+    /* The files in the middle are already present. */
     for (size_t i = 100; i < w.checkpoint->n_files - 100; i++) {
         struct strbuf from = {0}, to = {0};
         strbuf_printf(&from, "%s/%s", w.copy, w.checkpoint->files[i]->name);
@@ -305,15 +305,15 @@ static void takes_many_small_files(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(goes_on_where_it_stopped),
-        cmocka_unit_test(asks_again_for_what_was_damaged),
-        cmocka_unit_test(begins_anew_with_another_checkpoint),
-        cmocka_unit_test(refuses_a_state_that_is_not_what_it_says),
-        cmocka_unit_test(leaves_alone_what_is_in_use),
-        cmocka_unit_test(says_why_the_disk_will_not_do),
+        cmocka_unit_test(an_interrupted_transfer_resumes),
+        cmocka_unit_test(a_damaged_chunk_is_requested_again),
+        cmocka_unit_test(another_checkpoint_restarts_the_transfer),
+        cmocka_unit_test(refuses_a_state_that_contradicts_its_manifest),
+        cmocka_unit_test(does_not_replace_a_state_in_use),
+        cmocka_unit_test(reports_disk_errors),
         cmocka_unit_test(takes_a_hashed_manifest),
         cmocka_unit_test(keeps_the_table_files_of_an_older_checkpoint),
-        cmocka_unit_test(asks_again_for_a_damaged_manifest),
+        cmocka_unit_test(a_damaged_manifest_is_requested_again),
         cmocka_unit_test(takes_many_small_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,7 +7,7 @@
 enum { FILES_MAX = 6, ROWS_PER_MIB = 8000 };
 
 struct plan_file {
-    const char *keys; /* the first and the last, one letter each */
+    const char *keys; /* first and last key, one letter each */
     int level;
     uint64_t mib, deletions;
     bool is_uncompressed;

@@ -3,25 +3,25 @@
 
 #include "replication/state/idle_release.h"
 
-static void cools_after_traffic(void **state)
+static void releases_memory_after_traffic(void **state)
 {
     static const struct {
         const char *name;
         uint64_t applied;
         enum idle_release_action action;
     } looks[] = {
-        {"a start with hardly anything", IDLE_RELEASE_WORTH_MIN - 1, IDLE_RELEASE_NOTHING},
-        {"one more, and quiet", IDLE_RELEASE_WORTH_MIN, IDLE_RELEASE_FLUSH},
-        {"still quiet", IDLE_RELEASE_WORTH_MIN + 1, IDLE_RELEASE_COOL},
-        {"nothing more to cool", IDLE_RELEASE_WORTH_MIN + 1, IDLE_RELEASE_NOTHING},
+        {"too few entries since the start", IDLE_RELEASE_WORTH_MIN - 1, IDLE_RELEASE_NOTHING},
+        {"enough entries, and idle", IDLE_RELEASE_WORTH_MIN, IDLE_RELEASE_FLUSH},
+        {"still idle", IDLE_RELEASE_WORTH_MIN + 1, IDLE_RELEASE_COOL},
+        {"nothing more to release", IDLE_RELEASE_WORTH_MIN + 1, IDLE_RELEASE_NOTHING},
         {"traffic", 1000, IDLE_RELEASE_NOTHING},
-        {"too much to be quiet", 1000 + IDLE_RELEASE_ENTRIES_MAX + 1, IDLE_RELEASE_NOTHING},
-        {"as much as quiet may have", 1000 + 2 * IDLE_RELEASE_ENTRIES_MAX + 1,
-         IDLE_RELEASE_FLUSH},
+        {"just above the idle limit", 1000 + IDLE_RELEASE_ENTRIES_MAX + 1,
+         IDLE_RELEASE_NOTHING},
+        {"at the idle limit", 1000 + 2 * IDLE_RELEASE_ENTRIES_MAX + 1, IDLE_RELEASE_FLUSH},
         {"traffic again", 5000, IDLE_RELEASE_NOTHING},
-        {"quiet", 5000, IDLE_RELEASE_FLUSH},
-        {"and stays so", 5000, IDLE_RELEASE_COOL},
-        {"for long", 5000, IDLE_RELEASE_NOTHING},
+        {"idle again", 5000, IDLE_RELEASE_FLUSH},
+        {"second idle period", 5000, IDLE_RELEASE_COOL},
+        {"third idle period", 5000, IDLE_RELEASE_NOTHING},
         {"a trickle", 5000 + IDLE_RELEASE_ENTRIES_MAX, IDLE_RELEASE_NOTHING},
     };
     struct idle_release q = {0};
@@ -32,7 +32,7 @@ static void cools_after_traffic(void **state)
     }
 }
 
-static void a_trickle_is_cooled_now_and_then(void **state)
+static void low_traffic_releases_memory_periodically(void **state)
 {
     struct idle_release q = {0};
     unsigned cooled = 0;
@@ -45,8 +45,8 @@ static void a_trickle_is_cooled_now_and_then(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(cools_after_traffic),
-        cmocka_unit_test(a_trickle_is_cooled_now_and_then),
+        cmocka_unit_test(releases_memory_after_traffic),
+        cmocka_unit_test(low_traffic_releases_memory_periodically),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

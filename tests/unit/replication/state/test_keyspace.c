@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keys: their order is the order of what they say, and no text runs into the next. */
+/* Key encoding: keys sort like the values that they encode, and adjacent strings stay
+ * distinct. */
 #include "tests/support/unit.h"
 
 #include "replication/state/keyspace.h"
@@ -9,9 +10,9 @@ static const struct order_case {
     uint64_t low, high;
 } orders[] = {
     {"neighbours", 1, 2},
-    {"over a byte", 255, 256},
-    {"over a word", 0xffffffffULL, 0x100000000ULL},
-    {"the ends", 0, UINT64_MAX},
+    {"across a byte boundary", 255, 256},
+    {"across 32 bits", 0xffffffffULL, 0x100000000ULL},
+    {"minimum and maximum", 0, UINT64_MAX},
 };
 
 static void numbers_sort_as_bytes(void **state)
@@ -55,7 +56,7 @@ static void end_of_a_prefix_carries(void **state)
     } cases[] = {
         {{"a", 1}, {"b", 1}},
         {{"a\xff\xff", 3}, {"b", 1}},
-        {{"\xff\xff", 2}, {"", 0}}, /* nothing lies behind it */
+        {{"\xff\xff", 2}, {"", 0}}, /* no upper bound */
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++) {
         struct strbuf key = {0};
@@ -79,7 +80,7 @@ static void both_sides_make_one_key(void **state)
     strbuf_done(&other);
 }
 
-static void fields_come_back(void **state)
+static void fields_can_be_read_back(void **state)
 {
     (void)state;
     struct strbuf key = {0};
@@ -95,7 +96,7 @@ static void fields_come_back(void **state)
     strbuf_done(&key);
 }
 
-static void origin_id_names_no_recipient(void **state)
+static void origin_id_keys_hash_the_recipient(void **state)
 {
     (void)state;
     struct strbuf a = {0}, b = {0};
@@ -136,8 +137,8 @@ int main(void)
         cmocka_unit_test(one_name_is_no_prefix_of_another),
         cmocka_unit_test(end_of_a_prefix_carries),
         cmocka_unit_test(both_sides_make_one_key),
-        cmocka_unit_test(fields_come_back),
-        cmocka_unit_test(origin_id_names_no_recipient),
+        cmocka_unit_test(fields_can_be_read_back),
+        cmocka_unit_test(origin_id_keys_hash_the_recipient),
         cmocka_unit_test(every_family_has_a_name_of_its_own),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -60,7 +60,7 @@ static void a_commit_invalidates_rows_and_pending_reads(void **state)
     commit_key(c, &a);
     assert_int_equal(cached(c, &b, "kept"), 1);
     assert_int_equal(cached(c, &a, ""), ERR_NOT_FOUND);
-    commit_key(c, &a); /* while the reader is in the database */
+    commit_key(c, &a); /* during the reader's database lookup */
     readcache_put(c, &a, SPAN("old"));
     assert_int_equal(cached(c, &a, ""), ERR_NOT_FOUND);
     readcache_put(c, &a, SPAN("new"));

@@ -17,7 +17,7 @@ static void cache_put(struct rowcache *c, struct span key, struct rowtable_value
     rowcache_put(c, KEYSPACE_USERS, key, rowtable_hash(KEYSPACE_USERS, key), value);
 }
 
-static void knows_values_and_absence(void **state)
+static void caches_values_and_absent_keys(void **state)
 {
     (void)state;
     struct rowcache c;
@@ -33,8 +33,8 @@ static void knows_values_and_absence(void **state)
     rowcache_done(&c);
 }
 
-/* What is asked for stays, however much goes through; the size stays bounded. */
-static void keeps_what_is_asked_for(void **state)
+/* A row that is read regularly stays cached, and the cache size stays bounded. */
+static void keeps_recently_used_rows(void **state)
 {
     (void)state;
     struct rowcache c;
@@ -52,8 +52,8 @@ static void keeps_what_is_asked_for(void **state)
     rowcache_done(&c);
 }
 
-/* What a table of newer rows has made old is not known any more. */
-static void forgets_what_is_old(void **state)
+/* Rows that a newer table changes or deletes are evicted. */
+static void evicts_changed_rows(void **state)
 {
     (void)state;
     struct rowcache c;
@@ -77,9 +77,9 @@ static void forgets_what_is_old(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(knows_values_and_absence),
-        cmocka_unit_test(keeps_what_is_asked_for),
-        cmocka_unit_test(forgets_what_is_old),
+        cmocka_unit_test(caches_values_and_absent_keys),
+        cmocka_unit_test(keeps_recently_used_rows),
+        cmocka_unit_test(evicts_changed_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

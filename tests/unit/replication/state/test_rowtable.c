@@ -11,7 +11,7 @@ enum { KEYS = 400, ROUNDS = 40000 };
 
 static const enum keyspace_cf family = KEYSPACE_INBOX;
 
-/* What a table must say of key number i: it does not know it, it is deleted, or its value. */
+/* The expected state of key i: unknown to the table, deleted, or its value. */
 enum { UNKNOWN = -2, DELETED = -1 };
 
 struct model {
@@ -98,7 +98,7 @@ static struct model empty_model(void)
     return m;
 }
 
-static void does_as_a_plain_array_does(void **state)
+static void matches_an_array_model(void **state)
 {
     (void)state;
     struct prng prng;
@@ -120,7 +120,7 @@ static void does_as_a_plain_array_does(void **state)
     rowtable_done(&t);
 }
 
-static void takes_what_lies_above(void **state)
+static void merges_a_newer_table(void **state)
 {
     (void)state;
     struct prng prng;
@@ -129,7 +129,7 @@ static void takes_what_lies_above(void **state)
     prng_seed(&prng, 11);
     for (int round = 0; round < ROUNDS; round++) {
         const int key = (int)(prng_next(&prng) % KEYS);
-        /* new is only what is nowhere, here and below */
+        /* A key is new only if neither table has it. */
         const bool is_new = m.values[key] == UNKNOWN && top.values[key] == UNKNOWN;
         const int value = prng_next(&prng) % 3 ? round : DELETED;
         const bool is_fresh = is_new && value != DELETED && prng_next(&prng) % 2;
@@ -150,7 +150,7 @@ static void takes_what_lies_above(void **state)
     rowtable_done(&t);
 }
 
-static void a_fresh_row_leaves_nothing_behind(void **state)
+static void deleting_a_fresh_row_leaves_no_tombstone(void **state)
 {
     (void)state;
     struct rowtable t = {0};
@@ -188,9 +188,9 @@ static void families_do_not_mix(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(does_as_a_plain_array_does),
-        cmocka_unit_test(takes_what_lies_above),
-        cmocka_unit_test(a_fresh_row_leaves_nothing_behind),
+        cmocka_unit_test(matches_an_array_model),
+        cmocka_unit_test(merges_a_newer_table),
+        cmocka_unit_test(deleting_a_fresh_row_leaves_no_tombstone),
         cmocka_unit_test(families_do_not_mix),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -62,7 +62,7 @@ static void assert_row(struct fixture *f, const struct statedb_view *view, const
     assert_true(span_is(strbuf_span(&f->value), value ? value : ""));
 }
 
-/* The keys that a scan gives, joined. */
+/* Checks the concatenated keys of a scan. */
 static void assert_scan(const struct statedb_view *view, const char *lower, const char *upper,
                         bool is_reverse, const char *expected)
 {
@@ -77,7 +77,7 @@ static void assert_scan(const struct statedb_view *view, const char *lower, cons
         strbuf_add(&keys, key);
         assert_true(value.size > 0);
     }
-    assert_false(statedb_scan_next(scan, &key, &value)); /* the end stays the end */
+    assert_false(statedb_scan_next(scan, &key, &value)); /* a finished scan stays finished */
     assert_int_equal(statedb_scan_close(scan), 0);
     assert_string_equal(strbuf_span(&keys).ptr, expected);
     strbuf_done(&keys);
@@ -179,9 +179,9 @@ static void a_range_is_deleted_with_what_the_batch_added(void **state)
     assert_scan(statedb_view(f->db), "", NULL, false, "ad");
 }
 
-/* ---- Memory over the database --------------------------------------------------------- */
+/* ---- The in-memory layer above RocksDB --------------------------------------------------- */
 
-static void what_changes_during_a_flush_stays(void **state)
+static void changes_during_a_flush_are_kept(void **state)
 {
     struct fixture *f = *state;
     struct statedb_batch *b = statedb_batch_begin(f->db);
@@ -205,14 +205,14 @@ static void what_changes_during_a_flush_stays(void **state)
     assert_row(f, statedb_view(f->db), "deleted", NULL);
     assert_row(f, statedb_view(f->db), "kept", "1");
 
-    statedb_close(f->db); /* as a crash would */
+    statedb_close(f->db); /* without a flush, like a crash */
     open_state(f);
     assert_int_equal(statedb_get_applied(f->db)->index, 1);
     assert_row(f, statedb_view(f->db), "changed", "1");
     assert_row(f, statedb_view(f->db), "deleted", "1");
 }
 
-static void what_came_and_went_is_never_written(void **state)
+static void a_row_deleted_before_the_flush_is_never_written(void **state)
 {
     struct fixture *f = *state;
     struct statedb_batch *b = statedb_batch_begin(f->db);
@@ -229,7 +229,7 @@ static void what_came_and_went_is_never_written(void **state)
 
 enum { KEYS = 300, STEPS = 6000 };
 
-/* A key and whether it is there, in a plain array. */
+/* Checks scans in both directions against an array of the keys that exist. */
 static void assert_like_model(struct fixture *f, const bool *is_there)
 {
     for (int is_reverse = 0; is_reverse < 2; is_reverse++) {
@@ -252,7 +252,7 @@ static void assert_like_model(struct fixture *f, const bool *is_there)
     }
 }
 
-static void memory_and_database_are_one(void **state)
+static void scans_merge_memory_and_disk(void **state)
 {
     struct fixture *f = *state;
     struct prng prng;
@@ -299,7 +299,7 @@ static void memory_and_database_are_one(void **state)
     assert_like_model(f, is_there);
 }
 
-/* Every key is always there, in one value or the next: so a reader must see it. */
+/* The writer only overwrites keys, so a reader must always see all of them. */
 static void read_on(void *arg)
 {
     struct fixture *f = arg;
@@ -321,7 +321,7 @@ static void read_on(void *arg)
     strbuf_done(&value);
 }
 
-static void readers_beside_the_writer_miss_nothing(void **state)
+static void concurrent_readers_miss_no_row(void **state)
 {
     struct fixture *f = *state;
     uv_thread_t reader;
@@ -359,7 +359,7 @@ static void compare_with_index(void *arg)
     strbuf_done(&value);
 }
 
-static void the_index_is_that_of_the_rows(void **state)
+static void the_applied_index_matches_the_visible_rows(void **state)
 {
     struct fixture *f = *state;
     uv_thread_t reader;
@@ -376,8 +376,8 @@ static void the_index_is_that_of_the_rows(void **state)
     assert_int_equal(statedb_index(f->db), 20000);
 }
 
-/* Two databases: the same rows in other batches hash alike, other rows do not. */
-static void the_hash_knows_rows_not_batches(void **state)
+/* The state hash depends on the writes, not on how they are split into batches. */
+static void the_hash_is_independent_of_batching(void **state)
 {
     struct fixture *f = *state;
     uint64_t hashes[3];
@@ -400,7 +400,7 @@ static void the_hash_knows_rows_not_batches(void **state)
     assert_true(hashes[0] != hashes[2]);
 }
 
-static void a_failed_write_is_the_last(void **state)
+static void a_failed_write_is_final(void **state)
 {
     struct fixture *f = *state;
     assert_int_equal(faults_arm("statedb.write", 1, 1), 0);
@@ -427,7 +427,7 @@ static void a_checkpoint_opens_elsewhere(void **state)
     char path[128];
     (void)snprintf(path, sizeof(path), "%s/copy", f->dir.path);
     assert_int_equal(statedb_checkpoint(f->db, path), 0);
-    assert_true(statedb_checkpoint(f->db, path) < 0); /* it must not exist */
+    assert_true(statedb_checkpoint(f->db, path) < 0); /* the target exists */
     struct statedb *copy = NULL;
     struct strbuf why = {0};
     assert_int_equal(statedb_open(path, false, &copy, &why), 0);
@@ -437,7 +437,7 @@ static void a_checkpoint_opens_elsewhere(void **state)
     strbuf_done(&why);
 }
 
-/* A database of an earlier build, whose families were others. */
+/* A database from an earlier build has a column family that is no longer used. */
 static void retired_families_are_dropped(void **state)
 {
     struct fixture *f = *state;
@@ -469,7 +469,7 @@ static void retired_families_are_dropped(void **state)
     strbuf_done(&why);
 }
 
-static void opens_only_what_is_there_and_free(void **state)
+static void open_fails_if_locked_or_missing(void **state)
 {
     struct fixture *f = *state;
     struct statedb *other = NULL;
@@ -492,16 +492,16 @@ int main(void)
         WITH_DB(the_applied_row_is_part_of_the_batch),
         WITH_DB(scans_keep_their_bounds),
         WITH_DB(a_range_is_deleted_with_what_the_batch_added),
-        WITH_DB(what_changes_during_a_flush_stays),
-        WITH_DB(what_came_and_went_is_never_written),
-        WITH_DB(memory_and_database_are_one),
-        WITH_DB(readers_beside_the_writer_miss_nothing),
-        WITH_DB(the_index_is_that_of_the_rows),
-        WITH_DB(the_hash_knows_rows_not_batches),
-        WITH_DB(a_failed_write_is_the_last),
+        WITH_DB(changes_during_a_flush_are_kept),
+        WITH_DB(a_row_deleted_before_the_flush_is_never_written),
+        WITH_DB(scans_merge_memory_and_disk),
+        WITH_DB(concurrent_readers_miss_no_row),
+        WITH_DB(the_applied_index_matches_the_visible_rows),
+        WITH_DB(the_hash_is_independent_of_batching),
+        WITH_DB(a_failed_write_is_final),
         WITH_DB(a_checkpoint_opens_elsewhere),
         WITH_DB(retired_families_are_dropped),
-        WITH_DB(opens_only_what_is_there_and_free),
+        WITH_DB(open_fails_if_locked_or_missing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A start after a crash at each step of taking over a state. */
+/* Startup after a crash at each step of installing a snapshot. */
 #include "tests/support/unit.h"
 
 #include <sys/stat.h>
@@ -71,19 +71,19 @@ static void say_aside(const struct place *p)
 struct crash {
     const char *name;
     bool is_logged;
-    char state, aside; /* what it left */
-    char expected;     /* what the next start finds */
+    char state, aside; /* directories left by the crash */
+    char expected;     /* the state after the restart */
 };
 
 static const struct crash crashes[] = {
     {"never began", false, STATE_OLD, STATE_NONE, STATE_OLD},
     {"before the log was written", false, STATE_OLD, STATE_NEW, STATE_OLD},
-    {"while both were there", true, STATE_OLD, STATE_NEW, STATE_NEW},
+    {"while both directories existed", true, STATE_OLD, STATE_NEW, STATE_NEW},
     {"after the old one was removed", true, STATE_NONE, STATE_NEW, STATE_NEW},
     {"after it was renamed", true, STATE_NEW, STATE_NONE, STATE_NEW},
 };
 
-static void the_next_start_finishes_it(void **state)
+static void the_next_start_completes_the_install(void **state)
 {
     const struct crash *c = *state;
     struct place p;
@@ -94,7 +94,7 @@ static void the_next_start_finishes_it(void **state)
         make(&p, "statedb", c->state);
     if (c->aside != STATE_NONE)
         make(&p, "statedb-7", c->aside);
-    make(&p, "statedb-3", STATE_OLD); /* of lives before */
+    make(&p, "statedb-3", STATE_OLD); /* stale directories */
     make(&p, "checkpoint-5", STATE_OLD);
     make(&p, "pull", STATE_OLD);
     if (c->is_logged)
@@ -104,14 +104,14 @@ static void the_next_start_finishes_it(void **state)
     assert_int_equal(state_at(&p, "statedb-7"), STATE_NONE);
     assert_int_equal(state_at(&p, "statedb-3"), STATE_NONE);
     assert_int_equal(state_at(&p, "checkpoint-5"), STATE_NONE);
-    assert_int_equal(state_at(&p, "pull"), STATE_OLD); /* to go on with */
+    assert_int_equal(state_at(&p, "pull"), STATE_OLD); /* kept to resume the download */
     assert_int_equal(raftdb_get_aside(p.raftdb, &index), 0);
     assert_int_equal(index, 0);
     strbuf_done(&why);
     close_place(&p);
 }
 
-static void a_log_that_cannot_be_told_is_told_next_time(void **state)
+static void a_failed_log_write_is_retried_on_the_next_start(void **state)
 {
     (void)state;
     struct place p;
@@ -134,9 +134,9 @@ int main(void)
     struct CMUnitTest tests[COUNT_OF(crashes) + 1];
     for (size_t i = 0; i < COUNT_OF(crashes); i++)
         tests[i] = (struct CMUnitTest){.name = crashes[i].name,
-                                       .test_func = the_next_start_finishes_it,
+                                       .test_func = the_next_start_completes_the_install,
                                        .initial_state = (void *)(uintptr_t)&crashes[i]};
     tests[COUNT_OF(crashes)] =
-        (struct CMUnitTest)cmocka_unit_test(a_log_that_cannot_be_told_is_told_next_time);
+        (struct CMUnitTest)cmocka_unit_test(a_failed_log_write_is_retried_on_the_next_start);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

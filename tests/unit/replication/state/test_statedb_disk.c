@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One state takes the place of another while everybody reads. */
+/* Replacing the state database while other threads read it. */
 #include "tests/support/unit.h"
 
 #include <uv.h>
@@ -84,7 +84,7 @@ static void no_reader_misses_a_row(void **state)
         assert_int_equal(statedb_get_flushed(db)->index, 10 * (i + 1));
         assert_value(db, values[i]);
         checkpointworld_put(db, 10 * (i + 1) + 1,
-                            "newer"); /* which must not outlive the next */
+                            "newer"); /* the next exchange must discard this */
         while (!reader_count_are_gone(&former->readers))
             uv_sleep(1);
         statedb_disk_close(former);
@@ -101,7 +101,7 @@ static void no_reader_misses_a_row(void **state)
     strbuf_done(&why);
 }
 
-static void a_scan_ends_on_what_it_began_with(void **state)
+static void a_scan_finishes_on_its_original_database(void **state)
 {
     (void)state;
     struct checkpointworld first, second;
@@ -128,7 +128,7 @@ static void a_scan_ends_on_what_it_began_with(void **state)
     strbuf_done(&why);
 }
 
-static void a_witness_keeps_the_cluster_alone(void **state)
+static void a_witness_keeps_only_cluster_rows(void **state)
 {
     (void)state;
     struct checkpointworld first, second;
@@ -166,8 +166,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(block_cache_grows_with_the_data),
         cmocka_unit_test(no_reader_misses_a_row),
-        cmocka_unit_test(a_scan_ends_on_what_it_began_with),
-        cmocka_unit_test(a_witness_keeps_the_cluster_alone),
+        cmocka_unit_test(a_scan_finishes_on_its_original_database),
+        cmocka_unit_test(a_witness_keeps_only_cluster_rows),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -77,7 +77,7 @@ static void turn_until(struct home *h, bool (*is_so)(const struct home *h))
     }
 }
 
-/* As many entries as are worth cooling, a row of some size each. */
+/* Commits enough entries to trigger the idle memory release, with one large row each. */
 static void commit_rows(struct home *h)
 {
     char *value = mem_zeroed(1, ROW_SIZE);
@@ -96,13 +96,13 @@ static bool is_written(const struct home *h)
     return h->written_count == 1;
 }
 
-/* RocksDB's own tables in memory have become files. */
+/* Whether RocksDB has flushed its memtables to table files. */
 static bool is_cooled(const struct home *h)
 {
     return statedb_size(h->statedb) > 0 && !statewriter_is_busy(h->writer);
 }
 
-static void quiet_flushes_then_cools(void **state)
+static void an_idle_writer_flushes_then_releases_memory(void **state)
 {
     struct home *h = *state;
     commit_rows(h);
@@ -112,7 +112,7 @@ static void quiet_flushes_then_cools(void **state)
     assert_int_equal(statedb_flush_size(h->statedb), 0);
     assert_int_equal(statedb_get_flushed(h->statedb)->index, IDLE_RELEASE_WORTH_MIN);
     turn_until(h, is_cooled);
-    assert_int_equal(h->written_count, 1); /* cooling is no flush */
+    assert_int_equal(h->written_count, 1); /* the release is not reported as a flush */
     struct strbuf value = {0};
     assert_int_equal(statedb_get(statedb_view(h->statedb), KEYSPACE_USERS, SPAN("7"), &value),
                      1);
@@ -120,7 +120,7 @@ static void quiet_flushes_then_cools(void **state)
     strbuf_done(&value);
 }
 
-static void a_disk_that_refuses_is_told(void **state)
+static void a_write_error_is_reported(void **state)
 {
     struct home *h = *state;
     commit_rows(h);
@@ -144,8 +144,9 @@ static bool is_copied(const struct home *h)
     return h->is_copied;
 }
 
-/* Though there is nothing to flush, another node's state must not take its place. */
-static void the_state_stays_while_it_is_copied(void **state)
+/* During a copy the database counts as busy, even with nothing to flush, so that no snapshot
+ * replaces it. */
+static void the_state_is_busy_while_it_is_copied(void **state)
 {
     struct home *h = *state;
     char path[96];
@@ -163,9 +164,10 @@ static void the_state_stays_while_it_is_copied(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(quiet_flushes_then_cools, home_setup, home_teardown),
-        cmocka_unit_test_setup_teardown(a_disk_that_refuses_is_told, home_setup, home_teardown),
-        cmocka_unit_test_setup_teardown(the_state_stays_while_it_is_copied, home_setup,
+        cmocka_unit_test_setup_teardown(an_idle_writer_flushes_then_releases_memory, home_setup,
+                                        home_teardown),
+        cmocka_unit_test_setup_teardown(a_write_error_is_reported, home_setup, home_teardown),
+        cmocka_unit_test_setup_teardown(the_state_is_busy_while_it_is_copied, home_setup,
                                         home_teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

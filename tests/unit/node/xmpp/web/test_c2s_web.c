@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The web listener over real loopback sockets: metadata, the way from HTTPS to a signed-in
- * stream, and what ends it early. */
+/* The web listener over loopback sockets: host metadata, the WebSocket upgrade and login, and
+ * the errors that end a stream. */
 #include "node/xmpp/web/c2s_web.h"
 
 #include "tests/support/c2sworld.h"
@@ -16,7 +16,7 @@
 
 enum { FRAME_TEXT = 0x81, FRAME_PING = 0x89, FRAME_CLOSE = 0x88 };
 
-/* ---- The browser ---------------------------------------------------------------------- */
+/* ---- The WebSocket client ---------------------------------------------------------------- */
 
 /* The mask is zeros, so the payload goes out as it is. */
 static void web_send(struct caller *c, unsigned kind, struct span payload)
@@ -76,7 +76,7 @@ static void web_sign_in(struct caller *c)
 
 /* ---- Tests ---------------------------------------------------------------------------- */
 
-static void a_whole_conversation(void **state)
+static void a_complete_session(void **state)
 {
     struct caller c;
     (void)state;
@@ -98,14 +98,15 @@ static void a_whole_conversation(void **state)
     caller_leave(&c);
 }
 
-/* strstr() would end at a byte of a frame's length. */
+/* Uses memmem() because a frame header can contain a zero byte. */
 static bool web_heard(const struct caller *c, const char *text)
 {
     return memmem(c->in.data, c->in.size, text, strlen(text)) != NULL;
 }
 
-/* No page can do it, and some would try. */
-static void no_password_is_bound_to_tls(void **state)
+/* Browser scripts cannot do TLS channel binding, but some clients would try if it were
+ * offered. */
+static void channel_binding_is_not_offered(void **state)
 {
     struct caller c;
     (void)state;
@@ -119,28 +120,28 @@ static const struct web_request {
     const char *name, *sent;
     const char *wanted[3];
 } requests[] = {
-    {"where XMPP is",
+    {"host-meta",
      "GET /.well-known/host-meta HTTP/1.1\r\nHost: d\r\n\r\n",
      {"HTTP/1.1 200 ", "access-control-allow-origin: *\r\n",
       "href='wss://one." IMWORLD_DOMAIN ":5443" C2S_WEB_PATH "'"}},
-    {"the same as JSON",
+    {"host-meta as JSON",
      "GET /.well-known/host-meta.json HTTP/1.1\r\nHost: d\r\n\r\n",
      {"HTTP/1.1 200 ", "content-type: application/json\r\n",
       "\"href\": \"wss://one." IMWORLD_DOMAIN ":5443" C2S_WEB_PATH "\""}},
-    {"may I ask",
+    {"CORS preflight",
      "OPTIONS /.well-known/host-meta HTTP/1.1\r\nHost: d\r\n\r\n",
      {"HTTP/1.1 204 ", "access-control-allow-origin: *\r\n"}},
-    {"posted",
+    {"POST to host-meta",
      "POST /.well-known/host-meta HTTP/1.1\r\nHost: d\r\nContent-Length: 0\r\n\r\n",
      {"HTTP/1.1 405 "}},
-    {"nothing there", "GET /../etc/passwd HTTP/1.1\r\nHost: d\r\n\r\n", {"HTTP/1.1 404 "}},
-    {"no WebSocket",
+    {"unknown path", "GET /../etc/passwd HTTP/1.1\r\nHost: d\r\n\r\n", {"HTTP/1.1 404 "}},
+    {"GET without an upgrade",
      "GET " C2S_WEB_PATH " HTTP/1.1\r\nHost: d\r\n\r\n",
      {"HTTP/1.1 426 ", "sec-websocket-version: 13\r\n"}},
-    {"no HTTP", "<stream:stream>\r\n\r\n", {"HTTP/1.1 400 "}},
+    {"not HTTP", "<stream:stream>\r\n\r\n", {"HTTP/1.1 400 "}},
 };
 
-static void what_https_answers(void **state)
+static void http_requests_get_the_expected_response(void **state)
 {
     struct caller c;
     (void)state;
@@ -156,7 +157,7 @@ static void what_https_answers(void **state)
             caller_wants(&c, requests[i].wanted[k]);
         caller_leave(&c);
     }
-    web_connect(&c); /* one connection serves several */
+    web_connect(&c); /* several requests on one connection */
     caller_send(&c, requests[0].sent);
     caller_wants(&c, "</XRD>");
     caller_send(&c, requests[1].sent);
@@ -164,7 +165,7 @@ static void what_https_answers(void **state)
     caller_leave(&c);
 }
 
-/* Each ends the stream with a word of XMPP's and one of the WebSocket's. */
+/* Each row ends the stream with an XMPP stream error and a WebSocket close code. */
 static const struct web_fatal {
     const char *name;
     bool is_signed_in;
@@ -173,22 +174,22 @@ static const struct web_fatal {
     size_t filler; /* bytes of x that follow */
     const char *condition, *code;
 } fatal[] = {
-    {"a stanza before sign-in", false, FRAME_TEXT, "<message " CLIENT "/>", 0, "not-authorized",
-     "\x88\x02\x03\xe8"},
-    {"too much before sign-in", false, FRAME_TEXT, "", SIGN_IN_MAX + 1, "policy-violation",
-     "\x88\x02\x03\xf1"},
-    {"too much after sign-in", true, FRAME_TEXT, "", STANZA_MAX + 1, "policy-violation",
-     "\x88\x02\x03\xf1"},
+    {"a stanza before authentication", false, FRAME_TEXT, "<message " CLIENT "/>", 0,
+     "not-authorized", "\x88\x02\x03\xe8"},
+    {"oversized frame before authentication", false, FRAME_TEXT, "", SIGN_IN_MAX + 1,
+     "policy-violation", "\x88\x02\x03\xf1"},
+    {"oversized frame after authentication", true, FRAME_TEXT, "", STANZA_MAX + 1,
+     "policy-violation", "\x88\x02\x03\xf1"},
     {"two elements", true, FRAME_TEXT, "<presence " CLIENT "/><presence " CLIENT "/>", 0,
      "bad-format", "\x88\x02\x03\xe8"},
     {"a document type", true, FRAME_TEXT, "<!DOCTYPE a [<!ENTITY b 'c'>]>", 0, "stream:error",
      "\x88\x02\x03\xe8"},
-    {"a second beginning", true, FRAME_TEXT, OPEN, 0, "policy-violation", "\x88\x02\x03\xe8"},
+    {"a second <open/>", true, FRAME_TEXT, OPEN, 0, "policy-violation", "\x88\x02\x03\xe8"},
     {"binary data", true, 0x82, "<presence " CLIENT "/>", 0, "bad-format", "\x88\x02\x03\xeb"},
     {"bad UTF-8", true, FRAME_TEXT, "<a>\xff</a>", 0, "not-well-formed", "\x88\x02\x03\xef"},
 };
 
-static void what_ends_a_stream(void **state)
+static void invalid_input_causes_a_stream_error(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(fatal); i++) {
@@ -212,7 +213,7 @@ static void what_ends_a_stream(void **state)
     }
 }
 
-static void the_websocket_alone_ends(void **state)
+static void a_websocket_close_frame_ends_the_stream(void **state)
 {
     struct caller c;
     (void)state;
@@ -224,7 +225,7 @@ static void the_websocket_alone_ends(void **state)
     caller_leave(&c);
 }
 
-static void slow_requests(void **state)
+static void slow_requests_time_out(void **state)
 {
     struct c2s_limits hasty = limits;
     struct caller c;
@@ -238,12 +239,12 @@ static void slow_requests(void **state)
     c2s_service_set_limits(service, &limits);
 }
 
-static void a_service_that_closes_says_so(void **state)
+static void closing_the_service_sends_system_shutdown(void **state)
 {
     struct caller c, other;
     (void)state;
     web_begin(&c);
-    web_connect(&other); /* still HTTP */
+    web_connect(&other); /* not upgraded yet */
     c2s_service_close(service, c2s_test_closed, NULL);
     caller_wants(&c, "<system-shutdown ");
     caller_wants_end(&c);
@@ -253,17 +254,18 @@ static void a_service_that_closes_says_so(void **state)
     c2s_test_reopen();
 }
 
-/* One world for all: it takes longer to make than the tests to run. The last one ends it. */
+/* All tests share one fixture, because setup takes longer than the tests. The last test closes
+ * the service. */
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_whole_conversation),
-        cmocka_unit_test(no_password_is_bound_to_tls),
-        cmocka_unit_test(what_https_answers),
-        cmocka_unit_test(what_ends_a_stream),
-        cmocka_unit_test(the_websocket_alone_ends),
-        cmocka_unit_test(slow_requests),
-        cmocka_unit_test(a_service_that_closes_says_so),
+        cmocka_unit_test(a_complete_session),
+        cmocka_unit_test(channel_binding_is_not_offered),
+        cmocka_unit_test(http_requests_get_the_expected_response),
+        cmocka_unit_test(invalid_input_causes_a_stream_error),
+        cmocka_unit_test(a_websocket_close_frame_ends_the_stream),
+        cmocka_unit_test(slow_requests_time_out),
+        cmocka_unit_test(closing_the_service_sends_system_shutdown),
     };
     return cmocka_run_group_tests(tests, c2s_setup, c2s_teardown);
 }

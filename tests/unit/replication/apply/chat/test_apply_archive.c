@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is archived by whose wish, and how it is trimmed. */
+/* Archive preferences and archive trimming. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/chat/apply_archive.h"
@@ -27,7 +27,7 @@ static const struct prefs_case {
     {"always, but not bob", STORE__ARCHIVE_PREFS__DEFAULT__ALWAYS, false, true, false, 0},
     {"never", STORE__ARCHIVE_PREFS__DEFAULT__NEVER, false, false, true, 0},
     {"never, but bob", STORE__ARCHIVE_PREFS__DEFAULT__NEVER, true, false, false, 1},
-    {"roster, a stranger", STORE__ARCHIVE_PREFS__DEFAULT__ROSTER, false, false, false, 0},
+    {"roster, a non-contact", STORE__ARCHIVE_PREFS__DEFAULT__ROSTER, false, false, false, 0},
     {"roster, a contact", STORE__ARCHIVE_PREFS__DEFAULT__ROSTER, false, false, true, 1},
     {"both lists: never wins", STORE__ARCHIVE_PREFS__DEFAULT__ALWAYS, true, true, true, 0},
 };
@@ -70,7 +70,8 @@ static Store__Result trim(struct store *s, const char *user, uint64_t before_us,
     return store_apply(s, STORE_COMMAND(ARCHIVE_TRIM, archive_trim, &c));
 }
 
-/* Ten messages, a second apart, alice to bob; bob has those up to `delivered`. */
+/* Stores ten messages from alice to bob, one second apart. Bob acknowledges the first
+ * `delivered`. */
 static void setup_messages(struct store *s, int delivered)
 {
     store_populate(s);
@@ -98,25 +99,25 @@ static size_t messages_left(const struct store *s)
     return count;
 }
 
-static void trim_goes_in_steps_and_spares_inboxes(void **state)
+static void trim_runs_in_steps_and_skips_inboxes(void **state)
 {
     (void)state;
     struct store s;
     setup_messages(&s, 4);
-    const uint64_t cut = s.stamp_us - 2ULL * STORE_SECOND_US; /* seven are older */
+    const uint64_t cut = s.stamp_us - 2ULL * STORE_SECOND_US; /* seven messages are older */
     assert_true(trim(&s, "", cut, 3).has_more);
     assert_int_equal(kept(&s, STORE_ALICE), 7);
     assert_true(trim(&s, "", cut, 3).has_more);
     assert_false(trim(&s, "", cut, 3).has_more);
     assert_int_equal(kept(&s, STORE_ALICE), 3);
     assert_int_equal(kept(&s, STORE_BOB), 3);
-    assert_int_equal(messages_left(&s), 6); /* three archived, three wait in the inbox */
+    assert_int_equal(messages_left(&s), 6); /* three archived, three in the inbox */
     assert_false(trim(&s, "", cut, 3).has_more);
     store_close(&s);
 }
 
-/* Whoever lets go last takes the message along, be it trimmed for one or for all. */
-static void trimmed_message_goes_when_it_is_delivered(void **state)
+/* A message is deleted with its last reference, after a trim of one user or of all. */
+static void a_trimmed_message_is_deleted_on_delivery(void **state)
 {
     (void)state;
     static const char *const users[] = {"", STORE_BOB};
@@ -155,8 +156,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(preferences_decide_for_their_owner_only),
-        cmocka_unit_test(trim_goes_in_steps_and_spares_inboxes),
-        cmocka_unit_test(trimmed_message_goes_when_it_is_delivered),
+        cmocka_unit_test(trim_runs_in_steps_and_skips_inboxes),
+        cmocka_unit_test(a_trimmed_message_is_deleted_on_delivery),
         cmocka_unit_test(trim_of_one_user_leaves_the_other),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

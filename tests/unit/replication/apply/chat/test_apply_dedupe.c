@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Second copies after a failed resume: which first copies are known, and whose they are. */
+/* Deduplication of messages that a client resends after a failed resume: which originals are
+ * recognized, and which session owns their IDs. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/chat/apply_dedupe.h"
@@ -7,7 +8,7 @@
 
 enum { DONE = STORE__RESULT__OUTCOME__DONE, DUPLICATE = STORE__RESULT__OUTCOME__DUPLICATE };
 
-/* A message from alice to bob as the nth stanza of a session, ids as the name says. */
+/* Sends a message from alice to bob as stanza n of a session, with the given origin ID. */
 static Store__Result send_copy(struct store *s, char session, uint64_t n, const char *origin_id)
 {
     return store_message(s, (struct store_message){.from = STORE_ALICE "/a",
@@ -43,9 +44,9 @@ static void never_archive(struct store *s, const char *user)
         store_apply(s, STORE_COMMAND(ARCHIVE_PREFS_SET, archive_prefs_set, &c)).outcome, DONE);
 }
 
-/* What the archive of the sender holds is remembered when the resume fails, all else at once:
- * it may be gone by then. */
-static void copy_is_known_wherever_the_first_went(void **state)
+/* IDs of messages in the sender's archive are recorded when the resume fails. All others are
+ * recorded at once, because the message may be deleted by then. */
+static void a_duplicate_is_detected_wherever_the_original_went(void **state)
 {
     (void)state;
     static const struct {
@@ -56,7 +57,7 @@ static void copy_is_known_wherever_the_first_went(void **state)
         {"archived", false, false, false, 0},
         {"archived and delivered", false, false, true, 0},
         {"only queued", true, false, false, 1},
-        {"only queued, delivered and gone", true, false, true, 1},
+        {"only queued, delivered and deleted", true, false, true, 1},
         {"the sender keeps no archive", false, true, false, 1},
         {"the sender keeps no archive, delivered", false, true, true, 1},
     };
@@ -87,8 +88,9 @@ static void copy_is_known_wherever_the_first_went(void **state)
     }
 }
 
-/* Another device numbers its messages too, and its resume has not failed. */
-static void other_sessions_of_the_user_are_left_alone(void **state)
+/* Another device may use the same IDs. Its resume has not failed, so its IDs are not
+ * recorded. */
+static void other_sessions_of_the_user_are_unaffected(void **state)
 {
     (void)state;
     struct store s;
@@ -107,8 +109,8 @@ static void other_sessions_of_the_user_are_left_alone(void **state)
     store_close(&s);
 }
 
-/* The second session re-sends, and sends more; then it fails as well. Nobody takes back what
- * has changed hands, however often the first failure is told. */
+/* The second session resends, sends more and then fails too. An ID that has passed to the
+ * second session stays there, even if the first failure is applied again. */
 static void two_failures_in_a_row(void **state)
 {
     (void)state;
@@ -123,19 +125,20 @@ static void two_failures_in_a_row(void **state)
     assert_int_equal(send_copy(&s, 'A', 1, "1").outcome, DUPLICATE);
     assert_int_equal(send_copy(&s, 'A', 2, "3").outcome, DONE);
     assert_int_equal(store_end(&s, 'a', 1, 0, true).outcome, DONE);
-    assert_int_equal(send_copy(&s, 'A', 3, "1").outcome, DONE); /* its own: a new message */
+    assert_int_equal(send_copy(&s, 'A', 3, "1").outcome, DONE); /* owns the ID: a new message */
     (void)store_end(&s, 'A', 1, 0, true);
 
     (void)store_bind(&s, 'x', STORE_ALICE, "a", true);
     assert_int_equal(send_copy(&s, 'x', 1, "1").outcome, DUPLICATE);
-    assert_int_equal(send_copy(&s, 'x', 2, "2").outcome, DUPLICATE); /* the first session's */
+    assert_int_equal(send_copy(&s, 'x', 2, "2").outcome, DUPLICATE); /* ID of session 'a' */
     assert_int_equal(send_copy(&s, 'x', 3, "3").outcome, DUPLICATE);
     assert_int_equal(send_copy(&s, 'x', 4, "4").outcome, DONE);
     store_close(&s);
 }
 
-/* One message more than a failure looks at: the oldest is not known. */
-static void failure_looks_at_the_newest(void **state)
+/* A failed resume records at most APPLY_DEDUPE_LOOKS_MAX IDs, so the oldest message is not
+ * recognized. */
+static void a_failed_resume_records_only_the_newest_ids(void **state)
 {
     (void)state;
     struct store s;
@@ -161,10 +164,10 @@ static void failure_looks_at_the_newest(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(copy_is_known_wherever_the_first_went),
-        cmocka_unit_test(other_sessions_of_the_user_are_left_alone),
+        cmocka_unit_test(a_duplicate_is_detected_wherever_the_original_went),
+        cmocka_unit_test(other_sessions_of_the_user_are_unaffected),
         cmocka_unit_test(two_failures_in_a_row),
-        cmocka_unit_test(failure_looks_at_the_newest),
+        cmocka_unit_test(a_failed_resume_records_only_the_newest_ids),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

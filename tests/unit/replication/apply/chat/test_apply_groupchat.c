@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is said in rooms: to whom, who may, and what the archive has of it. */
+/* Room messages: who may send them, who receives them, and which are archived. */
 #include "tests/support/roomcase.h"
 
 #include "replication/apply/apply_trim.h"
@@ -8,55 +8,69 @@
 #define TEA ROOMCASE_TEA
 
 static const struct roomcase talk[] = {
-    {"no room", 'a', ROOMCASE_SAY, "", "", "no-such-room", "3", NULL},
+    {"the room does not exist", 'a', ROOMCASE_SAY, "", "", "no-such-room", "3", NULL},
     ROOMCASE_MADE,
-    {"from outside", 'b', ROOMCASE_SAY, "", "", "not-occupant", "3", "a=Al:oM"},
+    {"from a non-occupant", 'b', ROOMCASE_SAY, "", "", "not-occupant", "3", "a=Al:oM"},
     ROOMCASE_BOB_COMES,
-    {"to all", 'b', ROOMCASE_SAY, "", "", "", "said:Bo", "a=Al:oM b=Bo:np"},
-    {"for the moment", 'b', ROOMCASE_SAY, "", "queue", "", "said:Bo", "a=Al:oM b=Bo:np"},
-    {"to one", 'b', ROOMCASE_SAY, "/Al", "", "", "said:Bo to alice@demo.example",
+    {"groupchat message", 'b', ROOMCASE_SAY, "", "", "", "said:Bo", "a=Al:oM b=Bo:np"},
+    {"a message that is not archived", 'b', ROOMCASE_SAY, "", "queue", "", "said:Bo",
      "a=Al:oM b=Bo:np"},
-    {"to nobody", 'b', ROOMCASE_SAY, "/Xy", "", "no-such-occupant", "3", "a=Al:oM b=Bo:np"},
-    {"no subject of his", 'b', ROOMCASE_SAY, "", "subject", "not-allowed", "3",
+    {"private message", 'b', ROOMCASE_SAY, "/Al", "", "", "said:Bo to alice@demo.example",
      "a=Al:oM b=Bo:np"},
-    {"one of hers", 'a', ROOMCASE_SAY, "", "subject", "", "said:Al", "a=Al:oM b=Bo:np"},
-    {"he has no voice", 'a', ROOMCASE_ROLE, "Bo", "v", "", "rights:Bo:nv by Al",
+    {"private message to an unknown nick", 'b', ROOMCASE_SAY, "/Xy", "", "no-such-occupant",
+     "3", "a=Al:oM b=Bo:np"},
+    {"a participant cannot set the subject", 'b', ROOMCASE_SAY, "", "subject", "not-allowed",
+     "3", "a=Al:oM b=Bo:np"},
+    {"the owner sets the subject", 'a', ROOMCASE_SAY, "", "subject", "", "said:Al",
+     "a=Al:oM b=Bo:np"},
+    {"voice is revoked", 'a', ROOMCASE_ROLE, "Bo", "v", "", "rights:Bo:nv by Al",
      "a=Al:oM b=Bo:nv"},
-    {"and is not heard", 'b', ROOMCASE_SAY, "", "", "no-voice", "3", "a=Al:oM b=Bo:nv"},
-    {"but may ask for one", 'b', ROOMCASE_SAY, "", "ask", "", "said:Bo to moderators",
+    {"a visitor cannot send", 'b', ROOMCASE_SAY, "", "", "no-voice", "3", "a=Al:oM b=Bo:nv"},
+    {"a visitor requests voice", 'b', ROOMCASE_SAY, "", "ask", "", "said:Bo to moderators",
      "a=Al:oM b=Bo:nv"},
-    {"taken back", 'a', ROOMCASE_RETRACT, "", "8", "", "said:", "a=Al:oM b=Bo:nv"},
-    {"never archived", 'a', ROOMCASE_RETRACT, "", "8", "no-such-message", "",
+    {"the owner retracts a message", 'a', ROOMCASE_RETRACT, "", "8", "",
+     "said:", "a=Al:oM b=Bo:nv"},
+    {"retraction of an unarchived message", 'a', ROOMCASE_RETRACT, "", "8", "no-such-message",
+     "", "a=Al:oM b=Bo:nv"},
+    {"a visitor cannot retract", 'b', ROOMCASE_RETRACT, "", "10", "not-allowed", "",
      "a=Al:oM b=Bo:nv"},
-    {"not by him", 'b', ROOMCASE_RETRACT, "", "10", "not-allowed", "", "a=Al:oM b=Bo:nv"},
-    {"nothing is kept", 'a', ROOMCASE_CONFIGURE, "q", "", "", "configured", "a=Al:oM b=Bo:nv"},
-    {"said, and passed", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM b=Bo:nv"},
-    {"it is again", 'a', ROOMCASE_CONFIGURE, "", "", "", "configured", "a=Al:oM b=Bo:nv"},
-    {"but nowhere here", 'a', ROOMCASE_SAY, "", "unarchived", "", "said:Al", "a=Al:oM b=Bo:nv"},
+    {"archiving is disabled", 'a', ROOMCASE_CONFIGURE, "q", "", "", "configured",
+     "a=Al:oM b=Bo:nv"},
+    {"a message while archiving is off", 'a', ROOMCASE_SAY, "", "", "", "said:Al",
+     "a=Al:oM b=Bo:nv"},
+    {"archiving is enabled again", 'a', ROOMCASE_CONFIGURE, "", "", "", "configured",
+     "a=Al:oM b=Bo:nv"},
+    {"a message marked as unarchived", 'a', ROOMCASE_SAY, "", "unarchived", "", "said:Al",
+     "a=Al:oM b=Bo:nv"},
 };
 
 static const struct roomcase guests[] = {
     ROOMCASE_MADE,
-    {"invited", 'a', ROOMCASE_SAY, STORE_BOB, "", "", "message:bob@demo.example<" TEA,
-     "a=Al:oM"},
-    {"thank you", 'b', ROOMCASE_SAY, STORE_ALICE "/desk", "", "",
+    {"the owner invites bob", 'a', ROOMCASE_SAY, STORE_BOB, "", "",
+     "message:bob@demo.example<" TEA, "a=Al:oM"},
+    {"the invitee replies to an occupant", 'b', ROOMCASE_SAY, STORE_ALICE "/desk", "", "",
      "message:alice@demo.example<" TEA, "a=Al:oM"},
-    /* nor is he told that she is */
-    {"not to who is outside", 'b', ROOMCASE_SAY, STORE_CAROL, "", "", "", "a=Al:oM"},
-    {"nobody", 'a', ROOMCASE_SAY, "xy@demo.example", "", "no-such-user", "3", "a=Al:oM"},
-    {"for members", 'a', ROOMCASE_CONFIGURE, "m", "", "", "configured", "a=Al:oM"},
-    {"no way in", 'b', ROOMCASE_SHOW, "Bo", "", "members-only", "", "a=Al:oM"},
-    {"invited", 'a', ROOMCASE_SAY, STORE_BOB, "", "", "message:bob@demo.example<" TEA,
+    /* The sender gets no error, which would reveal that carol is not in the room. */
+    {"a reply to a non-occupant is dropped", 'b', ROOMCASE_SAY, STORE_CAROL, "", "", "",
      "a=Al:oM"},
-    {"a member", 'b', ROOMCASE_SHOW, "Bo", "", "", "entered:Bo:mp", "a=Al:oM b=Bo:mp"},
-    {"who may not invite", 'b', ROOMCASE_SAY, STORE_CAROL, "", "not-allowed", "3",
+    {"invitation to an unknown user", 'a', ROOMCASE_SAY, "xy@demo.example", "", "no-such-user",
+     "3", "a=Al:oM"},
+    {"set members-only", 'a', ROOMCASE_CONFIGURE, "m", "", "", "configured", "a=Al:oM"},
+    {"a non-member cannot join", 'b', ROOMCASE_SHOW, "Bo", "", "members-only", "", "a=Al:oM"},
+    {"the owner invites bob", 'a', ROOMCASE_SAY, STORE_BOB, "", "",
+     "message:bob@demo.example<" TEA, "a=Al:oM"},
+    {"the invitee joins as a member", 'b', ROOMCASE_SHOW, "Bo", "", "", "entered:Bo:mp",
      "a=Al:oM b=Bo:mp"},
-    {"members may", 'a', ROOMCASE_CONFIGURE, "im", "", "", "configured", "a=Al:oM b=Bo:mp"},
-    {"and do", 'b', ROOMCASE_SAY, STORE_CAROL, "", "", "message:carol@demo.example<" TEA,
+    {"a member cannot invite", 'b', ROOMCASE_SAY, STORE_CAROL, "", "not-allowed", "3",
      "a=Al:oM b=Bo:mp"},
-    {"banned", 'a', ROOMCASE_AFFILIATE, STORE_CAROL, "O", "", "affiliated:carol@demo.example:O",
+    {"allow members to invite", 'a', ROOMCASE_CONFIGURE, "im", "", "", "configured",
      "a=Al:oM b=Bo:mp"},
-    {"and not invited", 'b', ROOMCASE_SAY, STORE_CAROL, "", "banned", "3", "a=Al:oM b=Bo:mp"},
+    {"a member invites", 'b', ROOMCASE_SAY, STORE_CAROL, "", "",
+     "message:carol@demo.example<" TEA, "a=Al:oM b=Bo:mp"},
+    {"ban carol", 'a', ROOMCASE_AFFILIATE, STORE_CAROL, "O", "",
+     "affiliated:carol@demo.example:O", "a=Al:oM b=Bo:mp"},
+    {"an outcast cannot be invited", 'b', ROOMCASE_SAY, STORE_CAROL, "", "banned", "3",
+     "a=Al:oM b=Bo:mp"},
 };
 
 static bool add_archived(const struct read_archive_row *row, void *arg)
@@ -87,7 +101,7 @@ static bool add_said(uint64_t index, const Store__FeedRow *row,
     return true;
 }
 
-static void words_reach_whom_they_are_for(void **state)
+static void messages_reach_the_right_recipients(void **state)
 {
     (void)state;
     struct store s;
@@ -95,7 +109,7 @@ static void words_reach_whom_they_are_for(void **state)
     Store__RoomRow *row = NULL;
     roomcase_begin(&s, talk, COUNT_OF(talk));
     assert_string_equal(archive_of_tea(&s), "Bo:<gone/> Al:<body>hello</body> :<retract/> ");
-    /* who resumes is told all of it */
+    /* The change feed has all of them, for sessions that resume. */
     assert_int_equal(read_feed_of(store_view(&s), SPAN(TEA), 0, add_said, &said), 0);
     assert_string_equal(said.data, "Bo Bo Bo* Al Bo  Al Al ");
     strbuf_done(&said);
@@ -105,7 +119,7 @@ static void words_reach_whom_they_are_for(void **state)
     store_close(&s);
 }
 
-static void rooms_pass_invitations_on(void **state)
+static void rooms_relay_invitations(void **state)
 {
     (void)state;
     struct store s;
@@ -114,20 +128,22 @@ static void rooms_pass_invitations_on(void **state)
     store_close(&s);
 }
 
-/* Whom one blocks says nothing of who has a nick: else one could find out. */
-static void blocks_betray_nobody(void **state)
+/* Blocking a real JID does not affect private messages to that user's nick, since the error
+ * would reveal who has the nick. */
+static void blocks_do_not_reveal_real_jids(void **state)
 {
     (void)state;
     static const struct roomcase before[] = {
         ROOMCASE_MADE,
         ROOMCASE_BOB_COMES,
     };
-    static const struct roomcase whisper[] = {{"not who it is", 'b', ROOMCASE_SAY, "/Al", "",
-                                               "", "said:Bo to alice@demo.example",
+    static const struct roomcase whisper[] = {{"the real JID is blocked", 'b', ROOMCASE_SAY,
+                                               "/Al", "", "", "said:Bo to alice@demo.example",
                                                "a=Al:oM b=Bo:np"}};
-    static const struct roomcase refused[] = {
-        {"the nick", 'b', ROOMCASE_SAY, "/Al", "", "blocked-by-sender", "3", "a=Al:oM b=Bo:np"},
-        {"his nick", 'a', ROOMCASE_SAY, "/Bo", "", "blocked", "3", "a=Al:oM b=Bo:np"}};
+    static const struct roomcase refused[] = {{"to a blocked nick", 'b', ROOMCASE_SAY, "/Al",
+                                               "", "blocked-by-sender", "3", "a=Al:oM b=Bo:np"},
+                                              {"from a blocked nick", 'a', ROOMCASE_SAY, "/Bo",
+                                               "", "blocked", "3", "a=Al:oM b=Bo:np"}};
     struct store s;
     roomcase_begin(&s, before, COUNT_OF(before));
     (void)store_block(&s, STORE_BOB, STORE_ALICE);
@@ -137,15 +153,17 @@ static void blocks_betray_nobody(void **state)
     store_close(&s);
 }
 
-/* One message is as many rows for three occupants as for one. */
+/* A room message takes the same number of rows for three occupants as for one. */
 static void a_message_is_one_row_for_all(void **state)
 {
     (void)state;
     static const struct roomcase all[] = {
         ROOMCASE_MADE,
         ROOMCASE_BOB_COMES,
-        {"carol", 'c', ROOMCASE_SHOW, "Ca", "", "", "entered:Ca:np", "a=Al:oM b=Bo:np c=Ca:np"},
-        {"hello", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM b=Bo:np c=Ca:np"},
+        {"carol joins", 'c', ROOMCASE_SHOW, "Ca", "", "", "entered:Ca:np",
+         "a=Al:oM b=Bo:np c=Ca:np"},
+        {"alice sends a message", 'a', ROOMCASE_SAY, "", "", "", "said:Al",
+         "a=Al:oM b=Bo:np c=Ca:np"},
     };
     struct store s;
     roomcase_begin(&s, all, COUNT_OF(all) - 1);
@@ -155,7 +173,7 @@ static void a_message_is_one_row_for_all(void **state)
     store_close(&s);
 }
 
-static void a_trim_takes_what_is_old(void **state)
+static void a_trim_deletes_old_messages(void **state)
 {
     (void)state;
     Store__ArchiveTrim trim = STORE__ARCHIVE_TRIM__INIT;
@@ -169,14 +187,15 @@ static void a_trim_takes_what_is_old(void **state)
     store_close(&s);
 }
 
-/* What no archive has stays as long as the feed leads to it. */
-static void passing_words_go_with_the_feed(void **state)
+/* An unarchived message is kept as long as the change feed refers to it. */
+static void unarchived_messages_are_trimmed_with_the_feed(void **state)
 {
     (void)state;
     static const struct roomcase said[] = {
         ROOMCASE_MADE,
-        {"for the moment", 'a', ROOMCASE_SAY, "", "queue", "", "said:Al", "a=Al:oM"},
-        {"for ever", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM"},
+        {"a message that is not archived", 'a', ROOMCASE_SAY, "", "queue", "", "said:Al",
+         "a=Al:oM"},
+        {"an archived message", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM"},
     };
     struct store s;
     Store__MessageRow *row = NULL;
@@ -195,12 +214,12 @@ static void passing_words_go_with_the_feed(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(words_reach_whom_they_are_for),
-        cmocka_unit_test(rooms_pass_invitations_on),
-        cmocka_unit_test(blocks_betray_nobody),
+        cmocka_unit_test(messages_reach_the_right_recipients),
+        cmocka_unit_test(rooms_relay_invitations),
+        cmocka_unit_test(blocks_do_not_reveal_real_jids),
         cmocka_unit_test(a_message_is_one_row_for_all),
-        cmocka_unit_test(a_trim_takes_what_is_old),
-        cmocka_unit_test(passing_words_go_with_the_feed),
+        cmocka_unit_test(a_trim_deletes_old_messages),
+        cmocka_unit_test(unarchived_messages_are_trimmed_with_the_feed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Send marks: what an h takes, at and around the ends of the rows they are gathered in. */
+/* Send marks: which messages an acknowledged h removes from the inbox, especially at the
+ * boundaries of the rows that store the marks. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/chat/apply_mark.h"
@@ -38,7 +39,7 @@ static size_t mark_rows(const struct store *s)
     return count;
 }
 
-/* Messages 6, 7, ... to bob, whose session is 'b' (entry 5). */
+/* Binds bob's session 'b' (entry 5) and sends him messages at entries 6, 7, ... */
 static void setup_marks(struct store *s, unsigned messages)
 {
     store_populate(s);
@@ -56,13 +57,13 @@ static uint64_t mark_position(struct store *s)
     return position;
 }
 
-/* Marks of the messages 6, 7, 8 at these numbers, then one h. */
+/* Marks the messages 6, 7 and 8 with these sequence numbers, then acknowledges h. */
 static const struct take_case {
     const char *name;
     uint64_t seqs[3];
     uint64_t h;
     const char *inbox;
-    uint64_t position; /* 5: of the bind */
+    uint64_t position; /* 5: the index of the bind */
 } takes[] = {
     {"before all", {2, 3, 4}, 1, "6 7 8", 5},
     {"the first", {2, 3, 4}, 2, "7 8", 6},
@@ -70,13 +71,13 @@ static const struct take_case {
     {"all", {1, 2, 3}, 3, "", 8},
     {"beyond all", {1, 2, 3}, 9, "", 8},
     {"the end of a row", {CHUNK - 1, CHUNK, CHUNK + 1}, CHUNK - 1, "7 8", 6},
-    {"the begin of the next", {CHUNK - 1, CHUNK, CHUNK + 1}, CHUNK, "8", 7},
-    {"rows between them are not there", {1, 3 * CHUNK, 5 * CHUNK}, 4 * CHUNK, "8", 7},
+    {"the start of the next row", {CHUNK - 1, CHUNK, CHUNK + 1}, CHUNK, "8", 7},
+    {"missing rows in between", {1, 3 * CHUNK, 5 * CHUNK}, 4 * CHUNK, "8", 7},
     {"many rows at once", {1, 30 * CHUNK, 50 * CHUNK + 1}, 50 * CHUNK, "8", 7},
-    {"one that came late", {9, 2, 5}, 5, "6", 8},
+    {"marks out of order", {9, 2, 5}, 5, "6", 8},
 };
 
-static void h_takes_what_it_covers(void **state)
+static void h_removes_the_messages_that_it_covers(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(takes); i++) {
@@ -93,12 +94,12 @@ static void h_takes_what_it_covers(void **state)
         (void)store_progress(&s, 'b', 1, 60 * KEYSPACE_MARKS_CHUNK, 0, 0);
         assert_string_equal(store_inbox(&s, STORE_BOB), "");
         assert_string_equal(marks_of(&s), "");
-        assert_int_equal(mark_rows(&s), 0); /* nothing may come to them any more */
+        assert_int_equal(mark_rows(&s), 0); /* completed rows are deleted */
         store_close(&s);
     }
 }
 
-static void marks_come_back_in_order(void **state)
+static void marks_are_read_in_order(void **state)
 {
     (void)state;
     struct store s;
@@ -107,7 +108,7 @@ static void marks_come_back_in_order(void **state)
     (void)store_mark(&s, 'b', 1, CHUNK, 7);
     (void)store_mark(&s, 'b', 1, 1, 8);
     assert_string_equal(marks_of(&s), "1:8 3:6 64:7");
-    (void)store_mark(&s, 'b', 1, 3, 9); /* the newest word counts */
+    (void)store_mark(&s, 'b', 1, 3, 9); /* replaces the earlier mark */
     assert_string_equal(marks_of(&s), "1:8 3:9 64:7");
     assert_int_equal(mark_rows(&s), 2);
     (void)store_progress(&s, 'b', 1, 2, 0, 0);
@@ -115,8 +116,8 @@ static void marks_come_back_in_order(void **state)
     store_close(&s);
 }
 
-/* Message 6 is older, and the client has not got it yet. */
-static void early_copy_does_not_pass_over_older_messages(void **state)
+/* Message 6 is older, and the client has not received it yet. */
+static void early_copy_does_not_skip_older_messages(void **state)
 {
     (void)state;
     struct store s;
@@ -133,12 +134,12 @@ static void early_copy_does_not_pass_over_older_messages(void **state)
     assert_string_equal(store_inbox(&s, STORE_BOB), "6");
     assert_int_equal(mark_position(&s), 5);
     assert_int_equal(read_message(store_view(&s), 7, &row), 1);
-    assert_int_equal(row->n_early, 1); /* so the next node does not send it again */
+    assert_int_equal(row->n_early, 1); /* so a new node does not resend it */
     store__message_row__free_unpacked(row, NULL);
     store_close(&s);
 }
 
-static void window_of_thousands_is_a_row_for_every_64(void **state)
+static void marks_are_stored_64_to_a_row(void **state)
 {
     (void)state;
     enum { MARKS = 1000 };
@@ -147,7 +148,7 @@ static void window_of_thousands_is_a_row_for_every_64(void **state)
     Store__SendMarks c = STORE__SEND_MARKS__INIT;
     setup_marks(&s, 1);
     (void)store_bind(&s, 'a', STORE_BOB, "a", true);
-    for (unsigned i = 0; i < MARKS; i++) { /* the sessions by turns */
+    for (unsigned i = 0; i < MARKS; i++) { /* alternate between the sessions */
         list[i] = &marks[i];
         store__send_mark__init(&marks[i]);
         marks[i].session_id = store_bytes(store_id(&s, i % 2 ? 'a' : 'b'));
@@ -163,13 +164,13 @@ static void window_of_thousands_is_a_row_for_every_64(void **state)
     assert_int_equal(mark_rows(&s), 2 * (1 + MARKS / 2 / CHUNK));
     (void)store_progress(&s, 'a', 1, MARKS / 2, 0, 0);
     assert_string_equal(store_inbox(&s, STORE_BOB), "");
-    assert_true(strncmp(marks_of(&s), "1:6 2:6", 7) == 0); /* those of the other session stay */
+    assert_true(strncmp(marks_of(&s), "1:6 2:6", 7) == 0); /* the other session's marks stay */
     (void)store_end(&s, 'b', 1, 0, false);
     assert_string_equal(marks_of(&s), "");
     store_close(&s);
 }
 
-/* A row a mark, of a session that nobody has resumed since. */
+/* Writes a mark in the old format, one row per mark. */
 static void put_old_mark(struct store *s, uint64_t seq, uint64_t message)
 {
     uint8_t bytes[16];
@@ -200,7 +201,7 @@ static void make_session_old(struct store *s)
     strbuf_done(&key);
 }
 
-static void marks_of_an_earlier_build_are_taken(void **state)
+static void marks_in_the_old_format_are_acknowledged(void **state)
 {
     (void)state;
     for (int is_resumed = 0; is_resumed < 2; is_resumed++) {
@@ -210,7 +211,7 @@ static void marks_of_an_earlier_build_are_taken(void **state)
         put_old_mark(&s, CHUNK - 1, 6);
         put_old_mark(&s, CHUNK, 7);
         put_old_mark(&s, CHUNK + 1, 8);
-        (void)store_mark(&s, 'b', 1, CHUNK + 2, 9); /* joins the row of the second */
+        (void)store_mark(&s, 'b', 1, CHUNK + 2, 9); /* shares the row of mark 64 */
         (void)store_mark(&s, 'b', 1, CHUNK + 3, 10);
         assert_string_equal(marks_of(&s), "63:6 64:7 66:9 67:10 65:8");
         if (is_resumed)
@@ -224,21 +225,22 @@ static void marks_of_an_earlier_build_are_taken(void **state)
     }
 }
 
-/* Steps on stanza 1 of bob's session. r: a message with a reserved mark; o: the same from a
- * former epoch; c: a cancellation; m: a usual mark for message 6. Then h is 1. */
+/* Steps on stanza 1 of bob's session. r: a message with a reserved mark; o: the same from
+ * another epoch; c: a cancellation; m: a normal mark for message 6. Then h = 1 is
+ * acknowledged. */
 static const struct reserve_case {
     const char *name, *steps, *marks, *inbox;
     bool is_in_order;
-    uint64_t position; /* 5: of the bind */
+    uint64_t position; /* 5: the index of the bind */
 } reserves[] = {
     {"in order", "r", "1:8", "6", true, 8},
     {"perhaps ahead of older messages", "r", "1:8", "6", false, 5},
     {"cancelled afterwards", "rc", "", "6 8", true, 5},
     {"cancelled before", "cr", "", "6 9", true, 5},
     {"of another epoch", "o", "", "6 8", true, 5},
-    {"the number is taken", "mr", "1:6", "9", true, 6},
-    {"a usual mark follows the cancellation", "rcm", "1:6", "8", false, 6},
-    {"a usual mark is not cancelled", "mc", "1:6", "", true, 6},
+    {"the sequence number is in use", "mr", "1:6", "9", true, 6},
+    {"a normal mark follows the cancellation", "rcm", "1:6", "8", false, 6},
+    {"a normal mark is not cancelled", "mc", "1:6", "", true, 6},
 };
 
 static void reserve_step(struct store *s, char step)
@@ -293,12 +295,12 @@ static void reserved_marks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(h_takes_what_it_covers),
-        cmocka_unit_test(marks_come_back_in_order),
+        cmocka_unit_test(h_removes_the_messages_that_it_covers),
+        cmocka_unit_test(marks_are_read_in_order),
         cmocka_unit_test(reserved_marks),
-        cmocka_unit_test(early_copy_does_not_pass_over_older_messages),
-        cmocka_unit_test(window_of_thousands_is_a_row_for_every_64),
-        cmocka_unit_test(marks_of_an_earlier_build_are_taken),
+        cmocka_unit_test(early_copy_does_not_skip_older_messages),
+        cmocka_unit_test(marks_are_stored_64_to_a_row),
+        cmocka_unit_test(marks_in_the_old_format_are_acknowledged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

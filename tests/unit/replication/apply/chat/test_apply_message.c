@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What one MessagePut leaves behind: inbox, archive, feed; or a bounce. */
+/* The rows that a MessagePut writes: inbox, archive and change feed, or a bounce. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/chat/apply_message.h"
@@ -27,7 +27,7 @@ static size_t archive_size(struct store *s, const char *user)
     return count;
 }
 
-static void message_is_kept_on_both_sides(void **state)
+static void message_is_archived_on_both_sides(void **state)
 {
     (void)state;
     struct store s;
@@ -88,7 +88,7 @@ static void refusal_bounces_and_stores_nothing_else(void **state)
     store_close(&s);
 }
 
-static void full_inbox_refuses_and_has_room_again(void **state)
+static void full_inbox_refuses_until_a_message_is_delivered(void **state)
 {
     (void)state;
     struct store s;
@@ -96,7 +96,7 @@ static void full_inbox_refuses_and_has_room_again(void **state)
     const struct store_message m = {.from = STORE_ALICE, .to = STORE_BOB, .is_queue = true};
     (void)store_bind(&s, 'b', STORE_BOB, "b", false);
 
-    /* The count is what is looked at: put it just below the limit. */
+    /* The limit is checked against the counter, so set that just below it. */
     Store__CountersRow counters = STORE__COUNTERS_ROW__INIT;
     counters.inbox_count = APPLIER_INBOX_MAX - 1;
     uint8_t bytes[32];
@@ -116,7 +116,8 @@ static void full_inbox_refuses_and_has_room_again(void **state)
     store_close(&s);
 }
 
-/* A message to Bob, whose inbox has room for two: its index, or 0 when it is refused. */
+/* Sends a message to Bob with an inbox limit of two. Returns its index, or 0 if it is
+ * refused. */
 static uint64_t message_of_two(struct store *s)
 {
     Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
@@ -132,7 +133,7 @@ static uint64_t message_of_two(struct store *s)
     return 0;
 }
 
-static void command_names_the_limit_of_the_inbox(void **state)
+static void the_command_sets_the_inbox_limit(void **state)
 {
     (void)state;
     struct store s;
@@ -142,8 +143,8 @@ static void command_names_the_limit_of_the_inbox(void **state)
     store_close(&s);
 }
 
-/* What a session was sent does not wait, whether or not the log knows that it came. */
-static void inbox_is_full_of_what_waits(void **state)
+/* Messages already sent to a session do not count towards the limit, even if unacknowledged. */
+static void only_unsent_messages_fill_the_inbox(void **state)
 {
     (void)state;
     struct store s;
@@ -155,7 +156,7 @@ static void inbox_is_full_of_what_waits(void **state)
         const uint64_t index = message_of_two(&s);
         assert_true(index > 0);
         (void)store_mark(&s, 'b', 1, ++seq, index);
-        (void)store_mark(&s, 'c', 1, seq, index); /* once is enough */
+        (void)store_mark(&s, 'c', 1, seq, index); /* marked twice, counted once */
     }
     assert_true(message_of_two(&s) > 0);
     assert_true(message_of_two(&s) > 0);
@@ -166,8 +167,8 @@ static void inbox_is_full_of_what_waits(void **state)
     store_close(&s);
 }
 
-/* Who is refused much is told each time, and can be written to meanwhile. */
-static void bounces_fill_no_inbox(void **state)
+/* A sender with many bounces gets each of them, and can still receive messages. */
+static void bounces_do_not_fill_the_inbox(void **state)
 {
     (void)state;
     struct store s;
@@ -195,7 +196,7 @@ static void bounces_fill_no_inbox(void **state)
     store_close(&s);
 }
 
-static void queue_message_goes_when_it_is_delivered(void **state)
+static void a_queued_message_is_deleted_on_delivery(void **state)
 {
     (void)state;
     struct store s;
@@ -217,9 +218,9 @@ static void queue_message_goes_when_it_is_delivered(void **state)
     store_close(&s);
 }
 
-/* A client has had the early copy, and has acknowledged it: no archive keeps the message, and
- * yet it is there until others have been shown it. */
-static void early_message_stays_until_it_was_shown(void **state)
+/* One client has received and acknowledged the early copy. The message is not archived, but is
+ * still stored for delivery to other sessions. */
+static void an_early_message_is_stored_until_it_is_delivered(void **state)
 {
     (void)state;
     struct store s;
@@ -243,9 +244,9 @@ static void early_message_stays_until_it_was_shown(void **state)
     store_close(&s);
 }
 
-/* The client has moved twice until the message is in the log: what it had when it left the node
- * that sent the copy counts, not the numbers of later nodes. */
-static void early_copy_is_known_after_two_moves(void **state)
+/* The session moves twice before the message is committed. The copy counts as received
+ * according to the h with which the client left the sending node, not that of later nodes. */
+static void early_copy_is_recognized_after_two_takeovers(void **state)
 {
     (void)state;
     static const struct {
@@ -291,7 +292,7 @@ static void message_to_oneself_is_archived_once(void **state)
     store_close(&s);
 }
 
-/* A message to a component: kept by the sender's archive, or by nobody. */
+/* Sends a message to a component, archived for the sender or not at all. */
 static uint64_t message_outside(struct store *s, bool is_archived)
 {
     return store_message(s, (struct store_message){.from = STORE_ALICE "/desk",
@@ -309,7 +310,7 @@ static bool message_is_there(struct store *s, uint64_t index)
     return rc == 1;
 }
 
-static void a_component_is_kept_what_it_has_not_taken(void **state)
+static void a_component_has_an_inbox_until_it_acknowledges(void **state)
 {
     (void)state;
     struct store s;
@@ -325,15 +326,16 @@ static void a_component_is_kept_what_it_has_not_taken(void **state)
     (void)snprintf(rest, sizeof(rest), "%llu", (unsigned long long)third);
     assert_string_equal(store_inbox(&s, "gate.example"), rest);
 
-    Store__SettingSet gone = STORE__SETTING_SET__INIT; /* nobody will fetch it any more */
+    /* removing the component clears its inbox */
+    Store__SettingSet gone = STORE__SETTING_SET__INIT;
     gone.name = store_text(&s, ROUTING_SETTING "gate.example");
     (void)store_apply(&s, STORE_COMMAND(SETTING_SET, setting_set, &gone));
     assert_false(message_is_there(&s, third));
     store_close(&s);
 }
 
-/* Between two components there is nothing to keep. */
-static void components_write_to_each_other_elsewhere(void **state)
+/* Messages between components are not stored. */
+static void messages_between_components_are_refused(void **state)
 {
     (void)state;
     struct store s;
@@ -346,7 +348,7 @@ static void components_write_to_each_other_elsewhere(void **state)
     store_close(&s);
 }
 
-static void sender_must_be_who_asked(void **state)
+static void the_sender_must_own_the_session(void **state)
 {
     (void)state;
     struct store s;
@@ -363,19 +365,19 @@ static void sender_must_be_who_asked(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(message_is_kept_on_both_sides),
+        cmocka_unit_test(message_is_archived_on_both_sides),
         cmocka_unit_test(refusal_bounces_and_stores_nothing_else),
-        cmocka_unit_test(full_inbox_refuses_and_has_room_again),
-        cmocka_unit_test(command_names_the_limit_of_the_inbox),
-        cmocka_unit_test(inbox_is_full_of_what_waits),
-        cmocka_unit_test(bounces_fill_no_inbox),
-        cmocka_unit_test(queue_message_goes_when_it_is_delivered),
-        cmocka_unit_test(early_message_stays_until_it_was_shown),
-        cmocka_unit_test(early_copy_is_known_after_two_moves),
+        cmocka_unit_test(full_inbox_refuses_until_a_message_is_delivered),
+        cmocka_unit_test(the_command_sets_the_inbox_limit),
+        cmocka_unit_test(only_unsent_messages_fill_the_inbox),
+        cmocka_unit_test(bounces_do_not_fill_the_inbox),
+        cmocka_unit_test(a_queued_message_is_deleted_on_delivery),
+        cmocka_unit_test(an_early_message_is_stored_until_it_is_delivered),
+        cmocka_unit_test(early_copy_is_recognized_after_two_takeovers),
         cmocka_unit_test(message_to_oneself_is_archived_once),
-        cmocka_unit_test(a_component_is_kept_what_it_has_not_taken),
-        cmocka_unit_test(components_write_to_each_other_elsewhere),
-        cmocka_unit_test(sender_must_be_who_asked),
+        cmocka_unit_test(a_component_has_an_inbox_until_it_acknowledges),
+        cmocka_unit_test(messages_between_components_are_refused),
+        cmocka_unit_test(the_sender_must_own_the_session),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

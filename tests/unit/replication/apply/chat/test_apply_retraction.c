@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which message a retraction replaces, from which level on, and how far back. */
+/* Message retraction: which message is replaced, the required command level, and the search
+ * limits. */
 #include "tests/support/roomcase.h"
 
 #include "replication/apply/chat/apply_retraction.h"
@@ -35,9 +36,10 @@ static void a_retraction_finds_its_message(void **state)
         {"by another user", "<body>x</body>", STORE_CAROL "/a", 0, 0, true, false},
         {"by its occupant", PRIVATE, STORE_ALICE "/a", 0, 0, true, true},
         {"by another occupant", PRIVATE, STORE_ALICE "/b", 0, 0, true, false},
-        {"the oldest", "", STORE_ALICE "/a", APPLY_RETRACTION_LOOKS_MAX - 2, 1, true, true},
+        {"the oldest within the search limit", "", STORE_ALICE "/a",
+         APPLY_RETRACTION_LOOKS_MAX - 2, 1, true, true},
         {"too old", "", STORE_ALICE "/a", APPLY_RETRACTION_LOOKS_MAX, 1, true, false},
-        {"behind too many bytes", "", STORE_ALICE "/a", 4, 140000, true, false},
+        {"beyond the search's byte limit", "", STORE_ALICE "/a", 4, 140000, true, false},
     };
     static char filler[140001];
     (void)state;

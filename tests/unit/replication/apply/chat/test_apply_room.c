@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What moderators, admins and owners change: affiliations, roles, the configuration. */
+/* Changes by moderators, admins and owners: affiliations, roles and room configuration. */
 #include "tests/support/roomcase.h"
 
 #include "replication/apply/chat/apply_room.h"
@@ -8,68 +8,77 @@
 #define CAROL STORE_CAROL
 
 static const struct roomcase rights[] = {
-    {"no room", 'a', ROOMCASE_AFFILIATE, BOB, "m", "no-such-room", "", NULL},
+    {"the room does not exist", 'a', ROOMCASE_AFFILIATE, BOB, "m", "no-such-room", "", NULL},
     ROOMCASE_MADE,
     ROOMCASE_BOB_COMES,
-    {"carol comes", 'c', ROOMCASE_SHOW, "Ca", "", "", "entered:Ca:np",
+    {"carol joins", 'c', ROOMCASE_SHOW, "Ca", "", "", "entered:Ca:np",
      "a=Al:oM b=Bo:np c=Ca:np"},
-    {"bob has no right", 'b', ROOMCASE_AFFILIATE, CAROL, "O", "not-allowed", "",
+    {"a participant cannot ban", 'b', ROOMCASE_AFFILIATE, CAROL, "O", "not-allowed", "",
      "a=Al:oM b=Bo:np c=Ca:np"},
-    {"nor to kick", 'b', ROOMCASE_ROLE, "Ca", "-", "not-allowed", "",
+    {"a participant cannot kick", 'b', ROOMCASE_ROLE, "Ca", "-", "not-allowed", "",
      "a=Al:oM b=Bo:np c=Ca:np"},
-    {"he gets a role", 'a', ROOMCASE_ROLE, "Bo", "M", "", "rights:Bo:nM by Al",
+    {"bob becomes a moderator", 'a', ROOMCASE_ROLE, "Bo", "M", "", "rights:Bo:nM by Al",
      "a=Al:oM b=Bo:nM c=Ca:np"},
-    {"takes a voice", 'b', ROOMCASE_ROLE, "Ca", "v", "", "rights:Ca:nv by Bo",
+    {"a moderator revokes voice", 'b', ROOMCASE_ROLE, "Ca", "v", "", "rights:Ca:nv by Bo",
      "a=Al:oM b=Bo:nM c=Ca:nv"},
-    {"and kicks", 'b', ROOMCASE_ROLE, "Ca", "-", "", "kicked:Ca:n- by Bo", "a=Al:oM b=Bo:nM"},
-    {"not the owner", 'b', ROOMCASE_ROLE, "Al", "-", "not-allowed", "", "a=Al:oM b=Bo:nM"},
-    {"nobody", 'a', ROOMCASE_ROLE, "Xy", "-", "no-such-occupant", "", "a=Al:oM b=Bo:nM"},
-    {"an admin", 'a', ROOMCASE_AFFILIATE, BOB, "a", "", "rights:Bo:aM by Al",
+    {"a moderator kicks", 'b', ROOMCASE_ROLE, "Ca", "-", "", "kicked:Ca:n- by Bo",
+     "a=Al:oM b=Bo:nM"},
+    {"the owner cannot be kicked", 'b', ROOMCASE_ROLE, "Al", "-", "not-allowed", "",
+     "a=Al:oM b=Bo:nM"},
+    {"kick an unknown nick", 'a', ROOMCASE_ROLE, "Xy", "-", "no-such-occupant", "",
+     "a=Al:oM b=Bo:nM"},
+    {"bob becomes an admin", 'a', ROOMCASE_AFFILIATE, BOB, "a", "", "rights:Bo:aM by Al",
      "a=Al:oM b=Bo:aM"},
-    {"bans who is outside", 'b', ROOMCASE_AFFILIATE, CAROL, "O", "",
+    {"an admin bans a non-occupant", 'b', ROOMCASE_AFFILIATE, CAROL, "O", "",
      "affiliated:carol@demo.example:O", "a=Al:oM b=Bo:aM"},
-    {"not oneself", 'a', ROOMCASE_AFFILIATE, STORE_ALICE, "O", "self", "", "a=Al:oM b=Bo:aM"},
+    {"cannot ban oneself", 'a', ROOMCASE_AFFILIATE, STORE_ALICE, "O", "self", "",
+     "a=Al:oM b=Bo:aM"},
     {"the last owner stays", 'a', ROOMCASE_AFFILIATE, STORE_ALICE, "m", "last-owner", "",
      "a=Al:oM b=Bo:aM"},
     {"a second owner", 'a', ROOMCASE_AFFILIATE, BOB, "o", "", "rights:Bo:oM by Al",
      "a=Al:oM b=Bo:oM"},
-    {"now she may go", 'a', ROOMCASE_AFFILIATE, STORE_ALICE, "n", "", "rights:Al:np by Al",
-     "a=Al:np b=Bo:oM"},
-    {"for members", 'b', ROOMCASE_CONFIGURE, "m", "", "", "configured; members:Al:n- by Bo",
-     "b=Bo:oM"},
-    {"an administrator may all", 0, ROOMCASE_AFFILIATE, BOB, "m", "", "rights:Bo:mp",
-     "b=Bo:mp"},
-    {"no member any more", 0, ROOMCASE_AFFILIATE, BOB, "n", "", "lost:Bo:n-", NULL},
+    {"the first owner can now resign", 'a', ROOMCASE_AFFILIATE, STORE_ALICE, "n", "",
+     "rights:Al:np by Al", "a=Al:np b=Bo:oM"},
+    {"members-only removes non-members", 'b', ROOMCASE_CONFIGURE, "m", "", "",
+     "configured; members:Al:n- by Bo", "b=Bo:oM"},
+    {"a server administrator demotes the owner", 0, ROOMCASE_AFFILIATE, BOB, "m", "",
+     "rights:Bo:mp", "b=Bo:mp"},
+    {"losing membership removes the occupant", 0, ROOMCASE_AFFILIATE, BOB, "n", "",
+     "lost:Bo:n-", NULL},
 };
 
 static const struct roomcase owners[] = {
-    {"made by an administrator", 0, ROOMCASE_CREATE, "p", "", "", "configured", ""},
-    {"once", 0, ROOMCASE_CREATE, "p", "", "4", "", ""},
-    {"not by a session", 'a', ROOMCASE_CREATE, "p", "", "7", "", ""},
-    {"nobody owns it", 'a', ROOMCASE_SHOW, "Al", "", "", "entered:Al:np", "a=Al:np"},
-    {"registered", 'a', ROOMCASE_REGISTER, "Alice", "", "", "rights:Al:mp by Al", "a=Al:mp"},
-    {"a nick is taken", 'b', ROOMCASE_REGISTER, "Alice", "", "nick-conflict", "", "a=Al:mp"},
-    {"or in use", 'b', ROOMCASE_REGISTER, "Al", "", "nick-conflict", "", "a=Al:mp"},
-    {"another nick", 'a', ROOMCASE_REGISTER, "Ali", "", "", "", "a=Al:mp"},
-    {"the former one is free", 'b', ROOMCASE_REGISTER, "Alice", "", "",
-     "affiliated:bob@demo.example:m", "a=Al:mp"},
-    {"given up", 'b', ROOMCASE_UNREGISTER, "", "", "", "affiliated:bob@demo.example:n",
+    {"created by an administrator", 0, ROOMCASE_CREATE, "p", "", "", "configured", ""},
+    {"create an existing room", 0, ROOMCASE_CREATE, "p", "", "4", "", ""},
+    {"a session cannot use this command", 'a', ROOMCASE_CREATE, "p", "", "7", "", ""},
+    {"the first occupant is not an owner", 'a', ROOMCASE_SHOW, "Al", "", "", "entered:Al:np",
+     "a=Al:np"},
+    {"register a nick", 'a', ROOMCASE_REGISTER, "Alice", "", "", "rights:Al:mp by Al",
      "a=Al:mp"},
-    {"twice", 'b', ROOMCASE_UNREGISTER, "", "", "not-member", "", "a=Al:mp"},
+    {"the nick is registered by another user", 'b', ROOMCASE_REGISTER, "Alice", "",
+     "nick-conflict", "", "a=Al:mp"},
+    {"the nick is in use", 'b', ROOMCASE_REGISTER, "Al", "", "nick-conflict", "", "a=Al:mp"},
+    {"register another nick", 'a', ROOMCASE_REGISTER, "Ali", "", "", "", "a=Al:mp"},
+    {"the previous nick is free", 'b', ROOMCASE_REGISTER, "Alice", "", "",
+     "affiliated:bob@demo.example:m", "a=Al:mp"},
+    {"unregister", 'b', ROOMCASE_UNREGISTER, "", "", "", "affiliated:bob@demo.example:n",
+     "a=Al:mp"},
+    {"unregister twice", 'b', ROOMCASE_UNREGISTER, "", "", "not-member", "", "a=Al:mp"},
     {"only owners configure", 'a', ROOMCASE_CONFIGURE, "", "", "not-allowed", "", "a=Al:mp"},
     {"only owners destroy", 'a', ROOMCASE_DESTROY, "", "", "not-allowed", "", "a=Al:mp"},
-    {"an owner", 0, ROOMCASE_AFFILIATE, BOB, "o", "", "affiliated:bob@demo.example:o",
+    {"bob becomes an owner", 0, ROOMCASE_AFFILIATE, BOB, "o", "",
+     "affiliated:bob@demo.example:o", "a=Al:mp"},
+    {"an owner configures without joining", 'b', ROOMCASE_CONFIGURE, "vp", "", "", "configured",
      "a=Al:mp"},
-    {"configures from outside", 'b', ROOMCASE_CONFIGURE, "vp", "", "", "configured", "a=Al:mp"},
     {"carol has no voice", 'c', ROOMCASE_SHOW, "Ca", "", "", "entered:Ca:nv",
      "a=Al:mp c=Ca:nv"},
-    {"everybody has one", 'b', ROOMCASE_CONFIGURE, "p", "", "", "configured; rights:Ca:np",
-     "a=Al:mp c=Ca:np"},
-    {"for members", 'b', ROOMCASE_CONFIGURE, "mp", "", "", "configured; members:Ca:n-",
-     "a=Al:mp"},
+    {"unmoderated grants voice to all", 'b', ROOMCASE_CONFIGURE, "p", "", "",
+     "configured; rights:Ca:np", "a=Al:mp c=Ca:np"},
+    {"members-only removes non-members", 'b', ROOMCASE_CONFIGURE, "mp", "", "",
+     "configured; members:Ca:n-", "a=Al:mp"},
     {"registration is closed", 'c', ROOMCASE_REGISTER, "Ca", "", "members-only", "", "a=Al:mp"},
-    {"gone", 'b', ROOMCASE_DESTROY, "new@conference.demo.example", "", "",
-     "destroyed:new@conference.demo.example; ended:Al:m-", NULL},
+    {"the owner destroys the room", 'b', ROOMCASE_DESTROY, "new@conference.demo.example", "",
+     "", "destroyed:new@conference.demo.example; ended:Al:m-", NULL},
 };
 
 static void rights_follow_affiliations(void **state)
@@ -78,7 +87,7 @@ static void rights_follow_affiliations(void **state)
     roomcase_run_alone(rights, COUNT_OF(rights));
 }
 
-static void owners_decide(void **state)
+static void registration_and_owner_operations(void **state)
 {
     (void)state;
     roomcase_run_alone(owners, COUNT_OF(owners));
@@ -114,7 +123,7 @@ static void all_steps_are_done_or_none(void **state)
     Store__RoomMemberRow *none = NULL;
     assert_int_equal(
         read_room_member(store_view(&s), SPAN(ROOMCASE_TEA), SPAN(STORE_BOB), &none), 0);
-    /* the room passes from one to the other */
+    /* ownership passes from alice to bob */
     Store__RoomStep *good[] = {affiliate_step(&s, STORE_ALICE, "n"),
                                affiliate_step(&s, BOB, "o")};
     assert_string_equal(change_steps(&s, 'a', good, 2), "");
@@ -136,14 +145,14 @@ static bool find_presence(uint64_t index, const Store__FeedRow *row,
     return true;
 }
 
-/* What he showed while he was there is no word of parting. */
-static void who_is_kicked_says_nothing(void **state)
+/* A kicked occupant's unavailable presence does not carry its last status. */
+static void a_kick_has_no_presence_payload(void **state)
 {
     (void)state;
     static const struct roomcase kick[] = {
         ROOMCASE_MADE,
         ROOMCASE_BOB_COMES,
-        {"and is put out", 'a', ROOMCASE_ROLE, "Bo", "-", "", "kicked:Bo:n- by Al", "a=Al:oM"},
+        {"bob is kicked", 'a', ROOMCASE_ROLE, "Bo", "-", "", "kicked:Bo:n- by Al", "a=Al:oM"},
     };
     struct store s;
     size_t size = SIZE_MAX;
@@ -172,20 +181,20 @@ static void members_are_limited(void **state)
     }
     steps[0] = affiliate_step(&s, BOB, "m");
     assert_string_equal(change_steps(&s, 0, steps, 1), "too-many-members");
-    steps[0] = affiliate_step(&s, "u7@demo.example", "a"); /* as many as before */
+    steps[0] = affiliate_step(&s, "u7@demo.example", "a"); /* the count is unchanged */
     assert_string_equal(change_steps(&s, 0, steps, 1), "");
     steps[APPLY_ROOM_STEPS_MAX] = affiliate_step(&s, BOB, "n");
     assert_string_equal(change_steps(&s, 0, steps, APPLY_ROOM_STEPS_MAX + 1), "7");
     store_close(&s);
 }
 
-static void who_is_removed_belongs_nowhere(void **state)
+static void a_removed_user_loses_all_affiliations(void **state)
 {
     (void)state;
     static const struct roomcase before[] = {
         ROOMCASE_MADE,
         ROOMCASE_BOB_COMES,
-        {"reserved", 'a', ROOMCASE_REGISTER, "Alice", "", "", "", "a=Al:oM b=Bo:np"},
+        {"register a nick", 'a', ROOMCASE_REGISTER, "Alice", "", "", "", "a=Al:oM b=Bo:np"},
     };
     struct store s;
     roomcase_begin(&s, before, COUNT_OF(before));
@@ -201,11 +210,11 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rights_follow_affiliations),
-        cmocka_unit_test(owners_decide),
+        cmocka_unit_test(registration_and_owner_operations),
         cmocka_unit_test(all_steps_are_done_or_none),
         cmocka_unit_test(members_are_limited),
-        cmocka_unit_test(who_is_removed_belongs_nowhere),
-        cmocka_unit_test(who_is_kicked_says_nothing),
+        cmocka_unit_test(a_removed_user_loses_all_affiliations),
+        cmocka_unit_test(a_kick_has_no_presence_payload),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

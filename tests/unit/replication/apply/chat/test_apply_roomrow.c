@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rows of a room fit together whatever happens; when it is gone none stays, however much
- * was said in it. */
+/* A room's rows stay consistent under any operation. Deleting the room removes all of them,
+ * however large its archive. */
 #include "replication/apply/chat/apply_room.h"
 #include "tests/support/roomcase.h"
 
@@ -9,16 +9,16 @@
 #include "replication/read/read_archive.h"
 #include "tests/support/store_peer.h"
 
-enum { SAID = 3000 }; /* more than one step deletes */
+enum { SAID = 3000 }; /* needs several deletion steps */
 
 static const struct roomcase come[] = {
     ROOMCASE_MADE,
-    {"reserved", 'a', ROOMCASE_REGISTER, "Alice", "", "", "", "a=Al:oM"},
+    {"register a nick", 'a', ROOMCASE_REGISTER, "Alice", "", "", "", "a=Al:oM"},
     ROOMCASE_BOB_COMES,
 };
 static const struct roomcase go[] = {
-    {"bob goes", 'b', ROOMCASE_LEAVE, "", "", "", "left:Bo:n-", "a=Al:oM"},
-    {"alice, too", 'a', ROOMCASE_LEAVE, "", "", "", "left:Al:o-", NULL},
+    {"bob leaves", 'b', ROOMCASE_LEAVE, "", "", "", "left:Bo:n-", "a=Al:oM"},
+    {"alice leaves", 'a', ROOMCASE_LEAVE, "", "", "", "left:Al:o-", NULL},
 };
 
 static void fill_and_leave(struct store *s)
@@ -29,7 +29,7 @@ static void fill_and_leave(struct store *s)
     for (int i = 0; i < SAID; i++)
         assert_int_equal(roomcase_do(s, &words).outcome, STORE__RESULT__OUTCOME__DONE);
     roomcase_run(s, go, COUNT_OF(go));
-    assert_true(store_count_keys(s, "tea@") > 0); /* the rest follows */
+    assert_true(store_count_keys(s, "tea@") > 0); /* later trims delete the rest */
 }
 
 static void let_trims_run(struct store *s)
@@ -38,7 +38,7 @@ static void let_trims_run(struct store *s)
         (void)store_progress(s, 'a', 1, 0, 0, 0);
 }
 
-static void words_go_in_steps(void **state)
+static void a_deleted_rooms_archive_is_removed_in_steps(void **state)
 {
     (void)state;
     struct store s;
@@ -71,14 +71,15 @@ static size_t archived(struct store *s)
     return count;
 }
 
-/* It is there at once, however much was said in the former one, and that goes in steps. */
-static void a_new_room_has_no_past(void **state)
+/* A room can be recreated at once, while its predecessor's archive is still being deleted. */
+static void a_recreated_room_has_no_history(void **state)
 {
     (void)state;
     static const struct roomcase anew[] = {
         ROOMCASE_MADE,
-        {"not hers any more", 'a', ROOMCASE_RETRACT, "", "4", "no-such-message", "", "a=Al:oM"},
-        {"first word", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM"},
+        {"an old message cannot be retracted", 'a', ROOMCASE_RETRACT, "", "4",
+         "no-such-message", "", "a=Al:oM"},
+        {"first message", 'a', ROOMCASE_SAY, "", "", "", "said:Al", "a=Al:oM"},
     };
     struct store s;
     roomcase_populate(&s);
@@ -92,12 +93,12 @@ static void a_new_room_has_no_past(void **state)
     assert_int_equal(archived(&s), 1);
     let_trims_run(&s);
     assert_int_equal(archived(&s), 1);
-    /* room, member, occupant, nick; who mentions alice; the archive of the one word */
+    /* Room, member, occupant and nick rows, alice's mention row and one archive row. */
     assert_int_equal(store_count_keys(&s, "tea@"), 6);
     store_close(&s);
 }
 
-/* ---- Whatever happens ------------------------------------------------------------------- */
+/* ---- Random operations ------------------------------------------------------------------- */
 
 enum { STEPS = 20000 };
 
@@ -112,7 +113,7 @@ static bool find_tea(struct span room, void *arg)
     return !*(bool *)arg;
 }
 
-/* A session that lives, knows where it is, and has its nick. */
+/* Checks that the occupant's session is active, lists this room and owns the nick. */
 static bool count_occupant(const Store__RoomOccupantRow *row, void *arg)
 {
     struct census *c = arg;
@@ -198,7 +199,7 @@ static void do_anything(struct store *s, struct prng *random)
                          c.session == 'd' ? "phone" : "desk", false);
 }
 
-static void rows_always_fit_together(void **state)
+static void rows_stay_consistent(void **state)
 {
     (void)state;
     struct store s;
@@ -274,18 +275,18 @@ static void a_user_without_an_affiliation_has_that_of_the_domain(void **state)
     static const struct roomcase rows[] = {
         ROOMCASE_MADE,
         ROOMCASE_BOB_COMES,
-        {"no admins", 'a', ROOMCASE_AFFILIATE, "demo.example", "a", "is-domain", "",
-         "a=Al:oM b=Bo:np"},
-        {"members", 'a', ROOMCASE_AFFILIATE, "demo.example", "m", "", "rights:Bo:mp by Al",
-         "a=Al:oM b=Bo:mp"},
-        {"his own", 'a', ROOMCASE_AFFILIATE, STORE_BOB, "m", "", "rights:Bo:mp by Al",
-         "a=Al:oM b=Bo:mp"},
-        {"banned", 'a', ROOMCASE_AFFILIATE, "demo.example", "O", "",
+        {"a domain cannot be admin", 'a', ROOMCASE_AFFILIATE, "demo.example", "a", "is-domain",
+         "", "a=Al:oM b=Bo:np"},
+        {"the domain becomes a member", 'a', ROOMCASE_AFFILIATE, "demo.example", "m", "",
+         "rights:Bo:mp by Al", "a=Al:oM b=Bo:mp"},
+        {"bob gets his own affiliation", 'a', ROOMCASE_AFFILIATE, STORE_BOB, "m", "",
+         "rights:Bo:mp by Al", "a=Al:oM b=Bo:mp"},
+        {"the domain is banned", 'a', ROOMCASE_AFFILIATE, "demo.example", "O", "",
          "affiliated:demo.example:O", "a=Al:oM b=Bo:mp"},
-        {"carol stays out", 'c', ROOMCASE_SHOW, "Ca", "", "banned", "", "a=Al:oM b=Bo:mp"},
-        {"no longer his own", 'a', ROOMCASE_AFFILIATE, STORE_BOB, "n", "", "banned:Bo:O- by Al",
-         "a=Al:oM"},
-        {"no affiliation", 'a', ROOMCASE_AFFILIATE, "demo.example", "n", "",
+        {"carol cannot join", 'c', ROOMCASE_SHOW, "Ca", "", "banned", "", "a=Al:oM b=Bo:mp"},
+        {"bob loses his own affiliation", 'a', ROOMCASE_AFFILIATE, STORE_BOB, "n", "",
+         "banned:Bo:O- by Al", "a=Al:oM"},
+        {"the domain's ban is lifted", 'a', ROOMCASE_AFFILIATE, "demo.example", "n", "",
          "affiliated:demo.example:n", "a=Al:oM"},
         {"members only", 'a', ROOMCASE_CONFIGURE, "m", "", "", "configured", "a=Al:oM"},
         {"an invitation admits no domain", 'a', ROOMCASE_SAY, "far.example", "", "not-allowed",
@@ -303,13 +304,13 @@ static void a_user_without_an_affiliation_has_that_of_the_domain(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(words_go_in_steps),
-        cmocka_unit_test(a_new_room_has_no_past),
+        cmocka_unit_test(a_deleted_rooms_archive_is_removed_in_steps),
+        cmocka_unit_test(a_recreated_room_has_no_history),
         cmocka_unit_test(a_tombstone_reserves_the_name_until_it_expires),
         cmocka_unit_test(tombstones_are_limited),
         cmocka_unit_test(there_is_no_tombstone_before_level_2),
         cmocka_unit_test(a_user_without_an_affiliation_has_that_of_the_domain),
-        cmocka_unit_test(rows_always_fit_together),
+        cmocka_unit_test(rows_stay_consistent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

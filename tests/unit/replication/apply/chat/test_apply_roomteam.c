@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Teams as members of a room, and a hold on its archive. */
+/* Teams as members of a room, and a legal hold on its archive. */
 #include "replication/apply/chat/apply_roomteam.h"
 #include "tests/support/roomcase.h"
 
@@ -64,7 +64,7 @@ static void occupants_follow_their_teams(void **state)
     assert_string_equal(roomcase_inside(&s), "a=Al:oM b=Bo:mp");
     change_team(&s, "dev", NULL);
     assert_string_equal(roomcase_inside(&s), "a=Al:oM");
-    change_team(&s, "dev", "+" STORE_BOB); /* another team of that name */
+    change_team(&s, "dev", "+" STORE_BOB); /* a new team with the same name */
     assert_int_equal(read_room_affiliation(store_view(&s), SPAN(ROOMCASE_TEA), SPAN(STORE_BOB)),
                      STORE__ROOM_AFFILIATION__AFFILIATION_NONE);
     assert_int_equal(

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sessions, marks and progress: each test is an interleaving that loses or doubles a message
- * when the rule it names is missing. */
+/* Sessions, send marks and progress. Each test is an interleaving that would lose or duplicate
+ * a message without the rule that it names. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/chat/apply_session.h"
@@ -17,7 +17,7 @@ enum {
     MALFORMED = STORE__RESULT__OUTCOME__MALFORMED,
 };
 
-/* A message of alice's session 'a' to bob; returns its log index. */
+/* Sends a message from alice's session 'a' to bob; returns its log index. */
 static uint64_t session_message(struct store *s, uint64_t n, uint64_t prev)
 {
     const Store__Result r = store_message(
@@ -50,7 +50,7 @@ static void session_setup(struct store *s)
     assert_int_equal(store_bind(s, 'b', STORE_BOB, "b", true).outcome, DONE);
 }
 
-/* Hole 2: what the applier says to a stanza, in the order of the log. */
+/* The applier's outcome for each stanza. The rows are applied in order. */
 static const struct origin_case {
     const char *name;
     uint64_t epoch, n, prev;
@@ -59,15 +59,15 @@ static const struct origin_case {
     {"first durable stanza", 1, 3, 0, DONE},
     {"the same again", 1, 3, 0, DUPLICATE},
     {"an earlier one", 1, 2, 0, DUPLICATE},
-    {"the one after the next", 1, 9, 5, GAP},
+    {"a gap before it", 1, 9, 5, GAP},
     {"the next", 1, 5, 3, DONE},
-    {"the one after", 1, 9, 5, DONE},
+    {"the gap is filled", 1, 9, 5, DONE},
     {"an old epoch", 0x100, 10, 9, STALE},
     {"prev not before n", 1, 10, 10, MALFORMED},
     {"n zero", 1, 0, 0, MALFORMED},
 };
 
-static void pipelined_stanzas_neither_swap_nor_vanish(void **state)
+static void pipelined_stanzas_are_neither_reordered_nor_lost(void **state)
 {
     (void)state;
     struct store s;
@@ -88,8 +88,8 @@ static void pipelined_stanzas_neither_swap_nor_vanish(void **state)
     store_close(&s);
 }
 
-/* Hole 4: safe only grows, and comes from puts and from progress. */
-static void safe_never_goes_back(void **state)
+/* The safe count only grows, whether it comes from a MessagePut or from Progress. */
+static void safe_never_decreases(void **state)
 {
     (void)state;
     struct store s;
@@ -101,7 +101,7 @@ static void safe_never_goes_back(void **state)
     store_close(&s);
 }
 
-/* Hole 5: the inbox is a set; a row leaves when a session it was sent to has it. */
+/* The inbox is a set. A row is removed when a session that it was sent to acknowledges it. */
 static void one_device_does_not_ack_for_the_other(void **state)
 {
     (void)state;
@@ -109,17 +109,17 @@ static void one_device_does_not_ack_for_the_other(void **state)
     session_setup(&s);
     (void)store_bind(&s, 'c', STORE_BOB, "c", true);
     const uint64_t m1 = session_message(&s, 1, 0), m2 = session_message(&s, 2, 1);
-    (void)store_mark(&s, 'b', 1, 1, m1); /* the first goes to b, the second to c */
+    (void)store_mark(&s, 'b', 1, 1, m1); /* m1 is sent to b, m2 to c */
     (void)store_mark(&s, 'c', 1, 1, m2);
     (void)store_progress(&s, 'c', 1, 1, 0, 0);
-    assert_string_equal(store_inbox(&s, STORE_BOB), "8"); /* m1 waits */
+    assert_string_equal(store_inbox(&s, STORE_BOB), "8"); /* m1 is still there */
     assert_int_equal(m1, 8);
     (void)store_end(&s, 'b', 1, -1, false);
     assert_string_equal(store_inbox(&s, STORE_BOB), "8");
     store_close(&s);
 }
 
-/* Hole 7: two nodes claim at once; one wins. */
+/* Two nodes claim a session concurrently, and only one wins. */
 static void claim_is_compare_and_set(void **state)
 {
     (void)state;
@@ -135,8 +135,8 @@ static void claim_is_compare_and_set(void **state)
     store_close(&s);
 }
 
-/* Holes 8 and 10: on a resume marks up to h are delivered, later ones forgotten, and marks
- * or progress of the former owner count no more. */
+/* On a resume, marks up to h count as delivered and later ones are dropped. Marks and progress
+ * from the previous owner are then stale. */
 static void resume_settles_the_marks(void **state)
 {
     (void)state;
@@ -149,16 +149,17 @@ static void resume_settles_the_marks(void **state)
     (void)store_mark(&s, 'b', 1, 5, m3);
     const Store__Result r = store_resume(&s, 'b', STORE_BOB, 1, 4);
     assert_int_equal(r.session->client_h, 4);
-    assert_int_equal(r.session->position, m2); /* what follows it is to be sent */
+    assert_int_equal(r.session->position, m2); /* delivery continues after m2 */
     assert_int_equal(session_marks_of(&s, 'b'), 0);
     char left[24];
     (void)snprintf(left, sizeof(left), "%llu", (unsigned long long)m3);
     assert_string_equal(store_inbox(&s, STORE_BOB), left);
 
-    assert_int_equal(store_mark(&s, 'b', 1, 5, m3).rows[0], STALE); /* in flight, too late */
+    /* from the previous owner */
+    assert_int_equal(store_mark(&s, 'b', 1, 5, m3).rows[0], STALE);
     assert_int_equal(store_progress(&s, 'b', 1, 5, 0, 0).rows[0], STALE);
     assert_string_equal(store_inbox(&s, STORE_BOB), left);
-    assert_int_equal(store_mark(&s, 'b', 2, 4, m3).rows[0], STALE); /* numbered below h */
+    assert_int_equal(store_mark(&s, 'b', 2, 4, m3).rows[0], STALE); /* not above h */
     assert_int_equal(store_mark(&s, 'b', 2, 5, m3).rows[0], DONE);
     (void)store_progress(&s, 'b', 2, 5, 0, 0);
     assert_string_equal(store_inbox(&s, STORE_BOB), "");
@@ -176,8 +177,8 @@ static void mark_of_what_is_not_yet_in_the_log_is_refused(void **state)
     store_close(&s);
 }
 
-/* Hole 13: a refusal is a row of the sender's, acknowledged like a message. */
-static void bounce_survives_its_node(void **state)
+/* A bounce is a row in the sender's inbox, and is acknowledged like a message. */
+static void bounce_survives_a_takeover(void **state)
 {
     (void)state;
     struct store s;
@@ -189,17 +190,17 @@ static void bounce_survives_its_node(void **state)
     assert_int_equal(r.outcome, REFUSED);
     assert_string_equal(r.reason, "blocked");
     assert_string_equal(store_feed(&s, s.index - 1), "bounce:alice");
-    (void)store_resume(&s, 'a', STORE_ALICE, 1, 0); /* on another node: still there */
+    (void)store_resume(&s, 'a', STORE_ALICE, 1, 0); /* resume on another node */
     assert_string_equal(store_inbox(&s, STORE_ALICE), "8");
     (void)store_mark(&s, 'a', 2, 1, 8);
     (void)store_progress(&s, 'a', 2, 1, 0, 0);
     assert_string_equal(store_inbox(&s, STORE_ALICE), "");
     Store__MessageRow *m = NULL;
-    assert_int_equal(read_message(store_view(&s), 8, &m), 0); /* nobody refers to it */
+    assert_int_equal(read_message(store_view(&s), 8, &m), 0); /* no references remain */
     store_close(&s);
 }
 
-static void bounce_goes_with_its_session(void **state)
+static void bounce_is_deleted_with_its_session(void **state)
 {
     (void)state;
     struct store s;
@@ -213,7 +214,7 @@ static void bounce_goes_with_its_session(void **state)
     store_close(&s);
 }
 
-/* Hole 14: a resume fails, the client binds anew and sends everything again. */
+/* A resume fails, so the client binds again and resends everything. */
 static void resent_after_a_failed_resume_is_dropped(void **state)
 {
     (void)state;
@@ -225,7 +226,7 @@ static void resent_after_a_failed_resume_is_dropped(void **state)
     } cases[] = {
         {"failed resume", "id-1", DUPLICATE, true, 0},
         {"the same, a bucket later", "id-1", DUPLICATE, true, 300},
-        {"the same, after most of the time", "id-1", DUPLICATE, true, 4200},
+        {"the same, just before expiry", "id-1", DUPLICATE, true, 4200},
         {"the same, too late", "id-1", DONE, true, 4201},
         {"another id", "id-2", DONE, true, 0},
         {"no id", NULL, DONE, true, 0},
@@ -247,7 +248,7 @@ static void resent_after_a_failed_resume_is_dropped(void **state)
         s.stamp_us += (uint64_t)cases[i].later_s * STORE_SECOND_US;
         if ((int)store_message(&s, m).outcome != cases[i].outcome)
             fail_msg("%s", cases[i].name);
-        /* The stanza counts all the same. */
+        /* A dropped duplicate still advances the session's stanza count. */
         m.n = 2;
         m.prev = 1;
         m.origin_id = "id-3";
@@ -256,7 +257,8 @@ static void resent_after_a_failed_resume_is_dropped(void **state)
     }
 }
 
-/* The copy is the second session's: when its resume fails too, the third is not let in. */
+/* The duplicate's ID passes to the second session. If its resume fails too, the third copy is
+ * also dropped. */
 static void resent_twice_is_dropped_twice(void **state)
 {
     (void)state;
@@ -286,11 +288,12 @@ static void late_h_of_an_ended_session_clears_the_inbox(void **state)
     const uint64_t m1 = session_message(&s, 1, 0);
     (void)session_message(&s, 2, 1);
     (void)store_mark(&s, 'b', 1, 1, m1);
-    assert_int_equal(store_end(&s, 'b', 1, -1, false).outcome, DONE); /* the window is over */
+    /* the resume window expired */
+    assert_int_equal(store_end(&s, 'b', 1, -1, false).outcome, DONE);
     assert_string_equal(store_feed(&s, s.index - 1), "ended:bob");
     assert_int_equal(store_resume(&s, 'b', STORE_BOB, 1, 1).outcome, NOT_FOUND);
     assert_int_equal(store_end(&s, 'b', 1, 1, true).outcome, DONE);
-    assert_string_equal(store_feed(&s, s.index - 1), ""); /* exactly one end */
+    assert_string_equal(store_feed(&s, s.index - 1), ""); /* no second end event */
     assert_string_equal(store_inbox(&s, STORE_BOB), "8");
     assert_int_equal(store_end(&s, 'b', 1, -1, false).outcome, DUPLICATE);
     store_close(&s);
@@ -306,7 +309,7 @@ static void same_resource_replaces(void **state)
     const Store__Result r = store_bind(&s, 'c', STORE_BOB, "b", true);
     assert_int_equal(r.session->bind_index, s.index);
     assert_string_equal(store_feed(&s, s.index - 1), "replaced:bob");
-    assert_string_equal(store_inbox(&s, STORE_BOB), "7"); /* unacked: the new one gets it */
+    assert_string_equal(store_inbox(&s, STORE_BOB), "7"); /* unacked: for the new session */
     assert_int_equal(store_progress(&s, 'b', 1, 1, 0, 0).rows[0], STALE);
     store_close(&s);
 }
@@ -317,7 +320,7 @@ static bool session_add_resource(const Store__SessionRow *row, void *arg)
     return true;
 }
 
-static void oldest_goes_over_the_limit(void **state)
+static void oldest_session_is_replaced_over_the_limit(void **state)
 {
     (void)state;
     struct store s;
@@ -341,7 +344,7 @@ static void oldest_goes_over_the_limit(void **state)
     store_close(&s);
 }
 
-static void detached_goes_before_the_oldest(void **state)
+static void detached_session_is_replaced_before_the_oldest(void **state)
 {
     (void)state;
     struct store s;
@@ -383,7 +386,7 @@ static void node_up_ends_no_session(void **state)
     store_close(&s);
 }
 
-static void session_without_marks_tells_indexes(void **state)
+static void session_without_marks_acknowledges_by_index(void **state)
 {
     (void)state;
     struct store s;
@@ -403,22 +406,22 @@ static void session_without_marks_tells_indexes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(pipelined_stanzas_neither_swap_nor_vanish),
-        cmocka_unit_test(safe_never_goes_back),
+        cmocka_unit_test(pipelined_stanzas_are_neither_reordered_nor_lost),
+        cmocka_unit_test(safe_never_decreases),
         cmocka_unit_test(one_device_does_not_ack_for_the_other),
         cmocka_unit_test(claim_is_compare_and_set),
         cmocka_unit_test(resume_settles_the_marks),
         cmocka_unit_test(mark_of_what_is_not_yet_in_the_log_is_refused),
-        cmocka_unit_test(bounce_survives_its_node),
-        cmocka_unit_test(bounce_goes_with_its_session),
+        cmocka_unit_test(bounce_survives_a_takeover),
+        cmocka_unit_test(bounce_is_deleted_with_its_session),
         cmocka_unit_test(resent_after_a_failed_resume_is_dropped),
         cmocka_unit_test(resent_twice_is_dropped_twice),
         cmocka_unit_test(late_h_of_an_ended_session_clears_the_inbox),
         cmocka_unit_test(same_resource_replaces),
-        cmocka_unit_test(oldest_goes_over_the_limit),
-        cmocka_unit_test(detached_goes_before_the_oldest),
+        cmocka_unit_test(oldest_session_is_replaced_over_the_limit),
+        cmocka_unit_test(detached_session_is_replaced_before_the_oldest),
         cmocka_unit_test(node_up_ends_no_session),
-        cmocka_unit_test(session_without_marks_tells_indexes),
+        cmocka_unit_test(session_without_marks_acknowledges_by_index),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

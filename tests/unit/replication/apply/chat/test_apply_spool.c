@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Spooled messages are stored once and in order, whatever became of their session. */
+/* Spooled messages are stored once and in order, whatever has happened to their session. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/chat/apply_spool.h"

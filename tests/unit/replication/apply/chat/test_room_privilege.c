@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Who may what in a room: the tables of XEP-0045, row by row. */
+/* The privilege tables of XEP-0045, row by row. */
 #include "tests/support/unit.h"
 
 #include <string.h>
@@ -10,7 +10,7 @@ enum {
     PLAIN = 0,
     MODERATED = 1,
     MEMBERS = 2,
-    FREE = 4, /* subject and invitations */
+    FREE = 4, /* anyone may set the subject and invite */
 };
 
 static Store__RoomConfig config_of(unsigned what)
@@ -29,7 +29,7 @@ static Store__RoomAffiliation affiliation_of(char letter)
     return (Store__RoomAffiliation)(strchr(letters, letter) - letters);
 }
 
-/* Letters: outside, visitor, participant, moderator. */
+/* Letters: none (not in the room), visitor, participant, moderator. */
 static Store__RoomRole role_of(char letter)
 {
     const char *const letters = "-vpM";
@@ -49,11 +49,11 @@ static const struct entry_case {
 } entries[] = {
     {"open", PLAIN, "p-pMM"},
     {"moderated", MODERATED, "v-pMM"},
-    {"for members", MEMBERS, "--pMM"},
+    {"members-only", MEMBERS, "--pMM"},
     {"both", MEMBERS | MODERATED, "--pMM"},
 };
 
-static void roles_at_the_door(void **state)
+static void roles_on_entry(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(entries); i++) {
@@ -71,14 +71,14 @@ static const struct after_case {
     unsigned config;
     char role;
 } afters[] = {
-    {"a member gets a voice", "nv", 'm', MODERATED, 'p'},
-    {"who moderates goes on as a member", "nM", 'm', PLAIN, 'M'},
-    {"an admin moderates", "mp", 'a', PLAIN, 'M'},
-    {"no admin any more", "aM", 'm', PLAIN, 'p'},
-    {"no owner any more, but an admin", "oM", 'a', PLAIN, 'M'},
-    {"no member any more", "mp", 'n', PLAIN, 'p'},
-    {"without a voice before and after", "mv", 'n', PLAIN, 'v'},
-    {"no member where one needs to be", "mp", 'n', MEMBERS, '-'},
+    {"a new member gets voice", "nv", 'm', MODERATED, 'p'},
+    {"a moderator keeps the role as a member", "nM", 'm', PLAIN, 'M'},
+    {"a new admin becomes a moderator", "mp", 'a', PLAIN, 'M'},
+    {"admin to member", "aM", 'm', PLAIN, 'p'},
+    {"owner to admin", "oM", 'a', PLAIN, 'M'},
+    {"member to none", "mp", 'n', PLAIN, 'p'},
+    {"a visitor stays a visitor", "mv", 'n', PLAIN, 'v'},
+    {"member to none in a members-only room", "mp", 'n', MEMBERS, '-'},
     {"banned", "nM", 'O', PLAIN, '-'},
 };
 
@@ -96,11 +96,11 @@ static void roles_follow_affiliations(void **state)
 
 static const struct affiliate_case {
     const char *by;
-    const char *may; /* changes, each a pair: from, to */
+    const char *may; /* allowed changes, each a pair of letters: from, to */
     const char *may_not;
 } affiliates[] = {
     {"oM", "no on oa ao nO On mn oO", ""},
-    {"o-", "no", ""}, /* not inside */
+    {"o-", "no", ""}, /* not in the room */
     {"aM", "nm mn nO On mO", "na an mo oO aO om"},
     {"mM", "", "nm mn nO On"},
     {"nM", "", "nm nO"},
@@ -114,7 +114,7 @@ static void check_affiliate(const char *by, const char *pairs, bool may)
             fail_msg("%s: %.2s", by, p);
 }
 
-static void admins_decide_about_members(void **state)
+static void affiliation_changes_follow_privileges(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(affiliates); i++) {
@@ -129,23 +129,23 @@ static const struct role_case {
     bool may;
 } roles[] = {
     {"a moderator kicks", "nM", "np", '-', true},
-    {"not a member", "nM", "mp", '-', false},
-    {"a participant does not", "mp", "nv", '-', false},
-    {"an owner outside does not", "o-", "nv", '-', false},
+    {"an unaffiliated moderator cannot kick a member", "nM", "mp", '-', false},
+    {"a participant cannot kick", "mp", "nv", '-', false},
+    {"an absent owner cannot kick", "o-", "nv", '-', false},
     {"an admin kicks an admin", "aM", "aM", '-', true},
-    {"not an owner", "aM", "oM", '-', false},
+    {"an admin cannot kick an owner", "aM", "oM", '-', false},
     {"voice granted", "nM", "mv", 'p', true},
     {"voice revoked", "mM", "np", 'v', true},
-    {"not of a member by who is none", "nM", "mp", 'v', false},
-    {"nor an admin's, by anybody", "oM", "aM", 'v', false},
-    {"an admin makes a moderator", "aM", "np", 'M', true},
-    {"a moderator does not", "mM", "np", 'M', false},
-    {"an admin unmakes one", "aM", "mM", 'p', true},
-    {"a moderator does not, either", "mM", "nM", 'p', false},
-    {"an admin stays one", "oM", "aM", 'p', false},
+    {"an unaffiliated moderator cannot mute a member", "nM", "mp", 'v', false},
+    {"an admin's voice cannot be revoked", "oM", "aM", 'v', false},
+    {"an admin grants moderator", "aM", "np", 'M', true},
+    {"a moderator cannot grant moderator", "mM", "np", 'M', false},
+    {"an admin revokes moderator", "aM", "mM", 'p', true},
+    {"a moderator cannot revoke moderator", "mM", "nM", 'p', false},
+    {"an admin stays a moderator", "oM", "aM", 'p', false},
 };
 
-static void moderators_decide_about_voices(void **state)
+static void role_changes_follow_privileges(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(roles); i++)
@@ -166,7 +166,7 @@ static const struct talk_case {
     {"o-", PLAIN, false, false},
 };
 
-static void who_invites_and_sets_the_subject(void **state)
+static void invite_and_subject_privileges(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(talks); i++) {
@@ -178,7 +178,7 @@ static void who_invites_and_sets_the_subject(void **state)
     }
 }
 
-static void who_whispers(void **state)
+static void private_message_privileges(void **state)
 {
     (void)state;
     Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
@@ -194,12 +194,12 @@ static void who_whispers(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(roles_at_the_door),
+        cmocka_unit_test(roles_on_entry),
         cmocka_unit_test(roles_follow_affiliations),
-        cmocka_unit_test(admins_decide_about_members),
-        cmocka_unit_test(moderators_decide_about_voices),
-        cmocka_unit_test(who_invites_and_sets_the_subject),
-        cmocka_unit_test(who_whispers),
+        cmocka_unit_test(affiliation_changes_follow_privileges),
+        cmocka_unit_test(role_changes_follow_privileges),
+        cmocka_unit_test(invite_and_subject_privileges),
+        cmocka_unit_test(private_message_privileges),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The compliance record: who is in it, what its rows say, and when they expire. */
+/* The compliance record: whose messages are recorded, the content of its rows, and when they
+ * expire. */
 #include "tests/support/roomcase.h"
 
 #include "replication/apply/compliance/apply_keptfile.h"
@@ -40,7 +41,7 @@ static int tear_down(void **state)
     return 0;
 }
 
-/* name: a user, a room, or a team, which has no '@'. */
+/* Sets the archive policy of a user, a room or a team (a name without '@'). */
 static void keep(const char *name, Store__ArchivePolicy__Kind kind)
 {
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
@@ -173,7 +174,7 @@ static void holds_and_the_setting_decide(void **state)
     assert_string_equal(rows_after(before), "bob>carol:bc alice>bob:ab");
 }
 
-static void earlier_holds_begin_with_the_level(void **state)
+static void earlier_holds_record_from_the_upgrade_on(void **state)
 {
     (void)state;
     (void)store_team(s, "legal", STORE_CAROL, false);
@@ -188,7 +189,7 @@ static void earlier_holds_begin_with_the_level(void **state)
     assert_string_equal(rows_after(0), "bob>alice:ab bob>carol:bc");
 }
 
-/* Until then, an earlier release can open the database. */
+/* Until the column family exists, an earlier release can still open the database. */
 static void the_family_is_created_with_its_first_row(void **state)
 {
     struct strbuf why = {0};
@@ -289,7 +290,7 @@ static void times_and_positions_bound_reads_and_trims(void **state)
     record_all("true");
     for (size_t i = 0; i < COUNT; i++, s->stamp_us += 10) {
         positions[i] = say(STORE_ALICE, STORE_BOB);
-        (void)say(STORE_ALICE, "nobody@demo.example"); /* a gap */
+        (void)say(STORE_ALICE, "nobody@demo.example"); /* a log index without a row */
     }
     for (size_t i = 0; i <= COUNT; i++) {
         assert_int_equal(read_compliance_find(store_view(s), first_us + i * 10, &found), 0);
@@ -368,8 +369,8 @@ static void downloads_and_invented_files_are_limited(void **state)
     strbuf_done(&body);
 }
 
-/* These bytes are on disk for years. */
-static void a_row_has_its_stored_form(void **state)
+/* These rows are kept for years, so their encoding must not change. */
+static void the_row_encoding_is_stable(void **state)
 {
     static const char stored[] = "\x10\x80\x80\xf9\xc0\xc1\xc4\x82\x03"
                                  "\x1a\x15" STORE_BOB "/desk"
@@ -396,7 +397,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         UPGRADED(holds_and_the_setting_decide),
-        cmocka_unit_test_setup_teardown(earlier_holds_begin_with_the_level, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(earlier_holds_record_from_the_upgrade_on, set_up,
+                                        tear_down),
         UPGRADED(the_family_is_created_with_its_first_row),
         UPGRADED(a_transient_message_is_only_in_the_record),
         UPGRADED(a_room_message_names_its_recipients),
@@ -404,7 +406,7 @@ int main(void)
         UPGRADED(rows_outlast_renames_and_removals),
         UPGRADED(times_and_positions_bound_reads_and_trims),
         UPGRADED(downloads_and_invented_files_are_limited),
-        UPGRADED(a_row_has_its_stored_form),
+        UPGRADED(the_row_encoding_is_stable),
         UPGRADED(a_file_is_kept_while_a_row_names_it),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

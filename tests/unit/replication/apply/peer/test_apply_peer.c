@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Two stores as peer clusters; the test carries the queue of one to the other. */
+/* Two stores act as peer clusters. The test delivers each one's queue to the other. */
 #include "tests/support/unit.h"
 
 #include "replication/read/read_archive.h"
@@ -146,7 +146,7 @@ static void an_item_takes_effect_once_and_in_order(void **state)
     assert_int_equal(read_peer_queue(store_view(&east), PEER, &east.arena)->size, 0);
 }
 
-static void a_peer_speaks_only_for_its_users(void **state)
+static void a_peer_can_send_only_from_its_own_users(void **state)
 {
     (void)state;
     (void)write_to_grace();
@@ -358,7 +358,8 @@ static void grants_of_a_removed_peer_end_when_somebody_else_gets_the_address(voi
 #define DAVE     "dave@demo.example"
 #define DAVE_NEW "dave.new@demo.example"
 
-/* Leaves an account without IM in the east, with one message on hold. Returns its index. */
+/* Moves dave to the west cluster. The east keeps his account with IM disabled and one message
+ * on hold, whose index is returned. */
 static uint64_t rehome_dave(void)
 {
     Store__ArchivePolicy hold = STORE__ARCHIVE_POLICY__INIT;
@@ -401,7 +402,7 @@ static bool is_kept(const char *user, uint64_t index)
     return read_archive_has(store_view(&east), span_text(user), index) == 1;
 }
 
-static void a_removal_at_the_home_leaves_a_held_archive_here(void **state)
+static void a_removal_at_the_home_cluster_keeps_a_held_archive(void **state)
 {
     (void)state;
     const uint64_t index = rehome_dave();
@@ -410,7 +411,7 @@ static void a_removal_at_the_home_leaves_a_held_archive_here(void **state)
     assert_true(is_kept(DAVE, index));
 }
 
-static void a_rename_at_the_home_leaves_a_held_archive_here(void **state)
+static void a_rename_at_the_home_cluster_keeps_a_held_archive(void **state)
 {
     (void)state;
     const uint64_t index = rehome_dave();
@@ -421,7 +422,7 @@ static void a_rename_at_the_home_leaves_a_held_archive_here(void **state)
     assert_true(is_kept(DAVE_NEW, index));
 }
 
-static void an_account_without_im_takes_its_archive_along(void **state)
+static void an_account_without_im_keeps_its_archive_on_rename(void **state)
 {
     (void)state;
     const uint64_t index = rehome_dave();
@@ -439,7 +440,7 @@ int main(void)
         TEST(the_directory_follows_changes),
         TEST(a_local_user_wins_until_it_is_removed),
         TEST(an_item_takes_effect_once_and_in_order),
-        TEST(a_peer_speaks_only_for_its_users),
+        TEST(a_peer_can_send_only_from_its_own_users),
         TEST(a_full_queue_and_expiry_bounce),
         TEST(removing_a_peer_bounces_its_queue),
         TEST(a_user_moves_with_waiting_messages),
@@ -449,9 +450,9 @@ int main(void)
         TEST(a_member_of_a_shared_group_moves_with_its_contacts),
         TEST(a_removed_user_of_a_peer_leaves_no_grants),
         TEST(grants_of_a_removed_peer_end_when_somebody_else_gets_the_address),
-        TEST(a_removal_at_the_home_leaves_a_held_archive_here),
-        TEST(a_rename_at_the_home_leaves_a_held_archive_here),
-        TEST(an_account_without_im_takes_its_archive_along),
+        TEST(a_removal_at_the_home_cluster_keeps_a_held_archive),
+        TEST(a_rename_at_the_home_cluster_keeps_a_held_archive),
+        TEST(an_account_without_im_keeps_its_archive_on_rename),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is noted about users is found by its words, and goes with them; announcements last until
- * they are taken back. */
+/* The word index for user search follows updates and removals. Announcements last until they
+ * are withdrawn. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_account.h"
@@ -55,7 +55,7 @@ static int note(struct store *s, const char *user, const char *role, char *word,
     return (int)store_apply(s, STORE_COMMAND(USER_NOTE, user_note, &c)).outcome;
 }
 
-static void words_lead_to_users(void **state)
+static void the_word_index_finds_users(void **state)
 {
     (void)state;
     struct store s;
@@ -70,7 +70,7 @@ static void words_lead_to_users(void **state)
     assert_string_equal(led_to(&s, "anna", 10), " alice");
     assert_string_equal(led_to(&s, "bergen", 10), "");
 
-    assert_int_equal(note(&s, STORE_ALICE, NULL, berg, NULL), DONE); /* in the place of both */
+    assert_int_equal(note(&s, STORE_ALICE, NULL, berg, NULL), DONE); /* replaces both words */
     assert_string_equal(led_to(&s, "anna", 10), "");
     assert_string_equal(led_to(&s, "b", 10), " alice");
     Store__UserRemove gone = STORE__USER_REMOVE__INIT;
@@ -81,7 +81,7 @@ static void words_lead_to_users(void **state)
     store_close(&s);
 }
 
-static void an_office_stays_beside_the_person(void **state)
+static void a_profile_update_keeps_the_admin_role(void **state)
 {
     (void)state;
     struct store s;
@@ -105,14 +105,15 @@ static const struct announce_case {
     const char *text;
     bool is_quiet;
     int outcome;
-    const char *feed, *kept; /* after it; kept: that of its kind */
+    const char *feed, *kept; /* kept: the stored text of that kind afterwards */
 } announce_cases[] = {
-    {"to who is there", STORE__ANNOUNCE__KIND__NOW, "hear", false, DONE, "announced:", NULL},
-    {"nothing", STORE__ANNOUNCE__KIND__NOW, "", false, MALFORMED, "", NULL},
-    {"of the day", STORE__ANNOUNCE__KIND__DAY, "cake", false, DONE, "announced:", "cake"},
-    {"corrected", STORE__ANNOUNCE__KIND__DAY, "pie", true, DONE, "", "pie"},
-    {"for newcomers", STORE__ANNOUNCE__KIND__WELCOME, "hello", false, DONE, "", "hello"},
-    {"of the day no more", STORE__ANNOUNCE__KIND__DAY, "", false, DONE, "", NULL},
+    {"to online users", STORE__ANNOUNCE__KIND__NOW, "hear", false, DONE, "announced:", NULL},
+    {"empty text", STORE__ANNOUNCE__KIND__NOW, "", false, MALFORMED, "", NULL},
+    {"message of the day", STORE__ANNOUNCE__KIND__DAY, "cake", false, DONE,
+     "announced:", "cake"},
+    {"silent correction", STORE__ANNOUNCE__KIND__DAY, "pie", true, DONE, "", "pie"},
+    {"welcome message", STORE__ANNOUNCE__KIND__WELCOME, "hello", false, DONE, "", "hello"},
+    {"delete the message of the day", STORE__ANNOUNCE__KIND__DAY, "", false, DONE, "", NULL},
 };
 
 static void announcements(void **state)
@@ -142,8 +143,8 @@ static void announcements(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(words_lead_to_users),
-        cmocka_unit_test(an_office_stays_beside_the_person),
+        cmocka_unit_test(the_word_index_finds_users),
+        cmocka_unit_test(a_profile_update_keeps_the_admin_role),
         cmocka_unit_test(announcements),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Archives while people join, are renamed and leave. Random histories over a few addresses are
- * compared with a model in which messages belong to people. */
+/* Archives while users are added, renamed and removed. Random histories over a few addresses
+ * are compared with a model in which messages belong to persons, not addresses. */
 #include "tests/support/unit.h"
 
 #include "base/sys/prng.h"
@@ -24,7 +24,7 @@ static const char *const addresses[ADDRESSES] = {STORE_ALICE, STORE_BOB, STORE_C
                                                  "dave@demo.example", "erin@demo.example"};
 
 struct person {
-    int address; /* the present or last one */
+    int address; /* current or last address */
     bool is_held, is_erased;
 };
 
@@ -41,7 +41,7 @@ static struct model {
     struct person people[STEPS + ADDRESSES];
     struct said messages[STEPS];
     int person_count, message_count;
-    bool is_erasing; /* colleagues still have some of an erased user's messages */
+    bool is_erasing; /* other archives still have messages of an erased user */
 } m;
 
 static int pick(int count)
@@ -88,7 +88,7 @@ static void hold(int address, bool is_held)
     char *name = store_text(&m.store, addresses[address]);
 
     if (m.is_erasing)
-        purge_all(); /* otherwise the result depends on how far the steps are */
+        purge_all(); /* otherwise the result depends on the purge's progress */
     policy.kind = is_held ? STORE__ARCHIVE_POLICY__KIND__HOLD : policy.kind;
     c.policy = &policy;
     c.users = &name;
@@ -143,7 +143,7 @@ static void say(int from, int to)
         (struct said){result.index, {m.holders[from], m.holders[to]}, {true, from != to}};
 }
 
-/* Retention ends for all messages of a user. */
+/* Trims all messages of a user, as retention would. */
 static void trim(int address)
 {
     Store__ArchiveTrim c = STORE__ARCHIVE_TRIM__INIT;
@@ -179,8 +179,8 @@ static void step(void)
     }
 }
 
-/* The model's message, or NULL if a party is erased: only a hold has kept it
- * then, and its address is not specified. */
+/* Returns the model's message, or NULL if a party is erased. Such a message survives only
+ * through a hold, and its address is unspecified. */
 static const struct said *said_at(uint64_t index)
 {
     for (const struct said *said = m.messages; said < m.messages + m.message_count; said++)
@@ -278,7 +278,7 @@ static void archives_belong_to_people(void **state)
         purge_all();
         compare_all();
 
-        /* When everybody has left, no message is stored. */
+        /* After all users are removed, no message is stored. */
         for (int address = 0; address < ADDRESSES; address++)
             if (m.holders[address] != NOBODY) {
                 hold(address, false);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Block lists: what they cover, what they tell, where they end. */
+/* Block lists (XEP-0191): JID matching, change feed rows and the size limit. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_block.h"
@@ -24,7 +24,7 @@ static const struct cover_case {
     {"other.example", "x@another.example", false},
 };
 
-static void list_covers_as_the_xep_says(void **state)
+static void jid_matching_follows_xep_0191(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT_OF(covers); i++) {
@@ -37,7 +37,7 @@ static void list_covers_as_the_xep_says(void **state)
         if (read_is_blocked(store_view(&s), span_text(STORE_ALICE), span_text(c->address)) !=
             c->is_blocked)
             fail_msg("read: %s %s", c->listed, c->address);
-        /* The applier's own look comes to the same. */
+        /* The applier's own check gives the same result. */
         const Store__Result r = store_message(
             &s, (struct store_message){
                     .from = STORE_ALICE "/a", .to = c->address, .session = 'a', .n = 1});
@@ -61,7 +61,7 @@ static Store__Result change(struct store *s, char **add, size_t add_count, char 
     return store_apply(s, STORE_COMMAND(BLOCK_SET, block_set, &c));
 }
 
-static void list_has_its_limit_and_empties(void **state)
+static void list_is_limited_and_can_be_cleared(void **state)
 {
     (void)state;
     struct store s;
@@ -71,7 +71,7 @@ static void list_has_its_limit_and_empties(void **state)
     char *self[] = {store_text(&s, STORE_ALICE "/a")};
     assert_string_equal(change(&s, self, 1, NULL, 0, false).reason, "self");
     assert_int_equal(change(&s, two, 2, NULL, 0, false).outcome, DONE);
-    assert_int_equal(change(&s, two, 2, NULL, 0, false).outcome, DONE); /* there already */
+    assert_int_equal(change(&s, two, 2, NULL, 0, false).outcome, DONE); /* already listed */
     assert_string_equal(store_feed(&s, s.index - 1), "");
     assert_string_equal(change(&s, third, 1, NULL, 0, false).reason, "over-quota");
     assert_int_equal(change(&s, NULL, 0, two, 1, false).outcome, DONE);
@@ -90,8 +90,8 @@ static void list_has_its_limit_and_empties(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(list_covers_as_the_xep_says),
-        cmocka_unit_test(list_has_its_limit_and_empties),
+        cmocka_unit_test(jid_matching_follows_xep_0191),
+        cmocka_unit_test(list_is_limited_and_can_be_cleared),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

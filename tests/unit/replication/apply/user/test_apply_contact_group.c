@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Directory groups, as rosters show them. */
+/* Directory groups, as they appear in rosters. */
 #include "tests/support/unit.h"
 
 #include "replication/read/read_contact_group.h"
@@ -423,7 +423,7 @@ static size_t count_written(struct store *s, char **names, uint64_t index)
     return count;
 }
 
-static void new_options_write_no_watcher(void **state)
+static void changing_options_writes_no_watcher_row(void **state)
 {
     struct store s;
     char *names[WATCHERS];
@@ -479,7 +479,7 @@ int main(void)
         cmocka_unit_test(migration_keeps_only_own_edits),
         cmocka_unit_test(a_changed_roster_has_a_higher_version),
         cmocka_unit_test(adding_a_group_keeps_other_versions),
-        cmocka_unit_test(new_options_write_no_watcher),
+        cmocka_unit_test(changing_options_writes_no_watcher_row),
         cmocka_unit_test(removal_takes_watchers_in_steps),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What users publish: which step does what, what is refused, where the limits are. */
+/* PEP items: the effect of each step, refusals and limits. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_item.h"
@@ -25,7 +25,7 @@ enum {
     LOUD = 1U << 8,
 };
 
-/* Options by their bits: each has one value here beside its default. */
+/* Builds options from bit masks. Each bit selects one non-default value. */
 static Store__ItemOptions *options_of(struct store *s, unsigned fields, unsigned set)
 {
     Store__ItemOptions *o = arena_zeroed(&s->arena, sizeof(*o));
@@ -51,7 +51,7 @@ static Store__ItemStep *step_of(struct store *s, int kind, const char *node, con
     return step;
 }
 
-/* Limits of three nodes, three items, 20 bytes. */
+/* Applies the steps with limits of three nodes, three items and 20 bytes. */
 static Store__Result change(struct store *s, const char *user, Store__ItemStep **steps,
                             size_t count)
 {
@@ -89,7 +89,7 @@ static bool add_node(struct span node, const Store__ItemNodeRow *row, void *arg)
     return true;
 }
 
-/* All of alice's: "node(count,size) newest=payload older=payload; other(0,0)". */
+/* Formats alice's nodes as "node(count,size) newest=payload older=payload;other(0,0)". */
 static const char *all_of(struct store *s)
 {
     struct shown shown = {.store = s};
@@ -100,7 +100,7 @@ static const char *all_of(struct store *s)
     return text;
 }
 
-/* In this order into one store. */
+/* The rows are applied in order to one store. */
 static const struct item_case {
     const char *name;
     int kind;
@@ -109,55 +109,57 @@ static const struct item_case {
     int outcome;
     const char *reason, *feed, *after;
 } items[] = {
-    {"a node is made", PUBLISH, "a", "1", "x", 0, 0, DONE, "", "item:alice", "a(1,1) 1=x"},
-    {"the next takes its place", PUBLISH, "a", "2", "yy", 0, 0, DONE, "", "item:alice",
+    {"publishing creates the node", PUBLISH, "a", "1", "x", 0, 0, DONE, "", "item:alice",
+     "a(1,1) 1=x"},
+    {"a new item replaces the old one", PUBLISH, "a", "2", "yy", 0, 0, DONE, "", "item:alice",
      "a(1,2) 2=yy"},
-    {"with options that it has", PUBLISH, "a", "2", "y", OPEN | MANY, 0, DONE, "", "item:alice",
+    {"matching publish options", PUBLISH, "a", "2", "y", OPEN | MANY, 0, DONE, "", "item:alice",
      "a(1,1) 2=y"},
-    {"with options that it lacks", PUBLISH, "a", "3", "z", OPEN, OPEN, REFUSED, "precondition",
+    {"conflicting publish options", PUBLISH, "a", "3", "z", OPEN, OPEN, REFUSED, "precondition",
      "", "a(1,1) 2=y"},
     {"configured, silently", CONFIGURE, "a", "", "", OPEN | MANY, OPEN | MANY, DONE, "", "",
      "a(1,1) 2=y"},
-    {"now it has them", PUBLISH, "a", "3", "z", OPEN, OPEN, DONE, "", "item:alice",
+    {"the options match now", PUBLISH, "a", "3", "z", OPEN, OPEN, DONE, "", "item:alice",
      "a(2,2) 3=z 2=y"},
     {"the same id again", PUBLISH, "a", "2", "yyy", 0, 0, DONE, "", "item:alice",
      "a(2,4) 2=yyy 3=z"},
-    {"a third", PUBLISH, "a", "4", "", 0, 0, DONE, "", "item:alice", "a(3,4) 4= 2=yyy 3=z"},
-    {"a fourth: the oldest goes", PUBLISH, "a", "5", "v", 0, 0, DONE, "", "item:alice",
+    {"a third item", PUBLISH, "a", "4", "", 0, 0, DONE, "", "item:alice",
+     "a(3,4) 4= 2=yyy 3=z"},
+    {"a fourth item evicts the oldest", PUBLISH, "a", "5", "v", 0, 0, DONE, "", "item:alice",
      "a(3,4) 5=v 4= 2=yyy"},
     {"retracted", RETRACT, "a", "2", "", 0, 0, DONE, "", "item:alice", "a(2,1) 5=v 4="},
     {"retracted again", RETRACT, "a", "2", "", 0, 0, NOT_FOUND, "", "", "a(2,1) 5=v 4="},
-    {"a quiet node", CONFIGURE, "a", "", "", QUIET | LOUD, QUIET | LOUD, DONE, "", "item:alice",
-     "a(2,1) 5=v 4="},
-    {"retracted quietly", RETRACT, "a", "4", "", 0, 0, DONE, "", "", "a(1,1) 5=v"},
-    {"room for one again", CONFIGURE, "a", "", "", MANY, 0, DONE, "", "item:alice",
+    {"disable retract notifications", CONFIGURE, "a", "", "", QUIET | LOUD, QUIET | LOUD, DONE,
+     "", "item:alice", "a(2,1) 5=v 4="},
+    {"retracted without notification", RETRACT, "a", "4", "", 0, 0, DONE, "", "", "a(1,1) 5=v"},
+    {"limit to one item again", CONFIGURE, "a", "", "", MANY, 0, DONE, "", "item:alice",
      "a(1,1) 5=v"},
-    {"purged quietly", PURGE, "a", "", "", 0, 0, DONE, "", "", "a(0,0)"},
+    {"purged without notification", PURGE, "a", "", "", 0, 0, DONE, "", "", "a(0,0)"},
     {"created", CREATE, "b", "", "", VOLATILE | MANY, VOLATILE | MANY, DONE, "", "",
      "a(0,0); b(0,0)"},
     {"created again", CREATE, "b", "", "", 0, 0, EXISTS, "", "", "a(0,0); b(0,0)"},
     {"volatile", PUBLISH, "b", "1", "1", 0, 0, DONE, "", "item:alice", "a(0,0); b(1,1) 1=1"},
-    {"keeps the last", PUBLISH, "b", "2", "2", 0, 0, DONE, "", "item:alice",
-     "a(0,0); b(1,1) 2=2"},
+    {"a volatile node keeps the last item", PUBLISH, "b", "2", "2", 0, 0, DONE, "",
+     "item:alice", "a(0,0); b(1,1) 2=2"},
     {"a third node", PUBLISH, "c", "1", "0123456789", 0, 0, DONE, "", "item:alice",
      "a(0,0); b(1,1) 2=2; c(1,10) 1=0123456789"},
     {"a fourth node", PUBLISH, "d", "1", "", 0, 0, REFUSED, "too-many-nodes", "",
      "a(0,0); b(1,1) 2=2; c(1,10) 1=0123456789"},
     {"one byte too many", PUBLISH, "a", "1", "0123456789", 0, 0, REFUSED, "over-quota", "",
      "a(0,0); b(1,1) 2=2; c(1,10) 1=0123456789"},
-    {"what it takes the place of does not count", PUBLISH, "c", "2", "0123456789012345678", 0,
-     0, DONE, "", "item:alice", "a(0,0); b(1,1) 2=2; c(1,19) 2=0123456789012345678"},
-    {"a node less", DELETE, "c", "", "", 0, 0, DONE, "", "item:alice", "a(0,0); b(1,1) 2=2"},
+    {"a replaced item frees its quota", PUBLISH, "c", "2", "0123456789012345678", 0, 0, DONE,
+     "", "item:alice", "a(0,0); b(1,1) 2=2; c(1,19) 2=0123456789012345678"},
+    {"delete a node", DELETE, "c", "", "", 0, 0, DONE, "", "item:alice", "a(0,0); b(1,1) 2=2"},
     {"no such node", DELETE, "c", "", "", 0, 0, NOT_FOUND, "", "", "a(0,0); b(1,1) 2=2"},
-    {"nothing to purge", PURGE, "c", "", "", 0, 0, NOT_FOUND, "", "", "a(0,0); b(1,1) 2=2"},
-    {"nothing to configure", CONFIGURE, "c", "", "", 0, 0, NOT_FOUND, "", "",
+    {"purge a missing node", PURGE, "c", "", "", 0, 0, NOT_FOUND, "", "", "a(0,0); b(1,1) 2=2"},
+    {"configure a missing node", CONFIGURE, "c", "", "", 0, 0, NOT_FOUND, "", "",
      "a(0,0); b(1,1) 2=2"},
     {"no name", PUBLISH, "", "1", "", 0, 0, MALFORMED, "", "", "a(0,0); b(1,1) 2=2"},
     {"no id", PUBLISH, "a", "", "", 0, 0, MALFORMED, "", "", "a(0,0); b(1,1) 2=2"},
-    {"no such step", 9, "a", "1", "", 0, 0, MALFORMED, "", "", "a(0,0); b(1,1) 2=2"},
+    {"an unknown step kind", 9, "a", "1", "", 0, 0, MALFORMED, "", "", "a(0,0); b(1,1) 2=2"},
 };
 
-static void every_step_does_its_part(void **state)
+static void each_step_has_its_effect(void **state)
 {
     (void)state;
     struct store s;
@@ -203,7 +205,7 @@ static const struct owner_case {
     {"other.example", NOT_FOUND}, {STORE_ALICE "/a", MALFORMED},
 };
 
-static void only_who_is_there_publishes(void **state)
+static void only_existing_owners_can_publish(void **state)
 {
     (void)state;
     struct store s;
@@ -233,7 +235,7 @@ static Store__Result change_as(struct store *s, const char *user, char session)
     return store_apply(s, STORE_COMMAND(ITEMS_CHANGE, items_change, &c));
 }
 
-static void nobody_publishes_for_another(void **state)
+static void a_session_publishes_only_for_its_own_user(void **state)
 {
     (void)state;
     struct store s;
@@ -273,7 +275,7 @@ static size_t subscriber_count(struct store *s, const char *node)
     return count;
 }
 
-static void strangers_subscribe_to_open_nodes(void **state)
+static void non_contacts_can_subscribe_to_open_nodes(void **state)
 {
     (void)state;
     struct store s;
@@ -289,7 +291,8 @@ static void strangers_subscribe_to_open_nodes(void **state)
     for (int i = 0; i < 2; i++)
         assert_int_equal(subscribe(&s, STORE_BOB, "open", false), DONE);
     assert_int_equal(subscriber_count(&s, "open"), 1);
-    assert_int_equal(change(&s, STORE_ALICE, steps, 1).outcome, DONE); /* they stay */
+    /* keeps the subscribers */
+    assert_int_equal(change(&s, STORE_ALICE, steps, 1).outcome, DONE);
     for (int i = 1; i < APPLY_ITEM_SUBSCRIBERS_MAX; i++) {
         (void)snprintf(name, sizeof(name), "u%d@demo.example", i);
         assert_int_equal(subscribe(&s, name, "open", false), DONE);
@@ -325,7 +328,7 @@ static void other_servers_cannot_take_all_subscriptions(void **state)
     store_close(&s);
 }
 
-static void all_goes_with_its_user(void **state)
+static void items_are_removed_with_their_user(void **state)
 {
     (void)state;
     struct store s;
@@ -340,13 +343,13 @@ static void all_goes_with_its_user(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_step_does_its_part),
+        cmocka_unit_test(each_step_has_its_effect),
         cmocka_unit_test(all_steps_are_done_or_none),
-        cmocka_unit_test(only_who_is_there_publishes),
-        cmocka_unit_test(nobody_publishes_for_another),
-        cmocka_unit_test(strangers_subscribe_to_open_nodes),
+        cmocka_unit_test(only_existing_owners_can_publish),
+        cmocka_unit_test(a_session_publishes_only_for_its_own_user),
+        cmocka_unit_test(non_contacts_can_subscribe_to_open_nodes),
         cmocka_unit_test(other_servers_cannot_take_all_subscriptions),
-        cmocka_unit_test(all_goes_with_its_user),
+        cmocka_unit_test(items_are_removed_with_their_user),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Whose messages stay, and how long: as for all, or as a policy for single users says. */
+/* Archive policies of users and teams: whose messages are archived, and for how long. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_policy.h"
@@ -19,7 +19,7 @@ enum {
     HOLD = STORE__ARCHIVE_POLICY__KIND__HOLD,
 };
 
-/* Of a user, or of a team. */
+/* Sets the policy of a user or a team. */
 static int set_policy(struct store *s, const char *whose, int kind, uint32_t days)
 {
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
@@ -68,20 +68,20 @@ static const struct policy_case {
     int kind;
     uint32_t days;
     int outcome;
-    bool is_kept, is_kept_where_off; /* of a message to who has the policy */
-    bool is_left;                    /* after everybody's was trimmed */
+    bool is_kept, is_kept_where_off; /* a message to the user, with archiving on and off */
+    bool is_left;                    /* after a trim of all archives */
 } policy_cases[] = {
     {"days without a number", DAYS, 0, MALFORMED, true, false, false},
-    {"a number without days", FOREVER, 3, MALFORMED, true, false, false},
-    {"a kind that nobody knows", 9, 0, MALFORMED, true, false, false},
+    {"forever with a number of days", FOREVER, 3, MALFORMED, true, false, false},
+    {"an unknown kind", 9, 0, MALFORMED, true, false, false},
     {"off", OFF, 0, DONE, false, false, false},
     {"days", DAYS, 30, DONE, true, true, true},
-    {"for ever", FOREVER, 0, DONE, true, true, true},
+    {"forever", FOREVER, 0, DONE, true, true, true},
     {"on hold", HOLD, 0, DONE, true, true, true},
-    {"as for all again", STANDARD, 0, DONE, true, false, false},
+    {"back to standard", STANDARD, 0, DONE, true, false, false},
 };
 
-static void each_policy_keeps_what_it_says(void **state)
+static void each_policy_keeps_the_right_messages(void **state)
 {
     (void)state;
     struct store s;
@@ -109,7 +109,7 @@ static void each_policy_keeps_what_it_says(void **state)
     store_close(&s);
 }
 
-static void a_hold_stands_against_everybody(void **state)
+static void a_hold_prevents_trim_and_removal(void **state)
 {
     (void)state;
     struct store s;
@@ -133,8 +133,9 @@ static void a_hold_stands_against_everybody(void **state)
     store_close(&s);
 }
 
-/* The other side of a conversation may go; what was said stays, and goes with the hold. */
-static void who_leaves_takes_nothing_out_of_a_held_archive(void **state)
+/* The other party of a conversation can be removed. The held archive keeps the messages until
+ * the hold ends. */
+static void removing_a_user_leaves_held_archives_intact(void **state)
 {
     (void)state;
     struct store s;
@@ -163,7 +164,7 @@ static void who_leaves_takes_nothing_out_of_a_held_archive(void **state)
     store_close(&s);
 }
 
-static void what_was_said_elsewhere_comes_into_one_archive(void **state)
+static void an_imported_message_goes_into_one_archive(void **state)
 {
     (void)state;
     struct store s;
@@ -175,12 +176,12 @@ static void what_was_said_elsewhere_comes_into_one_archive(void **state)
     assert_int_equal(in_archive(&s, STORE_BOB), 1);
     assert_string_equal(store_feed(&s, s.index - 1), "");
     assert_string_equal(store_inbox(&s, STORE_BOB), "");
-    m.past_of = store_text(&s, STORE_ALICE); /* neither of both */
+    m.past_of = store_text(&s, STORE_ALICE); /* neither sender nor recipient */
     assert_int_equal(put(&s, &m).outcome, MALFORMED);
     store_close(&s);
 }
 
-static void without_offline_messages_somebody_must_be_there(void **state)
+static void online_only_messages_need_a_session(void **state)
 {
     (void)state;
     struct store s;
@@ -202,20 +203,20 @@ static const struct archive_case {
     int want;
     uint32_t want_days;
 } archive_cases[] = {
-    {"nothing is said", STANDARD, STANDARD, STANDARD, 0, 0, 0, STANDARD, 0},
-    {"of one team", STANDARD, OFF, STANDARD, 0, 0, 0, OFF, 0},
-    {"the longer one holds", STANDARD, DAYS, DAYS, 0, 30, 90, DAYS, 90},
-    {"whichever came first", STANDARD, DAYS, DAYS, 0, 90, 30, DAYS, 90},
-    {"days are more than nothing", STANDARD, OFF, DAYS, 0, 0, 1, DAYS, 1},
-    {"for ever is more than days", STANDARD, DAYS, FOREVER, 0, 36500, 0, FOREVER, 0},
-    {"the user's own comes first", DAYS, FOREVER, OFF, 7, 0, 0, DAYS, 7},
-    {"even if it keeps nothing", OFF, FOREVER, DAYS, 0, 0, 9, OFF, 0},
-    {"a hold holds against it", OFF, STANDARD, HOLD, 0, 0, 0, HOLD, 0},
-    {"and the user's own hold, too", HOLD, OFF, OFF, 0, 0, 0, HOLD, 0},
+    {"no policy is set", STANDARD, STANDARD, STANDARD, 0, 0, 0, STANDARD, 0},
+    {"one team has a policy", STANDARD, OFF, STANDARD, 0, 0, 0, OFF, 0},
+    {"the longer period wins", STANDARD, DAYS, DAYS, 0, 30, 90, DAYS, 90},
+    {"the longer period wins in either order", STANDARD, DAYS, DAYS, 0, 90, 30, DAYS, 90},
+    {"days win over off", STANDARD, OFF, DAYS, 0, 0, 1, DAYS, 1},
+    {"forever wins over days", STANDARD, DAYS, FOREVER, 0, 36500, 0, FOREVER, 0},
+    {"the user's policy wins over teams", DAYS, FOREVER, OFF, 7, 0, 0, DAYS, 7},
+    {"the user's off wins over teams", OFF, FOREVER, DAYS, 0, 0, 9, OFF, 0},
+    {"a team's hold wins over the user's policy", OFF, STANDARD, HOLD, 0, 0, 0, HOLD, 0},
+    {"the user's hold wins over teams", HOLD, OFF, OFF, 0, 0, 0, HOLD, 0},
 };
 
-/* What is read is what the appliers go by. */
-static void of_several_one_holds(void **state)
+/* The applier uses the same effective policy that read_account_policy() returns. */
+static void precedence_of_user_and_team_policies(void **state)
 {
     (void)state;
     struct store s;
@@ -250,12 +251,12 @@ static void of_several_one_holds(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(each_policy_keeps_what_it_says),
-        cmocka_unit_test(of_several_one_holds),
-        cmocka_unit_test(a_hold_stands_against_everybody),
-        cmocka_unit_test(who_leaves_takes_nothing_out_of_a_held_archive),
-        cmocka_unit_test(what_was_said_elsewhere_comes_into_one_archive),
-        cmocka_unit_test(without_offline_messages_somebody_must_be_there),
+        cmocka_unit_test(each_policy_keeps_the_right_messages),
+        cmocka_unit_test(precedence_of_user_and_team_policies),
+        cmocka_unit_test(a_hold_prevents_trim_and_removal),
+        cmocka_unit_test(removing_a_user_leaves_held_archives_intact),
+        cmocka_unit_test(an_imported_message_goes_into_one_archive),
+        cmocka_unit_test(online_only_messages_need_a_session),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -85,7 +85,7 @@ static const char *bob_subscribes(const char *node, int resource)
     return apply_as(STORE_BOB, node, change, NULL);
 }
 
-static void the_creator_pays(void **state)
+static void quota_is_charged_to_the_creator(void **state)
 {
     (void)state;
     assert_string_equal(STEP(STORE_ALICE, CREATE, "a1", ""), "");
@@ -135,7 +135,8 @@ static void another_owner_inherits(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(the_creator_pays, pubsub_setup, pubsub_teardown),
+        cmocka_unit_test_setup_teardown(quota_is_charged_to_the_creator, pubsub_setup,
+                                        pubsub_teardown),
         cmocka_unit_test_setup_teardown(subscriptions_are_limited, pubsub_setup,
                                         pubsub_teardown),
         cmocka_unit_test_setup_teardown(another_owner_inherits, pubsub_setup, pubsub_teardown),

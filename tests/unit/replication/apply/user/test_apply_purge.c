@@ -154,7 +154,7 @@ static void a_new_user_of_the_name_has_only_new_messages(void **state)
     assert_int_equal(read_archive_has(store_view(&s), SPAN(STORE_ALICE), old), 0);
     assert_string_equal(store_inbox(&s, STORE_ALICE), "");
 
-    /* A hold on the new user keeps nothing of the former one. */
+    /* A hold on the new user does not protect the removed user's messages. */
     purge_set_policy(&s, STORE_ALICE, STORE__ARCHIVE_POLICY__KIND__HOLD);
     purge_say(&s, STORE_BOB "/b", STORE_ALICE, false);
     purge_finish(&s, STORE_ALICE, 5);

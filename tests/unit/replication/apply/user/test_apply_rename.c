@@ -85,7 +85,7 @@ static void contacts_stay_on_both_sides(void **state)
     assert_int_equal(store_count_keys(&store, STORE_ALICE), 1); /* the address row */
 }
 
-static void a_contact_at_another_server_is_asked_again(void **state)
+static void a_remote_contact_gets_a_new_subscription_request(void **state)
 {
     (void)state;
     store_component(&store, "gw.example");
@@ -259,7 +259,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(contacts_stay_on_both_sides),
-        TEST(a_contact_at_another_server_is_asked_again),
+        TEST(a_remote_contact_gets_a_new_subscription_request),
         TEST(blocks_stay_on_both_sides),
         TEST(rooms_items_and_teams_follow),
         TEST(the_former_address_forwards_for_a_time),

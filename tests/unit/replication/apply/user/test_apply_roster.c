@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Subscriptions on a real store: both sides after every stanza in every state, and the edges
- * that a table cannot show. */
+/* Subscriptions on a real store: both rosters after each stanza type in each state, and edge
+ * cases beyond the RFC 6121 tables. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_roster.h"
@@ -16,7 +16,7 @@ enum {
     REFUSED = STORE__RESULT__OUTCOME__REFUSED,
 };
 
-/* A row, zeroes when there is none. */
+/* Returns a roster row, or a zeroed one if there is none. */
 static Store__RosterRow roster_row(struct store *s, const char *user, const char *contact)
 {
     Store__RosterRow *row = NULL;
@@ -40,8 +40,8 @@ static enum rostertable_state roster_state(struct store *s, const char *user,
     return rostertable_of_row(&row);
 }
 
-/* How alice comes into each state: letters of alice's stanzas to bob, and of bob's to her in
- * capitals. a ask, g grant. */
+/* The stanzas that bring alice into each state. a: subscribe, g: subscribed. Lower case is from
+ * alice to bob, upper case from bob to alice. */
 static const char *const ways[ROSTERTABLE_STATES] = {"",    "a",  "A",   "aA",  "aG",
                                                      "aGA", "Ag", "Aga", "AgaG"};
 static const enum rostertable_state mirror[ROSTERTABLE_STATES] = {
@@ -60,7 +60,7 @@ static void roster_bring(struct store *s, const char *way)
     }
 }
 
-static void both_sides_move_in_every_state(void **state)
+static void both_rosters_change_correctly_in_every_state(void **state)
 {
     (void)state;
     for (enum rostertable_state from = ROSTERTABLE_NONE; from < ROSTERTABLE_STATES; from++) {
@@ -79,7 +79,7 @@ static void both_sides_move_in_every_state(void **state)
             if (roster_state(&s, STORE_ALICE, STORE_BOB) != out.state ||
                 roster_state(&s, STORE_BOB, STORE_ALICE) != theirs)
                 fail_msg("state %d, kind %d", (int)from, kind);
-            /* Never half open: who sees, is seen. */
+            /* The rosters always agree: "to" on one side is "from" on the other. */
             const Store__RosterRow a = roster_row(&s, STORE_ALICE, STORE_BOB);
             const Store__RosterRow b = roster_row(&s, STORE_BOB, STORE_ALICE);
             assert_int_equal(a.is_to, b.is_from);
@@ -89,7 +89,7 @@ static void both_sides_move_in_every_state(void **state)
     }
 }
 
-static void request_and_grant_tell_both(void **state)
+static void subscribe_and_subscribed_notify_both_users(void **state)
 {
     (void)state;
     struct store s;
@@ -97,7 +97,7 @@ static void request_and_grant_tell_both(void **state)
     (void)store_subscribe(&s, STORE_ALICE, STORE_BOB, ASK);
     assert_string_equal(store_feed(&s, s.index - 1), "show:bob roster:alice");
     assert_true(roster_row(&s, STORE_ALICE, STORE_BOB).is_listed);
-    assert_false(roster_row(&s, STORE_BOB, STORE_ALICE).is_listed); /* M17: kept hidden */
+    assert_false(roster_row(&s, STORE_BOB, STORE_ALICE).is_listed); /* rule M17: not listed */
     (void)store_subscribe(&s, STORE_ALICE, STORE_BOB, ASK);
     assert_string_equal(store_feed(&s, s.index - 1), ""); /* one pending per sender */
     (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, GRANT);
@@ -109,13 +109,13 @@ static void request_and_grant_tell_both(void **state)
     store_close(&s);
 }
 
-static void lost_half_is_mended_by_a_second_request(void **state)
+static void a_new_request_after_unsubscribe_is_delivered(void **state)
 {
     (void)state;
     struct store s;
     store_populate(&s);
-    roster_bring(&s, "Ag"); /* bob sees alice */
-    /* bob cancels and asks again: alice is From no more, so the request is shown */
+    roster_bring(&s, "Ag"); /* bob is subscribed to alice */
+    /* Bob unsubscribes and subscribes again. Alice has left From, so she gets the request. */
     (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, CANCEL);
     (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, ASK);
     assert_string_equal(store_feed(&s, s.index - 1), "show:alice roster:bob");
@@ -139,14 +139,14 @@ static void preapproval_answers_at_once(void **state)
 
     store_populate(&s);
     (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, GRANT);
-    (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, DENY); /* taken back */
+    (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, DENY); /* cancels the pre-approval */
     assert_false(roster_row(&s, STORE_BOB, STORE_ALICE).is_approved);
     (void)store_subscribe(&s, STORE_ALICE, STORE_BOB, ASK);
     assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), ROSTERTABLE_NONE_IN);
     store_close(&s);
 }
 
-static void domain_may_grant_all(void **state)
+static void requests_can_be_approved_automatically(void **state)
 {
     (void)state;
     struct store s;
@@ -182,8 +182,8 @@ static void blocked_and_absent_look_alike(void **state)
     }
 }
 
-/* A block in the middle never leaves one half of a subscription. */
-static void block_leaves_nothing_half_open(void **state)
+/* A block during the handshake never leaves the two rosters inconsistent. */
+static void a_block_keeps_both_rosters_consistent(void **state)
 {
     (void)state;
     static const char *const before[] = {"a", "aG", "aA", "Ag", "aGA", "AgaG"};
@@ -215,11 +215,11 @@ struct refusal_case {
 
 static const struct refusal_case refusals[] = {
     {"oneself", STORE_ALICE, "self"},
-    {"somebody one blocks", STORE_CAROL, "blocked-by-sender"},
+    {"a blocked contact", STORE_CAROL, "blocked-by-sender"},
     {"another domain", "x@other.example", "remote-server-not-found"},
 };
 
-static void refuses_with_a_word_and_changes_nothing(void **state)
+static void a_refusal_has_a_reason_and_changes_nothing(void **state)
 {
     (void)state;
     struct store s;
@@ -291,7 +291,7 @@ static void removal_ends_both_directions(void **state)
     store_close(&s);
 }
 
-static void requests_nobody_answers_have_a_limit(void **state)
+static void pending_requests_are_limited(void **state)
 {
     (void)state;
     struct store s;
@@ -309,7 +309,7 @@ static void requests_nobody_answers_have_a_limit(void **state)
     assert_int_equal(store_subscribe(&s, STORE_ALICE, STORE_BOB, ASK).outcome, DONE);
     assert_string_equal(store_subscribe(&s, STORE_CAROL, STORE_BOB, ASK).reason, "over-quota");
     assert_int_equal(roster_state(&s, STORE_CAROL, STORE_BOB), ROSTERTABLE_NONE);
-    (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, DENY); /* room again */
+    (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, DENY); /* frees a slot */
     assert_int_equal(store_subscribe(&s, STORE_CAROL, STORE_BOB, ASK).outcome, DONE);
     store_close(&s);
 }
@@ -319,30 +319,33 @@ static void requests_nobody_answers_have_a_limit(void **state)
 #define GATE    "gate.example"
 #define CONTACT "x@" GATE
 
-/* The component has no rows here, and is shown all that a user of ours would have to answer. */
+/* The store has no roster for a component. The component gets every subscription stanza that a
+ * local user would have to handle. */
 static const struct abroad_case {
     const char *name, *from, *to;
     int kind;
     enum rostertable_state before, after; /* of Alice */
     const char *feed;
 } abroad_cases[] = {
-    {"alice asks", STORE_ALICE, CONTACT, ASK, ROSTERTABLE_NONE, ROSTERTABLE_NONE_OUT,
+    {"alice subscribes", STORE_ALICE, CONTACT, ASK, ROSTERTABLE_NONE, ROSTERTABLE_NONE_OUT,
      "show:x roster:alice"},
-    {"he agrees", CONTACT, STORE_ALICE, GRANT, ROSTERTABLE_NONE_OUT, ROSTERTABLE_TO,
+    {"the contact approves", CONTACT, STORE_ALICE, GRANT, ROSTERTABLE_NONE_OUT, ROSTERTABLE_TO,
      "show:alice roster:alice"},
-    {"he asks", CONTACT, STORE_ALICE, ASK, ROSTERTABLE_TO, ROSTERTABLE_TO_IN, "show:alice"},
-    {"alice agrees", STORE_ALICE, CONTACT, GRANT, ROSTERTABLE_TO_IN, ROSTERTABLE_BOTH,
+    {"the contact subscribes", CONTACT, STORE_ALICE, ASK, ROSTERTABLE_TO, ROSTERTABLE_TO_IN,
+     "show:alice"},
+    {"alice approves", STORE_ALICE, CONTACT, GRANT, ROSTERTABLE_TO_IN, ROSTERTABLE_BOTH,
      "show:x roster:alice granted:alice"},
-    {"he asks again", CONTACT, STORE_ALICE, ASK, ROSTERTABLE_BOTH, ROSTERTABLE_BOTH, "show:x"},
-    {"he does not wish to see her any more", CONTACT, STORE_ALICE, CANCEL, ROSTERTABLE_BOTH,
-     ROSTERTABLE_TO, "show:alice roster:alice revoked:alice"},
-    {"alice does not, either", STORE_ALICE, CONTACT, CANCEL, ROSTERTABLE_TO, ROSTERTABLE_NONE,
+    {"the contact subscribes again", CONTACT, STORE_ALICE, ASK, ROSTERTABLE_BOTH,
+     ROSTERTABLE_BOTH, "show:x"},
+    {"the contact unsubscribes", CONTACT, STORE_ALICE, CANCEL, ROSTERTABLE_BOTH, ROSTERTABLE_TO,
+     "show:alice roster:alice revoked:alice"},
+    {"alice unsubscribes", STORE_ALICE, CONTACT, CANCEL, ROSTERTABLE_TO, ROSTERTABLE_NONE,
      "show:x roster:alice"},
     {"the gateway itself", STORE_ALICE, GATE, ASK, ROSTERTABLE_NONE, ROSTERTABLE_NONE,
      "show:gate.example roster:alice"},
 };
 
-static void a_component_keeps_its_own_side(void **state)
+static void a_component_keeps_its_own_roster(void **state)
 {
     (void)state;
     struct store s;
@@ -362,7 +365,7 @@ static void a_component_keeps_its_own_side(void **state)
     store_close(&s);
 }
 
-static void a_component_is_answered_for_who_cannot(void **state)
+static void requests_to_unknown_or_blocking_users_are_denied(void **state)
 {
     (void)state;
     struct store s;
@@ -381,7 +384,7 @@ static void a_component_is_answered_for_who_cannot(void **state)
     store_close(&s);
 }
 
-static void a_component_hears_of_removals(void **state)
+static void a_component_is_notified_of_removals(void **state)
 {
     (void)state;
     struct store s;
@@ -424,7 +427,7 @@ static void an_approved_request_waits_for_the_account(void **state)
     store_populate(&s);
     (void)store_upgrade(&s);
     ask_absent(&s, STORE_ALICE, true);
-    ask_absent(&s, STORE_ALICE, false); /* as her client may */
+    ask_absent(&s, STORE_ALICE, false); /* her client repeats the request */
     ask_absent(&s, STORE_BOB, false);
     ask_absent(&s, STORE_CAROL, true);
     (void)store_subscribe(&s, STORE_CAROL, late, CANCEL);
@@ -458,22 +461,22 @@ static void waiting_requests_respect_the_limit_after_a_rename(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(both_sides_move_in_every_state),
-        cmocka_unit_test(request_and_grant_tell_both),
-        cmocka_unit_test(lost_half_is_mended_by_a_second_request),
+        cmocka_unit_test(both_rosters_change_correctly_in_every_state),
+        cmocka_unit_test(subscribe_and_subscribed_notify_both_users),
+        cmocka_unit_test(a_new_request_after_unsubscribe_is_delivered),
         cmocka_unit_test(preapproval_answers_at_once),
-        cmocka_unit_test(domain_may_grant_all),
+        cmocka_unit_test(requests_can_be_approved_automatically),
         cmocka_unit_test(an_approved_request_waits_for_the_account),
         cmocka_unit_test(waiting_requests_respect_the_limit_after_a_rename),
         cmocka_unit_test(blocked_and_absent_look_alike),
-        cmocka_unit_test(block_leaves_nothing_half_open),
-        cmocka_unit_test(refuses_with_a_word_and_changes_nothing),
+        cmocka_unit_test(a_block_keeps_both_rosters_consistent),
+        cmocka_unit_test(a_refusal_has_a_reason_and_changes_nothing),
         cmocka_unit_test(roster_has_its_limit),
         cmocka_unit_test(removal_ends_both_directions),
-        cmocka_unit_test(requests_nobody_answers_have_a_limit),
-        cmocka_unit_test(a_component_keeps_its_own_side),
-        cmocka_unit_test(a_component_is_answered_for_who_cannot),
-        cmocka_unit_test(a_component_hears_of_removals),
+        cmocka_unit_test(pending_requests_are_limited),
+        cmocka_unit_test(a_component_keeps_its_own_roster),
+        cmocka_unit_test(requests_to_unknown_or_blocking_users_are_denied),
+        cmocka_unit_test(a_component_is_notified_of_removals),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Teams: who joins and leaves. What holds for them: test_apply_policy.c. */
+/* Team membership. test_apply_policy.c covers the archive policies of teams. */
 #include "tests/support/unit.h"
 
 #include "replication/read/read_account.h"
@@ -80,7 +80,7 @@ static void users_join_and_leave(void **state)
     assert_int_equal(change(&s, &empty).outcome, DONE);
     assert_int_equal(count_users(&s, "later"), 0);
     assert_int_equal(join(&s, "sales", STORE_BOB), DONE);
-    assert_int_equal(join(&s, "sales", STORE_BOB), DONE); /* once more changes nothing */
+    assert_int_equal(join(&s, "sales", STORE_BOB), DONE); /* idempotent */
     assert_int_equal(join(&s, "sales", STORE_ALICE), DONE);
     assert_int_equal(join(&s, "sales north", STORE_BOB), DONE);
     assert_int_equal(count_users(&s, "sales"), 2);
@@ -98,7 +98,7 @@ static void users_join_and_leave(void **state)
     store_close(&s);
 }
 
-static void what_cannot_be_is_refused(void **state)
+static void invalid_changes_are_refused(void **state)
 {
     (void)state;
     struct store s;
@@ -141,8 +141,8 @@ static void level_2_raises_the_limits(void **state)
     store_close(&s);
 }
 
-/* What is left when a team or a user goes. */
-static void the_end_of_a_team_and_of_a_user(void **state)
+/* The rows that remain after a team or a user is removed. */
+static void removing_a_team_or_a_user(void **state)
 {
     (void)state;
     struct store s;
@@ -155,7 +155,7 @@ static void the_end_of_a_team_and_of_a_user(void **state)
     assert_int_equal(removed(&s, "sales"), DONE);
     assert_int_equal(count_users(&s, "sales"), -1);
     LISTED("support ", read_team_of(view, SPAN(STORE_BOB), add_name, &list));
-    (void)join(&s, "sales", STORE_ALICE); /* another one of that name */
+    (void)join(&s, "sales", STORE_ALICE); /* a new team with the same name */
     assert_int_equal(count_users(&s, "sales"), 1);
 
     assert_int_equal(store_remove(&s, STORE_BOB).outcome, DONE);
@@ -169,9 +169,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(users_join_and_leave),
-        cmocka_unit_test(what_cannot_be_is_refused),
+        cmocka_unit_test(invalid_changes_are_refused),
         cmocka_unit_test(level_2_raises_the_limits),
-        cmocka_unit_test(the_end_of_a_team_and_of_a_user),
+        cmocka_unit_test(removing_a_team_or_a_user),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tokens of clients: given, used, replaced, and all that takes them away. */
+/* FAST tokens: issuing, use, rotation and every cause of revocation. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/apply_trim.h"
@@ -47,7 +47,8 @@ static void the_former_token_is_good_until_the_new_one_is_used(void **state)
     assert_string_equal(token_state(&s, STORE_ALICE, 'p'), "7/5");
     assert_int_equal(store_token_use(&s, STORE_ALICE, 'p', 5, 0, false).outcome, DONE);
     assert_string_equal(token_state(&s, STORE_ALICE, 'p'), "7/5");
-    assert_int_equal(store_token_put(&s, STORE_ALICE, 'p', 30).outcome, DONE); /* 7 got lost */
+    /* replaces the unused token 7 */
+    assert_int_equal(store_token_put(&s, STORE_ALICE, 'p', 30).outcome, DONE);
     assert_string_equal(token_state(&s, STORE_ALICE, 'p'), "9/5");
     assert_int_equal(store_token_use(&s, STORE_ALICE, 'p', 7, 0, false).outcome, NOT_FOUND);
     assert_int_equal(store_token_use(&s, STORE_ALICE, 'p', 9, 0, false).outcome, DONE);
@@ -58,7 +59,7 @@ static void the_former_token_is_good_until_the_new_one_is_used(void **state)
     store_close(&s);
 }
 
-static void a_count_comes_once(void **state)
+static void a_count_cannot_be_replayed(void **state)
 {
     static const struct {
         uint64_t count;
@@ -79,7 +80,7 @@ static void a_count_comes_once(void **state)
     store_close(&s);
 }
 
-static void an_old_token_is_refused_and_swept_out(void **state)
+static void an_expired_token_is_refused_and_trimmed(void **state)
 {
     (void)state;
     struct store s;
@@ -89,14 +90,14 @@ static void an_old_token_is_refused_and_swept_out(void **state)
     s.stamp_us += 2ULL * DAY_S * STORE_SECOND_US;
     assert_string_equal(store_token_use(&s, STORE_ALICE, 'p', index, 0, false).reason,
                         "expired");
-    for (int i = 0; i < APPLY_TRIM_EVERY; i++) /* it goes with the entries */
+    for (int i = 0; i < APPLY_TRIM_EVERY; i++) /* enough entries for a trim */
         (void)store_block(&s, STORE_CAROL, "spam.example");
     assert_string_equal(token_state(&s, STORE_ALICE, 'p'), "-");
     assert_string_equal(token_state(&s, STORE_BOB, 'p'), "6/0");
     store_close(&s);
 }
 
-static void there_are_so_many_clients(void **state)
+static void clients_per_user_are_limited(void **state)
 {
     (void)state;
     struct store s;
@@ -105,7 +106,7 @@ static void there_are_so_many_clients(void **state)
     for (int i = 0; i < APPLY_TOKEN_CLIENTS_MAX; i++)
         assert_int_equal(store_token_put(&s, STORE_ALICE, (char)('a' + i), 30).outcome, DONE);
     assert_string_not_equal(token_state(&s, STORE_ALICE, 'a'), "-");
-    (void)store_token_put(&s, STORE_ALICE, 'a', 30); /* not one more, and now the newest */
+    (void)store_token_put(&s, STORE_ALICE, 'a', 30); /* renews 'a', evicts nothing */
     assert_string_not_equal(token_state(&s, STORE_ALICE, 'b'), "-");
     (void)store_token_put(&s, STORE_ALICE, 'z', 30);
     assert_string_equal(token_state(&s, STORE_ALICE, 'b'), "-");
@@ -164,12 +165,14 @@ static const struct token_end {
     const char *name;
     void (*happens)(struct store *s);
 } ends[] = {
-    {"new password", new_password},       {"account disabled", account_disabled},
-    {"account removed", account_removed}, {"tokens revoked", tokens_revoked},
-    {"client gave up", client_gave_up},
+    {"new password", new_password},
+    {"account disabled", account_disabled},
+    {"account removed", account_removed},
+    {"tokens revoked", tokens_revoked},
+    {"invalidated by the client", client_gave_up},
 };
 
-static void tokens_end(void **state)
+static void tokens_are_revoked(void **state)
 {
     const struct token_end *t = *state;
     struct store s;
@@ -184,7 +187,7 @@ static void tokens_end(void **state)
     store_close(&s);
 }
 
-static void who_gets_none(void **state)
+static void invalid_token_requests_are_refused(void **state)
 {
     (void)state;
     struct store s;
@@ -195,7 +198,7 @@ static void who_gets_none(void **state)
     c.mechanism = STORE__TOKEN_MECHANISM__HT_SHA_256_EXPR;
     c.key = store_bytes("0123456789abcdef0123456789abcdef");
     c.expires_us = s.stamp_us + STORE_SECOND_US;
-    c.credentials_index = 1; /* alice's are of entry 2 */
+    c.credentials_index = 1; /* alice's is 2 */
     const Store__Command *put = STORE_COMMAND(TOKEN_PUT, token_put, &c);
     assert_string_equal(store_apply(&s, put).reason, "credentials-changed");
     c.credentials_index = 2;
@@ -221,15 +224,16 @@ int main(void)
 {
     const struct CMUnitTest single[] = {
         cmocka_unit_test(the_former_token_is_good_until_the_new_one_is_used),
-        cmocka_unit_test(a_count_comes_once),
-        cmocka_unit_test(an_old_token_is_refused_and_swept_out),
-        cmocka_unit_test(there_are_so_many_clients),
-        cmocka_unit_test(who_gets_none),
+        cmocka_unit_test(a_count_cannot_be_replayed),
+        cmocka_unit_test(an_expired_token_is_refused_and_trimmed),
+        cmocka_unit_test(clients_per_user_are_limited),
+        cmocka_unit_test(invalid_token_requests_are_refused),
     };
     struct CMUnitTest tests[COUNT_OF(single) + COUNT_OF(ends)];
     memcpy(tests, single, sizeof(single));
     for (size_t i = 0; i < COUNT_OF(ends); i++)
-        tests[COUNT_OF(single) + i] = (struct CMUnitTest){
-            .name = ends[i].name, .test_func = tokens_end, .initial_state = (void *)&ends[i]};
+        tests[COUNT_OF(single) + i] = (struct CMUnitTest){.name = ends[i].name,
+                                                          .test_func = tokens_are_revoked,
+                                                          .initial_state = (void *)&ends[i]};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a user may upload on one day, and on the next. */
+/* The daily upload quota of a user. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_upload.h"
@@ -20,7 +20,7 @@ static Store__Result__Outcome grant(struct store *s, const char *user, uint64_t 
     return store_apply(s, STORE_COMMAND(UPLOAD_GRANT, upload_grant, &c)).outcome;
 }
 
-static void a_day_has_an_end(void **state)
+static void the_quota_resets_each_day(void **state)
 {
     struct store s;
     (void)state;
@@ -28,7 +28,7 @@ static void a_day_has_an_end(void **state)
     assert_int_equal(grant(&s, STORE_ALICE, DAY_MAX + 1), REFUSED);
     assert_int_equal(grant(&s, STORE_ALICE, UINT64_MAX), REFUSED);
     assert_int_equal(grant(&s, STORE_ALICE, DAY_MAX - APPLY_UPLOAD_SIZE_MIN), DONE);
-    assert_int_equal(grant(&s, STORE_ALICE, 1), DONE); /* counts for more */
+    assert_int_equal(grant(&s, STORE_ALICE, 1), DONE); /* counts as APPLY_UPLOAD_SIZE_MIN */
     assert_int_equal(grant(&s, STORE_ALICE, 1), REFUSED);
     assert_int_equal(grant(&s, STORE_BOB, DAY_MAX), DONE);
     s.stamp_us += 86400ULL * STORE_SECOND_US;
@@ -40,6 +40,6 @@ static void a_day_has_an_end(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(a_day_has_an_end)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(the_quota_resets_each_day)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

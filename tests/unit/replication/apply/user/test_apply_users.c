@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Users come, change and go; when they go, no key names them any more. */
+/* Creating, changing and removing users. After a removal no key contains the user's name. */
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_users.h"
@@ -36,7 +36,7 @@ static void user_is_created_once_in_its_domain(void **state)
     for (size_t i = 0; i < COUNT_OF(users); i++)
         if ((int)store_user(&s, users[i].user).outcome != users[i].outcome)
             fail_msg("'%s'", users[i].user);
-    assert_int_equal(store_init(&s).outcome, REFUSED); /* the cluster is what it is */
+    assert_int_equal(store_init(&s).outcome, REFUSED); /* already initialized */
     store_close(&s);
 }
 
@@ -82,14 +82,15 @@ static void new_password_ends_the_other_sessions(void **state)
     assert_int_equal(store_resume(&s, 'b', STORE_ALICE, 1, 0).outcome, NOT_FOUND);
     assert_int_equal(store_resume(&s, 'a', STORE_ALICE, 1, 0).outcome, DONE);
 
-    assert_int_equal(replace(&s, true, false, 0).outcome, DONE); /* disabled: all of them */
+    /* disabling ends all sessions */
+    assert_int_equal(replace(&s, true, false, 0).outcome, DONE);
     assert_int_equal(store_resume(&s, 'a', STORE_ALICE, 2, 0).outcome, REFUSED);
     assert_string_equal(store_bind(&s, 'c', STORE_ALICE, "c", true).reason, "disabled");
     store_close(&s);
 }
 
-/* Whoever makes it may know nothing of a switch that was thrown a moment ago. */
-static void a_new_password_lets_nobody_in_who_is_disabled(void **state)
+/* The proposer of a password change may not know that the account was just disabled. */
+static void a_new_password_does_not_enable_a_disabled_account(void **state)
 {
     (void)state;
     struct store s;
@@ -135,7 +136,7 @@ static Store__Result never_archive(struct store *s, const char *user)
     return store_apply(s, STORE_COMMAND(ARCHIVE_PREFS_SET, archive_prefs_set, &c));
 }
 
-/* Everything that can name a user, on both sides. */
+/* Creates every kind of row that can refer to a user, as sender and as recipient. */
 static void make_traces(struct store *s)
 {
     (void)store_bind(s, 'a', STORE_ALICE, "a", true);
@@ -193,7 +194,7 @@ static void removal_leaves_no_key(void **state)
     assert_string_equal(store_inbox(&s, STORE_BOB), "");
     assert_int_equal(store_remove(&s, STORE_ALICE).outcome, NOT_FOUND);
 
-    /* The name comes back to nothing. */
+    /* A new user with the same name starts empty. */
     assert_int_equal(store_user(&s, STORE_ALICE).outcome, DONE);
     Store__UserRow *row = NULL;
     assert_int_equal(read_user(store_view(&s), span_text(STORE_ALICE), &row), 1);
@@ -205,31 +206,30 @@ static void removal_leaves_no_key(void **state)
 static const struct iterations_case {
     const char *name, *user;
     uint32_t iterations; /* 0: no new password */
-    int mode;            /* -1: goes */
+    int mode;            /* -1: remove the user */
     const char *want;
 } iterations_cases[] = {
     {"one", "a@demo.example", 5000, STORE__USER_PUT__MODE__CREATE, "5000:1 "},
-    {"another of that number", "b@demo.example", 5000, STORE__USER_PUT__MODE__CREATE,
-     "5000:2 "},
-    {"more behind", "c@demo.example", 9000, STORE__USER_PUT__MODE__CREATE, "5000:2 9000:1 "},
-    {"fewer before", "d@demo.example", 4096, STORE__USER_PUT__MODE__CREATE,
+    {"the same count again", "b@demo.example", 5000, STORE__USER_PUT__MODE__CREATE, "5000:2 "},
+    {"a higher count", "c@demo.example", 9000, STORE__USER_PUT__MODE__CREATE, "5000:2 9000:1 "},
+    {"a lower count", "d@demo.example", 4096, STORE__USER_PUT__MODE__CREATE,
      "4096:1 5000:2 9000:1 "},
     {"between", "e@demo.example", 6000, STORE__USER_PUT__MODE__CREATE,
      "4096:1 5000:2 6000:1 9000:1 "},
-    {"none", "f@demo.example", 0, STORE__USER_PUT__MODE__CREATE,
+    {"no password", "f@demo.example", 0, STORE__USER_PUT__MODE__CREATE,
      "4096:1 5000:2 6000:1 9000:1 "},
-    {"there already", "a@demo.example", 7000, STORE__USER_PUT__MODE__CREATE,
+    {"the user exists already", "a@demo.example", 7000, STORE__USER_PUT__MODE__CREATE,
      "4096:1 5000:2 6000:1 9000:1 "},
     {"a new password", "a@demo.example", 9000, STORE__USER_PUT__MODE__REPLACE,
      "4096:1 5000:1 6000:1 9000:2 "},
-    {"of as many", "a@demo.example", 9000, STORE__USER_PUT__MODE__REPLACE,
-     "4096:1 5000:1 6000:1 9000:2 "},
-    {"the last of a number", "d@demo.example", 5000, STORE__USER_PUT__MODE__REPLACE,
+    {"a new password with the same count", "a@demo.example", 9000,
+     STORE__USER_PUT__MODE__REPLACE, "4096:1 5000:1 6000:1 9000:2 "},
+    {"the last user of a count changes", "d@demo.example", 5000, STORE__USER_PUT__MODE__REPLACE,
      "5000:2 6000:1 9000:2 "},
-    {"the first one", "f@demo.example", 6000, STORE__USER_PUT__MODE__REPLACE,
+    {"a user's first password", "f@demo.example", 6000, STORE__USER_PUT__MODE__REPLACE,
      "5000:2 6000:2 9000:2 "},
-    {"gone", "e@demo.example", 0, -1, "5000:2 6000:1 9000:2 "},
-    {"and the last", "f@demo.example", 0, -1, "5000:2 9000:2 "},
+    {"a user is removed", "e@demo.example", 0, -1, "5000:2 6000:1 9000:2 "},
+    {"the last user of a count is removed", "f@demo.example", 0, -1, "5000:2 9000:2 "},
 };
 
 static bool iterations_add(uint64_t iterations, uint64_t count, void *arg)
@@ -265,7 +265,7 @@ int main(void)
         cmocka_unit_test(iterations_are_counted),
         cmocka_unit_test(user_is_created_once_in_its_domain),
         cmocka_unit_test(new_password_ends_the_other_sessions),
-        cmocka_unit_test(a_new_password_lets_nobody_in_who_is_disabled),
+        cmocka_unit_test(a_new_password_does_not_enable_a_disabled_account),
         cmocka_unit_test(import_answers_each_row),
         cmocka_unit_test(removal_leaves_no_key),
     };

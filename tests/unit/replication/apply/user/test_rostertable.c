@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* RFC 6121, Appendix A, cell by cell, written down a second time as the RFC prints it. */
+/* The tables of RFC 6121, Appendix A, written out independently of the implementation. */
 #include "tests/support/unit.h"
 
 #include <stdio.h>
@@ -14,8 +14,8 @@ static const char *const names[ROSTERTABLE_STATES] = {
 
 enum direction { OUT, IN };
 
-/* One row a state, one column a kind: subscribe, unsubscribe, subscribed, unsubscribed.
- * "!" before the state: goes on; "=": the state stays. */
+/* One row per state, one column per type: subscribe, unsubscribe, subscribed, unsubscribed. A
+ * leading "!": the stanza is routed or delivered; "=": no state change. */
 struct table_case {
     const char *name;
     enum direction direction;
@@ -59,7 +59,7 @@ static enum rostertable_state state_named(const char *name)
     return ROSTERTABLE_NONE;
 }
 
-static void row_is_as_the_rfc_prints_it(void **state)
+static void row_matches_the_rfc(void **state)
 {
     const struct table_case *c = *state;
     const enum rostertable_state from = state_named(c->name);
@@ -75,7 +75,7 @@ static void row_is_as_the_rfc_prints_it(void **state)
         if (move.is_passed != is_passed || strcmp(names[move.state], to) != 0)
             fail_msg("kind %d: %s%s, not %s%s", i, move.is_passed ? "!" : "", names[move.state],
                      is_passed ? "!" : "", to);
-        /* Only a request of somebody who may see the user already is answered at once. */
+        /* Only a subscribe from an existing subscriber gets an automatic reply. */
         assert_int_equal(move.is_answered,
                          c->direction == IN && i == 0 && from >= ROSTERTABLE_FROM);
     }
@@ -89,7 +89,7 @@ static void states_and_rows_map_both_ways(void **state)
         rostertable_to_row(s, &row);
         assert_int_equal(rostertable_of_row(&row), s);
     }
-    /* Flags that cannot be together are read as the stronger one. */
+    /* Contradictory flags are read as the stronger state. */
     Store__RosterRow odd = STORE__ROSTER_ROW__INIT;
     odd.is_to = odd.is_from = odd.is_pending_out = odd.is_pending_in = true;
     assert_int_equal(rostertable_of_row(&odd), ROSTERTABLE_BOTH);
@@ -103,7 +103,7 @@ int main(void)
         (void)snprintf(labels[i], sizeof(labels[i]), "%s %s",
                        cases[i].direction == OUT ? "out" : "in", cases[i].name);
         tests[i] = (struct CMUnitTest){.name = labels[i],
-                                       .test_func = row_is_as_the_rfc_prints_it,
+                                       .test_func = row_matches_the_rfc,
                                        .initial_state = (void *)(uintptr_t)&cases[i]};
     }
     tests[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(states_and_rows_map_both_ways);
