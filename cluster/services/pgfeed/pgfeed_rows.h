@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Turns rows of the compliance record into rows of Cisco's tables (docs/operate/archive.md has
- * the mapping), as data for COPY.
+/* Turns rows of the compliance record into rows of Cisco's tables, as data for COPY.
+ * docs/reference/compliance-formats.md has the mapping.
  *
  * Threads: one at a time. */
 #pragma once
