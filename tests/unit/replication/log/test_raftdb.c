@@ -371,7 +371,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(another_node_cannot_open_the_log, log_setup,
                                         log_teardown),
         cmocka_unit_test_setup_teardown(a_diverged_log_does_not_load, log_setup, log_teardown),
-        {"torn WAL file reappears", a_torn_log_may_come_back, log_setup, log_teardown, NULL},
+        {"torn WAL file reappears", a_torn_wal_file_may_reappear, log_setup, log_teardown,
+         NULL},
     };
     for (size_t i = 0; i < COUNT_OF(damages); i++)
         tests[9 + i] = (struct CMUnitTest){.name = damages[i].name,
