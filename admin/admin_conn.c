@@ -19,6 +19,7 @@
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/link/httpio.h"
 #include "cluster/services/core/services_context.h"
@@ -38,7 +39,7 @@ enum {
 
 struct admin_conn {
     struct admin_conn_home *home;
-    struct admin_conn *next, **where;
+    LIST_ENTRY(admin_conn) entry;
     struct listener *listener;
     struct httpio endpoint; /* couples the byte stream to `http` */
     struct http_conn *http;
@@ -199,9 +200,7 @@ static void conn_closed(int rc, void *arg)
     (void)rc;
     http_conn_free(conn->http);
     wheel_cancel(loop_wheel(home->loop), &conn->idle);
-    *conn->where = conn->next;
-    if (conn->next)
-        conn->next->where = conn->where;
+    LIST_REMOVE(conn, entry);
     home->count--;
     listener_release(conn->listener);
     free(conn);
@@ -293,11 +292,7 @@ static struct admin_conn *conn_open(struct admin_conn_home *home, struct listene
     }
     conn->home = home;
     conn->listener = listener;
-    conn->next = home->first;
-    conn->where = &home->first;
-    if (conn->next)
-        conn->next->where = &conn->next;
-    home->first = conn;
+    LIST_INSERT_HEAD(&home->conns, conn, entry);
     home->count++;
     conn->idle.expired = conn_idle_expired;
     conn->idle.arg = conn;
@@ -308,7 +303,7 @@ static struct admin_conn *conn_open(struct admin_conn_home *home, struct listene
 static size_t conn_count_from(const struct admin_conn_home *home, const uint8_t *customer)
 {
     size_t count = 0;
-    for (const struct admin_conn *conn = home->first; conn; conn = conn->next)
+    LIST_EACH (conn, &home->conns, entry)
         count += !conn->is_local && memcmp(conn->customer, customer, CIDR_ADDRESS_SIZE) == 0;
     return count;
 }
@@ -354,6 +349,6 @@ void admin_conn_accepted_local(int fd, const struct sockaddr_storage *peer, void
 
 void admin_conn_end_all(struct admin_conn_home *home)
 {
-    for (struct admin_conn *conn = home->first; conn; conn = conn->next)
+    LIST_EACH (conn, &home->conns, entry)
         bytestream_abort(conn->endpoint.stream);
 }

@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "admin/access/access_trust.h"
+#include "base/util/list.h"
 #include "base/util/strbuf.h"
 
 struct services_context;
@@ -32,7 +33,7 @@ struct admin_conn_home {
     bool is_loopback; /* the TLS listener is on loopback, so /metrics is open */
     bool is_closing;
     struct strbuf openapi; /* built on the first request */
-    struct admin_conn *first;
+    LIST_HEAD(, admin_conn) conns;
     size_t count;
     void (*ended)(void *arg); /* a connection has closed */
     void *arg;

@@ -7,12 +7,13 @@
 #include "base/event/loop.h"
 #include "base/net/proxy_header.h"
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 
 struct proxy_wait {
     uv_poll_t poll;
     struct proxy_reader *reader;
-    struct proxy_wait *next, **where;
+    LIST_ENTRY(proxy_wait) entry;
     struct loop *loop;
     struct wheel_timer deadline;
     struct sockaddr_storage peer;
@@ -31,9 +32,7 @@ static void proxy_wait_closed(uv_handle_t *handle)
 /* uv_close() stops watching at once, so the next owner may watch the socket right away. */
 static void proxy_wait_end(struct proxy_wait *w, int rc)
 {
-    *w->where = w->next;
-    if (w->next)
-        w->next->where = w->where;
+    LIST_REMOVE(w, entry);
     w->reader->count--;
     wheel_cancel(loop_wheel(w->loop), &w->deadline);
     uv_close((uv_handle_t *)&w->poll, proxy_wait_closed);
@@ -76,8 +75,6 @@ void proxy_reader_start(struct proxy_reader *reader, struct loop *loop, int fd,
 {
     struct proxy_wait *w = mem_zeroed(1, sizeof(*w));
     *w = (struct proxy_wait){.reader = reader,
-                             .next = reader->first,
-                             .where = &reader->first,
                              .loop = loop,
                              .deadline = {.expired = proxy_wait_expired, .arg = w},
                              .peer = *peer,
@@ -91,9 +88,7 @@ void proxy_reader_start(struct proxy_reader *reader, struct loop *loop, int fd,
         done(ERR_FULL, peer, arg);
         return;
     }
-    if (w->next)
-        w->next->where = &w->next;
-    reader->first = w;
+    LIST_INSERT_HEAD(&reader->waits, w, entry);
     reader->count++;
     w->poll.data = w;
     wheel_set(loop_wheel(loop), &w->deadline, loop_now_ms(loop) + PROXY_READER_WAIT_MS);
@@ -102,6 +97,6 @@ void proxy_reader_start(struct proxy_reader *reader, struct loop *loop, int fd,
 
 void proxy_reader_cancel(struct proxy_reader *reader)
 {
-    while (reader->first)
-        proxy_wait_end(reader->first, ERR_CLOSED);
+    while (!LIST_EMPTY(&reader->waits))
+        proxy_wait_end(LIST_FIRST(&reader->waits), ERR_CLOSED);
 }

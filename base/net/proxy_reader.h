@@ -8,6 +8,8 @@
 #include <stddef.h>
 #include <sys/socket.h>
 
+#include "base/util/list.h"
+
 struct loop;
 struct proxy_wait;
 
@@ -15,7 +17,7 @@ enum { PROXY_READER_WAIT_MS = 10000, PROXY_READER_WAITING_MAX = 4096 };
 
 /* The connections that wait for their header. Ready when zeroed. */
 struct proxy_reader {
-    struct proxy_wait *first;
+    LIST_HEAD(, proxy_wait) waits;
     size_t count;
 };
 

@@ -57,10 +57,10 @@ static bool caller_is_node(const struct rpc_conn *c)
 static struct linkserver_conn *caller_of_node(const struct linkserver *s, uint64_t node_id,
                                               const struct rpc_conn *but)
 {
-    struct rpc_conn *c = s->conns.first;
+    struct rpc_conn *c = LIST_FIRST(&s->conns.open);
     while (c && (c == but || c->caller.node_id != node_id || !caller_is_node(c) ||
                  rpc_conn_is_closing(c)))
-        c = c->next;
+        c = LIST_NEXT(c, entry);
     return (struct linkserver_conn *)c;
 }
 
@@ -310,7 +310,7 @@ static void linkserver_end_discarded(struct message *self)
 /* Called when a connection or call has ended; the last one completes the close. */
 static void linkserver_end(struct linkserver *s)
 {
-    if (!s->is_closing || s->conns.first || s->call_count > 0)
+    if (!s->is_closing || !LIST_EMPTY(&s->conns.open) || s->call_count > 0)
         return;
     s->is_closing = false; /* once */
     s->end = (struct message){.deliver = linkserver_ended, .discard = linkserver_end_discarded};
@@ -364,7 +364,7 @@ bool linkserver_is_called_by(const struct linkserver *s, uint64_t node_id)
 
 void linkserver_review(struct linkserver *s)
 {
-    for (struct rpc_conn *c = s->conns.first; c; c = c->next)
+    LIST_EACH (c, &s->conns.open, entry)
         if (caller_is_node(c) &&
             s->config.events->judge(c->caller.node_id, s->config.arg) != LINKSERVER_WELCOME)
             rpc_conn_abort(c);

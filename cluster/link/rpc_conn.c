@@ -73,9 +73,7 @@ static void rpc_conn_closed(int rc, void *arg)
 
     wheel_cancel(loop_wheel(c->list->loop), &c->deadline);
     http_conn_free(c->io.machine);
-    *c->where = c->next;
-    if (c->next)
-        c->next->where = c->where;
+    LIST_REMOVE(c, entry);
     c->list->type->closed(c, rc);
     free(c);
 }
@@ -105,11 +103,7 @@ int rpc_conn_accept(struct rpc_conn_list *list, int fd, uint64_t timeout_ms,
     }
     c->list = list;
     c->caller.line = c;
-    c->next = list->first;
-    c->where = &list->first;
-    if (c->next)
-        c->next->where = &c->next;
-    list->first = c;
+    LIST_INSERT_HEAD(&list->open, c, entry);
     c->deadline = (struct wheel_timer){.expired = rpc_conn_expired, .arg = c};
     rpc_conn_set_deadline(c, timeout_ms);
     *ret_conn = c;
@@ -135,7 +129,7 @@ void rpc_conn_limit(const struct rpc_conn *c, size_t max,
 {
     size_t count = 0;
 
-    for (struct rpc_conn *other = c->list->first; other; other = other->next)
+    LIST_EACH (other, &c->list->open, entry)
         if (counts(other, c) && !rpc_conn_is_closing(other) && ++count > max)
             rpc_conn_abort(other);
 }
@@ -147,7 +141,7 @@ void rpc_conn_abort(struct rpc_conn *c)
 
 void rpc_conn_abort_all(const struct rpc_conn_list *list)
 {
-    for (struct rpc_conn *c = list->first; c; c = c->next)
+    LIST_EACH (c, &list->open, entry)
         rpc_conn_abort(c);
 }
 

@@ -11,13 +11,14 @@
 #include <stdint.h>
 
 #include "base/event/loop.h"
+#include "base/util/list.h"
 #include "cluster/link/httpio.h"
 #include "proto/rpc/rpc_call.h"
 
 /* The first member of the server's own connection struct, which caller.line points to. */
 struct rpc_conn {
     struct rpc_conn_list *list;
-    struct rpc_conn *next, **where;
+    LIST_ENTRY(rpc_conn) entry;
     struct httpio io;
     struct rpc_caller caller;
     struct wheel_timer deadline;
@@ -40,8 +41,8 @@ struct rpc_conn_list {
     const struct rpc_conn_type *type;
     struct loop *loop;
     const struct rpc_host *host;
-    void *server;           /* for the callbacks */
-    struct rpc_conn *first; /* the newest */
+    void *server;               /* for the callbacks */
+    LIST_HEAD(, rpc_conn) open; /* the newest first */
 };
 
 /* Takes the socket, and adds a zeroed connection whose deadline is timeout_ms from now. Returns

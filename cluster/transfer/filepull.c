@@ -8,6 +8,7 @@
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/transfer/fileservice.h"
 #include "cluster/transfer/filestore.h"
@@ -26,7 +27,7 @@ struct filepull_waiter {
  *      ^--------- the next node, from the beginning <--'  */
 struct filepull {
     uv_work_t work; /* must stay first */
-    struct filepull *next;
+    SLIST_ENTRY(filepull) entry;
     struct filepull_shared *shared;
     struct filepull_waiter *waiters;
     char id[FILESTORE_ID_SIZE];
@@ -44,10 +45,7 @@ static void filepull_ask(struct filepull *p);
 
 static void filepull_end(struct filepull *p, int rc)
 {
-    struct filepull **at = &p->shared->first;
-    while (*at != p)
-        at = &(*at)->next;
-    *at = p->next;
+    SLIST_REMOVE(&p->shared->running, p, filepull, entry);
     p->shared->count--;
     while (p->waiters) {
         struct filepull_waiter *waiter = p->waiters;
@@ -157,9 +155,9 @@ static void filepull_ask(struct filepull *p)
 
 static struct filepull *filepull_find(const struct filepull_shared *shared, struct span id)
 {
-    struct filepull *p = shared->first;
+    struct filepull *p = SLIST_FIRST(&shared->running);
     while (p && !span_equal(span_of(p->id, sizeof(p->id)), id))
-        p = p->next;
+        p = SLIST_NEXT(p, entry);
     return p;
 }
 
@@ -179,8 +177,7 @@ int filepull_start(struct filepull_shared *shared, struct span id, const uint64_
         p->source_count =
             source_count < FILEPULL_SOURCES_MAX ? source_count : FILEPULL_SOURCES_MAX;
         memcpy(p->sources, sources, p->source_count * sizeof(p->sources[0]));
-        p->next = shared->first;
-        shared->first = p;
+        SLIST_INSERT_HEAD(&shared->running, p, entry);
         shared->count++;
     }
     struct filepull_waiter *waiter = mem_zeroed(1, sizeof(*waiter));

@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/util/list.h"
 #include "base/util/span.h"
 #include "cluster/link/nodecall.h"
 
@@ -28,7 +29,7 @@ struct filepull_shared {
     void (*read)(struct filepull_shared *shared, uint64_t source,
                  const ProtobufCMessage *request, nodecall_done_fn done, void *arg);
     const char *data_dir;
-    struct filepull *first;
+    SLIST_HEAD(, filepull) running;
     size_t count;
 };
 

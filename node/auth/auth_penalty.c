@@ -9,6 +9,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 
@@ -16,7 +17,7 @@ enum { ADDRESS_SIZE = CIDR_ADDRESS_SIZE };
 
 /* The state of an (account, address) pair or of an address. Entries are in an LRU list. */
 struct guess_entry {
-    struct guess_entry *newer, *older;
+    TAILQ_ENTRY(guess_entry) entry;
     uint64_t next_ms;      /* earliest time of the next attempt */
     uint64_t touched_ms;   /* last failure or success */
     uint64_t succeeded_ms; /* 0: never */
@@ -28,7 +29,7 @@ struct guess_entry {
 struct auth_penalty {
     struct rwlock lock;
     struct hashmap entries;
-    struct guess_entry *newest, *oldest;
+    TAILQ_HEAD(, guess_entry) by_age; /* the newest first */
     struct cidr networks[AUTH_PENALTY_NETWORKS_MAX];
     size_t network_count;
 };
@@ -40,23 +41,9 @@ struct auth_penalty *auth_penalty_new(void)
     return g;
 }
 
-static void guess_unlink(struct auth_penalty *g, struct guess_entry *e)
-{
-    *(e->newer ? &e->newer->older : &g->newest) = e->older;
-    *(e->older ? &e->older->newer : &g->oldest) = e->newer;
-}
-
-static void guess_link(struct auth_penalty *g, struct guess_entry *e)
-{
-    e->newer = NULL;
-    e->older = g->newest;
-    *(g->newest ? &g->newest->newer : &g->oldest) = e;
-    g->newest = e;
-}
-
 static void guess_drop(struct auth_penalty *g, struct guess_entry *e)
 {
-    guess_unlink(g, e);
+    TAILQ_REMOVE(&g->by_age, e, entry);
     (void)hashmap_remove(&g->entries, span_of(e->key, e->key_size));
     free(e);
 }
@@ -65,8 +52,8 @@ void auth_penalty_free(struct auth_penalty *g)
 {
     if (!g)
         return;
-    while (g->oldest)
-        guess_drop(g, g->oldest);
+    TAILQ_EACH_SAFE (e, &g->by_age, entry)
+        guess_drop(g, e);
     hashmap_done(&g->entries);
     rwlock_done(&g->lock);
     free(g);
@@ -120,17 +107,17 @@ static struct guess_entry *guess_touch(struct auth_penalty *g, struct span key, 
 {
     struct guess_entry *e = guess_find(g, key, now_ms);
     if (e) {
-        guess_unlink(g, e);
+        TAILQ_REMOVE(&g->by_age, e, entry);
     } else {
         if (hashmap_count(&g->entries) >= AUTH_PENALTY_ENTRIES_MAX)
-            guess_drop(g, g->oldest);
+            guess_drop(g, TAILQ_TAIL(&g->by_age, entry));
         e = mem_zeroed(1, sizeof(*e) + key.size);
         e->key_size = key.size;
         memcpy(e->key, key.ptr, key.size);
         (void)hashmap_set(&g->entries, key, e);
     }
     e->touched_ms = now_ms;
-    guess_link(g, e);
+    TAILQ_INSERT_HEAD(&g->by_age, e, entry);
     return e;
 }
 
@@ -274,7 +261,8 @@ size_t auth_penalty_list(struct auth_penalty *g, struct span account, bool lifts
     size_t kept = 0;
 
     rwlock_write(&g->lock);
-    for (const struct guess_entry *e = g->newest; e && count < max; e = e->older)
+    for (const struct guess_entry *e = TAILQ_FIRST(&g->by_age); e && count < max;
+         e = TAILQ_NEXT(e, entry))
         if (e->failures &&
             span_equal(span_from(span_of(e->key, e->key_size), ADDRESS_SIZE), account))
             memcpy(rows[count++].address, e->key, ADDRESS_SIZE);

@@ -9,6 +9,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/auth/auth_account.h"
 #include "proto/auth/user_agent.h"
@@ -33,7 +34,7 @@ struct token_call {
     struct readindex_read read;
     struct message later; /* delivers a verdict that needs no proposal or read */
     struct fast_token *tokens;
-    struct token_call *next, *former;
+    LIST_ENTRY(token_call) entry;
     void *arg;
     bool is_cancelled;
 
@@ -55,7 +56,7 @@ struct token_call {
 struct fast_token {
     struct replica *replica;
     struct loop *loop;
-    struct token_call *first; /* unanswered calls */
+    LIST_HEAD(, token_call) calls; /* unanswered calls */
 };
 
 /* ---- Context and calls ------------------------------------------------------------------ */
@@ -68,34 +69,21 @@ struct fast_token *fast_token_new(struct replica *replica, struct loop *loop)
     return tokens;
 }
 
-static void token_call_release(struct token_call *call)
+static void token_call_free(struct token_call *call)
 {
+    LIST_REMOVE(call, entry);
     proposal_release(&call->proposal);
     free(call->user);
     OPENSSL_cleanse(call, sizeof(*call));
     free(call);
 }
 
-static void token_call_free(struct token_call *call)
-{
-    if (call->former)
-        call->former->next = call->next;
-    else
-        call->tokens->first = call->next;
-    if (call->next)
-        call->next->former = call->former;
-    token_call_release(call);
-}
-
 void fast_token_free(struct fast_token *tokens)
 {
     if (!tokens)
         return;
-    while (tokens->first) {
-        struct token_call *call = tokens->first;
-        tokens->first = call->next;
-        token_call_release(call);
-    }
+    LIST_EACH_SAFE (call, &tokens->calls, entry)
+        token_call_free(call);
     free(tokens);
 }
 
@@ -103,13 +91,11 @@ static struct token_call *token_call_new(struct fast_token *tokens, struct span 
                                          struct span agent, void *arg)
 {
     struct token_call *call = mem_zeroed(1, sizeof(*call));
-    *call = (struct token_call){.tokens = tokens, .next = tokens->first, .arg = arg};
+    *call = (struct token_call){.tokens = tokens, .arg = arg};
     call->proposal.home = tokens->loop;
     call->user = mem_text(user.ptr, user.size);
     user_agent_key(user, agent, call->agent);
-    if (tokens->first)
-        tokens->first->former = call;
-    tokens->first = call;
+    LIST_INSERT_HEAD(&tokens->calls, call, entry);
     return call;
 }
 

@@ -113,9 +113,9 @@ static uint64_t queue_turn(const struct login_limit_queue *q, uint64_t address)
 static struct login_limit_place *queue_before(const struct login_limit_queue *q, uint64_t turn,
                                               size_t *ret_count)
 {
-    struct login_limit_place *before = q->last;
+    struct login_limit_place *before = TAILQ_TAIL(&q->places, entry);
     *ret_count = q->count;
-    for (; before && before->turn > turn; before = before->former)
+    for (; before && before->turn > turn; before = TAILQ_BEFORE(&q->places, before, entry))
         (*ret_count)--;
     return before;
 }
@@ -125,10 +125,11 @@ static void queue_add(struct login_limit_queue *q, struct login_limit_place *pla
 {
     size_t count = 0;
     place->turn = q->turns[address % LOGIN_LIMIT_SLOTS] = queue_turn(q, address);
-    place->former = queue_before(q, place->turn, &count);
-    place->next = place->former ? place->former->next : q->first;
-    *(place->former ? &place->former->next : &q->first) = place;
-    *(place->next ? &place->next->former : &q->last) = place;
+    struct login_limit_place *before = queue_before(q, place->turn, &count);
+    if (before)
+        TAILQ_INSERT_AFTER(&q->places, before, place, entry);
+    else
+        TAILQ_INSERT_HEAD(&q->places, place, entry);
     place->is_waiting = true;
     q->count++;
 }
@@ -138,8 +139,7 @@ void login_limit_leave(struct login_limit *p, struct login_limit_place *place)
     struct login_limit_queue *q = &p->queues[place->step];
     if (!place->is_waiting)
         return;
-    *(place->former ? &place->former->next : &q->first) = place->next;
-    *(place->next ? &place->next->former : &q->last) = place->former;
+    TAILQ_REMOVE(&q->places, place, entry);
     q->count--;
     place->is_waiting = false;
 }
@@ -163,7 +163,7 @@ struct login_limit_place *login_limit_next(struct login_limit *p, uint64_t now_m
 {
     for (int i = 0; i < LOGIN_LIMIT_STEPS; i++) {
         struct login_limit_queue *q = &p->queues[i];
-        struct login_limit_place *first = q->first;
+        struct login_limit_place *first = TAILQ_FIRST(&q->places);
         if (!first)
             continue;
         if (!login_limit_take(p, now_ms))

@@ -20,6 +20,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/util/list.h"
+
 enum {
     LOGIN_LIMIT_RATE = 400,       /* initial tokens per second */
     LOGIN_LIMIT_RATE_MIN = 50,    /* minimum, since the load may have other causes */
@@ -42,14 +44,14 @@ enum login_limit_step { LOGIN_LIMIT_PASSWORD, LOGIN_LIMIT_HANDSHAKE, LOGIN_LIMIT
 
 /* A queue entry; embed it. A zeroed entry is not queued. */
 struct login_limit_place {
-    struct login_limit_place *next, *former; /* ordered by `turn`, the round-robin round */
+    TAILQ_ENTRY(login_limit_place) entry; /* ordered by `turn`, the round-robin round */
     uint64_t turn;
     enum login_limit_step step;
     bool is_waiting;
 };
 
 struct login_limit_queue {
-    struct login_limit_place *first, *last;
+    TAILQ_HEAD(, login_limit_place) places;
     size_t count;
     uint64_t turn;                     /* of the entry served last */
     uint64_t turns[LOGIN_LIMIT_SLOTS]; /* last round assigned, by address hash */

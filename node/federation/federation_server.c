@@ -10,6 +10,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "node/federation/federation_client.h"
@@ -35,7 +36,7 @@ struct incoming_claim {
 struct federation_peer {
     struct federation_stream stream; /* must be first */
     struct federation_server *server;
-    struct federation_peer *next, **link;
+    LIST_ENTRY(federation_peer) entry;
     struct arena arena;
     struct span from; /* from the stream header; empty if absent */
     char id[2 * INCOMING_ID_SIZE];
@@ -303,9 +304,7 @@ static void incoming_closed(struct federation_stream *s)
         metric_add(s->context->incoming, -1);
     for (size_t i = 0; i < p->claim_count; i++)
         federation_client_close(p->claims[i].verifier);
-    *p->link = p->next;
-    if (p->next)
-        p->next->link = p->link;
+    LIST_REMOVE(p, entry);
     p->server->count--;
     federation_stream_done(s);
     arena_done(&p->arena);
@@ -335,11 +334,7 @@ static void incoming_accepted(int fd, const struct sockaddr_storage *address, vo
         return;
     }
     p->server = server;
-    p->next = server->first;
-    p->link = &server->first;
-    if (p->next)
-        p->next->link = &p->next;
-    server->first = p;
+    LIST_INSERT_HEAD(&server->peers, p, entry);
     server->count++;
     if (port->is_direct_tls)
         federation_tls_accept(&server->context->tls, p->stream.socket);
@@ -383,7 +378,7 @@ void federation_server_refresh(struct federation_server *server, const struct no
 {
     incoming_listen(server, &node->listeners.federation, false);
     incoming_listen(server, &node->listeners.federation_tls, true);
-    for (struct federation_peer *p = server->first; p; p = p->next)
+    LIST_EACH (p, &server->peers, entry)
         if (!incoming_is_permitted(p))
             federation_stream_fail(&p->stream, STREAM_ERROR_POLICY_VIOLATION,
                                    "the domain is no longer permitted");
@@ -393,14 +388,13 @@ void federation_server_stop(struct federation_server *server)
 {
     listener_close(STEAL(server->ports[0].listener));
     listener_close(STEAL(server->ports[1].listener));
-    for (struct federation_peer *p = server->first; p; p = p->next)
+    LIST_EACH (p, &server->peers, entry)
         federation_stream_fail(&p->stream, STREAM_ERROR_SYSTEM_SHUTDOWN, NULL);
 }
 
 void federation_server_resume(void *server)
 {
-    for (struct federation_peer *p = ((struct federation_server *)server)->first; p;
-         p = p->next)
+    LIST_EACH (p, &((struct federation_server *)server)->peers, entry)
         if (p->stream.is_held)
             federation_stream_hold(&p->stream, false);
 }

@@ -7,6 +7,7 @@
  * Threads: the service's worker. */
 #pragma once
 
+#include "base/util/list.h"
 #include "node/federation/federation_inbox.h"
 
 struct federation_peer;
@@ -27,7 +28,7 @@ struct federation_server {
         struct listener *listener;
         bool is_direct_tls, has_warned;
     } ports[2];
-    struct federation_peer *first;
+    LIST_HEAD(, federation_peer) peers;
     size_t count;
 };
 

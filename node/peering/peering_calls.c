@@ -3,6 +3,7 @@
 
 #include "base/net/tlsctx.h"
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/link/nodeclient.h"
 #include "proto/rpc/rpc_message.h"
@@ -22,7 +23,7 @@ struct peering_call {
 };
 
 struct peering_calls_conn {
-    struct peering_calls_conn *next;
+    SLIST_ENTRY(peering_calls_conn) entry;
     struct peering_calls *calls;
     uint64_t peer;
     size_t endpoint;
@@ -36,10 +37,10 @@ static void calls_attempt(struct peering_call *call);
 
 static struct peering_calls_conn *calls_find(const struct peering_calls *calls, uint64_t peer)
 {
-    struct peering_calls_conn *c = calls->first;
+    struct peering_calls_conn *c = SLIST_FIRST(&calls->conns);
 
     while (c && (c->peer != peer || c->is_closing))
-        c = c->next;
+        c = SLIST_NEXT(c, entry);
     return c;
 }
 
@@ -105,13 +106,11 @@ static void calls_opened(const struct node_subject *name, void *arg)
 
 static void calls_closed(int rc, const char *why, void *arg)
 {
-    struct peering_calls_conn *c = arg, **at = &c->calls->first;
+    struct peering_calls_conn *c = arg;
     struct peering_context *context = c->calls->context;
     (void)rc, (void)why;
 
-    while (*at != c)
-        at = &(*at)->next;
-    *at = c->next;
+    SLIST_REMOVE(&c->calls->conns, c, peering_calls_conn, entry);
     calls_start_waiting(c, NULL);
     tlsctx_free(c->tls);
     free(c);
@@ -132,7 +131,6 @@ static struct peering_calls_conn *calls_connect(struct peering_calls *calls,
     struct peering_calls_conn *c = mem_zeroed(1, sizeof(*c));
 
     *c = (struct peering_calls_conn){
-        .next = calls->first,
         .calls = calls,
         .peer = row->id,
         .endpoint = endpoint,
@@ -150,7 +148,7 @@ static struct peering_calls_conn *calls_connect(struct peering_calls *calls,
         return NULL;
     }
     peering_context_hold(calls->context);
-    calls->first = c;
+    SLIST_INSERT_HEAD(&calls->conns, c, entry);
     return c;
 }
 
@@ -209,6 +207,6 @@ void peering_calls_start(struct peering_calls *calls, uint64_t peer, const char 
 
 void peering_calls_close(struct peering_calls *calls)
 {
-    for (struct peering_calls_conn *c = calls->first; c; c = c->next)
+    SLIST_EACH (c, &calls->conns, entry)
         calls_disconnect(c, "this node is stopping");
 }

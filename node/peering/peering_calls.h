@@ -6,6 +6,7 @@
  * Threads: the context's worker. */
 #pragma once
 
+#include "base/util/list.h"
 #include "cluster/link/nodecall.h"
 #include "node/peering/peering_context.h"
 
@@ -14,7 +15,7 @@ struct peering_calls_conn;
 /* Initialize context; zero the rest. */
 struct peering_calls {
     struct peering_context *context;
-    struct peering_calls_conn *first;
+    SLIST_HEAD(, peering_calls_conn) conns;
 };
 
 /* done is called exactly once, never synchronously; with UNAVAILABLE if no node of the peer

@@ -330,7 +330,7 @@ void peering_server_refresh(struct peering_server *s, bool is_renewed)
     CLEANUP(strbuf_done) struct strbuf trusted = {0};
     const struct read_peer_list all = read_peer_all(s->context->view, &arena);
 
-    for (struct rpc_conn *c = s->conns.first; c; c = c->next)
+    LIST_EACH (c, &s->conns.open, entry)
         if (((struct peering_conn *)c)->is_delivering &&
             restore_record_peer_refusal(s->context->view, c->caller.node_id))
             rpc_conn_abort(c);
@@ -344,7 +344,7 @@ void peering_server_refresh(struct peering_server *s, bool is_renewed)
                                  false);
     strbuf_clear(&s->trusted);
     strbuf_add(&s->trusted, strbuf_span(&trusted));
-    for (struct rpc_conn *c = s->conns.first; c; c = c->next) {
+    LIST_EACH (c, &s->conns.open, entry) {
         const Store__PeerRow *row =
             c->caller.node_id ? read_peer(s->context->view, c->caller.node_id, &arena) : NULL;
         if (c->caller.node_id && (!row || row->is_removing))

@@ -13,6 +13,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/services/login/login_event.h"
 #include "node/im/core/im.h"
@@ -37,7 +38,7 @@ enum {
 struct component_service {
     struct component_config config;
     struct c2s_limits limits;
-    struct component *first;
+    SLIST_HEAD(, component) components;
     bool is_closing;
     void (*closed)(void *arg);
     void *closed_arg;
@@ -45,7 +46,7 @@ struct component_service {
 
 struct component {
     struct component_service *service;
-    struct component *next;
+    SLIST_ENTRY(component) entry;
     struct sockaddr_storage peer;
     struct bytestream *stream; /* NULL once it is closed */
     struct xml_reader *reader;
@@ -65,17 +66,14 @@ struct component {
 static void component_free(struct component *c)
 {
     struct component_service *s = c->service;
-    struct component **at = &s->first;
-    while (*at != c)
-        at = &(*at)->next;
-    *at = c->next;
+    SLIST_REMOVE(&s->components, c, component, entry);
     wheel_cancel(loop_wheel(s->config.loop), &c->patience);
     wheel_cancel(loop_wheel(s->config.loop), &c->later);
     xml_reader_free(c->reader);
     c->ended(c->ended_arg);
     free(c->domain);
     free(c);
-    if (!s->is_closing || s->first)
+    if (!s->is_closing || !SLIST_EMPTY(&s->components))
         return;
     s->closed(s->closed_arg);
     free(s);
@@ -339,7 +337,6 @@ void component_open(struct component_service *s, int fd, const struct sockaddr_s
     entropy_fill(&salt, sizeof(salt));
     *c = (struct component){
         .service = s,
-        .next = s->first,
         .peer = *peer,
         .reader = xml_reader_new(&xml_reader_limits_unauthenticated, salt),
         .patience = {.expired = component_timed_out, .arg = c},
@@ -348,7 +345,7 @@ void component_open(struct component_service *s, int fd, const struct sockaddr_s
                    .at_ms = loop_now_ms(s->config.loop)},
         .ended = ended,
         .ended_arg = arg};
-    s->first = c;
+    SLIST_INSERT_HEAD(&s->components, c, entry);
     (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
     (void)setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof(idle));
     if (bytestream_open(s->config.loop, fd, &events, c, &c->stream) < 0) {
@@ -372,7 +369,7 @@ struct component_service *component_service_open(const struct component_config *
 void component_service_refresh(struct component_service *s, const struct c2s_limits *limits)
 {
     s->limits = *limits;
-    for (struct component *c = s->first; c; c = c->next) {
+    SLIST_EACH (c, &s->components, entry) {
         char proof[COMPONENT_PROOF_SIZE];
         component_apply_limits(c);
         if (c->domain &&
@@ -386,9 +383,9 @@ void component_service_close(struct component_service *s, void (*closed)(void *a
     s->is_closing = true;
     s->closed = closed;
     s->closed_arg = arg;
-    for (struct component *c = s->first; c; c = c->next)
+    SLIST_EACH (c, &s->components, entry)
         component_end(c, STREAM_ERROR_SYSTEM_SHUTDOWN, NULL);
-    if (s->first)
+    if (!SLIST_EMPTY(&s->components))
         return;
     closed(arg);
     free(s);

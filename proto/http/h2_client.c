@@ -4,20 +4,21 @@
 #include <assert.h>
 
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "proto/http/h2_transfer.h"
 
 struct h2_client {
     nghttp2_session *session;
     struct h2_client_events events;
-    struct h2_request *requests;
+    LIST_HEAD(, h2_request) requests;
     bool is_busy;    /* inside nghttp2 or fetching: suppress wrote() */
     bool is_leaving; /* no more requests */
 };
 
 struct h2_request {
     struct h2_client *client;
-    struct h2_request *next, **where;
+    LIST_ENTRY(h2_request) entry;
     const struct h2_request_events *events; /* NULL: cancelled */
     void *arg;
     int32_t id;
@@ -41,9 +42,7 @@ static void h2_client_end(struct h2_request *r, int rc)
 {
     if (r->events)
         r->events->ended(r, &r->answer, rc, r->arg);
-    *r->where = r->next;
-    if (r->next)
-        r->next->where = r->where;
+    LIST_REMOVE(r, entry);
     httpmsg_done(&r->answer);
     h2_transfer_done(&r->body);
     free(r);
@@ -140,11 +139,8 @@ void h2_client_free(struct h2_client *c)
     if (!c)
         return;
     c->is_busy = c->is_leaving = true;
-    struct h2_request *next;
-    for (struct h2_request *r = c->requests; r; r = next) {
-        next = r->next;
+    LIST_EACH_SAFE (r, &c->requests, entry)
         h2_client_end(r, ERR_CLOSED);
-    }
     nghttp2_session_del(c->session);
     free(c);
 }
@@ -168,7 +164,7 @@ int h2_client_fetch(struct h2_client *c, struct strbuf *out)
 
 bool h2_client_is_done(const struct h2_client *c)
 {
-    return (c->is_leaving && !c->requests) ||
+    return (c->is_leaving && LIST_EMPTY(&c->requests)) ||
            (!nghttp2_session_want_read(c->session) && !nghttp2_session_want_write(c->session));
 }
 
@@ -191,11 +187,8 @@ struct h2_request *h2_client_request(struct h2_client *c, const struct httpmsg_f
     nghttp2_nv head[H2_CLIENT_FIELDS_MAX];
     for (size_t i = 0; i < count; i++)
         head[i] = h2_transfer_field(fields[i].name, fields[i].value);
-    *r = (struct h2_request){
-        .client = c, .next = c->requests, .where = &c->requests, .events = events, .arg = arg};
-    if (r->next)
-        r->next->where = &r->next;
-    c->requests = r;
+    *r = (struct h2_request){.client = c, .events = events, .arg = arg};
+    LIST_INSERT_HEAD(&c->requests, r, entry);
     const nghttp2_data_provider provider = h2_transfer_provider(&r->body);
     r->id = nghttp2_submit_request(c->session, NULL, head, count, &provider, r);
     if (r->id < 0) { /* stream IDs run out after a billion requests */

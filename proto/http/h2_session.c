@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "proto/http/h2_transfer.h"
 
@@ -15,14 +16,14 @@ struct h2_session {
     size_t body_max;
     size_t bodies_size; /* of all open requests */
     size_t stream_count;
-    struct h2_stream *streams;
+    LIST_HEAD(, h2_stream) streams;
     bool is_busy; /* inside nghttp2 or fetching: suppress wrote() */
 };
 
 struct h2_stream {
     struct http_exchange exchange; /* must stay first: the ops cast back */
     struct h2_session *session;
-    struct h2_stream *next, **where;
+    LIST_ENTRY(h2_stream) entry;
     int32_t id;
     bool is_requested; /* passed to the handler */
     bool is_ended;     /* the handler has ended the response */
@@ -46,9 +47,7 @@ static void h2_stream_free(struct h2_stream *t)
 {
     struct h2_session *s = t->session;
     (void)nghttp2_session_consume_connection(s->session, t->held_size);
-    *t->where = t->next;
-    if (t->next)
-        t->next->where = t->where;
+    LIST_REMOVE(t, entry);
     s->stream_count--;
     s->bodies_size -= t->exchange.request.body.size;
     httpmsg_done(&t->exchange.request);
@@ -169,13 +168,9 @@ static int h2_on_begin(nghttp2_session *session, const nghttp2_frame *frame, voi
     *t = (struct h2_stream){
         .exchange = {.ops = &h2_ops, .version = 20},
         .session = s,
-        .next = s->streams,
-        .where = &s->streams,
         .id = frame->hd.stream_id,
     };
-    if (t->next)
-        t->next->where = &t->next;
-    s->streams = t;
+    LIST_INSERT_HEAD(&s->streams, t, entry);
     s->stream_count++;
     return nghttp2_session_set_stream_user_data(session, t->id, t) == 0
                ? 0
@@ -342,9 +337,7 @@ void h2_session_free(struct h2_session *s)
     if (!s)
         return;
     s->is_busy = true;
-    struct h2_stream *next;
-    for (struct h2_stream *t = s->streams; t; t = next) {
-        next = t->next;
+    LIST_EACH_SAFE (t, &s->streams, entry) {
         if (t->is_requested && !t->is_ended)
             s->events.cancelled(&t->exchange, s->events.arg);
         h2_stream_free(t);

@@ -3,13 +3,13 @@
 
 #include <assert.h>
 
+#include "base/util/list.h"
 #include "base/util/mem.h"
 
 struct sim_net_message {
     struct sim_clock_event event;
     struct sim_net *net;
-    struct sim_net_message *next;
-    struct sim_net_message **where; /* the pointer that points here */
+    LIST_ENTRY(sim_net_message) entry;
     size_t from, to;
     uint64_t from_life, to_life;
     enum sim_net_connection connection;
@@ -107,13 +107,11 @@ void sim_net_init(struct sim_net *net, struct sim_clock *clock, uint64_t seed,
 
 void sim_net_done(struct sim_net *net)
 {
-    struct sim_net_message *next = NULL;
-    for (struct sim_net_message *m = net->on_way; m; m = next) {
-        next = m->next;
+    LIST_EACH_SAFE (m, &net->on_way, entry) {
         sim_clock_cancel(net->clock, &m->event);
         free(m);
     }
-    net->on_way = NULL;
+    LIST_INIT(&net->on_way);
     sim_clock_cancel(net->clock, &net->epoch);
 }
 
@@ -133,9 +131,7 @@ static void message_arrives(struct sim_clock_event *event, void *arg)
     if (!net->links[m->from][m->to].is_cut && m->from_life == net->lives[m->from] &&
         m->to_life == net->lives[m->to])
         net->arrived(m->from, m->to, m->connection, span_of(m->bytes, m->size), net->arg);
-    *m->where = m->next;
-    if (m->next)
-        m->next->where = m->where;
+    LIST_REMOVE(m, entry);
     free(m);
 }
 
@@ -147,8 +143,6 @@ static void message_start(struct sim_net *net, size_t from, size_t to,
     struct sim_net_message *m = mem_resized(NULL, sizeof(*m) + bytes.size, 1);
     *m = (struct sim_net_message){.event = {.happens = message_arrives, .arg = m},
                                   .net = net,
-                                  .next = net->on_way,
-                                  .where = &net->on_way,
                                   .from = from,
                                   .to = to,
                                   .from_life = net->lives[from],
@@ -157,9 +151,7 @@ static void message_start(struct sim_net *net, size_t from, size_t to,
                                   .size = bytes.size};
     if (bytes.size)
         memcpy(m->bytes, bytes.ptr, bytes.size);
-    if (m->next)
-        m->next->where = &m->next;
-    net->on_way = m;
+    LIST_INSERT_HEAD(&net->on_way, m, entry);
 
     const uint64_t delay_min_us = net->weather.delay_min_us;
     uint64_t *last_due_us = &link->last_due_us[connection];

@@ -14,6 +14,7 @@
 #pragma once
 
 #include "base/sys/prng.h"
+#include "base/util/list.h"
 #include "base/util/span.h"
 #include "tests/sim/sim_clock.h"
 
@@ -53,7 +54,7 @@ struct sim_net {
     size_t node_count;
     struct sim_net_link links[SIM_NET_NODES_MAX][SIM_NET_NODES_MAX]; /* from, to */
     uint64_t lives[SIM_NET_NODES_MAX];
-    struct sim_net_message *on_way;
+    LIST_HEAD(, sim_net_message) on_way;
     void (*arrived)(size_t from, size_t to, enum sim_net_connection connection,
                     struct span message, void *arg); /* may send; message: borrowed */
     void *arg;

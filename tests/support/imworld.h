@@ -565,7 +565,7 @@ static inline void imclient_await_stored(const struct imclient *c)
     const uint64_t n = c->session->inbound.last_n;
     const uint64_t deadline_ms = monoclock_ms() + IMWORLD_DEADLINE_MS;
     uint64_t stored = 0;
-    const struct pending_op *op = c->session->ops;
+    const struct pending_op *op = TAILQ_FIRST(&c->session->ops);
     if (op) /* answer its reservation request, since no worker will */
         hold_queue_reserved(op->worker, session_info_id(c->session), op->n, 0,
                             &(struct sendmarks_mark){0});

@@ -15,6 +15,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
 #include "base/util/hashmap.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "proto/http/edge_prefix.h"
 #include "proto/http/http1.h"
@@ -39,7 +40,7 @@ struct httpd {
     struct listener *listener;
     struct proxy_reader headers;
     struct hashmap addresses; /* client address -> uint32_t count of its connections */
-    struct httpd_connection *connections;
+    LIST_HEAD(, httpd_connection) connections;
     size_t call_count, buffered;
     struct metric *open, *refused;
     void (*closed)(void *arg); /* set while closing */
@@ -48,7 +49,7 @@ struct httpd {
 
 struct httpd_connection {
     struct httpd *server;
-    struct httpd_connection *next, **where;
+    LIST_ENTRY(httpd_connection) entry;
     struct bytestream *stream;
     struct http1 *http;
     struct http_exchange *exchange; /* valid while there is a call */
@@ -120,7 +121,7 @@ static void httpd_find_route(struct httpd_call *call)
 
 static void httpd_finish_closing(struct httpd *server)
 {
-    if (!server->closed || server->connections || server->call_count > 0)
+    if (!server->closed || !LIST_EMPTY(&server->connections) || server->call_count > 0)
         return;
     void (*closed)(void *arg) = server->closed;
     void *arg = server->closed_arg;
@@ -402,9 +403,7 @@ static void httpd_on_closed(int rc, void *arg)
     (void)rc;
     http1_free(c->http);
     wheel_cancel(loop_wheel(server->config.loop), &c->deadline);
-    *c->where = c->next;
-    if (c->next)
-        c->next->where = c->where;
+    LIST_REMOVE(c, entry);
     httpd_uncount_address(server, c->customer);
     if (server->config.connections_max)
         listener_release(server->listener);
@@ -447,11 +446,7 @@ static int httpd_connection_start(struct httpd_connection *c, int fd)
     c->http = http1_new(HTTPD_BODY_DEFAULT, &events); /* bounds pipelined input only */
     c->deadline = (struct wheel_timer){.expired = httpd_on_deadline, .arg = c};
     httpd_set_deadline(c, server->config.request_ms);
-    c->next = server->connections;
-    c->where = &server->connections;
-    if (c->next)
-        c->next->where = &c->next;
-    server->connections = c;
+    LIST_INSERT_HEAD(&server->connections, c, entry);
     metric_add(server->open, 1);
     if (server->config.tls && bytestream_start_tls(c->stream, server->config.tls) < 0)
         bytestream_abort(c->stream);
@@ -549,7 +544,7 @@ void httpd_close(struct httpd *server, void (*closed)(void *arg), void *arg)
     server->closed_arg = arg;
     proxy_reader_cancel(&server->headers);
     listener_close(server->listener);
-    for (struct httpd_connection *c = server->connections; c; c = c->next)
+    LIST_EACH (c, &server->connections, entry)
         bytestream_abort(c->stream);
     httpd_finish_closing(server);
 }

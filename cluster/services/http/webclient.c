@@ -8,6 +8,7 @@
 #include "base/net/egress.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 
@@ -15,11 +16,11 @@ struct webclient {
     struct loop *loop;
     CURLM *multi;
     struct wheel_timer timer;
-    struct webclient_transfer *transfers;
+    LIST_HEAD(, webclient_transfer) transfers;
 };
 
 struct webclient_transfer {
-    struct webclient_transfer *next, **where;
+    LIST_ENTRY(webclient_transfer) entry;
     CURL *easy;
     struct curl_slist *headers;
     struct strbuf request, response; /* both may hold secrets */
@@ -67,9 +68,7 @@ static void webclient_finish(struct webclient *client, struct webclient_transfer
     (void)curl_multi_remove_handle(client->multi, t->easy);
     curl_easy_cleanup(t->easy);
     curl_slist_free_all(t->headers);
-    *t->where = t->next;
-    if (t->next)
-        t->next->where = t->where;
+    LIST_REMOVE(t, entry);
 
     struct webclient_response response = {.outcome = webclient_outcome_of(code),
                                           .status = (int)status,
@@ -278,16 +277,12 @@ void webclient_send(struct webclient *client, const struct webclient_request *re
     CURL *easy = curl_easy_init();
     if (!easy)
         abort();
-    *t = (struct webclient_transfer){.next = client->transfers,
-                                     .where = &client->transfers,
-                                     .easy = easy,
+    *t = (struct webclient_transfer){.easy = easy,
                                      .headers = curl_slist_append(NULL, "Expect:"),
                                      .response_max = request->response_max,
                                      .done = done,
                                      .arg = arg};
-    if (t->next)
-        t->next->where = &t->next;
-    client->transfers = t;
+    LIST_INSERT_HEAD(&client->transfers, t, entry);
     for (const char *const *h = request->headers; h && *h; h++)
         t->headers = curl_slist_append(t->headers, *h);
 
@@ -346,10 +341,8 @@ void webclient_free(struct webclient *client)
 {
     if (!client)
         return;
-    for (struct webclient_transfer *t = client->transfers, *next = NULL; t; t = next) {
-        next = t->next;
+    LIST_EACH_SAFE (t, &client->transfers, entry)
         webclient_finish(client, t, CURLE_ABORTED_BY_CALLBACK);
-    }
     (void)curl_multi_cleanup(client->multi);
     wheel_cancel(loop_wheel(client->loop), &client->timer);
     curl_global_cleanup();

@@ -131,7 +131,7 @@ bool ils_server_listen(struct ils_server *s, struct strbuf *why)
 
 void ils_server_tick(struct ils_server *s)
 {
-    for (struct rpc_conn *c = s->conns.first; c; c = c->next)
+    LIST_EACH (c, &s->conns.open, entry)
         if (((struct ils_conn *)c)->watch)
             ils_methods_answer_watch((struct ils_conn *)c);
 }

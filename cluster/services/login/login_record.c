@@ -3,21 +3,22 @@
 
 #include <strings.h>
 
+#include "base/util/list.h"
 #include "base/util/mem.h"
 
 enum { RECORD_SUCCESSES, RECORD_FAILURES, RECORD_UNKNOWN };
 
 /* The entries of one account or address. It exists while it has any. */
 struct record_group {
-    struct login_record_item *first; /* the newest */
+    SLIST_HEAD(, login_record_item) items; /* the newest first */
     size_t count, key_size;
     char key[]; /* NUL-terminated */
 };
 
 struct login_record_item {
     struct login_record_entry entry;
-    struct login_record_item *newer, *older; /* in its kind */
-    struct login_record_item *next;          /* the next older one of its group */
+    TAILQ_ENTRY(login_record_item) in_kind;
+    SLIST_ENTRY(login_record_item) in_group;
     struct record_group *group;
     uint64_t reported_us;
     char name[];
@@ -25,24 +26,16 @@ struct login_record_item {
 
 static void record_unlink(struct login_record_kind *kind, struct login_record_item *item)
 {
-    struct login_record_item **at = &item->group->first;
-    while (*at != item)
-        at = &(*at)->next;
-    *at = item->next;
-    *(item->newer ? &item->newer->older : &kind->newest) = item->older;
-    *(item->older ? &item->older->newer : &kind->oldest) = item->newer;
+    SLIST_REMOVE(&item->group->items, item, login_record_item, in_group);
+    TAILQ_REMOVE(&kind->items, item, in_kind);
     item->group->count--;
     kind->count--;
 }
 
 static void record_link(struct login_record_kind *kind, struct login_record_item *item)
 {
-    item->next = item->group->first;
-    item->group->first = item;
-    item->newer = NULL;
-    item->older = kind->newest;
-    *(kind->newest ? &kind->newest->newer : &kind->oldest) = item;
-    kind->newest = item;
+    SLIST_INSERT_HEAD(&item->group->items, item, in_group);
+    TAILQ_INSERT_HEAD(&kind->items, item, in_kind);
     item->group->count++;
     kind->count++;
 }
@@ -60,10 +53,8 @@ void login_record_done(struct login_record *record)
 {
     for (size_t i = 0; i < LOGIN_RECORD_KINDS; i++) {
         struct login_record_kind *kind = &record->kinds[i];
-        for (struct login_record_item *item = kind->newest, *older = NULL; item; item = older) {
-            older = item->older;
+        TAILQ_EACH_SAFE (item, &kind->items, in_kind)
             record_drop(kind, item);
-        }
         hashmap_done(&kind->groups);
     }
     *record = (struct login_record){0};
@@ -115,7 +106,7 @@ bool login_record_add(struct login_record *record, const struct login_record_ent
     struct record_group *group = record_group_of(
         kind, is_known ? span_text(entry->account) : span_of(network, sizeof(network)));
     struct login_record_item *last = NULL;
-    for (struct login_record_item *item = group->first; item; item = item->next) {
+    SLIST_EACH (item, &group->items, in_group) {
         if (record_is_repeat(&item->entry, entry))
             return record_repeat(kind, item, entry, quiet_us);
         last = item;
@@ -132,7 +123,7 @@ bool login_record_add(struct login_record *record, const struct login_record_ent
     if (last && group->count > (is_known ? LOGIN_RECORD_ACCOUNT_MAX : LOGIN_RECORD_ADDRESS_MAX))
         record_drop(kind, last);
     else if (kind->count > (is_known ? LOGIN_RECORD_KNOWN_MAX : LOGIN_RECORD_UNKNOWN_MAX))
-        record_drop(kind, kind->oldest);
+        record_drop(kind, TAILQ_TAIL(&kind->items, in_kind));
     return true;
 }
 
@@ -151,9 +142,9 @@ static const struct login_record_item *record_newest(const struct login_record_k
                                                      const char *account)
 {
     if (!account)
-        return kind->newest;
+        return TAILQ_FIRST(&kind->items);
     const struct record_group *group = hashmap_find(&kind->groups, span_text(account));
-    return group ? group->first : NULL;
+    return group ? SLIST_FIRST(&group->items) : NULL;
 }
 
 size_t login_record_find(const struct login_record *record,
@@ -175,7 +166,8 @@ size_t login_record_find(const struct login_record *record,
         const struct login_record_item *item = heads[k];
         if (!item)
             break;
-        heads[k] = query->account && k != RECORD_UNKNOWN ? item->next : item->older;
+        heads[k] = query->account && k != RECORD_UNKNOWN ? SLIST_NEXT(item, in_group)
+                                                         : TAILQ_NEXT(item, in_kind);
         if (!record_matches(query, &item->entry))
             continue;
         found[count] = item->entry;

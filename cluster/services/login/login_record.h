@@ -12,6 +12,7 @@
 #include "base/net/cidr.h"
 #include "base/util/arena.h"
 #include "base/util/hashmap.h"
+#include "base/util/list.h"
 #include "cluster/services/login/login_reason.h"
 
 enum {
@@ -35,8 +36,8 @@ struct login_record_entry {
 
 struct login_record {
     struct login_record_kind {
-        struct hashmap groups; /* by account or address */
-        struct login_record_item *newest, *oldest;
+        struct hashmap groups;                 /* by account or address */
+        TAILQ_HEAD(, login_record_item) items; /* the newest first */
         size_t count;
     } kinds[LOGIN_RECORD_KINDS];
 };

@@ -10,6 +10,7 @@
 #include "base/event/atomic_cell.h"
 #include "base/event/wheel.h"
 #include "base/util/hashmap.h"
+#include "base/util/list.h"
 #include "node/im/core/actor_msg.h"
 #include "node/im/core/im.h"
 #include "node/im/core/recent_changes.h"
@@ -65,10 +66,10 @@ struct im_worker {
     struct drain drain;
     struct live_send live_send;
     struct live_receive live_receive;
-    struct session *leaving; /* ended sessions whose input is not all in the log yet */
-    size_t peer_count;       /* nodes that receive this worker's notes */
-    size_t other_node_count; /* other full nodes, up or down */
-    struct user *evicting;   /* users with caches to evict, linked by evict_next */
+    LIST_HEAD(, session) leaving; /* ended sessions whose input is not all in the log yet */
+    size_t peer_count;            /* nodes that receive this worker's notes */
+    size_t other_node_count;      /* other full nodes, up or down */
+    struct user *evicting;        /* users with caches to evict, linked by evict_next */
     struct message evict;
     struct actor_msg_outbox *outboxes; /* indexed by worker */
     struct wheel_timer outbox_timer;
@@ -86,7 +87,7 @@ struct im_worker {
     struct presentity_leases leases;
     struct temporary_presence temporary;
     struct group_backlog groups;
-    struct hub_link *hubs;
+    SLIST_HEAD(, hub_link) hubs;
     bool is_open, is_closing, is_closed, is_evict_asked;
     bool has_expiring_mirrors; /* session_mirror_sweep() may find one */
     bool has_spool;            /* all nodes can apply spooled messages */

@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "base/event/wheel.h"
+#include "base/util/list.h"
 #include "node/im/core/frontend.h"
 #include "node/im/core/live_session.h"
 #include "node/im/message/early_delivery.h"
@@ -27,10 +28,10 @@ struct user;
 
 struct session {
     struct im_worker *worker;
-    struct user *user;                             /* outlives the session */
-    struct session *next;                          /* in the user's list */
-    struct session *leaving_next, **leaving_where; /* in the worker's list of ended sessions */
-    struct live_session live;                      /* the part that other nodes mirror */
+    struct user *user;           /* outlives the session */
+    struct session *next;        /* in the user's list */
+    LIST_ENTRY(session) leaving; /* in the worker's list of ended sessions */
+    struct live_session live;    /* the part that other nodes mirror */
 
     const struct frontend *frontend; /* NULL while detached */
     void *arg;
@@ -38,7 +39,7 @@ struct session {
 
     /* Input from the client. */
     struct inbound_seq inbound;
-    struct pending_op *ops, *ops_tail; /* pending operations, ordered by n */
+    TAILQ_HEAD(, pending_op) ops; /* pending operations, ordered by n */
     struct order_barrier_log said;
     uint64_t safe_told;
     uint64_t safe_local;     /* acknowledged without a quorum (degraded_send.h) */

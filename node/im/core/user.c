@@ -129,7 +129,7 @@ static void user_evict(struct message *m, void *owner)
         struct user *u = w->evicting;
         w->evicting = u->evict_next;
         u->is_evicting = false;
-        if (!u->sessions && !u->requests)
+        if (!u->sessions && SLIST_EMPTY(&u->requests))
             user_unload(u);
         user_release(u);
     }
@@ -254,8 +254,8 @@ bool user_blocks(struct user *u, struct span address)
 
 static bool user_is_needed(const struct user *u)
 {
-    return u->sessions || u->live_sessions || u->published || u->requests || u->pending ||
-           u->is_evicting;
+    return u->sessions || u->live_sessions || u->published || !SLIST_EMPTY(&u->requests) ||
+           u->pending || u->is_evicting;
 }
 
 static void user_reap(struct message *m, void *owner)
@@ -333,7 +333,7 @@ int user_open(struct im_worker *w, struct span name, struct user **ret_user)
 
 void user_release(struct user *u)
 {
-    if (u->is_loaded && !u->sessions && !u->requests && !u->is_evicting)
+    if (u->is_loaded && !u->sessions && SLIST_EMPTY(&u->requests) && !u->is_evicting)
         user_unload(u);
     if (u->is_reaping || user_is_needed(u))
         return;
@@ -464,7 +464,7 @@ void user_row_forget(struct user *u, uint64_t index)
 
 bool user_is_binding(const struct user *u, struct span resource)
 {
-    for (const struct session_request *r = u->requests; r; r = r->next)
+    SLIST_EACH (r, &u->requests, entry)
         if (r->bound && span_is(resource, r->resource))
             return true;
     return false;

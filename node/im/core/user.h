@@ -16,6 +16,7 @@
 
 #include "base/event/mailbox.h"
 #include "base/util/hashmap.h"
+#include "base/util/list.h"
 #include "base/util/span.h"
 #include "node/im/core/contact_table.h"
 #include "node/im/core/subscribers.h"
@@ -45,8 +46,8 @@ struct user {
     struct subscribers *subscribers; /* while the roster is not loaded; may be NULL */
     struct hashmap rows;             /* index, 8 bytes, to struct user_row */
     struct hashmap seen_remote; /* remote full JIDs that local clients see: remote_presence.h */
-    struct session_request *requests; /* binds and resumes in progress */
-    size_t pending;                   /* outstanding answers that need this struct */
+    SLIST_HEAD(, session_request) requests; /* binds and resumes in progress */
+    size_t pending;                         /* outstanding answers that need this struct */
     struct message reap;
     struct user *evict_next; /* in the worker's cache eviction list */
     bool is_reaping, is_loaded, is_evicting;

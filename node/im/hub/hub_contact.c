@@ -47,7 +47,7 @@ static struct hub_contact *hub_contact_find(const struct hub_link *link, struct 
 
 bool hub_contact_is_watched(const struct im_worker *w, struct span user, struct span contact)
 {
-    for (const struct hub_link *link = w->hubs; link; link = link->next)
+    SLIST_EACH (link, &w->hubs, entry)
         if (hub_contact_find(link, user, contact))
             return true;
     return false;
@@ -95,7 +95,7 @@ void hub_contact_received(struct im_worker *w, struct span user, struct presence
     if (p->kind != PRESENCE_AVAILABLE && p->kind != PRESENCE_UNAVAILABLE &&
         p->kind != PRESENCE_FAULT)
         return;
-    for (const struct hub_link *link = w->hubs; link; link = link->next) {
+    SLIST_EACH (link, &w->hubs, entry) {
         const struct hashmap *contacts = hashmap_find(&link->contacts, user);
         struct hub_contact *c = contacts ? hashmap_find(contacts, im_bare(p->from)) : NULL;
         if (c)
@@ -126,7 +126,7 @@ void hub_contact_probe_peer(struct im_worker *w, uint64_t peer)
 {
     void *contacts = NULL, *value = NULL;
     struct span contact;
-    for (const struct hub_link *link = w->hubs; link; link = link->next)
+    SLIST_EACH (link, &w->hubs, entry)
         for (size_t position = 0; hashmap_next(&link->contacts, &position, NULL, &contacts);)
             for (size_t at = 0; hashmap_next(contacts, &at, &contact, &value);)
                 if (im_peer_of(w->im, contact) == peer)

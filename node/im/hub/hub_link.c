@@ -139,7 +139,8 @@ void hub_link_set_peer(struct im_worker *w, struct record_peers_node node)
 {
     if (w->publications.table)
         record_table_set_peer(w->publications.table, node);
-    for (const struct hub_link *link = w->hubs; link && hub_link_is_relay(w); link = link->next)
+    for (const struct hub_link *link = SLIST_FIRST(&w->hubs); link && hub_link_is_relay(w);
+         link = SLIST_NEXT(link, entry))
         hub_link_emit_peer(link, node);
 }
 
@@ -163,7 +164,7 @@ void hub_link_receive_record(struct im_worker *w, uint64_t from, const Live__Rec
     }
     uint8_t *bytes = mem_resized(NULL, live__record__get_packed_size(m), 1);
     const struct span packed = span_of(bytes, live__record__pack(m, bytes));
-    for (const struct hub_link *link = w->hubs; link; link = link->next) {
+    SLIST_EACH (link, &w->hubs, entry) {
         struct hub_link_note *n = hub_link_note_new(packed, SPAN_NONE);
         n->call.done = hub_link_record_done;
         n->node.id = from;
@@ -243,7 +244,7 @@ void hub_link_observe(struct hub_link *link, bool is_observing)
 
 bool hub_link_wants(const struct im_worker *w, struct span user)
 {
-    for (const struct hub_link *link = w->hubs; link; link = link->next)
+    SLIST_EACH (link, &w->hubs, entry)
         if (link->is_observing || hashmap_find(&link->watched, user))
             return true;
     return false;
@@ -274,7 +275,7 @@ static void hub_link_report(struct hub_link *link, struct span user,
 
 void hub_link_composed(struct im_worker *w, struct span user, const struct composition *c)
 {
-    for (struct hub_link *link = w->hubs; link; link = link->next) {
+    SLIST_EACH (link, &w->hubs, entry) {
         if (link->is_observing)
             hub_link_report(link, user, c);
         if (hashmap_find(&link->watched, user))
@@ -293,7 +294,7 @@ static void hub_link_reauthorize_done(struct hub_link_call *call, bool is_closed
 
 void hub_link_reauthorize(struct im_worker *w, struct span user, struct span contact)
 {
-    for (struct hub_link *link = w->hubs; link; link = link->next) {
+    SLIST_EACH (link, &w->hubs, entry) {
         /* An account change also affects the watchers that have this user as subscriber. */
         if (!hub_contact_reauthorize(link, user) && !hashmap_find(&link->watched, user) &&
             (contact.size || w != im_worker_of(w->im, user)))
@@ -310,8 +311,7 @@ static void hub_link_attach_run(struct hub_link_call *call)
 {
     struct hub_link *link = call->link;
     struct im_worker *w = link->worker;
-    link->next = w->hubs;
-    w->hubs = link;
+    SLIST_INSERT_HEAD(&w->hubs, link, entry);
     for (size_t i = 0; i < w->live_receive.peer_count && hub_link_is_relay(w); i++) {
         const struct live_receive_peer *peer = &w->live_receive.peers[i];
         if (peer->lost_ms == 0)
@@ -331,10 +331,8 @@ struct hub_link *hub_link_attach(struct im_hub *hub, struct loop *loop, struct i
 
 static void hub_link_detach_run(struct hub_link_call *call)
 {
-    struct hub_link *link = call->link, **at = &link->worker->hubs;
-    while (*at != link)
-        at = &(*at)->next;
-    *at = link->next;
+    struct hub_link *link = call->link;
+    SLIST_REMOVE(&link->worker->hubs, link, hub_link, entry);
     link->hub = NULL;
     hashmap_done(&link->watched);
     hub_contact_stop_all(link);

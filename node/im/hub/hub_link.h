@@ -11,6 +11,7 @@
 
 #include "base/event/mailbox.h"
 #include "base/util/hashmap.h"
+#include "base/util/list.h"
 #include "base/util/span.h"
 #include "node/im/presence/composition.h"
 #include "node/im/record/record_peers.h"
@@ -24,12 +25,12 @@ struct hub_link {
     struct im_worker *worker;
     struct im_hub *hub; /* NULL once it is detached */
     struct loop *hub_loop;
-    struct hub_link *next;    /* in the worker's list */
-    struct hashmap watched;   /* set of bare JIDs */
-    struct hashmap contacts;  /* see hub_contact.h */
-    struct hashmap observed;  /* signed-in user to whether DND is set */
-    struct hashmap receivers; /* id to struct hub_receiver_session */
-    size_t call_count;        /* running calls; the link outlives them */
+    SLIST_ENTRY(hub_link) entry; /* in the worker's list */
+    struct hashmap watched;      /* set of bare JIDs */
+    struct hashmap contacts;     /* see hub_contact.h */
+    struct hashmap observed;     /* signed-in user to whether DND is set */
+    struct hashmap receivers;    /* id to struct hub_receiver_session */
+    size_t call_count;           /* running calls; the link outlives them */
     bool is_observing;
 };
 
@@ -44,9 +45,9 @@ struct hub_link_call {
     void (*done)(struct hub_link_call *call, bool is_closed);
     /* Frees the object's members, on either thread. May be NULL. */
     void (*release)(struct hub_link_call *call);
-    struct hub_link *link;               /* for run() */
-    struct im_hub *hub;                  /* for done() */
-    struct hub_link_call *next, *former; /* the hub's unanswered requests */
+    struct hub_link *link;           /* for run() */
+    struct im_hub *hub;              /* for done() */
+    LIST_ENTRY(hub_link_call) entry; /* the hub's unanswered requests */
 };
 
 /* ---- On the hub's loop ------------------------------------------------------------------ */

@@ -35,19 +35,14 @@ struct hub_link *im_hub_link(const struct im_hub *hub, struct span actor)
 void im_hub_call(struct im_hub *hub, struct hub_link *link, struct hub_link_call *call)
 {
     call->hub = hub;
-    call->next = hub->calls;
-    if (call->next)
-        call->next->former = call;
-    hub->calls = call;
+    LIST_INSERT_HEAD(&hub->calls, call, entry);
     hub->call_count++;
     hub_link_post(link, call);
 }
 
 static void im_hub_unlist(struct im_hub *hub, struct hub_link_call *call)
 {
-    *(call->former ? &call->former->next : &hub->calls) = call->next;
-    if (call->next)
-        call->next->former = call->former;
+    LIST_REMOVE(call, entry);
     hub->call_count--;
 }
 
@@ -144,8 +139,8 @@ static void im_hub_detached_deliver(struct message *m, void *owner)
 
 void im_hub_close(struct im_hub *hub, void (*closed)(void *arg), void *arg)
 {
-    while (hub->calls) { /* each is freed when it returns, or by its worker */
-        struct hub_link_call *call = hub->calls;
+    while (!LIST_EMPTY(&hub->calls)) { /* each is freed when it returns, or by its worker */
+        struct hub_link_call *call = LIST_FIRST(&hub->calls);
         im_hub_unlist(hub, call);
         call->done(call, true);
     }

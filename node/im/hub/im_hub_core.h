@@ -8,6 +8,7 @@
 
 #include "base/event/wheel.h"
 #include "base/util/hashmap.h"
+#include "base/util/list.h"
 #include "node/im/hub/hub_link.h"
 #include "node/im/hub/im_hub.h"
 
@@ -17,7 +18,7 @@ struct im_hub {
     struct im *im;
     struct loop *loop;
     struct hub_link **links; /* by worker index */
-    struct hub_link_call *calls;
+    LIST_HEAD(, hub_link_call) calls;
     size_t call_count;
     struct record_peers peers;
     struct record_table *tables[RECORD_TABLE_KINDS];

@@ -6,6 +6,7 @@
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
 #include "node/im/hub/hub_contact.h"
@@ -20,7 +21,7 @@ enum { WATCHER_SWEEP_MS = 200, WATCHER_REQUEST_AGAIN_MS = 3000 };
 /* The watchers of one local presentity, or one user's watchers of a remote contact. */
 struct watcher_group {
     struct im_hub *hub;
-    struct watcher *first;
+    LIST_HEAD(, watcher) watchers;
     struct presence_state *state; /* NULL until the worker has sent it */
     bool is_iterated;
     size_t presentity_size; /* the start of the key */
@@ -62,7 +63,7 @@ struct presence_state *watcher_state(const struct watcher *w)
 
 static void watcher_release_group(struct watcher_group *g)
 {
-    if (g->first || g->is_iterated)
+    if (!LIST_EMPTY(&g->watchers) || g->is_iterated)
         return;
     watcher_link_group(g, false);
     hashmap_remove(&g->hub->groups, span_text(g->key));
@@ -78,8 +79,8 @@ static void watcher_each(struct im_hub *hub, struct span key,
     if (!g)
         return;
     g->is_iterated = true;
-    for (struct watcher *w = g->first; w; w = hub->next_watcher) {
-        hub->next_watcher = w->next;
+    for (struct watcher *w = LIST_FIRST(&g->watchers); w; w = hub->next_watcher) {
+        hub->next_watcher = LIST_NEXT(w, entry);
         const unsigned changes = visit(w, arg);
         if (changes)
             w->changed(w, changes);
@@ -246,11 +247,7 @@ void watcher_start(struct im_hub *hub, struct watcher *w, struct span presentity
         watcher_link_group(g, true);
     }
     w->group = g;
-    w->former = NULL;
-    w->next = g->first;
-    if (w->next)
-        w->next->former = w;
-    g->first = w;
+    LIST_INSERT_HEAD(&g->watchers, w, entry);
     w->is_asking = !w->is_resumed;
     watcher_authorize(w);
     if (w->is_asking)
@@ -263,9 +260,7 @@ void watcher_stop(struct watcher *w)
     if (!g)
         return;
     if (g->hub->next_watcher == w)
-        g->hub->next_watcher = w->next;
-    *(w->former ? &w->former->next : &g->first) = w->next;
-    if (w->next)
-        w->next->former = w->former;
+        g->hub->next_watcher = LIST_NEXT(w, entry);
+    LIST_REMOVE(w, entry);
     watcher_release_group(g);
 }

@@ -11,6 +11,7 @@
 
 #include <stdbool.h>
 
+#include "base/util/list.h"
 #include "base/util/span.h"
 #include "proto/presence/presence_state.h"
 
@@ -44,7 +45,7 @@ struct watcher {
     bool is_asking;
     enum watcher_permission permission; /* valid from watcher_start() on */
     struct watcher_group *group;
-    struct watcher *next, *former;
+    LIST_ENTRY(watcher) entry;
 };
 
 /* Starts watching and sets the permission. If watcher_state() is NULL afterwards, changed()

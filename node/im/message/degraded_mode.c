@@ -17,10 +17,8 @@
 static void degraded_mode_each_session(struct im_worker *w, void (*each)(struct session *s))
 {
     void *value = NULL;
-    for (struct session *s = w->leaving, *next = NULL; s; s = next) {
-        next = s->leaving_next;
+    LIST_EACH_SAFE (s, &w->leaving, leaving)
         each(s);
-    }
     /* each() may follow the feed and so remove sessions from the map (feed.h). */
     struct session **sessions = mem_zeroed(hashmap_count(&w->sessions) + 1, sizeof(void *));
     size_t count = 0;

@@ -29,9 +29,9 @@ static void degraded_send_send(struct pending_op *op)
 {
     struct session *s = op->session;
     struct actor_msg *msg = actor_msg_new(ACTOR_MSG_PACKET);
-    const struct pending_op *former = op->previous;
+    const struct pending_op *former = TAILQ_BEFORE(&s->ops, op, entry);
     while (former && !(former->packet && span_equal(former->target, op->target)))
-        former = former->previous;
+        former = TAILQ_BEFORE(&s->ops, former, entry);
     actor_msg_add_user(msg, op->target);
     msg->packet = packet_new(op->packet);
     msg->packet->former_n = former ? former->n : 0;
@@ -43,7 +43,7 @@ static void degraded_send_send(struct pending_op *op)
 static void degraded_send_early_copies(struct session *s)
 {
     const uint64_t now_ms = im_worker_now_ms(s->worker);
-    for (struct pending_op *op = s->ops; op; op = op->next) {
+    TAILQ_EACH (op, &s->ops, entry) {
         if (!op->packet || op->is_early_taken || op->is_spooling || now_ms < op->early_ms ||
             !degraded_send_may_send(op))
             continue;
@@ -142,7 +142,8 @@ bool degraded_send_holds(const struct pending_op *op)
 
     if (!spool || !degraded_send_is_spoolable(op))
         return degraded_send_awaits_commit(s);
-    for (const struct pending_op *at = s->ops; at != op; at = at->next)
+    for (const struct pending_op *at = TAILQ_FIRST(&s->ops); at != op;
+         at = TAILQ_NEXT(at, entry))
         if (at->is_spooling)
             return true;
     return s->spool_sequence > spool_committed(spool);
@@ -166,7 +167,7 @@ static void degraded_send_refuse(struct pending_op *op)
 /* Whether this message or an earlier one of its session has an unanswered proposal. */
 static bool degraded_send_is_in_flight(const struct pending_op *op)
 {
-    for (; op; op = op->previous)
+    for (; op; op = TAILQ_BEFORE(&op->session->ops, op, entry))
         if (op->is_flying && !op->is_withdrawn && degraded_send_is_spoolable(op))
             return true;
     return false;
@@ -198,9 +199,9 @@ void degraded_send_divert(struct session *s)
         return;
     s->is_diverting = true;
     /* Completing an operation may free others, so the search restarts each time. */
-    for (struct pending_op *op = s->ops; op;) {
+    for (struct pending_op *op = TAILQ_FIRST(&s->ops); op;) {
         if (!degraded_send_must_divert(op, is_spool_required)) {
-            op = op->next;
+            op = TAILQ_NEXT(op, entry);
             continue;
         }
         op->is_withdrawn = true;
@@ -209,7 +210,7 @@ void degraded_send_divert(struct session *s)
             degraded_send_spool(op);
         else
             degraded_send_refuse(op);
-        op = s->ops;
+        op = TAILQ_FIRST(&s->ops);
     }
     s->is_diverting = false;
 }
@@ -230,9 +231,9 @@ void degraded_send_session(struct session *s)
 
 void degraded_send_taken(struct session *s, uint64_t n, const struct sendmarks_mark *by)
 {
-    struct pending_op *op = s->ops;
+    struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && !(op->packet && op->n == n))
-        op = op->next;
+        op = TAILQ_NEXT(op, entry);
     if (!op)
         return;
     op->is_early_taken = true;

@@ -9,6 +9,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "node/im/core/im_worker.h"
@@ -93,7 +94,7 @@ struct trace_pending {
     struct message message; /* must be first; posted to the worker */
     struct im *im;
     struct admin_hooks_trace *ask;
-    struct trace_pending *next;
+    SLIST_ENTRY(trace_pending) entry;
     struct im_worker *worker;
     struct wheel_timer timer;
     uint64_t ticket;
@@ -143,10 +144,7 @@ static void trace_close(struct trace_pending *q)
 
 static void trace_finish(struct trace_pending *q)
 {
-    struct trace_pending **link = &q->worker->trace.questions;
-    while (*link != q)
-        link = &(*link)->next;
-    *link = q->next;
+    SLIST_REMOVE(&q->worker->trace.questions, q, trace_pending, entry);
     trace_close(q);
 }
 
@@ -177,13 +175,13 @@ static void trace_answer_node(struct im_worker *w, uint64_t to, const Live__Note
 
 void trace_receive(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
-    struct trace_pending *q = w->trace.questions;
+    struct trace_pending *q = SLIST_FIRST(&w->trace.questions);
     if (!note->trace->is_answer) {
         trace_answer_node(w, from, note);
         return;
     }
     while (q && q->ticket != note->trace->ticket)
-        q = q->next;
+        q = SLIST_NEXT(q, entry);
     if (!q)
         return;
     trace_take(q->ask, note->trace);
@@ -202,8 +200,7 @@ static void trace_begin(struct message *message, void *owner)
     q->worker = w;
     q->ticket = question.ticket = ++w->trace.last_ticket;
     q->missing_count = w->is_open && !w->is_closing ? w->peer_count : 0;
-    q->next = w->trace.questions;
-    w->trace.questions = q;
+    SLIST_INSERT_HEAD(&w->trace.questions, q, entry);
     trace_gather(w, span_text(q->ask->user), &arena, &own);
     trace_take(q->ask, &own);
     if (q->missing_count == 0) {
@@ -237,8 +234,8 @@ int trace_ask(struct im *im, struct admin_hooks_trace *ask)
 void trace_done(struct im_worker *w)
 {
     struct trace_pending *q;
-    while ((q = w->trace.questions)) {
-        w->trace.questions = q->next;
+    while ((q = SLIST_FIRST(&w->trace.questions))) {
+        SLIST_REMOVE_HEAD(&w->trace.questions, entry);
         trace_close(q);
     }
     free(w->trace.entries);

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "base/event/wheel.h"
+#include "base/util/list.h"
 #include "base/util/span.h"
 #include "presenced/live/v1/live.pb-c.h"
 
@@ -52,7 +53,7 @@ struct trace_entry {
 struct trace {
     struct trace_entry *entries; /* a ring of TRACE_MAX */
     uint64_t count;              /* total ever added */
-    struct trace_pending *questions;
+    SLIST_HEAD(, trace_pending) questions;
     uint64_t last_ticket;
 };
 

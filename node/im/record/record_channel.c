@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/link/cluster_types.h"
 #include "cluster/link/link_batch.h"
@@ -24,7 +25,7 @@ struct record_channel_batch {
 };
 
 struct record_channel_ping {
-    struct record_channel_ping *next;
+    SLIST_ENTRY(record_channel_ping) entry;
     struct record_channel *channel;
     struct record_table_wait *waits;
     struct wheel_timer timer;
@@ -82,10 +83,7 @@ static void record_channel_complete(struct record_channel *c, struct record_tabl
 static void record_channel_ping_end(struct record_channel_ping *ping)
 {
     struct record_channel *c = ping->channel;
-    struct record_channel_ping **link = &c->pings;
-    while (*link != ping)
-        link = &(*link)->next;
-    *link = ping->next;
+    SLIST_REMOVE(&c->pings, ping, record_channel_ping, entry);
     wheel_cancel(loop_wheel(c->loop), &ping->timer);
     record_channel_complete(c, ping->waits);
     free(ping);
@@ -116,14 +114,13 @@ static void record_channel_ping_all(struct record_channel *c, struct span key,
                                     struct record_table_wait *waits)
 {
     struct record_channel_ping *ping = mem_zeroed(1, sizeof(*ping) + key.size);
-    ping->next = c->pings;
     ping->channel = c;
     ping->waits = waits;
     ping->timer = (struct wheel_timer){.expired = record_channel_ping_step, .arg = ping};
     ping->key_size = key.size;
     if (key.size)
         memcpy(ping->key, key.ptr, key.size);
-    c->pings = ping;
+    SLIST_INSERT_HEAD(&c->pings, ping, entry);
     record_channel_ping_step(&ping->timer, ping);
 }
 
@@ -137,8 +134,9 @@ void record_channel_ping(struct record_channel *c, struct span key,
 void record_channel_pong(struct record_channel *c, uint64_t node, uint64_t id)
 {
     const uint64_t bit = record_peers_bit(&c->peers, node);
-    for (struct record_channel_ping *ping = c->pings, *next = NULL; ping; ping = next) {
-        next = ping->next;
+    for (struct record_channel_ping *ping = SLIST_FIRST(&c->pings), *next = NULL; ping;
+         ping = next) {
+        next = SLIST_NEXT(ping, entry);
         if (id == 0 || ping->id == id)
             ping->missing &= ~bit;
         if (ping->id && !ping->missing)
@@ -228,8 +226,8 @@ void record_channel_close(struct record_channel *c, void (*closed)(void *arg), v
     record_channel_flush(c);
     c->closed = closed;
     c->closed_arg = arg;
-    while (c->pings)
+    while (!SLIST_EMPTY(&c->pings))
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): each is unlinked before it is freed */
-        record_channel_ping_end(c->pings);
+        record_channel_ping_end(SLIST_FIRST(&c->pings));
     record_channel_ask_turn(c);
 }

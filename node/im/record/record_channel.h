@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/event/mailbox.h"
+#include "base/util/list.h"
 #include "base/util/span.h"
 #include "node/im/record/record_peers.h"
 #include "node/im/record/record_table.h"
@@ -32,7 +33,7 @@ struct record_channel {
     struct record_peers peers;
 
     struct record_channel_batch *open;
-    struct record_channel_ping *pings;
+    SLIST_HEAD(, record_channel_ping) pings;
     struct record_table_wait *ready, *last_ready; /* complete at the end of the iteration */
     struct message turn;
     uint64_t ping_count;

@@ -168,9 +168,9 @@ struct span rooms_nick(const struct session *s, struct span room)
 
 bool rooms_has_any(const struct session *s)
 {
-    const struct pending_op *op = s->ops;
+    const struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && !(op->command && op->command->body_case == STORE__COMMAND__BODY_ROOM_ENTER))
-        op = op->next;
+        op = TAILQ_NEXT(op, entry);
     return s->attendances || op;
 }
 

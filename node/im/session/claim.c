@@ -37,18 +37,14 @@ struct session_request *claim_new(struct im_worker *w, struct span user,
 void claim_attach_user(struct session_request *r, struct user *u)
 {
     r->user = u;
-    r->next = u->requests;
-    u->requests = r;
+    SLIST_INSERT_HEAD(&u->requests, r, entry);
 }
 
 void claim_free(struct session_request *r)
 {
     struct im_worker *w = r->worker;
     if (r->user) {
-        struct session_request **link = &r->user->requests;
-        while (*link != r)
-            link = &(*link)->next;
-        *link = r->next;
+        SLIST_REMOVE(&r->user->requests, r, session_request, entry);
         user_release(r->user);
     }
     wheel_cancel(loop_wheel(w->loop), &r->retry);

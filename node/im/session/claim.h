@@ -12,6 +12,7 @@
 
 #include "base/event/mailbox.h"
 #include "base/event/wheel.h"
+#include "base/util/list.h"
 #include "node/im/session/session.h"
 #include "node/im/session/takeover.h"
 #include "node/im/sync/live_receive.h"
@@ -21,9 +22,9 @@
 struct user;
 
 struct session_request {
-    struct proposal proposal;     /* must be first */
-    struct message later;         /* defers the answer until after the current callback */
-    struct session_request *next; /* in the user's list */
+    struct proposal proposal;           /* must be first */
+    struct message later;               /* defers the answer until after the current callback */
+    SLIST_ENTRY(session_request) entry; /* in the user's list */
     struct im_worker *worker;
     struct user *user; /* NULL when resuming a session that is no longer alive */
     char *user_name;

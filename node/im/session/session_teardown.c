@@ -37,11 +37,9 @@ void session_teardown_free(struct session *s)
 {
     struct im_worker *w = s->worker;
     struct user *u = s->user;
-    assert(!s->ops);
-    if (s->leaving_where)
-        *s->leaving_where = s->leaving_next;
-    if (s->leaving_next)
-        s->leaving_next->leaving_where = s->leaving_where;
+    assert(TAILQ_EMPTY(&s->ops));
+    if (LIST_IS_LINKED(s, leaving))
+        LIST_REMOVE(s, leaving);
     wheel_cancel(loop_wheel(w->loop), &s->timer);
     fanout_limit_done(s);
     progress_forget(s);
@@ -118,7 +116,7 @@ static void session_teardown_propose(struct session *s)
 
 void session_teardown_settle(struct session *s)
 {
-    if (!s->is_ending || s->ops || s->claim_count || s->is_teardown_sent)
+    if (!s->is_ending || !TAILQ_EMPTY(&s->ops) || s->claim_count || s->is_teardown_sent)
         return;
     s->is_teardown_sent = true;
     const bool is_ended = s->end == SESSION_END_REPLACED || s->end == SESSION_END_REMOVED;
@@ -177,11 +175,7 @@ static void session_teardown_leave(struct session *s, enum session_end why)
         w->temporary.unsubscribe(s, SPAN_NONE);
     s->is_ending = true;
     s->end = why;
-    s->leaving_next = w->leaving;
-    s->leaving_where = &w->leaving;
-    if (w->leaving)
-        w->leaving->leaving_where = &s->leaving_next;
-    w->leaving = s;
+    LIST_INSERT_HEAD(&w->leaving, s, leaving);
     if (!s->frontend)
         im_worker_count(w, IM_GAUGE_DETACHED, -1);
     hashmap_remove(&w->sessions, session_info_id(s));
@@ -251,7 +245,8 @@ void session_teardown_end(struct session *s, enum session_end why)
 
 void session_teardown_give_up(struct im_worker *w)
 {
-    for (struct session *s = w->leaving; s && w->outage.is_on; s = s->leaving_next) {
+    for (struct session *s = LIST_FIRST(&w->leaving); s && w->outage.is_on;
+         s = LIST_NEXT(s, leaving)) {
         degraded_send_divert(s);
         session_input_drop(s); /* unacknowledged, so the client resends it */
         session_teardown_settle(s);

@@ -15,9 +15,9 @@
 
 static struct pending_op *hold_queue_find_sent(const struct session *s, uint64_t n)
 {
-    struct pending_op *op = s->ops;
+    struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && !(op->is_telling && (n == 0 || op->n == n)))
-        op = op->next;
+        op = TAILQ_NEXT(op, entry);
     return op;
 }
 
@@ -56,7 +56,7 @@ void hold_queue_stop_sending(struct session *s)
 
 bool hold_queue_has_held(const struct session *s, uint64_t n)
 {
-    for (const struct pending_op *op = s->ops; op; op = op->next)
+    TAILQ_EACH (op, &s->ops, entry)
         if (op->n <= n && !op->is_telling)
             return true;
     return false;
@@ -197,9 +197,9 @@ void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n
                          const struct sendmarks_mark *by)
 {
     struct session *s = hashmap_find(&w->sessions, session_id);
-    struct pending_op *op = s ? s->ops : NULL;
+    struct pending_op *op = s ? TAILQ_FIRST(&s->ops) : NULL;
     while (op && !(op->n == n && wheel_is_set(&op->reserving)))
-        op = op->next;
+        op = TAILQ_NEXT(op, entry);
     if (!op) {
         hold_queue_release_late(w, by);
         return;
@@ -224,7 +224,8 @@ bool hold_queue_holds(struct pending_op *op)
     bool is_behind_one = false;
     if (!op->packet)
         return false;
-    for (const struct pending_op *at = s->ops; at != op; at = at->next) {
+    for (const struct pending_op *at = TAILQ_FIRST(&s->ops); at != op;
+         at = TAILQ_NEXT(at, entry)) {
         const bool is_to_same = span_equal(at->target, op->target);
         if (is_to_same &&
             (at->msg || (pending_op_is_transient(at) && !pending_op_is_transient(op))))
@@ -240,9 +241,9 @@ bool hold_queue_holds(struct pending_op *op)
 
 static struct pending_op *hold_queue_behind(const struct session *s, uint64_t n)
 {
-    struct pending_op *op = s->ops;
+    struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && !(op->msg && op->behind == n))
-        op = op->next;
+        op = TAILQ_NEXT(op, entry);
     return op;
 }
 
@@ -265,10 +266,10 @@ void hold_queue_release(struct session *s, uint64_t n)
 
 static struct pending_op *hold_queue_outdated(const struct session *s, struct span bare)
 {
-    struct pending_op *op = s->ops;
+    struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && !(op->msg && op->msg->kind == ACTOR_MSG_PRESENCE && !op->msg->is_directed &&
                    span_equal(op->target, bare)))
-        op = op->next;
+        op = TAILQ_NEXT(op, entry);
     return op;
 }
 

@@ -17,26 +17,14 @@ struct pending_op *pending_op_new(struct session *s, uint64_t n)
     op->session = s;
     op->worker = s->worker;
     op->n = n;
-    op->previous = s->ops_tail;
-    if (s->ops_tail)
-        s->ops_tail->next = op;
-    else
-        s->ops = op;
-    s->ops_tail = op;
+    TAILQ_APPEND(&s->ops, op, entry);
     return op;
 }
 
 void pending_op_free(struct session *s, struct pending_op *op)
 {
-    assert((op == s->ops) == !op->previous);
-    if (op->previous)
-        op->previous->next = op->next;
-    else
-        s->ops = op->next;
-    if (op->next)
-        op->next->previous = op->previous;
-    else
-        s->ops_tail = op->previous;
+    assert(op->session == s);
+    TAILQ_REMOVE(&s->ops, op, entry);
     order_barrier_forget(&op->barrier);
     wheel_cancel(loop_wheel(op->worker->loop), &op->reserving);
     op->worker->uncommitted_count -= op->packet != NULL;
@@ -75,7 +63,7 @@ void pending_op_add_taker(struct pending_op *op, const struct sendmarks_mark *by
 
 bool pending_op_is_there(const struct session *s, uint64_t n)
 {
-    for (const struct pending_op *at = s->ops; at; at = at->next)
+    TAILQ_EACH (at, &s->ops, entry)
         if (at->n == n)
             return true;
     return false;
@@ -90,7 +78,7 @@ bool pending_op_waits(const struct pending_op *op)
 uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t before)
 {
     uint64_t n = 0;
-    for (const struct pending_op *at = s->ops; at; at = at->next)
+    TAILQ_EACH (at, &s->ops, entry)
         if (at->packet && span_equal(bare, at->target) && (before == 0 || at->n < before))
             n = at->n;
     return n;
@@ -98,9 +86,9 @@ uint64_t pending_op_barrier(const struct session *s, struct span bare, uint64_t 
 
 uint64_t pending_op_newest_message(const struct session *s)
 {
-    const struct pending_op *at = s->ops_tail;
+    const struct pending_op *at = TAILQ_TAIL(&s->ops, entry);
     while (at && !at->packet)
-        at = at->previous;
+        at = TAILQ_BEFORE(&s->ops, at, entry);
     return at ? at->n : 0;
 }
 

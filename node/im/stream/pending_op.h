@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "base/event/wheel.h"
+#include "base/util/list.h"
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/packet.h"
@@ -29,9 +30,9 @@ struct presence;
 enum { PENDING_OP_TAKERS_MAX = 4 }; /* further recipient sessions may see a message twice */
 
 struct pending_op {
-    struct proposal proposal;           /* must be first; for a command */
-    struct pending_op *next, *previous; /* in the session's list, in arrival order */
-    struct session *session;            /* NULL: the operation was freed while in flight */
+    struct proposal proposal;      /* must be first; for a command */
+    TAILQ_ENTRY(pending_op) entry; /* in the session's list, in arrival order */
+    struct session *session;       /* NULL: the operation was freed while in flight */
     struct im_worker *worker;
     uint64_t n;
     struct packet *packet;     /* a message for the log */

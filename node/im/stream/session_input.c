@@ -491,7 +491,7 @@ void session_input_abandon(struct session *s)
 
 static bool session_input_is_flying(const struct session *s, uint64_t n)
 {
-    for (const struct pending_op *at = s->ops; at; at = at->next)
+    TAILQ_EACH (at, &s->ops, entry)
         if (at->n == n && (at->is_flying || at->is_spooling))
             return true;
     return false;
@@ -499,10 +499,10 @@ static bool session_input_is_flying(const struct session *s, uint64_t n)
 
 static struct pending_op *session_input_droppable(const struct session *s)
 {
-    struct pending_op *op = s->ops;
+    struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && (op->is_flying || op->is_spooling ||
                   (op->msg && session_input_is_flying(s, op->behind))))
-        op = op->next;
+        op = TAILQ_NEXT(op, entry);
     return op;
 }
 

@@ -30,8 +30,10 @@ struct live_send_post {
     struct cluster_post post; /* must be first */
     struct live_send *live_send;
     struct live_send_way *way; /* NULL: to all nodes */
-    /* The node's list; next also links the failed batches. */
-    struct live_send_post *next, *former;
+    union {                    /* a batch fails only after it has left its node's list */
+        TAILQ_ENTRY(live_send_post) entry;
+        struct live_send_post *next_broken;
+    };
     uint64_t number, departed_ms;
     struct live_send_wait *waits;
     struct live_send_effect *effects;
@@ -82,7 +84,7 @@ static void live_send_again(struct wheel_timer *t, void *arg)
     o->broken = NULL;
     while (next) {
         struct live_send_post *p = next;
-        next = p->next;
+        next = p->next_broken;
         for (size_t i = 0; i < p->effect_count; i++) {
             struct session *s = hashmap_find(
                 &o->worker->sessions, span_of(p->effects[i].session_id, SESSION_ID_SIZE));
@@ -99,7 +101,7 @@ static void live_send_again(struct wheel_timer *t, void *arg)
  * are resent after a delay. */
 static void live_send_keep_broken(struct live_send *o, struct live_send_post *p)
 {
-    p->next = o->broken;
+    p->next_broken = o->broken;
     o->broken = p;
     if (!wheel_is_set(&o->again))
         wheel_set(loop_wheel(o->worker->loop), &o->again,
@@ -113,9 +115,9 @@ static struct live_send_way *live_send_way(struct live_send *o, uint64_t node)
     struct live_send_way *free_one = NULL;
     for (size_t i = 0; i < LIVE_SEND_WAYS_MAX; i++) {
         struct live_send_way *way = &o->ways[i];
-        if (way->newest && way->node == node)
+        if (!TAILQ_EMPTY(&way->posts) && way->node == node)
             return way;
-        if (!way->newest && !free_one)
+        if (TAILQ_EMPTY(&way->posts) && !free_one)
             free_one = way;
     }
     if (free_one)
@@ -131,12 +133,7 @@ static void live_send_depart(struct live_send *o, struct live_send_post *p)
     p->way = p->post.to ? live_send_way(o, p->post.to) : NULL;
     if (!p->way)
         return;
-    p->former = p->way->newest;
-    if (p->former)
-        p->former->next = p;
-    else
-        p->way->oldest = p;
-    p->way->newest = p;
+    TAILQ_APPEND(&p->way->posts, p, entry);
 }
 
 static void live_send_arrive(struct live_send *o, struct live_send_post *p)
@@ -145,14 +142,7 @@ static void live_send_arrive(struct live_send *o, struct live_send_post *p)
     o->worker->pending--;
     if (!p->way)
         return;
-    if (p->next)
-        p->next->former = p->former;
-    else
-        p->way->newest = p->former;
-    if (p->former)
-        p->former->next = p->next;
-    else
-        p->way->oldest = p->next;
+    TAILQ_REMOVE(&p->way->posts, p, entry);
     live_send_release(p);
 }
 
@@ -161,13 +151,14 @@ bool live_send_wait(struct live_send *o, uint64_t to, uint64_t last_post,
 {
     const struct live_send_way *way = to ? live_send_way(o, to) : NULL;
     const uint64_t now_ms = im_worker_now_ms(o->worker);
-    if (!way || (way->oldest && now_ms - way->oldest->departed_ms > LIVE_SEND_SLOW_MS))
+    const struct live_send_post *oldest = way ? TAILQ_FIRST(&way->posts) : NULL;
+    if (!way || (oldest && now_ms - oldest->departed_ms > LIVE_SEND_SLOW_MS))
         return false;
-    struct live_send_post *p = way->newest;
+    struct live_send_post *p = TAILQ_TAIL(&way->posts, entry);
     if (o->open && o->open->post.to == to && o->open->number <= last_post)
         p = o->open;
     while (p && p->number > last_post)
-        p = p->former;
+        p = TAILQ_BEFORE(&way->posts, p, entry);
     if (!p)
         return false;
     wait->next = p->waits;
@@ -493,7 +484,7 @@ void live_send_done(struct live_send *o)
     wheel_cancel(loop_wheel(o->worker->loop), &o->again);
     while (o->broken) {
         struct live_send_post *p = o->broken;
-        o->broken = p->next;
+        o->broken = p->next_broken;
         live_send_post_free(p);
     }
     struct live_send_post *unsaid = o->open;

@@ -15,6 +15,7 @@
 
 #include "base/event/mailbox.h"
 #include "base/event/wheel.h"
+#include "base/util/list.h"
 #include "base/util/strbuf.h"
 #include "node/im/core/packet.h"
 #include "node/im/session/session.h"
@@ -37,7 +38,7 @@ enum {
 /* The batches in flight to one node. */
 struct live_send_way {
     uint64_t node;
-    struct live_send_post *oldest, *newest; /* NULL: none, and the slot is free */
+    TAILQ_HEAD(, live_send_post) posts; /* the oldest first; empty: the slot is free */
 };
 
 /* A wait for another node's acknowledgement. Embed it. */

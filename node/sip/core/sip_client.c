@@ -6,6 +6,7 @@
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/sip/core/sip_random.h"
 #include "node/sip/transport/sip_connection.h"
@@ -27,9 +28,9 @@ enum {
 
 struct sip_client {
     struct sip_context *context;
-    struct sip_client_call *calls; /* all of them */
-    struct hashmap branches;       /* calls that await a response */
-    struct hashmap udp_only;       /* hops that recently refused TCP */
+    LIST_HEAD(, sip_client_call) calls; /* all of them */
+    struct hashmap branches;            /* calls that await a response */
+    struct hashmap udp_only;            /* hops that recently refused TCP */
     uint64_t udp_only_since_ms;
     struct strbuf text;
     struct metric *sent[SIPMSG_METHODS], *retransmitted, *timeouts, *errors;
@@ -38,7 +39,7 @@ struct sip_client {
 struct sip_client_call {
     struct sip_connection_waiter waiter; /* must be first */
     struct sip_client *client;
-    struct sip_client_call *next, **where;
+    LIST_ENTRY(sip_client_call) entry;
     sip_client_done_fn done;
     void *arg;
     struct wheel_timer timer;
@@ -83,9 +84,7 @@ void sip_client_cancel(struct sip_client_call *call)
         return;
     call_end_attempt(call);
     sip_locator_cancel(call->query);
-    *call->where = call->next;
-    if (call->next)
-        call->next->where = call->where;
+    LIST_REMOVE(call, entry);
     free(call->found);
     free(call);
 }
@@ -385,8 +384,6 @@ struct sip_client_call *sip_client_send(struct sip_context *context,
     *call = (struct sip_client_call){
         .waiter.lost = call_connection_lost,
         .client = client,
-        .next = client->calls,
-        .where = &client->calls,
         .done = done,
         .arg = arg,
         .timer = {.expired = call_timer_expired, .arg = call},
@@ -404,9 +401,7 @@ struct sip_client_call *sip_client_send(struct sip_context *context,
     call->next_uri = call_keep(&room, next_uri);
     call->tls_name = call_keep(&room, name).ptr;
     call->tls_ca = call_keep(&room, ca).ptr;
-    if (call->next)
-        call->next->where = &call->next;
-    client->calls = call;
+    LIST_INSERT_HEAD(&client->calls, call, entry);
     metric_add(client->sent[request->method], 1);
     call_begin(call);
     return call;
@@ -465,10 +460,8 @@ struct sip_client *sip_client_new(struct sip_context *context)
 
 void sip_client_free(struct sip_client *client)
 {
-    for (struct sip_client_call *call = client->calls, *next; call; call = next) {
-        next = call->next;
+    LIST_EACH_SAFE (call, &client->calls, entry)
         sip_client_cancel(call);
-    }
     hashmap_done(&client->branches);
     hashmap_done(&client->udp_only);
     strbuf_done(&client->text);

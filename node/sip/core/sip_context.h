@@ -9,6 +9,7 @@
 #pragma once
 
 #include "base/event/loop.h"
+#include "base/util/list.h"
 #include "proto/sip/sipmsg.h"
 
 struct admin_server;
@@ -47,7 +48,7 @@ struct sip_context {
     struct sip_client *client;
     struct sip_subscribers *subscribers;
     struct sip_sources *sources;
-    struct sip_store_proposal *proposals;
+    LIST_HEAD(, sip_store_proposal) proposals;
     struct sip_registrar *registrar; /* NULL on a telephony node */
     struct sip_notifier *notifier;   /* likewise */
 };

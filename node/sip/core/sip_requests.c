@@ -2,6 +2,7 @@
 #include "node/sip/core/sip_requests.h"
 
 #include "base/sys/metric.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/sip/core/sip_keepalive.h"
 #include "node/sip/transport/sip_transport.h"
@@ -22,7 +23,7 @@ struct server_txn {
 struct open_request {
     struct sip_incoming incoming; /* must be first */
     struct sipmsg *message;
-    struct open_request *next, **where; /* where: NULL until it is given to a handler */
+    LIST_ENTRY(open_request) entry; /* linked once it is given to a handler */
     uint64_t request_key, branch_key;
     struct server_txn *txn; /* NULL: stateless */
 };
@@ -31,7 +32,7 @@ struct sip_requests {
     struct sip_context *context;
     struct sip_keepalives *keepalives;
     struct hashmap txns;
-    struct open_request *open;
+    LIST_HEAD(, open_request) open;
     size_t open_count, kept_size;
     struct server_txn *oldest, *newest; /* completed; all have the same lifetime */
     struct wheel_timer timer;
@@ -89,10 +90,8 @@ static void requests_keep(struct sip_requests *r, struct server_txn *txn)
 
 static void requests_release(struct open_request *o)
 {
-    if (o->where) {
-        *o->where = o->next;
-        if (o->next)
-            o->next->where = o->where;
+    if (LIST_IS_LINKED(o, entry)) {
+        LIST_REMOVE(o, entry);
         o->incoming.context->requests->open_count--;
     }
     arena_done(&o->incoming.arena);
@@ -163,11 +162,7 @@ bool sip_requests_begin(struct sip_incoming *request)
         sip_incoming_reply_status(request, 503, "Too many requests are in progress");
         return false;
     }
-    o->next = r->open;
-    o->where = &r->open;
-    if (o->next)
-        o->next->where = &o->next;
-    r->open = o;
+    LIST_INSERT_HEAD(&r->open, o, entry);
     r->open_count++;
     if (request->admitted == SIP_ADMIT_ANYONE)
         return true;
@@ -227,8 +222,9 @@ struct sip_requests *sip_requests_new(struct sip_context *context)
 
 void sip_requests_free(struct sip_requests *requests)
 {
-    while (requests->open)
-        sip_incoming_reply_status(&requests->open->incoming, 503, "This node is stopping");
+    while (!LIST_EMPTY(&requests->open))
+        sip_incoming_reply_status(&LIST_FIRST(&requests->open)->incoming, 503,
+                                  "This node is stopping");
     while (requests->oldest)
         requests_drop_oldest(requests);
     wheel_cancel(loop_wheel(requests->context->loop), &requests->timer);

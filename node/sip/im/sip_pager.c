@@ -6,6 +6,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "node/im/core/im.h"
@@ -19,21 +20,14 @@
 #include "replication/replica.h"
 
 struct sip_pager {
-    struct sip_pager_call *calls;
+    LIST_HEAD(, sip_pager_call) calls;
 };
 
 /* A request whose message is being committed. It outlives the module. */
 struct sip_pager_call {
-    struct sip_pager_call *next, **where;
+    LIST_ENTRY(sip_pager_call) entry;
     struct sip_incoming *request; /* NULL once the module has closed */
 };
-
-static void sip_pager_unlink(struct sip_pager_call *call)
-{
-    *call->where = call->next;
-    if (call->next)
-        call->next->where = call->where;
-}
 
 static void sip_pager_answer(struct sip_incoming *request, int rc, const char *reason)
 {
@@ -51,7 +45,7 @@ static void sip_pager_sent(void *arg, int rc, const char *reason)
 {
     struct sip_pager_call *call = arg;
     if (call->request) {
-        sip_pager_unlink(call);
+        LIST_REMOVE(call, entry);
         sip_pager_answer(call->request, rc, reason);
     }
     free(call);
@@ -102,10 +96,8 @@ static void sip_pager_send(struct sip_pager *pager, struct sip_incoming *request
                                       lang.size && sip_text_is_token(lang) ? lang : SPAN_NONE,
                                   .body = strbuf_span(&payload)};
     struct sip_pager_call *call = mem_zeroed(1, sizeof(*call));
-    *call = (struct sip_pager_call){pager->calls, &pager->calls, request};
-    if (call->next)
-        call->next->where = &call->next;
-    pager->calls = call;
+    call->request = request;
+    LIST_INSERT_HEAD(&pager->calls, call, entry);
     hub_send_message(request->context->hub, &fields, sip_pager_sent, call);
 }
 
@@ -148,7 +140,7 @@ static void *sip_pager_open(struct sip_context *context)
 static void sip_pager_close(void *state)
 {
     struct sip_pager *pager = state;
-    for (struct sip_pager_call *call = pager->calls; call; call = call->next)
+    LIST_EACH (call, &pager->calls, entry)
         sip_pager_answer(STEAL(call->request), ERR_CLOSED, NULL);
     free(pager);
 }

@@ -6,6 +6,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/services/telephony/phone/phone_state.h"
 #include "node/sip/core/sip_sources.h"
@@ -28,7 +29,7 @@ enum {
 /* A change that waits for its commit. It outlives the module if that closes first. */
 struct line_commit {
     struct proposal proposal; /* must be first */
-    struct line_commit *next, **previous;
+    LIST_ENTRY(line_commit) entry;
     struct sip_incoming *request; /* NULL after the module has closed */
     char etag[2 * LINE_PUBLISH_ETAG_BYTES + 1];
     uint32_t expires;
@@ -36,7 +37,7 @@ struct line_commit {
 
 struct line_publisher {
     struct sip_context *context;
-    struct line_commit *commits;
+    LIST_HEAD(, line_commit) commits;
 };
 
 /* One request while it is turned into a batch. */
@@ -202,9 +203,7 @@ static void line_commit_answered(struct proposal *proposal, void *owner)
 
     (void)owner;
     if (commit->request) {
-        *commit->previous = commit->next;
-        if (commit->next)
-            commit->next->previous = commit->previous;
+        LIST_REMOVE(commit, entry);
         sip_text_add_header(&headers, "SIP-ETag", span_text(commit->etag));
         sip_text_add_number(&headers, "Expires", commit->expires);
         if (is_done)
@@ -234,11 +233,7 @@ static void line_commit_begin(struct line_publisher *publisher, struct line_chan
         return;
     }
     commit->request = c->request;
-    commit->next = publisher->commits;
-    commit->previous = &publisher->commits;
-    if (commit->next)
-        commit->next->previous = &commit->next;
-    publisher->commits = commit;
+    LIST_INSERT_HEAD(&publisher->commits, commit, entry);
     commit->proposal.home = c->request->context->loop;
     commit->proposal.answered = line_commit_answered;
     proposal_fill(&commit->proposal, object_batch_command(&c->batch));
@@ -323,7 +318,7 @@ static void *line_publish_open(struct sip_context *context)
 static void line_publish_close(void *state)
 {
     struct line_publisher *publisher = state;
-    for (struct line_commit *commit = publisher->commits; commit; commit = commit->next)
+    LIST_EACH (commit, &publisher->commits, entry)
         commit->request = NULL;
     free(publisher);
 }

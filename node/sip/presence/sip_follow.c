@@ -68,7 +68,7 @@ void sip_follow_registered(struct sip_context *context, const struct record *bin
 {
     for (struct sip_subscription *s =
              sip_subscription_first_of(context->notifier, sip_bindings_read(binding).user);
-         s; s = s->next_of_user) {
+         s; s = LIST_NEXT(s, of_user)) {
         struct sip_dialog dialog;
         if (!s->record)
             continue;

@@ -3,6 +3,7 @@
 
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/hub/im_hub.h"
 #include "node/sip/core/sip_grant.h"
@@ -12,7 +13,7 @@
 #include "node/sip/presence/sip_package.h"
 
 struct subscriber_load {
-    struct sip_subscription *first;
+    LIST_HEAD(, sip_subscription) subscriptions;
     uint32_t total;
 };
 
@@ -31,7 +32,7 @@ struct sip_subscription *sip_subscription_first_of(const struct sip_notifier *no
                                                    struct span subscriber)
 {
     const struct subscriber_load *user = hashmap_find(&notifier->loads, subscriber);
-    return user ? user->first : NULL;
+    return user ? LIST_FIRST(&user->subscriptions) : NULL;
 }
 
 uint32_t sip_subscription_load_of(const struct sip_notifier *notifier, struct span subscriber)
@@ -49,15 +50,9 @@ void sip_subscription_set_load(struct sip_subscription *s, uint32_t load)
     if (!user)
         hashmap_set(loads, s->watcher.subscriber, user = mem_zeroed(1, sizeof(*user)));
     if (s->load == 0) {
-        s->next_of_user = user->first;
-        s->where_of_user = &user->first;
-        if (user->first)
-            user->first->where_of_user = &s->next_of_user;
-        user->first = s;
+        LIST_INSERT_HEAD(&user->subscriptions, s, of_user);
     } else if (load == 0) {
-        *s->where_of_user = s->next_of_user;
-        if (s->next_of_user)
-            s->next_of_user->where_of_user = s->where_of_user;
+        LIST_REMOVE(s, of_user);
     }
     user->total += load - s->load;
     s->load = load;
@@ -241,7 +236,7 @@ void sip_subscription_check_users(struct sip_notifier *notifier, const struct ha
     struct span user;
     for (size_t at = 0; hashmap_next(users, &at, &user, NULL);)
         for (struct sip_subscription *s = sip_subscription_first_of(notifier, user); s;
-             s = s->next_of_user)
+             s = LIST_NEXT(s, of_user))
             if (s->record)
                 subscription_end_if_revoked(s);
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/util/hashmap.h"
+#include "base/util/list.h"
 #include "node/im/hub/watcher.h"
 #include "node/im/record/record_table.h"
 #include "node/sip/core/sip_context.h"
@@ -35,7 +36,7 @@ struct sip_subscription {
     struct record *record; /* NULL once it ends */
     struct strbuf *last;   /* the record's last value, once it ends */
     const char *end_reason;
-    struct sip_subscription *next_of_user, **where_of_user;
+    LIST_ENTRY(sip_subscription) of_user;
     uint32_t load;       /* its part of notifier->loads */
     uint16_t hold_count; /* it sends nothing and is not freed while it is held */
     bool is_dropped;

@@ -11,6 +11,7 @@
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
@@ -34,7 +35,7 @@ struct sip_connection {
     int fd;                    /* of the stream */
     struct sip_framer framer;
     struct sip_websocket *websocket; /* replaces the framer; NULL on TCP and TLS */
-    struct sip_connection_waiter *waiters;
+    LIST_HEAD(, sip_connection_waiter) waiters;
     struct wheel_timer timer;
     uint64_t opened_ms, active_ms;
     uint64_t message_ms; /* when the incomplete message began, or 0 */
@@ -77,8 +78,8 @@ static void connection_end(struct sip_connection *c, const char *why)
         hashmap_remove(&t->outgoing, strbuf_span(&c->key));
     metric_add(t->connection_gauge, -1);
     wheel_cancel(loop_wheel(t->context->loop), &c->timer);
-    while (c->waiters) {
-        struct sip_connection_waiter *waiter = c->waiters;
+    while (!LIST_EMPTY(&c->waiters)) {
+        struct sip_connection_waiter *waiter = LIST_FIRST(&c->waiters);
         sip_connection_stop_waiting(waiter);
         waiter->lost(waiter, c->error ? c->error : why);
     }
@@ -359,21 +360,13 @@ void sip_connection_write(struct sip_connection *connection, struct span bytes,
         strbuf_add(&connection->held, bytes); /* else its transaction times out */
     if (!waiter)
         return;
-    waiter->next = connection->waiters;
-    waiter->where = &connection->waiters;
-    if (waiter->next)
-        waiter->next->where = &waiter->next;
-    connection->waiters = waiter;
+    LIST_INSERT_HEAD(&connection->waiters, waiter, entry);
 }
 
 void sip_connection_stop_waiting(struct sip_connection_waiter *waiter)
 {
-    if (!waiter->where)
-        return;
-    *waiter->where = waiter->next;
-    if (waiter->next)
-        waiter->next->where = waiter->where;
-    waiter->where = NULL;
+    if (LIST_IS_LINKED(waiter, entry))
+        LIST_UNLINK(waiter, entry);
 }
 
 SSL *sip_connection_tls(struct sip_connection *connection)

@@ -9,13 +9,14 @@
  * than sip.expires_max. */
 #pragma once
 
+#include "base/util/list.h"
 #include "node/sip/transport/sip_transport.h"
 
 struct sip_connection;
 
 /* Embed it to learn that a connection ended while a response was expected on it. */
 struct sip_connection_waiter {
-    struct sip_connection_waiter *next, **where; /* where: NULL unless it waits */
+    LIST_ENTRY(sip_connection_waiter) entry; /* linked while it waits */
     void (*lost)(struct sip_connection_waiter *waiter, const char *why);
 };
 

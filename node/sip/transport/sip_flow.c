@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/transport/sip_flow.h"
 
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/sip/transport/sip_connection.h"
 #include "proto/sip/sip_text.h"
@@ -9,7 +10,7 @@
 struct sip_flow {
     struct sip_transport *transport;
     struct sip_hop hop;
-    struct sip_flow_watch *watches;
+    LIST_HEAD(, sip_flow_watch) watches;
 };
 
 static struct span flow_key(const struct sip_hop *hop)
@@ -32,11 +33,7 @@ bool sip_flow_watch(struct sip_context *context, const struct sip_hop *hop,
     }
     watch->flow = flow;
     watch->is_down = false;
-    watch->next = flow->watches;
-    watch->where = &flow->watches;
-    if (watch->next)
-        watch->next->where = &watch->next;
-    flow->watches = watch;
+    LIST_INSERT_HEAD(&flow->watches, watch, entry);
     return true;
 }
 
@@ -46,10 +43,8 @@ void sip_flow_unwatch(struct sip_flow_watch *watch)
     if (!flow)
         return;
     watch->flow = NULL;
-    *watch->where = watch->next;
-    if (watch->next)
-        watch->next->where = watch->where;
-    if (!flow->watches)
+    LIST_REMOVE(watch, entry);
+    if (LIST_EMPTY(&flow->watches))
         free(hashmap_remove(&flow->transport->flows, flow_key(&flow->hop)));
 }
 
@@ -58,9 +53,9 @@ bool sip_flow_report(struct sip_transport *transport, const struct sip_hop *hop,
     const bool is_watched = hashmap_find(&transport->flows, flow_key(hop)) != NULL;
     for (;;) { /* a callback may change the list, so each round looks the flow up again */
         const struct sip_flow *flow = hashmap_find(&transport->flows, flow_key(hop));
-        struct sip_flow_watch *watch = flow ? flow->watches : NULL;
+        struct sip_flow_watch *watch = flow ? LIST_FIRST(&flow->watches) : NULL;
         while (watch && watch->is_down != is_alive)
-            watch = watch->next;
+            watch = LIST_NEXT(watch, entry);
         if (!watch)
             return is_watched;
         watch->is_down = !is_alive;

@@ -5,13 +5,14 @@
  * of a trusted peer says nothing about the devices behind that peer. */
 #pragma once
 
+#include "base/util/list.h"
 #include "node/sip/core/sip_incoming.h"
 
 struct sip_flow;
 
 /* Embed it, zeroed, and set changed and arg. */
 struct sip_flow_watch {
-    struct sip_flow_watch *next, **where;
+    LIST_ENTRY(sip_flow_watch) entry;
     struct sip_flow *flow; /* NULL unless it watches */
     bool is_down;
     /* !is_alive: the connection has closed, which also ends the watch, or a UDP keep-alive has

@@ -10,6 +10,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "proto/sip/sip_text.h"
@@ -38,12 +39,12 @@ struct locator_entry {
     struct sip_hop hops[SIP_LOCATOR_HOPS_MAX];
     size_t count;
     bool is_running; /* the pool owns hops and count */
-    struct sip_locator_query *queries;
+    LIST_HEAD(, sip_locator_query) queries;
     struct wheel_timer answer, expiry;
 };
 
 struct sip_locator_query {
-    struct sip_locator_query *next, **where;
+    LIST_ENTRY(sip_locator_query) entry;
     sip_locator_done_fn done;
     void *arg;
 };
@@ -130,9 +131,7 @@ void sip_locator_cancel(struct sip_locator_query *query)
 {
     if (!query)
         return;
-    *query->where = query->next;
-    if (query->next)
-        query->next->where = query->where;
+    LIST_REMOVE(query, entry);
     free(query);
 }
 
@@ -140,9 +139,9 @@ static void locator_answer(struct wheel_timer *timer, void *arg)
 {
     struct locator_entry *e = arg;
     (void)timer;
-    while (e->queries) {
-        const struct sip_locator_query query = *e->queries;
-        sip_locator_cancel(e->queries);
+    while (!LIST_EMPTY(&e->queries)) {
+        const struct sip_locator_query query = *LIST_FIRST(&e->queries);
+        sip_locator_cancel(LIST_FIRST(&e->queries));
         query.done(e->hops, e->count, query.arg);
     }
 }
@@ -214,10 +213,8 @@ struct sip_locator_query *sip_locator_find(struct sip_locator *locator,
     if (!e)
         e = locator_start(locator, &question);
     struct sip_locator_query *query = mem_zeroed(1, sizeof(*query));
-    *query = (struct sip_locator_query){e->queries, &e->queries, done, arg};
-    if (query->next)
-        query->next->where = &query->next;
-    e->queries = query;
+    *query = (struct sip_locator_query){.done = done, .arg = arg};
+    LIST_INSERT_HEAD(&e->queries, query, entry);
     if (!e->is_running)
         wheel_set(loop_wheel(locator->context->loop), &e->answer, 0);
     return query;

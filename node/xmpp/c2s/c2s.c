@@ -94,12 +94,7 @@ void c2s_free(struct c2s *c)
     xml_reader_free(c->reader);
     free(c->marks);
     free(c->held);
-    if (c->former)
-        c->former->next = c->next;
-    else
-        s->first = c->next;
-    if (c->next)
-        c->next->former = c->former;
+    LIST_REMOVE(c, entry);
     s->count--;
     c->ended(c->ended_arg);
     free(c);
@@ -474,7 +469,7 @@ void c2s_service_set_limits(struct c2s_service *s, const struct c2s_limits *limi
 {
     s->config.limits = *limits;
     server_info_ver(im_view(s->config.im), &s->caps_ver);
-    for (struct c2s *c = s->first; c; c = c->next)
+    LIST_EACH (c, &s->connections, entry)
         c2s_apply_limits(c);
 }
 
@@ -500,7 +495,7 @@ void c2s_service_close(struct c2s_service *s, void (*closed)(void *arg), void *a
     s->is_closing = true;
     s->closed = closed;
     s->closed_arg = arg;
-    for (struct c2s *c = s->first; c; c = c->next)
+    LIST_EACH (c, &s->connections, entry)
         if (!c->is_bound && c->stream)
             c2s_fail(c, STREAM_ERROR_SYSTEM_SHUTDOWN, NULL);
     if (s->bosh)
@@ -538,10 +533,7 @@ static struct c2s *c2s_new(struct c2s_service *s, const struct sockaddr_storage 
     c->reader = xml_reader_new(&xml_reader_limits_unauthenticated, salt);
     c->xmpp = xmpp_stream_new(&xmpp);
     c->web = listener_kind == C2S_LISTENER_WEB ? c2s_web_new(c) : NULL;
-    c->next = s->first;
-    if (s->first)
-        s->first->former = c;
-    s->first = c;
+    LIST_INSERT_HEAD(&s->connections, c, entry);
     s->count++;
     return c;
 }

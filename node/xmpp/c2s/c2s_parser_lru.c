@@ -11,15 +11,7 @@ void c2s_parser_lru_forget(struct c2s *c)
     struct c2s_service *s = c->service;
     if (!c->is_warm)
         return;
-    if (c->warm_newer)
-        c->warm_newer->warm_older = c->warm_older;
-    else
-        s->warm_newest = c->warm_older;
-    if (c->warm_older)
-        c->warm_older->warm_newer = c->warm_newer;
-    else
-        s->warm_oldest = c->warm_newer;
-    c->warm_newer = c->warm_older = NULL;
+    TAILQ_REMOVE(&s->warm, c, warm_entry);
     c->is_warm = false;
     s->warm_count--;
 }
@@ -27,12 +19,7 @@ void c2s_parser_lru_forget(struct c2s *c)
 static void warm_put_first(struct c2s *c)
 {
     struct c2s_service *s = c->service;
-    c->warm_older = s->warm_newest;
-    if (s->warm_newest)
-        s->warm_newest->warm_newer = c;
-    else
-        s->warm_oldest = c;
-    s->warm_newest = c;
+    TAILQ_INSERT_HEAD(&s->warm, c, warm_entry);
     c->is_warm = true;
     s->warm_count++;
 }
@@ -53,13 +40,13 @@ bool c2s_parser_lru_cool(struct c2s *c)
 void c2s_parser_lru_up(struct c2s *c)
 {
     struct c2s_service *s = c->service;
-    if (s->warm_newest == c)
+    if (TAILQ_FIRST(&s->warm) == c)
         return;
     c2s_parser_lru_forget(c);
     warm_put_first(c);
     if (s->warm_count <= C2S_PARSER_LRU_MAX)
         return;
-    struct c2s *oldest = s->warm_oldest;
+    struct c2s *oldest = TAILQ_TAIL(&s->warm, warm_entry);
     if (c2s_parser_lru_cool(oldest))
         return;
     c2s_parser_lru_forget(oldest); /* its parser is in use: retry later */

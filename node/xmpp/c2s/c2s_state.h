@@ -5,6 +5,7 @@
 
 #include "base/event/wheel.h"
 #include "base/sys/token_bucket.h"
+#include "base/util/list.h"
 #include "base/util/strbuf.h"
 #include "node/xmpp/c2s/c2s.h"
 #include "node/xmpp/c2s/c2s_login_queue.h"
@@ -19,10 +20,10 @@ struct stream_channel;
 
 struct c2s_service {
     struct c2s_config config;
-    struct strbuf caps_ver; /* our entity capabilities (XEP-0115) */
-    struct c2s *first;      /* all connections */
+    struct strbuf caps_ver;       /* our entity capabilities (XEP-0115) */
+    LIST_HEAD(, c2s) connections; /* all connections */
     uint32_t count;
-    struct c2s *warm_newest, *warm_oldest; /* see c2s_parser_lru.h */
+    TAILQ_HEAD(, c2s) warm; /* the newest first; see c2s_parser_lru.h */
     uint32_t warm_count;
     struct c2s_turns turns;
     struct bosh_context *bosh; /* NULL if disabled or closed */
@@ -53,8 +54,8 @@ struct c2s_mark {
 struct c2s {
     struct c2s_service *service;
     struct c2s_register *registration; /* registration in progress, or NULL */
-    struct c2s *next, *former;
-    struct c2s *warm_newer, *warm_older;
+    LIST_ENTRY(c2s) entry;
+    TAILQ_ENTRY(c2s) warm_entry;
     bool is_warm;
     struct bytestream *stream; /* NULL once it is closed */
     struct c2s_web *web;       /* web framing; NULL for plain TCP */

@@ -6,6 +6,7 @@
 #include "base/event/loop.h"
 #include "base/event/wakeup.h"
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "replication/commit_watch.h"
 #include "replication/raft/command.h"
@@ -31,7 +32,7 @@ struct loop_call {
     struct proposal proposal; /* first */
     struct proposal *asker;
     struct replica *replica;
-    struct loop_call *next, **where; /* pending calls, oldest first */
+    TAILQ_ENTRY(loop_call) entry; /* pending calls, oldest first */
     uint64_t asked_us;
     bool is_sent;
 };
@@ -49,7 +50,7 @@ struct replica {
     struct sim_clock *clock;
     struct prng prng;
     struct commit_watch listeners;
-    struct loop_call *first, **last;
+    TAILQ_HEAD(, loop_call) calls;
     size_t count;
     struct inquiry *inquiries;
     struct sim_clock_event hop, notify_all;
@@ -63,11 +64,7 @@ struct replica {
 static void pending_call_free(struct loop_call *e)
 {
     struct replica *r = e->replica;
-    *e->where = e->next;
-    if (e->next)
-        e->next->where = e->where;
-    else
-        r->last = e->where;
+    TAILQ_REMOVE(&r->calls, e, entry);
     r->count--;
     proposal_release(&e->proposal);
     free(e);
@@ -103,8 +100,7 @@ static void hop_happens(struct sim_clock_event *event, void *arg)
         sim_clock_set(r->clock, event, r->clock->now_us + LEADERLESS_LOOK_US);
         return;
     }
-    for (struct loop_call *e = r->first, *next = NULL; e; e = next) {
-        next = e->next;
+    TAILQ_EACH_SAFE (e, &r->calls, entry) {
         if (e->is_sent)
             continue;
         e->is_sent = true;
@@ -116,10 +112,10 @@ static void hop_happens(struct sim_clock_event *event, void *arg)
 static void refusal_happens(struct sim_clock_event *event, void *arg)
 {
     struct replica *r = arg;
-    for (struct loop_call *e = r->first; e; e = e->next)
+    TAILQ_EACH (e, &r->calls, entry)
         if (e->is_sent && r->clock->now_us - e->asked_us > REFUSAL_US)
             pending_call_answer(e, ERR_NO_SPACE);
-    if (r->first)
+    if (!TAILQ_EMPTY(&r->calls))
         sim_clock_set(r->clock, event, r->clock->now_us + REFUSAL_LOOK_US);
 }
 
@@ -152,9 +148,7 @@ int replica_propose(struct replica *r, struct proposal *p)
     e->proposal.home = p->home;
     e->proposal.may_wait = p->may_wait;
     strbuf_add(&e->proposal.command, strbuf_span(&p->command));
-    e->where = r->last;
-    *r->last = e;
-    r->last = &e->next;
+    TAILQ_APPEND(&r->calls, e, entry);
     r->count++;
     if (!r->hop.place)
         sim_clock_set(r->clock, &r->hop, r->clock->now_us + replica_hop_us(r));
@@ -305,7 +299,6 @@ struct replica *service_replica_new(struct sim_node *node, struct sim_clock *clo
     struct replica *r = mem_zeroed(1, sizeof(*r));
     r->node = node;
     r->clock = clock;
-    r->last = &r->first;
     r->may_hang = may_hang;
     r->hop = (struct sim_clock_event){.happens = hop_happens, .arg = r};
     r->refusal = (struct sim_clock_event){.happens = refusal_happens, .arg = r};
@@ -320,7 +313,7 @@ void service_replica_close(struct replica *r)
     sim_clock_cancel(r->clock, &r->hop);
     sim_clock_cancel(r->clock, &r->refusal);
     sim_clock_cancel(r->clock, &r->notify_all);
-    for (struct loop_call *e = r->first; e; e = e->next)
+    TAILQ_EACH (e, &r->calls, entry)
         pending_call_answer(e, ERR_CLOSED);
     for (struct inquiry *q = r->inquiries, *next = NULL; q; q = next) {
         next = q->next;
@@ -332,10 +325,8 @@ void service_replica_free(struct replica *r)
 {
     if (!r)
         return;
-    for (struct loop_call *e = r->first, *next = NULL; e; e = next) {
-        next = e->next;
+    TAILQ_EACH_SAFE (e, &r->calls, entry)
         pending_call_free(e);
-    }
     sim_clock_cancel(r->clock, &r->hop);
     sim_clock_cancel(r->clock, &r->notify_all);
     commit_watch_done(&r->listeners);

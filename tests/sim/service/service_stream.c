@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/util/err.h"
+#include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/core/frontend.h"
 #include "node/im/core/session_state.h"
@@ -23,7 +24,7 @@ struct service_stream {
     struct service_device *device;
     struct service_node *node;
     uint64_t life; /* incarnation of the node's process */
-    struct stream_event *first;
+    LIST_HEAD(, stream_event) in_flight;
     uint64_t up_us, down_us; /* arrival time of the last event */
     uint64_t cut_us;         /* crash time; later events are lost */
     bool is_left;            /* the device has dropped it */
@@ -39,7 +40,7 @@ struct service_stream {
 struct stream_event {
     struct message message; /* first */
     struct sim_clock_event event;
-    struct stream_event *next, **where;
+    LIST_ENTRY(stream_event) entry;
     struct service_stream *stream;
     enum service_event kind;
     uint64_t number, other;
@@ -60,13 +61,6 @@ static bool node_is_there(const struct service_stream *s)
 
 /* ---- The wire --------------------------------------------------------------------------- */
 
-static void event_unlink(struct stream_event *w)
-{
-    *w->where = w->next;
-    if (w->next)
-        w->next->where = w->where;
-}
-
 static void event_discard(struct message *m)
 {
     free(m);
@@ -79,7 +73,7 @@ static void event_arrives(struct sim_clock_event *event, void *arg)
     struct stream_event *w = arg;
     struct service_stream *s = w->stream;
     (void)event;
-    event_unlink(w);
+    LIST_REMOVE(w, entry);
     if (w->kind <= SERVICE_UP_LOST) {
         if (node_is_there(s) && s->node->im) {
             w->message = (struct message){.deliver = node_received, .discard = event_discard};
@@ -103,11 +97,7 @@ static void event_send(struct service_stream *s, const struct stream_event *what
     *w = *what;
     w->stream = s;
     w->event = (struct sim_clock_event){.happens = event_arrives, .arg = w};
-    w->next = s->first;
-    w->where = &s->first;
-    if (w->next)
-        w->next->where = &w->next;
-    s->first = w;
+    LIST_INSERT_HEAD(&s->in_flight, w, entry);
     if (*last_us < due_us)
         *last_us = due_us;
     sim_clock_set(&life->clock, &w->event, *last_us);
@@ -402,9 +392,7 @@ void service_stream_done(struct service *life)
     while (life->streams) {
         struct service_stream *s = life->streams;
         life->streams = s->next;
-        while (s->first) {
-            struct stream_event *w = s->first;
-            s->first = w->next;
+        LIST_EACH_SAFE (w, &s->in_flight, entry) {
             sim_clock_cancel(&life->clock, &w->event);
             free(w);
         }

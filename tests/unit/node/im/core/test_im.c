@@ -71,7 +71,8 @@ static void messages_are_stored_for_an_offline_user(void **state)
     imclient_say(&t->a, BOB, "two");
     imclient_say(&t->a, BOB "/gone", "three");
     imclient_hint(&t->a, BOB, "typing");
-    IMWORLD_UNTIL(&t->w, !t->a.session->ops); /* wait: there is no order between users */
+    IMWORLD_UNTIL(&t->w,
+                  TAILQ_EMPTY(&t->a.session->ops)); /* wait: there is no order between users */
     imclient_bind(&t->b, &t->w, "bob", "y");
     imclient_show(&t->b, PRESENCE_AVAILABLE, -1, NULL);
     imclient_expect(&t->b, "P " BOB "/y available -1");
@@ -149,7 +150,7 @@ static void a_second_device_gets_what_a_lost_device_did_not_confirm(void **state
     sign_in(&t->a, &t->w, "alice", "x");
     imclient_say(&t->a, BOB, "one");
     imclient_say(&t->a, BOB, "two");
-    IMWORLD_UNTIL(&t->w, !t->a.session->ops);
+    IMWORLD_UNTIL(&t->w, TAILQ_EMPTY(&t->a.session->ops));
     sign_in(&t->b, &t->w, "bob", "phone");
     assert_string_equal(t->b.lines[1], "M " ALICE "/x two [late]");
     /* The second device logs in before the first has confirmed: no message is duplicated. */

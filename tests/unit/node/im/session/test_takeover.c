@@ -97,7 +97,7 @@ static void following_the_feed_ends_a_session_but_does_not_free_it(void **state)
     feed_follow(w, UINT64_MAX);
     assert_true(t->b.is_ended);
     assert_null(hashmap_find(&w->sessions, span_of(t->b.id, SESSION_ID_SIZE)));
-    assert_ptr_equal(w->leaving, s);
+    assert_ptr_equal(LIST_FIRST(&w->leaving), s);
     assert_true(s->is_ending);
     assert_ptr_equal(user_find(w, SPAN(BOB)), s->user);
 }

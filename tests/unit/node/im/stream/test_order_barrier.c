@@ -158,7 +158,7 @@ static void turn_alone(struct imworld *w)
 
 static bool has_question(const struct session *s)
 {
-    for (const struct pending_op *op = s->ops; op; op = op->next)
+    TAILQ_EACH (op, &s->ops, entry)
         if (op->barrier.out)
             return true;
     return false;

@@ -44,8 +44,7 @@ static int warm_teardown(void **state)
     }
     free(all);
     assert_int_equal(service.warm_count, 0);
-    assert_null(service.warm_newest);
-    assert_null(service.warm_oldest);
+    assert_true(TAILQ_EMPTY(&service.warm));
     return 0;
 }
 
