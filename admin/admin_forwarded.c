@@ -4,13 +4,14 @@
 #include <stdio.h>
 
 #include "admin/admin_local_call.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
 #include "cluster/link/link_forward.h"
 
 struct forwarded {
-    struct admin_local_call local; /* must stay first */
-    struct rpc_call *call;         /* on port 7500 */
+    struct admin_local_call local;
+    struct rpc_call *call; /* on port 7500 */
 };
 
 static void forwarded_free(struct admin_local_call *local)
@@ -21,7 +22,7 @@ static void forwarded_free(struct admin_local_call *local)
 
 static void forwarded_answered(struct admin_local_call *local, void *owner)
 {
-    struct rpc_call *call = ((struct forwarded *)local)->call;
+    struct rpc_call *call = CONTAINER_OF(local, struct forwarded, local)->call;
     Link__ForwardedAnswer answer = LINK__FORWARDED_ANSWER__INIT;
     (void)owner;
     if (local->status == RPC_STATUS_OK && local->frame.size >= RPC_FRAME_PREFIX_SIZE) {

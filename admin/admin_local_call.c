@@ -8,6 +8,7 @@
 #include "admin/access/audit_trail.h"
 #include "admin/admin_server.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -15,7 +16,7 @@
 
 static struct admin_local_call *local_call_of(struct http_exchange *x)
 {
-    return (struct admin_local_call *)((char *)x - offsetof(struct admin_local_call, exchange));
+    return CONTAINER_OF(x, struct admin_local_call, exchange);
 }
 
 static void local_call_head(struct http_exchange *x, int status,
@@ -31,13 +32,13 @@ static void local_call_body(struct http_exchange *x, struct span bytes)
 
 static void local_call_deliver(struct message *message, void *owner)
 {
-    struct admin_local_call *q = (struct admin_local_call *)(void *)message;
+    struct admin_local_call *q = CONTAINER_OF(message, struct admin_local_call, message);
     q->answered(q, owner);
 }
 
 static void local_call_discard(struct message *message)
 {
-    struct admin_local_call *q = (struct admin_local_call *)(void *)message;
+    struct admin_local_call *q = CONTAINER_OF(message, struct admin_local_call, message);
     q->dropped(q);
 }
 
@@ -107,14 +108,14 @@ void admin_local_call_fill_packed(struct admin_local_call *q, const char *path,
 
 static void local_call_arrived(struct message *message, void *owner)
 {
-    struct admin_local_call *q = (struct admin_local_call *)(void *)message;
+    struct admin_local_call *q = CONTAINER_OF(message, struct admin_local_call, message);
     admin_server_take(owner, &q->caller, &q->exchange);
 }
 
 /* The admin server stopped before it could run the call. */
 static void inquiry_rejected(struct message *message)
 {
-    struct admin_local_call *q = (struct admin_local_call *)(void *)message;
+    struct admin_local_call *q = CONTAINER_OF(message, struct admin_local_call, message);
     q->status = RPC_STATUS_UNAVAILABLE;
     strbuf_add_text(&q->text, "the node is stopping");
     local_call_return(q);
@@ -154,20 +155,20 @@ void admin_local_call_set_address(struct rpc_caller *caller,
 }
 
 struct local_event {
-    struct message message; /* must stay first */
+    struct message message;
     struct arena arena;
     struct audit_trail_event event;
 };
 
 static void local_event_free(struct message *message)
 {
-    arena_done(&((struct local_event *)message)->arena);
+    arena_done(&CONTAINER_OF(message, struct local_event, message)->arena);
     free(message);
 }
 
 static void local_event_arrived(struct message *message, void *owner)
 {
-    admin_server_record(owner, &((struct local_event *)message)->event);
+    admin_server_record(owner, &CONTAINER_OF(message, struct local_event, message)->event);
     local_event_free(message);
 }
 

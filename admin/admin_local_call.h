@@ -15,7 +15,7 @@ struct audit_trail_event;
 struct sockaddr_storage;
 
 struct admin_local_call {
-    struct message message; /* must stay first; used by the callee */
+    struct message message; /* used by the callee */
     struct loop *home;      /* the originating loop, which gets the answer */
     const char *path;       /* static: "/presenced.admin.v1.UserService/Get" */
     struct rpc_caller caller;

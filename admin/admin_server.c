@@ -19,6 +19,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
@@ -37,7 +38,7 @@ enum {
 };
 
 struct admin_server {
-    struct message close; /* from the main thread; must stay first */
+    struct message close; /* from the main thread */
     struct admin_server_config config;
     struct services_context services;
     struct arena methods; /* holds the table's methods */
@@ -56,7 +57,7 @@ struct admin_server {
 /* ---- Calls ---------------------------------------------------------------------------- */
 
 struct server_call {
-    struct readindex_read read; /* must stay first */
+    struct readindex_read read;
     struct rpc_call *call;
     struct wheel_timer deadline;
     uint64_t began_us;
@@ -100,7 +101,7 @@ static void server_call_current(void *arg)
 
 static void server_call_read(struct readindex_read *read, void *owner)
 {
-    struct rpc_call *call = ((struct server_call *)read)->call;
+    struct rpc_call *call = CONTAINER_OF(read, struct server_call, read)->call;
     (void)owner;
     if (read->rc < 0)
         server_continue(call, read->rc);
@@ -221,8 +222,7 @@ static void server_ended(void *arg)
 
 static void server_holds_ended(struct services_context *services)
 {
-    server_finish((struct admin_server *)(void *)((char *)services -
-                                                  offsetof(struct admin_server, services)));
+    server_finish(CONTAINER_OF(services, struct admin_server, services));
 }
 
 static const char *server_listener_warning(const struct services_context *services)

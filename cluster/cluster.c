@@ -5,6 +5,7 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/divergence.h"
@@ -89,7 +90,7 @@ static void cluster_mail_discarded(struct message *self)
 
 static void cluster_mail_arrived(struct message *self, void *owner)
 {
-    const struct cluster_mail *mail = (struct cluster_mail *)self;
+    const struct cluster_mail *mail = CONTAINER_OF(self, struct cluster_mail, message);
     const struct cluster *c = owner;
     if (c->links)
         (void)links_send(c->links, mail->to, LINK_URGENT, LINK_BATCH_STORE,
@@ -116,7 +117,7 @@ struct cluster_want {
 
 static void cluster_want_arrived(struct message *self, void *owner)
 {
-    const struct cluster_want *want = (struct cluster_want *)self;
+    const struct cluster_want *want = CONTAINER_OF(self, struct cluster_want, message);
     struct cluster *c = owner;
     if (!c->is_closing)
         checkpointpull_want(&c->pull, want->index, want->from);
@@ -322,7 +323,8 @@ void cluster_set_live(struct cluster *c, const struct cluster_live *live)
 static void cluster_post_arrived(struct message *self, void *owner)
 {
     struct cluster *c = owner;
-    livemesh_post(livelink_mesh(&c->live), (struct cluster_post *)self, loop_now_ms(c->loop));
+    livemesh_post(livelink_mesh(&c->live), CONTAINER_OF(self, struct cluster_post, message),
+                  loop_now_ms(c->loop));
 }
 
 void cluster_post(struct cluster *c, struct cluster_post *p)
@@ -336,7 +338,7 @@ void cluster_post(struct cluster *c, struct cluster_post *p)
 
 static void join_discarded(struct message *self)
 {
-    cluster_join_done((struct cluster_join *)self);
+    cluster_join_done(CONTAINER_OF(self, struct cluster_join, message));
 }
 
 static void cluster_joined(struct cluster_join *join, struct nodecert *cert, void *arg)
@@ -354,7 +356,7 @@ static void cluster_joined(struct cluster_join *join, struct nodecert *cert, voi
 
 static void join_arrived(struct message *self, void *owner)
 {
-    struct cluster_join *join = (struct cluster_join *)self;
+    struct cluster_join *join = CONTAINER_OF(self, struct cluster_join, message);
     struct cluster *c = owner;
     struct replica_status status;
     replica_status(c->replica, &status);
@@ -595,5 +597,6 @@ uint16_t cluster_port(const struct cluster *c)
 
 struct cluster_nodes *cluster_nodes(struct cluster *c)
 {
-    return c ? (struct cluster_nodes *)shared_ref_get(&c->nodes) : NULL;
+    return c ? CONTAINER_OF_OR_NULL(shared_ref_get(&c->nodes), struct cluster_nodes, value)
+             : NULL;
 }

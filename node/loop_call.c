@@ -2,17 +2,18 @@
 #include "node/loop_call.h"
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 
 struct loop_call {
-    struct message message; /* must be first */
+    struct message message;
     void (*fn)(void *arg);
     void *arg;
 };
 
 static void loop_call_deliver(struct message *message, void *owner)
 {
-    const struct loop_call call = *(struct loop_call *)message;
+    const struct loop_call call = *CONTAINER_OF(message, struct loop_call, message);
     (void)owner;
     free(message);
     call.fn(call.arg);

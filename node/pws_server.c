@@ -4,6 +4,7 @@
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
 #include "base/net/tlsctx.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
@@ -50,12 +51,12 @@ static const char *pws_server_unavailable(void *arg)
 
 static void pws_server_refuse_query(struct message *self)
 {
-    pws_admin_answer((struct pws_admin_query *)self, ERR_CLOSED);
+    pws_admin_answer(CONTAINER_OF(self, struct pws_admin_query, message), ERR_CLOSED);
 }
 
 static void pws_server_queried(struct message *self, void *owner)
 {
-    struct pws_admin_query *query = (struct pws_admin_query *)self;
+    struct pws_admin_query *query = CONTAINER_OF(self, struct pws_admin_query, message);
     struct pws_server *server = query->taker;
     (void)owner;
     if (server->service.client)

@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -26,7 +27,7 @@ enum {
 /* A round trims the archives under the default policy first, then those of users and rooms with
  * their own policy, and then the compliance record. */
 struct retention {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct retention_config config;
     struct wheel_timer timer;
     struct metric *running;
@@ -60,7 +61,7 @@ static void retention_finish(struct retention *r)
 
 static void retention_answered(struct proposal *proposal, void *owner)
 {
-    struct retention *r = (struct retention *)proposal;
+    struct retention *r = CONTAINER_OF(proposal, struct retention, proposal);
     (void)owner;
 
     r->is_proposed = false;

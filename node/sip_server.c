@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "base/event/atomic_cell.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -103,12 +104,12 @@ static void sip_server_open_modules(void *arg)
 
 static void sip_server_refuse_query(struct message *self)
 {
-    sip_admin_answer((struct sip_admin_query *)self, ERR_CLOSED);
+    sip_admin_answer(CONTAINER_OF(self, struct sip_admin_query, message), ERR_CLOSED);
 }
 
 static void sip_server_queried(struct message *self, void *owner)
 {
-    struct sip_admin_query *query = (struct sip_admin_query *)self;
+    struct sip_admin_query *query = CONTAINER_OF(self, struct sip_admin_query, message);
     struct sip_server *server = query->taker;
     (void)owner;
     if (wheel_is_set(&server->tick)) /* the modules are open */

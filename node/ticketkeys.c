@@ -10,6 +10,7 @@
 #include "base/net/tlsctx.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/raft/proposal.h"
@@ -22,7 +23,7 @@ enum {
 };
 
 struct ticketkeys {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct ticketkeys_config config;
     struct wheel_timer timer;
     uint64_t index; /* log index of the current secret; 0: none */
@@ -81,7 +82,7 @@ static void ticketkeys_finish(struct ticketkeys *t)
 
 static void ticketkeys_answered(struct proposal *proposal, void *owner)
 {
-    struct ticketkeys *t = (struct ticketkeys *)proposal;
+    struct ticketkeys *t = CONTAINER_OF(proposal, struct ticketkeys, proposal);
     (void)owner;
     t->is_proposed = false;
     if (t->is_closing)

@@ -6,6 +6,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/transfer/filestore.h"
@@ -17,7 +18,7 @@ enum { UPLOAD_EXPIRY_ROUND_MS = 3600000 };
 #define UPLOAD_EXPIRY_DAY_US (UINT64_C(86400) * 1000000)
 
 struct upload_expiry {
-    uv_work_t work; /* must be first */
+    uv_work_t work;
     struct upload_expiry_config config;
     struct wheel_timer timer;
     struct held_uploads held;
@@ -48,7 +49,7 @@ static bool upload_expiry_is_kept(struct span id, void *arg)
 
 static void upload_expiry_work(uv_work_t *work)
 {
-    struct upload_expiry *f = (struct upload_expiry *)work;
+    struct upload_expiry *f = CONTAINER_OF(work, struct upload_expiry, work);
     if (f->before_us && held_uploads_update(&f->held, replica_view(f->config.replica)) < 0)
         f->before_us = 0;
     const struct filestore_expiry expiry = {.before_us = f->before_us,
@@ -60,7 +61,7 @@ static void upload_expiry_work(uv_work_t *work)
 
 static void upload_expiry_worked(uv_work_t *work, int status)
 {
-    struct upload_expiry *f = (struct upload_expiry *)work;
+    struct upload_expiry *f = CONTAINER_OF(work, struct upload_expiry, work);
     (void)status;
     f->is_working = false;
     if (f->count)

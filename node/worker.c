@@ -12,6 +12,7 @@
 #include "base/net/proxy_reader.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
@@ -338,7 +339,8 @@ static void worker_opened(void *arg)
 static void worker_ask_peers(struct message *ask, void *owner)
 {
     const struct worker *w = owner;
-    peering_service_ask(w ? w->peering : NULL, (struct upload_peers_ask *)ask);
+    peering_service_ask(w ? w->peering : NULL,
+                        CONTAINER_OF(ask, struct upload_peers_ask, message));
 }
 
 int worker_start(const struct worker_config *config, struct worker **ret_worker)

@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/sys/dirtree.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/log/crc32c.h"
@@ -29,7 +30,7 @@ enum checkpoint_source_stage {
 
 /* One checkpoint. */
 struct checkpoint_source_files {
-    struct pool_job job; /* must be first; lists the files, later removes them */
+    struct pool_job job; /* lists the files, later removes them */
     struct checkpoint_source *source;
     enum checkpoint_source_stage stage;
     bool is_hashed, is_private; /* is_private: see copy_to */
@@ -62,13 +63,15 @@ struct checkpoint_source {
 
 static void question_returned(struct message *self, void *owner)
 {
-    struct checkpoint_source_request *q = (struct checkpoint_source_request *)self;
+    struct checkpoint_source_request *q =
+        CONTAINER_OF(self, struct checkpoint_source_request, job.done);
     q->answered(q, owner);
 }
 
 static void question_undeliverable(struct message *self)
 {
-    struct checkpoint_source_request *q = (struct checkpoint_source_request *)self;
+    struct checkpoint_source_request *q =
+        CONTAINER_OF(self, struct checkpoint_source_request, job.done);
     q->dropped(q);
 }
 
@@ -95,7 +98,8 @@ static void answer_manifest(const struct checkpoint_source_files *f,
 static void answer_waiting(struct checkpoint_source_files *f, int rc)
 {
     while (f->waiting) {
-        struct checkpoint_source_request *q = (struct checkpoint_source_request *)f->waiting;
+        struct checkpoint_source_request *q =
+            CONTAINER_OF(f->waiting, struct checkpoint_source_request, job.done);
         f->waiting = f->waiting->next;
         if (rc == 0)
             answer_manifest(f, q);
@@ -120,7 +124,8 @@ static void free_files(struct checkpoint_source_files *f)
 
 static void remove_files(struct pool_job *job)
 {
-    const struct checkpoint_source_files *f = (struct checkpoint_source_files *)job;
+    const struct checkpoint_source_files *f =
+        CONTAINER_OF(job, struct checkpoint_source_files, job);
     if (!f->is_private)
         (void)dirtree_remove(f->path.data); /* best effort: the next start removes leftovers */
 }
@@ -128,12 +133,12 @@ static void remove_files(struct pool_job *job)
 static void files_removed(struct message *self, void *owner)
 {
     (void)owner;
-    free_files((struct checkpoint_source_files *)self);
+    free_files(CONTAINER_OF(self, struct checkpoint_source_files, job.done));
 }
 
 static void files_forgotten(struct message *self)
 {
-    free_files((struct checkpoint_source_files *)self);
+    free_files(CONTAINER_OF(self, struct checkpoint_source_files, job.done));
 }
 
 static void look_later(struct checkpoint_source_files *f, uint64_t wait_ms)
@@ -183,7 +188,7 @@ static int make_manifest(struct checkpoint_source_files *f)
 /* Runs repeatedly until there is a reader or an error. */
 static void describe_files(struct pool_job *job)
 {
-    struct checkpoint_source_files *f = (struct checkpoint_source_files *)job;
+    struct checkpoint_source_files *f = CONTAINER_OF(job, struct checkpoint_source_files, job);
     f->rc = f->checkpoint ? 0 : make_manifest(f);
     for (uint64_t size = 0;
          f->rc == 0 && f->is_hashed && f->hashed_count < f->checkpoint->n_files;) {
@@ -214,7 +219,8 @@ static void files_kept(struct message *self)
 static void files_returned(struct message *self, void *owner)
 {
     (void)owner;
-    struct checkpoint_source_files *f = (struct checkpoint_source_files *)self;
+    struct checkpoint_source_files *f =
+        CONTAINER_OF(self, struct checkpoint_source_files, job.done);
     const struct checkpoint_source *d = f->source;
     if (d->is_closed)
         return;
@@ -357,7 +363,8 @@ static void ask_manifest(struct checkpoint_source *d, struct checkpoint_source_r
 
 static void read_chunk(struct pool_job *job)
 {
-    struct checkpoint_source_request *q = (struct checkpoint_source_request *)job;
+    struct checkpoint_source_request *q =
+        CONTAINER_OF(job, struct checkpoint_source_request, job);
     const struct checkpoint_source_files *f = q->files;
     const size_t size = q->size_max > 0 && q->size_max < CHECKPOINT_CHUNK_MAX
                             ? q->size_max

@@ -42,7 +42,7 @@ enum checkpoint_source_form {
 
 /* A request, embedded by the caller. Like a proposal, it returns with its answer. */
 struct checkpoint_source_request {
-    struct pool_job job; /* must be first; the caller sets only job.home */
+    struct pool_job job; /* the caller sets only job.home */
     void (*answered)(struct checkpoint_source_request *q, void *owner); /* on job.home */
     void (*dropped)(struct checkpoint_source_request *q); /* job.home closed; free q */
 

@@ -13,6 +13,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/checkpoint_source.h"
@@ -232,7 +233,7 @@ struct replica_request {
 
 static void ask_discarded(struct message *self)
 {
-    struct replica_request *request = (struct replica_request *)self;
+    struct replica_request *request = CONTAINER_OF(self, struct replica_request, message);
     if (request->wakeup)
         wakeup_unref(request->wakeup);
     free(request);
@@ -240,7 +241,7 @@ static void ask_discarded(struct message *self)
 
 static void request_arrived(struct message *self, void *owner)
 {
-    struct replica_request *request = (struct replica_request *)self;
+    struct replica_request *request = CONTAINER_OF(self, struct replica_request, message);
     struct replica *r = owner;
     const uint64_t applied = statedb_index(r->statedb);
     switch (request->ask) {
@@ -349,13 +350,13 @@ void replica_free(struct replica *r)
 
 static void group_returned(struct message *self, void *owner)
 {
-    struct replica_group *group = (struct replica_group *)self;
+    struct replica_group *group = CONTAINER_OF(self, struct replica_group, message);
     group->told(group, owner);
 }
 
 static void group_asked(struct message *self, void *owner)
 {
-    struct replica_group *group = (struct replica_group *)self;
+    struct replica_group *group = CONTAINER_OF(self, struct replica_group, message);
     replicator_look(((struct replica *)owner)->replicator, group);
     group->message.deliver = group_returned;
     loop_reply(group->home, &group->message);
@@ -387,7 +388,8 @@ static void change_request_discarded(struct message *self)
 
 static void change_request_received(struct message *self, void *owner)
 {
-    const struct replica_change_request *request = (struct replica_change_request *)self;
+    const struct replica_change_request *request =
+        CONTAINER_OF(self, struct replica_change_request, message);
     replicator_change(((struct replica *)owner)->replicator, request->type, request->member,
                       request->role);
     free(self);
@@ -412,14 +414,16 @@ struct replica_append_request {
 
 static void append_request_discarded(struct message *self)
 {
-    struct replica_append_request *saying = (struct replica_append_request *)self;
+    struct replica_append_request *saying =
+        CONTAINER_OF(self, struct replica_append_request, message);
     proposal_release(&saying->proposal);
     free(saying);
 }
 
 static void append_request_received(struct message *self, void *owner)
 {
-    const struct replica_append_request *saying = (struct replica_append_request *)self;
+    const struct replica_append_request *saying =
+        CONTAINER_OF(self, struct replica_append_request, message);
     replicator_append_unowned(((struct replica *)owner)->replicator,
                               strbuf_span(&saying->proposal.command));
     append_request_discarded(self);
@@ -446,14 +450,14 @@ struct replica_mail {
 
 static void mail_discarded(struct message *self)
 {
-    const struct replica_mail *mail = (const struct replica_mail *)self;
+    const struct replica_mail *mail = CONTAINER_OF(self, struct replica_mail, message);
     atomic_cell_lower(&mail->replica->mail_size, mail->size);
     free(self);
 }
 
 static void mail_arrived(struct message *self, void *owner)
 {
-    const struct replica_mail *mail = (const struct replica_mail *)self;
+    const struct replica_mail *mail = CONTAINER_OF(self, struct replica_mail, message);
     replicator_received(((struct replica *)owner)->replicator, mail->from,
                         span_of(mail->bytes, mail->size));
     mail_discarded(self);
@@ -484,12 +488,13 @@ int replica_receive(struct replica *r, uint64_t from, struct span message)
 static void question_arrived(struct message *self, void *owner)
 {
     checkpoint_source_ask(((struct replica *)owner)->checkpoint_source,
-                          (struct checkpoint_source_request *)self);
+                          CONTAINER_OF(self, struct checkpoint_source_request, job.done));
 }
 
 static void question_rejected(struct message *self)
 {
-    checkpoint_source_answer((struct checkpoint_source_request *)self, ERR_CLOSED);
+    checkpoint_source_answer(CONTAINER_OF(self, struct checkpoint_source_request, job.done),
+                             ERR_CLOSED);
 }
 
 int replica_give(struct replica *r, struct checkpoint_source_request *q)
@@ -511,7 +516,7 @@ int replica_take(struct replica *r, struct checkpoint_install_piece *p)
 
 static void proposal_arrived(struct message *self, void *owner)
 {
-    struct proposal *p = (struct proposal *)self;
+    struct proposal *p = CONTAINER_OF(self, struct proposal, message);
     p->since_us = monoclock_us();
     replicator_propose(((struct replica *)owner)->replicator, p);
 }
@@ -529,14 +534,15 @@ int replica_propose(struct replica *r, struct proposal *p)
 
 static void read_rejected(struct message *self)
 {
-    struct readindex_read *read = (struct readindex_read *)self;
+    struct readindex_read *read = CONTAINER_OF(self, struct readindex_read, message);
     read->rc = ERR_CLOSED;
     replica_io_answer_read(read, NULL);
 }
 
 static void read_arrived(struct message *self, void *owner)
 {
-    replicator_read(((struct replica *)owner)->replicator, (struct readindex_read *)self);
+    replicator_read(((struct replica *)owner)->replicator,
+                    CONTAINER_OF(self, struct readindex_read, message));
 }
 
 int replica_read(struct replica *r, struct readindex_read *read)

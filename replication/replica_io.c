@@ -4,6 +4,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "replication/checkpoint_source.h"
 #include "replication/log/freespace.h"
@@ -123,7 +124,7 @@ static void replica_io_answer(struct proposal *p, void *arg)
 
 static void read_returned(struct message *self, void *owner)
 {
-    struct readindex_read *read = (struct readindex_read *)self;
+    struct readindex_read *read = CONTAINER_OF(self, struct readindex_read, message);
     read->ready(read, owner);
 }
 

@@ -2,13 +2,14 @@
 /* Retaining the log for other members, and freeing its disk space afterwards. */
 #include "base/event/loop.h"
 #include "base/event/pool.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "replication/log/raftdb.h"
 #include "replication/replica_core.h"
 #include "replication/state/statedb.h"
 
 struct retain_request {
-    struct pool_job job; /* must be first; a message first, then a job that frees space */
+    struct pool_job job; /* a message first, then a job that frees space */
     const struct raftdb *raftdb;
     uint64_t index;
 };
@@ -26,13 +27,13 @@ static void retain_ended(struct message *self, void *owner)
 
 static void retain_free_space(struct pool_job *job)
 {
-    const struct retain_request *request = (struct retain_request *)job;
+    const struct retain_request *request = CONTAINER_OF(job, struct retain_request, job);
     raftdb_free_space(request->raftdb, request->index);
 }
 
 static void retain_arrived(struct message *self, void *owner)
 {
-    struct retain_request *request = (struct retain_request *)self;
+    struct retain_request *request = CONTAINER_OF(self, struct retain_request, job.done);
     struct replica *r = owner;
     replicator_pin(r->replicator, request->index);
     const uint64_t first_index = atomic_cell_get(&r->shared.first_index);

@@ -7,6 +7,7 @@
 #include "admin/core/admin_hooks.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/config/node_config.h"
@@ -25,7 +26,7 @@ static const uint64_t login_lifetime_max_us =
     UINT64_C(7) * 86400 * 1000000; /* the setting's maximum */
 
 struct login_call {
-    struct admin_hooks_login check; /* must stay first */
+    struct admin_hooks_login check;
     struct rpc_call *call;
 };
 
@@ -101,7 +102,7 @@ static void login_admit(struct admin_hooks_login *check, struct rpc_call *call,
 
 static void login_checked(struct admin_hooks_login *check, unsigned status, const char *text)
 {
-    struct rpc_call *call = ((struct login_call *)check)->call;
+    struct rpc_call *call = CONTAINER_OF(check, struct login_call, check)->call;
     if (status == 200)
         login_admit(check, call, text);
     else if (status == 401)

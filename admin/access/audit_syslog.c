@@ -14,6 +14,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
@@ -38,7 +39,7 @@ typedef Presenced__Admin__V1__AuditSyslog syslog_config;
 
 /* One batch is under way at a time. While fd is open, the pool's thread has ssl and why. */
 struct audit_syslog {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct services_context *services;
     struct pool *pool; /* from the first batch on */
     struct wheel_timer timer, deadline;
@@ -148,13 +149,13 @@ static void syslog_deleted(int rc, const Store__Result *result, void *arg)
 
 static void syslog_work(struct pool_job *job)
 {
-    struct audit_syslog *s = (struct audit_syslog *)job;
+    struct audit_syslog *s = CONTAINER_OF(job, struct audit_syslog, job);
     s->is_delivered = syslog_client_send(s->ssl, s->fd, strbuf_span(&s->frames), &s->why);
 }
 
 static void syslog_worked(struct message *message, void *owner)
 {
-    struct audit_syslog *s = (struct audit_syslog *)message;
+    struct audit_syslog *s = CONTAINER_OF(message, struct audit_syslog, job.done);
     (void)owner;
     wheel_cancel(loop_wheel(s->services->loop), &s->deadline);
     (void)close(s->fd);

@@ -4,6 +4,7 @@
 #include "admin/compliance/compliance_scan.h"
 #include "admin/compliance/compliance_work.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
@@ -36,7 +37,7 @@ static bool slice_add(recorded_message *m, void *arg)
 
 static void slice_run(struct compliance_work *work)
 {
-    struct search_slice *s = (struct search_slice *)work;
+    struct search_slice *s = CONTAINER_OF(work, struct search_slice, work);
     s->rc = compliance_scan_run(&s->scan, &s->query, SLICE_MS, slice_add, s);
 }
 
@@ -53,7 +54,7 @@ static void slice_close(void *state)
 
 static void slice_done(struct compliance_work *work)
 {
-    struct search_slice *s = (struct search_slice *)work;
+    struct search_slice *s = CONTAINER_OF(work, struct search_slice, work);
 
     s->is_running = false;
     s->has_result = true;

@@ -5,6 +5,7 @@
 #include "admin/compliance/compliance_scan.h"
 #include "admin/compliance/compliance_work.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -100,7 +101,7 @@ static int page_add_results(struct search_page *p)
 
 static void page_run(struct compliance_work *work)
 {
-    struct search_page *p = (struct search_page *)work;
+    struct search_page *p = CONTAINER_OF(work, struct search_page, work);
     int rc = 0;
 
     if (p->job && p->scan.next < p->job->checkpoint->search->next)
@@ -121,7 +122,7 @@ static void page_free(struct search_page **p)
 
 static void page_done(struct compliance_work *work)
 {
-    CLEANUP(page_free) struct search_page *p = (struct search_page *)work;
+    CLEANUP(page_free) struct search_page *p = CONTAINER_OF(work, struct search_page, work);
     Presenced__Admin__V1__SearchMessagesResponse answer =
         PRESENCED__ADMIN__V1__SEARCH_MESSAGES_RESPONSE__INIT;
 

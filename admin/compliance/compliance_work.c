@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/compliance/compliance_work.h"
 
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 
@@ -10,13 +11,13 @@ struct work_state {
 
 static void work_run(struct pool_job *job)
 {
-    struct compliance_work *work = (struct compliance_work *)job;
+    struct compliance_work *work = CONTAINER_OF(job, struct compliance_work, job);
     work->run(work);
 }
 
 static void work_delivered(struct message *message, void *owner)
 {
-    struct compliance_work *work = (struct compliance_work *)message;
+    struct compliance_work *work = CONTAINER_OF(message, struct compliance_work, job.done);
     struct services_context *services = work->services;
 
     (void)owner;

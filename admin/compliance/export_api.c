@@ -13,6 +13,7 @@
 #include "base/event/wheel.h"
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
@@ -73,13 +74,13 @@ static void export_session_expired(struct wheel_timer *timer, void *arg)
 
 static void export_session_run(struct compliance_work *work)
 {
-    struct export_session *s = (struct export_session *)work;
+    struct export_session *s = CONTAINER_OF(work, struct export_session, work);
     s->rc = export_run(&s->run);
 }
 
 static void export_session_done(struct compliance_work *work)
 {
-    struct export_session *s = (struct export_session *)work;
+    struct export_session *s = CONTAINER_OF(work, struct export_session, work);
 
     s->is_running = false;
     if (!s->slot)

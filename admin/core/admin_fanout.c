@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/utf8.h"
 #include "cluster/cluster.h"
 #include "cluster/link/link_forward.h"
@@ -22,7 +23,7 @@ struct fanout_run {
 };
 
 struct fanout_leg {
-    struct link_forward_call forward; /* must stay first */
+    struct link_forward_call forward;
     struct fanout_run *run;
     struct admin_fanout_answer *answer;
 };
@@ -69,7 +70,7 @@ static void fanout_read(struct rpc_call *call, const struct link_forward_call *f
 
 static void fanout_answered(struct link_forward_call *forward)
 {
-    const struct fanout_leg *leg = (struct fanout_leg *)forward;
+    const struct fanout_leg *leg = CONTAINER_OF(forward, struct fanout_leg, forward);
     struct fanout_run *run = leg->run;
     fanout_read(run->call, forward, leg->answer);
     strbuf_done(&forward->answer);

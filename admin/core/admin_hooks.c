@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
 
@@ -83,7 +84,7 @@ void admin_hooks_add(struct admin_hooks_ask *ask, const struct admin_hooks_sessi
 
 static void hooks_deliver(struct message *self, void *owner)
 {
-    struct admin_hooks_ask *ask = (struct admin_hooks_ask *)(void *)self;
+    struct admin_hooks_ask *ask = CONTAINER_OF(self, struct admin_hooks_ask, message);
     ask->answered(ask, owner);
 }
 
@@ -102,7 +103,7 @@ void admin_hooks_answer(struct admin_hooks_ask *ask)
 
 static void hooks_deliver_trace(struct message *self, void *owner)
 {
-    struct admin_hooks_trace *ask = (struct admin_hooks_trace *)(void *)self;
+    struct admin_hooks_trace *ask = CONTAINER_OF(self, struct admin_hooks_trace, message);
     ask->answered(ask, owner);
 }
 

@@ -4,6 +4,7 @@
 #include "admin/core/admin_hooks.h"
 #include "admin/features/calendar_probe.h"
 #include "admin/features/calendar_rules.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
@@ -64,7 +65,8 @@ static void calendar_admin_finish(const struct calendar_admin_query *query)
 
 static void calendar_admin_discard(struct message *self)
 {
-    struct calendar_admin_query *query = (struct calendar_admin_query *)self;
+    struct calendar_admin_query *query =
+        CONTAINER_OF(self, struct calendar_admin_query, message);
 
     arena_done(&query->arena);
     free(query);
@@ -72,7 +74,8 @@ static void calendar_admin_discard(struct message *self)
 
 static void calendar_admin_answered(struct message *self, void *owner)
 {
-    const struct calendar_admin_query *query = (struct calendar_admin_query *)self;
+    const struct calendar_admin_query *query =
+        CONTAINER_OF(self, struct calendar_admin_query, message);
 
     (void)owner;
     if (query->call) {

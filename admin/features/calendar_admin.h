@@ -9,7 +9,7 @@
 #include "presenced/admin/v1/calendar.pb-c.h"
 
 struct calendar_admin_query {
-    struct message message; /* must stay first; used by the thread that holds the query */
+    struct message message; /* used by the thread that holds the query */
     const char *address;    /* a user's address; NULL requests the status */
     bool is_refresh;
     struct arena arena;

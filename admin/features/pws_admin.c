@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "admin/core/admin_hooks.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -68,14 +69,14 @@ static void pws_admin_finish(const struct pws_admin_query *query)
 
 static void pws_admin_discard(struct message *self)
 {
-    struct pws_admin_query *query = (struct pws_admin_query *)self;
+    struct pws_admin_query *query = CONTAINER_OF(self, struct pws_admin_query, message);
     arena_done(&query->arena);
     free(query);
 }
 
 static void pws_admin_answered(struct message *self, void *owner)
 {
-    const struct pws_admin_query *query = (struct pws_admin_query *)self;
+    const struct pws_admin_query *query = CONTAINER_OF(self, struct pws_admin_query, message);
     (void)owner;
     if (query->call) {
         pws_admin_finish(query);

@@ -9,7 +9,7 @@
 #include "presenced/admin/v1/pws.pb-c.h"
 
 struct pws_admin_query {
-    struct message message; /* must stay first; used by the thread that holds the query */
+    struct message message; /* used by the thread that holds the query */
     void *taker;            /* likewise */
     /* A listing returns what matches either field, or everything if application is "". A logout
      * ends the application's session of that user, or all its sessions if user is "". */

@@ -2,6 +2,7 @@
 #include "admin/features/sip_admin.h"
 
 #include "admin/core/admin_hooks.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
@@ -84,7 +85,7 @@ static Presenced__Admin__V1__SipRecord *sip_admin_record(struct rpc_call *call,
 
 static void sip_admin_discard(struct message *self)
 {
-    struct sip_admin_query *query = (struct sip_admin_query *)self;
+    struct sip_admin_query *query = CONTAINER_OF(self, struct sip_admin_query, message);
     arena_done(&query->arena);
     strbuf_done(&query->key);
     free(query->rows);
@@ -93,7 +94,7 @@ static void sip_admin_discard(struct message *self)
 
 static void sip_admin_answered(struct message *self, void *owner)
 {
-    struct sip_admin_query *query = (struct sip_admin_query *)self;
+    struct sip_admin_query *query = CONTAINER_OF(self, struct sip_admin_query, message);
     struct rpc_call *call = query->call;
     Presenced__Admin__V1__SipRecordList list = PRESENCED__ADMIN__V1__SIP_RECORD_LIST__INIT;
     (void)owner;

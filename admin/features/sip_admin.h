@@ -23,7 +23,7 @@ struct sip_admin_row {
 };
 
 struct sip_admin_query {
-    struct message message; /* must stay first; used by the thread that holds the query */
+    struct message message; /* used by the thread that holds the query */
     void *taker;            /* likewise */
     enum sip_admin_list list;
     struct span user; /* bare JID; SPAN_NONE for all users */

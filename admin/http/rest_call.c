@@ -6,6 +6,7 @@
 #include "admin/access/access_caller.h"
 #include "admin/http/rest_request.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "base/util/mem.h"
 #include "proto/rpc/object/object_kind.h"
@@ -16,7 +17,7 @@
 /* rpc_call_begin() reads the request only before the handler runs, so a synchronous response
  * may free this struct. */
 struct rest_call {
-    struct http_exchange inner; /* must stay first; the gRPC layer's exchange */
+    struct http_exchange inner; /* the gRPC layer's exchange */
     struct http_exchange *outer;
     const struct rpc_method *method;
     struct rest_request request;
@@ -113,7 +114,7 @@ static void rest_call_head(struct http_exchange *x, int status,
 /* rpc_call_send() writes one whole frame. */
 static void rest_call_body(struct http_exchange *x, struct span frame)
 {
-    struct rest_call *c = (struct rest_call *)x;
+    struct rest_call *c = CONTAINER_OF(x, struct rest_call, inner);
     json_t *document = rest_call_document(c, span_from(frame, RPC_FRAME_PREFIX_SIZE));
     if (c->method->kind == RPC_KIND_UNARY) {
         c->answer = document;
@@ -151,7 +152,7 @@ static void rest_call_succeed(struct rest_call *c)
 static void rest_call_end(struct http_exchange *x, const struct httpmsg_field *trailers,
                           size_t count)
 {
-    struct rest_call *c = (struct rest_call *)x;
+    struct rest_call *c = CONTAINER_OF(x, struct rest_call, inner);
     CLEANUP(strbuf_done) struct strbuf detail = {0}, hint = {0};
     uint32_t code = RPC_STATUS_UNKNOWN;
     for (size_t i = 0; i < count; i++) {
@@ -189,7 +190,7 @@ static void rest_call_reset(struct http_exchange *x)
 
 static size_t rest_call_queued(struct http_exchange *x)
 {
-    return httpmsg_queued(((struct rest_call *)x)->outer);
+    return httpmsg_queued(CONTAINER_OF(x, struct rest_call, inner)->outer);
 }
 
 /* ---- Requests --------------------------------------------------------------------------- */

@@ -5,6 +5,7 @@
 #include "base/event/wheel.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
@@ -20,7 +21,7 @@
 
 /* One request to the checkpoint source, on behalf of a call. */
 struct backup_ask {
-    struct checkpoint_source_request question; /* must stay first */
+    struct checkpoint_source_request question;
     /* Runs first, so that the checkpoint contains every write acknowledged so far. */
     struct readindex_read read;
     struct rpc_call *call;
@@ -60,7 +61,7 @@ static void backup_ask_done(struct checkpoint_source_request *q)
 
 static void backup_answered(struct checkpoint_source_request *q, void *owner)
 {
-    struct backup_ask *ask = (struct backup_ask *)q;
+    struct backup_ask *ask = CONTAINER_OF(q, struct backup_ask, question);
     (void)owner;
     if (q->rc == ERR_FULL && !q->id && ask->retry_count++ < BACKUP_RETRIES_MAX) {
         ask->retry = (struct wheel_timer){.expired = backup_retry, .arg = ask};
@@ -169,8 +170,7 @@ static void backup_describe(struct backup_ask *ask)
  * backup may be needed most; the reply then has is_alone set. */
 static void backup_is_up_to_date(struct readindex_read *read, void *owner)
 {
-    struct backup_ask *ask =
-        (struct backup_ask *)((char *)read - offsetof(struct backup_ask, read));
+    struct backup_ask *ask = CONTAINER_OF(read, struct backup_ask, read);
     struct replica *replica = services_context_of(ask->call)->replica;
     struct replica_status status;
     (void)owner;

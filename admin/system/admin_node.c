@@ -12,6 +12,7 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
@@ -58,7 +59,7 @@ static bool node_is_in_cluster(struct rpc_call *call)
 /* ---- CreateToken ------------------------------------------------------------------------ */
 
 struct token_maker {
-    struct services_wait wait; /* until a new cluster has its CA; must stay first */
+    struct services_wait wait; /* until a new cluster has its CA */
     uint64_t valid_us, expires_us;
     struct jointoken token;
 };
@@ -148,13 +149,13 @@ void admin_node_create_token(struct rpc_call *call, const ProtobufCMessage *requ
 /* ---- Join ------------------------------------------------------------------------------- */
 
 struct node_joining {
-    struct cluster_join join; /* must stay first */
+    struct cluster_join join;
     struct rpc_call *call;
 };
 
 static void node_joined(struct cluster_join *join, void *owner)
 {
-    struct node_joining *joining = (struct node_joining *)join;
+    struct node_joining *joining = CONTAINER_OF(join, struct node_joining, join);
     struct rpc_call *call = joining->call;
     const struct services_context *services = services_context_of(call);
     (void)owner;
@@ -319,7 +320,7 @@ void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
 /* ---- Remove ----------------------------------------------------------------------------- */
 
 struct node_removal {
-    struct services_wait wait; /* until it has left the Raft configuration; must stay first */
+    struct services_wait wait; /* until it has left the Raft configuration */
     const char *name;
     uint64_t id; /* 0: this node, or unknown */
     uint64_t patience_ms;

@@ -5,6 +5,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
@@ -23,12 +24,12 @@ enum { RESTORE_FORMAT = 1 + COMMAND_LEVEL }; /* highest supported format (backup
 
 /* After the last chunk: waits for the restored cluster to start. */
 struct restore_end {
-    struct services_wait wait; /* must stay first */
+    struct services_wait wait;
     struct span cluster_id;
 };
 
 struct restore_piece {
-    struct checkpoint_install_piece piece; /* must stay first */
+    struct checkpoint_install_piece piece;
     struct rpc_call *call;
     uint8_t cluster_id[ADMIN_CLUSTER_ID_SIZE];
 };
@@ -103,7 +104,7 @@ static void restore_fail(struct rpc_call *call, int rc)
 
 static void restore_taken(struct checkpoint_install_piece *p, void *owner)
 {
-    const struct restore_piece *piece = (const struct restore_piece *)p;
+    const struct restore_piece *piece = CONTAINER_OF(p, struct restore_piece, piece);
     (void)owner;
     if (p->rc < 0)
         restore_fail(piece->call, p->rc);

@@ -23,6 +23,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
@@ -50,7 +51,7 @@ enum {
 
 /* One run. */
 struct check_run {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     struct check_report report;
     check_run_set families;
     check_run_fn done;
@@ -62,7 +63,7 @@ struct check_run {
 
 static struct check_run *check_run_of(struct check_report *report)
 {
-    return (void *)((char *)report - offsetof(struct check_run, report));
+    return CONTAINER_OF(report, struct check_run, report);
 }
 
 /* ---- config --------------------------------------------------------------------------- */
@@ -453,12 +454,12 @@ static void check_run_those(struct check_run *run, bool is_on_loop)
 
 static void check_work(struct pool_job *job)
 {
-    check_run_those((struct check_run *)(void *)job, false);
+    check_run_those(CONTAINER_OF(job, struct check_run, job), false);
 }
 
 static void check_free(struct message *message)
 {
-    arena_done(&((struct check_run *)(void *)message)->report.arena);
+    arena_done(&CONTAINER_OF(message, struct check_run, job.done)->report.arena);
     free(message);
 }
 
@@ -473,7 +474,7 @@ static void check_finish(struct check_run *run, int rc)
 static void check_worked(struct message *message, void *owner)
 {
     (void)owner;
-    check_finish((struct check_run *)(void *)message, 0);
+    check_finish(CONTAINER_OF(message, struct check_run, job.done), 0);
 }
 
 /* The families on the loop have finished; the others run on the check thread. */

@@ -9,6 +9,7 @@
 #include "base/sys/log_ring.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
@@ -28,7 +29,7 @@ static char *diag_node_name(const struct rpc_call *call)
 
 /* In the call's arena, which belongs to the pool thread while the job runs. */
 struct diag_expiries {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     struct rpc_call *call;
     struct expiry_list list;
 };
@@ -67,7 +68,7 @@ static void diag_merge_expiries(struct rpc_call *call, struct admin_fanout_answe
 
 static void diag_read_expiries(struct pool_job *job)
 {
-    struct diag_expiries *d = (struct diag_expiries *)job;
+    struct diag_expiries *d = CONTAINER_OF(job, struct diag_expiries, job);
     const struct services_context *services = services_context_of(d->call);
     expiry_list_add_node(&d->list, services);
     if (services->node->role == NODE_CONFIG_FULL)
@@ -78,7 +79,7 @@ static void diag_expiries_read(struct message *message, void *owner)
 {
     (void)owner;
     admin_fanout_ask(
-        ((struct diag_expiries *)(void *)message)->call,
+        CONTAINER_OF(message, struct diag_expiries, job.done)->call,
         &(struct admin_fanout){.with_witnesses = true, .done = diag_merge_expiries});
 }
 

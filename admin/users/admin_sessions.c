@@ -4,6 +4,7 @@
 #include "admin/core/admin_fanout.h"
 #include "admin/core/admin_hooks.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
@@ -21,7 +22,7 @@
 enum { SESSIONS_DEADLINE_MS = 1000 }; /* the list is useful without other nodes' details */
 
 struct session_ask {
-    struct admin_hooks_ask ask; /* must stay first */
+    struct admin_hooks_ask ask;
     struct rpc_call *call;
     uint64_t stored_count;
     void (*counted)(struct rpc_call *call, const struct admin_hooks_ask *ask);
@@ -62,7 +63,7 @@ static void sessions_ask(struct rpc_call *call, enum admin_hooks_verb verb, cons
 
 static struct rpc_call *sessions_answered(struct admin_hooks_ask *ask)
 {
-    struct rpc_call *call = ((struct session_ask *)(void *)ask)->call;
+    struct rpc_call *call = CONTAINER_OF(ask, struct session_ask, ask)->call;
     if (ask->rc == 0)
         return call;
     rpc_call_fail(call, rpc_status_of_err(ask->rc), "try again in a moment",
@@ -80,7 +81,7 @@ static void sessions_counted(struct admin_hooks_ask *ask, void *owner)
     struct rpc_call *call = sessions_answered(ask);
     if (!call)
         return;
-    ((struct session_ask *)(void *)ask)->counted(call, ask);
+    CONTAINER_OF(ask, struct session_ask, ask)->counted(call, ask);
     free(ask);
 }
 
@@ -230,7 +231,7 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     else
-        sessions_answer(call, (struct session_ask *)(void *)ask);
+        sessions_answer(call, CONTAINER_OF(ask, struct session_ask, ask));
     admin_hooks_ask_done(ask);
     free(ask);
 }

@@ -7,6 +7,7 @@
 
 #include "admin/core/admin_hooks.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_account.h"
@@ -22,7 +23,7 @@ enum {
 };
 
 struct trace_call {
-    struct admin_hooks_trace ask; /* must stay first */
+    struct admin_hooks_trace ask;
     struct rpc_call *call;
     const struct statedb_view *view;
     uint64_t index;                   /* of the requested message; 0: all */
@@ -151,7 +152,7 @@ static char *trace_node(const struct trace_call *t, uint64_t node_id)
 
 static void trace_answered(struct admin_hooks_trace *ask, void *owner)
 {
-    struct trace_call *t = (struct trace_call *)(void *)ask;
+    struct trace_call *t = CONTAINER_OF(ask, struct trace_call, ask);
     Presenced__Admin__V1__TraceResponse answer = PRESENCED__ADMIN__V1__TRACE_RESPONSE__INIT;
     (void)owner;
     for (size_t i = 0; i < ask->step_count; i++) {

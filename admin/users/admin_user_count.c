@@ -4,6 +4,7 @@
 #include "admin/core/admin_hooks.h"
 #include "admin/users/admin_sessions.h"
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/core/services_context.h"
 #include "presenced/admin/v1/admin.pb-c.h"
@@ -13,7 +14,7 @@
 enum { CENSUS_STEP = 1000 }; /* users per loop iteration, so that other calls can run */
 
 struct census {
-    struct message step; /* must stay first */
+    struct message step;
     struct rpc_call *call;
     Presenced__Admin__V1__UserCounts counts;
     struct strbuf last; /* the last user counted */
@@ -51,7 +52,7 @@ static void census_online(struct rpc_call *call, const struct admin_hooks_ask *a
 
 static void census_continue(struct message *message, void *owner)
 {
-    struct census *census = (struct census *)(void *)message;
+    struct census *census = CONTAINER_OF(message, struct census, step);
     const struct services_context *services = services_context_of(census->call);
     (void)owner;
     census->seen = 0;

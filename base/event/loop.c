@@ -11,6 +11,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
@@ -171,7 +172,7 @@ static void loop_after_poll(uv_check_t *check)
 static void loop_stopped(struct message *self, void *owner)
 {
     (void)owner;
-    struct loop *loop = (struct loop *)((char *)self - offsetof(struct loop, stop));
+    struct loop *loop = CONTAINER_OF(self, struct loop, stop);
     mailbox_close(loop->mailbox);
 }
 

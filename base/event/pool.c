@@ -9,6 +9,7 @@
 #include "base/event/loop.h"
 #include "base/event/thread_nice.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
@@ -40,11 +41,11 @@ static struct pool_job *pool_wait_for_job(struct pool *pool)
         if (!pool->head)
             pool->tail = &pool->head;
         pool->waiting_count--;
-        pool->caller = ((struct pool_job *)first)->caller;
-        pool->round = ((struct pool_job *)first)->round;
+        pool->caller = CONTAINER_OF(first, struct pool_job, done)->caller;
+        pool->round = CONTAINER_OF(first, struct pool_job, done)->round;
     }
     (void)pthread_mutex_unlock(&pool->lock);
-    return (struct pool_job *)first; /* done is a job's first member */
+    return CONTAINER_OF(first, struct pool_job, done); /* done is a job's first member */
 }
 
 static void *pool_thread(void *arg)
@@ -130,13 +131,13 @@ int pool_submit_for(struct pool *pool, struct pool_job *job, uint64_t caller)
     job->caller = caller;
     job->round = pool->round + 1 + (caller == pool->caller);
     for (const struct message *m = pool->head; m; m = m->next) {
-        const struct pool_job *other = (const struct pool_job *)m;
+        const struct pool_job *other = CONTAINER_OF(m, struct pool_job, done);
         if (other->caller == caller) {
             own++;
             job->round = other->round + 1;
         }
     }
-    while (*place && ((struct pool_job *)*place)->round <= job->round)
+    while (*place && CONTAINER_OF(*place, struct pool_job, done)->round <= job->round)
         place = &(*place)->next;
     const int rc =
         own * POOL_SHARES >= pool->queue_max ? ERR_FULL : pool_insert(pool, job, place);

@@ -12,6 +12,7 @@
 #include "base/net/scratchbio.h"
 #include "base/net/tlsctx.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
@@ -427,8 +428,7 @@ static void stream_settle(struct bytestream *b)
 
 static void stream_turn_ended(struct message *self, void *owner)
 {
-    struct bytestream *b =
-        (struct bytestream *)((char *)self - offsetof(struct bytestream, turn_end));
+    struct bytestream *b = CONTAINER_OF(self, struct bytestream, turn_end);
     (void)owner;
     b->is_turn_end_set = false;
     if (b->is_released) {
@@ -446,8 +446,7 @@ static void stream_turn_ended(struct message *self, void *owner)
 
 static void stream_turn_discarded(struct message *self)
 {
-    struct bytestream *b =
-        (struct bytestream *)((char *)self - offsetof(struct bytestream, turn_end));
+    struct bytestream *b = CONTAINER_OF(self, struct bytestream, turn_end);
     b->is_turn_end_set = false;
     stream_free(b);
 }

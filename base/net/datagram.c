@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/net/cidr.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
@@ -19,7 +20,7 @@ enum {
 };
 
 struct datagram {
-    struct message flush; /* must stay first */
+    struct message flush;
     uv_poll_t poll;
     struct loop *loop;
     struct datagram_events events;
@@ -73,7 +74,7 @@ static void datagram_free_closed(struct datagram *d)
 
 static void datagram_flush_dropped(struct message *self)
 {
-    struct datagram *d = (struct datagram *)self;
+    struct datagram *d = CONTAINER_OF(self, struct datagram, flush);
     d->is_flush_posted = false;
     datagram_free_closed(d);
 }
@@ -81,7 +82,7 @@ static void datagram_flush_dropped(struct message *self)
 static void datagram_turn_ended(struct message *self, void *owner)
 {
     (void)owner;
-    datagram_flush((struct datagram *)self);
+    datagram_flush(CONTAINER_OF(self, struct datagram, flush));
     datagram_flush_dropped(self);
 }
 

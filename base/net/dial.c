@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/net/egress.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
@@ -52,7 +53,7 @@ static void dial_release(struct dial *d)
 
 static void dial_turned(struct message *self, void *owner)
 {
-    struct dial *d = (struct dial *)((char *)self - offsetof(struct dial, turn));
+    struct dial *d = CONTAINER_OF(self, struct dial, turn);
     (void)owner;
     if (d->done)
         dial_next(d);
@@ -61,7 +62,7 @@ static void dial_turned(struct message *self, void *owner)
 
 static void dial_turn_discarded(struct message *self)
 {
-    struct dial *d = (struct dial *)((char *)self - offsetof(struct dial, turn));
+    struct dial *d = CONTAINER_OF(self, struct dial, turn);
     d->done = NULL;
     dial_release(d);
 }

@@ -4,6 +4,7 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "cluster/link/links.h"
 #include "cluster/pki/cluster_ca.h"
@@ -175,8 +176,7 @@ static void cert_renewal_trust(struct cert_renewal *i, const Store__AuthorityRow
 
 static void cert_renewal_answered(struct proposal *p, void *owner)
 {
-    struct cert_renewal *i =
-        (struct cert_renewal *)(void *)((char *)p - offsetof(struct cert_renewal, proposal));
+    struct cert_renewal *i = CONTAINER_OF(p, struct cert_renewal, proposal);
     (void)owner;
     i->is_proposed = false; /* the next check sees the outcome */
     proposal_release(p);

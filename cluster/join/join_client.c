@@ -5,6 +5,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/join/join_server.h"
@@ -124,7 +125,7 @@ void join_client_cancel(struct join_client *j)
 
 static void join_returned(struct message *self, void *owner)
 {
-    struct cluster_join *join = (struct cluster_join *)self;
+    struct cluster_join *join = CONTAINER_OF(self, struct cluster_join, message);
     join->joined(join, owner);
 }
 

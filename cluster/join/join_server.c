@@ -6,6 +6,7 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/join/cert_renewal.h"
@@ -22,7 +23,7 @@
 
 /* One join request in progress. */
 struct join_server {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal;
     struct rpc_call *call;
     const Link__JoinRequest *request; /* valid until the call ends */
 };
@@ -107,7 +108,7 @@ static void join_server_welcome(struct rpc_call *call, const Link__JoinRequest *
 
 static void join_server_answered(struct proposal *p, void *owner)
 {
-    struct join_server *a = (struct join_server *)p;
+    struct join_server *a = CONTAINER_OF(p, struct join_server, proposal);
     (void)owner;
     if (p->rc < 0)
         rpc_call_fail(a->call, RPC_STATUS_UNAVAILABLE, "try again in a moment",

@@ -77,7 +77,7 @@ struct cluster_live {
 
 /* A batch of live messages to send, which is returned to the sender. Embed it. */
 struct cluster_post {
-    struct message message; /* must stay first; in use until returned() */
+    struct message message; /* in use until returned() */
     struct loop *home;      /* must outlive the post */
     uint64_t to;            /* node id; 0: every node that has an open stream */
     struct strbuf

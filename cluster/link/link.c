@@ -7,6 +7,7 @@
 #include "base/net/dial.h"
 #include "base/util/backoff.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/link/nodeclient.h"
@@ -290,7 +291,7 @@ static void link_pause_ended(struct wheel_timer *timer, void *arg)
 
 static void link_turn_ended(struct message *self, void *owner)
 {
-    struct link *l = (struct link *)((char *)self - offsetof(struct link, turn_end));
+    struct link *l = CONTAINER_OF(self, struct link, turn_end);
     (void)owner;
     l->is_turn_end_set = false;
     if (l->is_closing) {
@@ -302,7 +303,7 @@ static void link_turn_ended(struct message *self, void *owner)
 
 static void link_turn_discarded(struct message *self)
 {
-    struct link *l = (struct link *)((char *)self - offsetof(struct link, turn_end));
+    struct link *l = CONTAINER_OF(self, struct link, turn_end);
     l->is_turn_end_set = false;
     link_free_closed(l);
 }

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/link/link_forward.h"
 
+#include "base/util/container_of.h"
 #include "cluster/link/link_context.h"
 #include "cluster/link/links.h"
 
 static void forward_returned(struct message *message, void *owner)
 {
-    struct link_forward_call *call = (struct link_forward_call *)(void *)message;
+    struct link_forward_call *call = CONTAINER_OF(message, struct link_forward_call, message);
     (void)owner;
     call->answered(call);
 }
@@ -35,7 +36,7 @@ static void forward_refuse(struct message *message)
 
 static void forward_arrived(struct message *message, void *owner)
 {
-    struct link_forward_call *call = (struct link_forward_call *)(void *)message;
+    struct link_forward_call *call = CONTAINER_OF(message, struct link_forward_call, message);
     struct links *links = *call->forward->links;
     (void)owner;
     if (links)
@@ -55,8 +56,7 @@ void link_forward_send(struct link_forward *f, struct link_forward_call *call)
 static void forward_attached(struct message *message, void *owner)
 {
     (void)owner;
-    ((struct link_forward *)(void *)((char *)message - offsetof(struct link_forward, attach)))
-        ->has_server = true;
+    (CONTAINER_OF(message, struct link_forward, attach))->has_server = true;
 }
 
 void link_forward_set_server(struct link_forward *f, link_forward_serve_fn serve, void *arg)

@@ -28,7 +28,7 @@ struct link_forward {
 
 /* One outgoing call. Embed it and fill in the first group of fields. */
 struct link_forward_call {
-    struct message message; /* must stay first; in use until answered() */
+    struct message message; /* in use until answered() */
     struct loop *home;      /* must run until answered() */
     uint64_t to;
     const Link__ForwardedCall *request; /* borrowed until answered() */

@@ -8,6 +8,7 @@
 #include "base/net/tlsctx.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/link/nodeclient.h"
@@ -33,7 +34,7 @@ struct linkserver {
 };
 
 struct linkserver_conn {
-    struct rpc_conn rpc; /* must stay first; caller.node_id is 0 without a node certificate */
+    struct rpc_conn rpc; /* caller.node_id is 0 without a node certificate */
     struct node_subject name;
     uint64_t epoch;
     uint32_t ping_count;   /* ping intervals since the connection was accepted */
@@ -61,7 +62,7 @@ static struct linkserver_conn *caller_of_node(const struct linkserver *s, uint64
     while (c && (c == but || c->caller.node_id != node_id || !caller_is_node(c) ||
                  rpc_conn_is_closing(c)))
         c = LIST_NEXT(c, entry);
-    return (struct linkserver_conn *)c;
+    return CONTAINER_OF_OR_NULL(c, struct linkserver_conn, rpc);
 }
 
 static const struct {
@@ -218,12 +219,12 @@ static bool caller_is_unauthenticated(const struct rpc_conn *other, const struct
 static bool caller_is_joiner(const struct rpc_conn *other, const struct rpc_conn *c)
 {
     (void)c;
-    return ((const struct linkserver_conn *)other)->is_joiner;
+    return CONTAINER_OF(other, struct linkserver_conn, rpc)->is_joiner;
 }
 
 static size_t caller_identify(struct rpc_conn *rpc)
 {
-    struct linkserver_conn *c = (struct linkserver_conn *)rpc;
+    struct linkserver_conn *c = CONTAINER_OF(rpc, struct linkserver_conn, rpc);
     X509 *certificate = bytestream_peer_certificate(rpc->io.stream);
     c->is_joiner = !certificate || node_subject_read(certificate, &c->name) < 0;
     X509_free(certificate);
@@ -241,12 +242,12 @@ static size_t caller_identify(struct rpc_conn *rpc)
 
 static void caller_received(struct rpc_conn *rpc)
 {
-    ((struct linkserver_conn *)rpc)->missed_count = 0;
+    CONTAINER_OF(rpc, struct linkserver_conn, rpc)->missed_count = 0;
 }
 
 static void caller_ping_interval_passed(struct rpc_conn *rpc)
 {
-    struct linkserver_conn *c = (struct linkserver_conn *)rpc;
+    struct linkserver_conn *c = CONTAINER_OF(rpc, struct linkserver_conn, rpc);
     if (++c->missed_count > LINKSERVER_SILENT_PINGS ||
         (++c->ping_count > LINKSERVER_JOINER_PINGS && c->is_joiner))
         rpc_conn_abort(rpc);
@@ -289,8 +290,7 @@ static void linkserver_accepted(int fd, const struct sockaddr_storage *peer, voi
 
 static void linkserver_ended(struct message *self, void *owner)
 {
-    struct linkserver *s =
-        (struct linkserver *)((char *)self - offsetof(struct linkserver, end));
+    struct linkserver *s = CONTAINER_OF(self, struct linkserver, end);
     (void)owner;
     const struct linkserver_events *events = s->config.events;
     void *arg = s->config.arg;
@@ -301,8 +301,7 @@ static void linkserver_ended(struct message *self, void *owner)
 
 static void linkserver_end_discarded(struct message *self)
 {
-    struct linkserver *s =
-        (struct linkserver *)((char *)self - offsetof(struct linkserver, end));
+    struct linkserver *s = CONTAINER_OF(self, struct linkserver, end);
     free(s->methods);
     free(s);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/link/nodecall.h"
 
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/link/nodeclient.h"
 #include "proto/rpc/rpc_message.h"
@@ -66,14 +67,14 @@ void nodecall_fail(struct nodecall *c, struct span message)
 
 static void nodecall_refused(struct message *self, void *owner)
 {
-    struct nodecall *c = (struct nodecall *)((char *)self - offsetof(struct nodecall, refusal));
+    struct nodecall *c = CONTAINER_OF(self, struct nodecall, refusal);
     (void)owner;
     nodecall_fail(c, SPAN("there is no link to the node"));
 }
 
 static void nodecall_refusal_discarded(struct message *self)
 {
-    nodecall_free((struct nodecall *)((char *)self - offsetof(struct nodecall, refusal)));
+    nodecall_free(CONTAINER_OF(self, struct nodecall, refusal));
 }
 
 struct nodecall *nodecall_new(struct loop *loop, const char *path,

@@ -11,6 +11,7 @@
 #include "base/net/dial.h"
 #include "base/net/egress.h"
 #include "base/net/tlsctx.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/link/httpio.h"
@@ -49,15 +50,14 @@ static void nodeclient_finish(struct nodeclient *n, int rc, const char *why)
 
 static void nodeclient_ended(struct message *self, void *owner)
 {
-    struct nodeclient *n =
-        (struct nodeclient *)((char *)self - offsetof(struct nodeclient, end));
+    struct nodeclient *n = CONTAINER_OF(self, struct nodeclient, end);
     (void)owner;
     nodeclient_finish(n, n->rc, n->why);
 }
 
 static void nodeclient_end_discarded(struct message *self)
 {
-    free((char *)self - offsetof(struct nodeclient, end));
+    free(CONTAINER_OF(self, struct nodeclient, end));
 }
 
 void nodeclient_close(struct nodeclient *n, int rc, const char *why)

@@ -2,6 +2,7 @@
 #include "cluster/live/livelink.h"
 
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
@@ -9,13 +10,13 @@
 
 static void post_returned_taken(struct message *self, void *owner)
 {
-    struct cluster_post *post = (struct cluster_post *)self;
+    struct cluster_post *post = CONTAINER_OF(self, struct cluster_post, message);
     post->returned(post, true, owner);
 }
 
 static void post_returned_to_owner(struct message *self, void *owner)
 {
-    struct cluster_post *post = (struct cluster_post *)self;
+    struct cluster_post *post = CONTAINER_OF(self, struct cluster_post, message);
     post->returned(post, false, owner);
 }
 
@@ -34,7 +35,7 @@ static void livelink_returned(struct cluster_post *post, bool is_taken, void *ar
 
 void livelink_refuse(struct message *post)
 {
-    livelink_returned((struct cluster_post *)post, false, NULL);
+    livelink_returned(CONTAINER_OF(post, struct cluster_post, message), false, NULL);
 }
 
 /* ---- The mesh on its loop --------------------------------------------------------------- */
@@ -52,8 +53,7 @@ static const struct livemesh_events mesh_events = {.send = livelink_send,
 
 static void livelink_turn_ended(struct message *self, void *owner)
 {
-    struct livelink *l =
-        (struct livelink *)((char *)self - offsetof(struct livelink, turn_end));
+    struct livelink *l = CONTAINER_OF(self, struct livelink, turn_end);
     (void)owner;
     l->is_turn_end_set = false;
     livemesh_flush(&l->mesh);
@@ -106,14 +106,14 @@ void livelink_open(struct livelink *l, struct loop *loop, struct links **links, 
 }
 
 struct livelink_upper {
-    struct message message; /* must stay first */
+    struct message message;
     struct livelink *link;
     struct cluster_live live;
 };
 
 static void livelink_upper_arrived(struct message *self, void *owner)
 {
-    const struct livelink_upper *upper = (const struct livelink_upper *)self;
+    const struct livelink_upper *upper = CONTAINER_OF(self, struct livelink_upper, message);
     struct livelink *l = upper->link;
     (void)owner;
     livemesh_set_live(livelink_mesh(l), &upper->live, loop_now_ms(l->loop));

@@ -9,6 +9,7 @@
 #include "base/sys/metric.h"
 #include "base/util/backoff.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/cluster_status.h"
@@ -144,7 +145,7 @@ static void pull_pace(struct checkpointpull *p, size_t size)
 /* ---- Passing chunks to the replica ------------------------------------------------------- */
 
 struct pull_piece {
-    struct checkpoint_install_piece piece; /* must stay first */
+    struct checkpoint_install_piece piece;
     struct checkpointpull *pull;
 };
 
@@ -183,7 +184,7 @@ static void pull_unusable(struct checkpointpull *p, int rc)
 
 static void piece_taken(struct checkpoint_install_piece *piece, void *owner)
 {
-    struct checkpointpull *p = ((struct pull_piece *)piece)->pull;
+    struct checkpointpull *p = CONTAINER_OF(piece, struct pull_piece, piece)->pull;
     const struct checkpoint_install_piece t = *piece;
     const size_t size = piece->is_manifest ? 0 : piece->bytes.size;
     (void)owner;

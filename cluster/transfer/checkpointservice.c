@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/transfer/checkpointservice.h"
 
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/link/link_context.h"
@@ -10,7 +11,7 @@
 #include "replication/replica.h"
 
 struct checkpoint_ask {
-    struct checkpoint_source_request question; /* must stay first */
+    struct checkpoint_source_request question;
     struct rpc_call *call;
 };
 
@@ -34,7 +35,7 @@ static enum rpc_status status_of(int rc)
 
 static void ask_answered(struct checkpoint_source_request *q, void *owner)
 {
-    struct rpc_call *call = ((struct checkpoint_ask *)q)->call;
+    struct rpc_call *call = CONTAINER_OF(q, struct checkpoint_ask, question)->call;
     const ProtobufCBinaryData bytes = {.len = q->bytes.size, .data = (uint8_t *)q->bytes.data};
     (void)owner;
     if (q->rc < 0) {

@@ -7,6 +7,7 @@
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
@@ -26,7 +27,7 @@ struct filepull_waiter {
  *     ask -> got -> store (in libuv's threadpool) -> stored -> ask -> ... -> end
  *      ^--------- the next node, from the beginning <--'  */
 struct filepull {
-    uv_work_t work; /* must stay first */
+    uv_work_t work;
     SLIST_ENTRY(filepull) entry;
     struct filepull_shared *shared;
     struct filepull_waiter *waiters;
@@ -61,7 +62,7 @@ static void filepull_end(struct filepull *p, int rc)
 
 static void filepull_store(uv_work_t *work)
 {
-    struct filepull *p = (struct filepull *)work;
+    struct filepull *p = CONTAINER_OF(work, struct filepull, work);
     p->rc = p->draft.is_open
                 ? 0
                 : filestore_create(p->shared->data_dir, span_of(p->id, sizeof(p->id)),
@@ -76,7 +77,7 @@ static void filepull_store(uv_work_t *work)
 
 static void filepull_stored(uv_work_t *work, int status)
 {
-    struct filepull *p = (struct filepull *)work;
+    struct filepull *p = CONTAINER_OF(work, struct filepull, work);
     (void)status;
     p->offset += p->piece.size;
     strbuf_clear(&p->piece);
@@ -88,12 +89,12 @@ static void filepull_stored(uv_work_t *work, int status)
 
 static void filepull_drop(uv_work_t *work)
 {
-    filestore_drop(&((struct filepull *)work)->draft);
+    filestore_drop(&CONTAINER_OF(work, struct filepull, work)->draft);
 }
 
 static void filepull_dropped(uv_work_t *work, int status)
 {
-    struct filepull *p = (struct filepull *)work;
+    struct filepull *p = CONTAINER_OF(work, struct filepull, work);
     (void)status;
     p->offset = 0;
     filepull_ask(p);

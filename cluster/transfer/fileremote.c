@@ -4,6 +4,7 @@
 #include "base/event/completion.h"
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "cluster/link/links.h"
 #include "cluster/transfer/fileservice.h"
@@ -13,7 +14,7 @@ enum { FILEREMOTE_MS = 25000 }; /* less than a shutdown may take */
 
 /* Lives on the stack of the waiting thread. */
 struct remote_call {
-    struct message message; /* must stay first */
+    struct message message;
     struct fileservice *service;
     uint64_t node;
     const char *path;
@@ -42,12 +43,12 @@ static void fileremote_answered(const struct nodecall_answer *answer, void *arg)
 
 static void fileremote_refused(struct message *self)
 {
-    completion_signal(&((struct remote_call *)self)->done);
+    completion_signal(&CONTAINER_OF(self, struct remote_call, message)->done);
 }
 
 static void fileremote_arrived(struct message *self, void *owner)
 {
-    struct remote_call *c = (struct remote_call *)self;
+    struct remote_call *c = CONTAINER_OF(self, struct remote_call, message);
     struct links *links = *c->service->links;
     (void)owner;
     if (links)

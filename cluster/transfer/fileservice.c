@@ -6,6 +6,7 @@
 #include <uv.h>
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/nodeview.h"
@@ -84,7 +85,7 @@ int fileservice_label(const Link__FileLabel *m, struct filestore_label *ret_labe
 void fileservice_read_node(struct filepull_shared *shared, uint64_t node,
                            const ProtobufCMessage *request, nodecall_done_fn done, void *arg)
 {
-    struct links *links = *((struct fileservice *)shared)->links;
+    struct links *links = *CONTAINER_OF(shared, struct fileservice, pulls)->links;
 
     if (links)
         links_call(links, node, FILESERVICE_READ, request, FILEPULL_PIECE_MS, done, arg);
@@ -94,7 +95,7 @@ void fileservice_read_node(struct filepull_shared *shared, uint64_t node,
 
 static void ask_returned(struct message *self, void *owner)
 {
-    struct fileservice_ask *ask = (struct fileservice_ask *)self;
+    struct fileservice_ask *ask = CONTAINER_OF(self, struct fileservice_ask, message);
     ask->answered(ask, owner);
 }
 
@@ -112,7 +113,7 @@ static void ask_answer(struct fileservice_ask *ask, int rc)
 
 static void ask_refused(struct message *self)
 {
-    ask_answer((struct fileservice_ask *)self, ERR_CLOSED);
+    ask_answer(CONTAINER_OF(self, struct fileservice_ask, message), ERR_CLOSED);
 }
 
 static void ask_fetched(int rc, void *arg)
@@ -151,7 +152,7 @@ static void ask_share(struct fileservice_ask *ask)
 
 static void ask_arrived(struct message *self, void *owner)
 {
-    struct fileservice_ask *ask = (struct fileservice_ask *)self;
+    struct fileservice_ask *ask = CONTAINER_OF(self, struct fileservice_ask, message);
     const struct span id = span_of(ask->id, sizeof(ask->id));
     (void)owner;
     ask->node_at = 0;
@@ -176,7 +177,7 @@ void fileservice_ask(struct fileservice *service, struct fileservice_ask *ask)
 /* ---- Requests from other nodes ----------------------------------------------------------- */
 
 struct file_job {
-    uv_work_t work; /* must stay first */
+    uv_work_t work;
     struct rpc_call *call;
     struct fileservice *service;
     char id[FILESTORE_ID_SIZE + 1];
@@ -213,7 +214,7 @@ static void file_job_fail(struct file_job *job)
 
 static void file_job_read(uv_work_t *work)
 {
-    struct file_job *job = (struct file_job *)work;
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
     int fd = -1;
     job->rc =
         filestore_open(job->service->pulls.data_dir, span_text(job->id), &job->label, &fd);
@@ -228,7 +229,7 @@ static void file_job_read(uv_work_t *work)
 
 static void file_job_read_done(uv_work_t *work, int status)
 {
-    struct file_job *job = (struct file_job *)work;
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
     Link__FilePiece piece = LINK__FILE_PIECE__INIT;
     (void)status;
     if (job->rc < 0) {
@@ -253,13 +254,13 @@ void fileservice_read(struct rpc_call *call, const ProtobufCMessage *request)
 
 static void file_job_list(uv_work_t *work)
 {
-    struct file_job *job = (struct file_job *)work;
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
     job->rc = filestore_list(job->service->pulls.data_dir, job->folder, &job->piece);
 }
 
 static void file_job_listed(uv_work_t *work, int status)
 {
-    struct file_job *job = (struct file_job *)work;
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
     Link__FileList list = LINK__FILE_LIST__INIT;
     (void)status;
     if (job->rc < 0) {
@@ -282,7 +283,7 @@ void fileservice_list(struct rpc_call *call, const ProtobufCMessage *request)
 /* Checks that the local file with this id is the same as the caller's. */
 static void file_job_compare(uv_work_t *work)
 {
-    struct file_job *job = (struct file_job *)work;
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
     int fd = -1;
     job->rc =
         filestore_open(job->service->pulls.data_dir, span_text(job->id), &job->label, &fd);
@@ -309,7 +310,7 @@ static void file_job_copied(int rc, void *arg)
 
 static void file_job_compared(uv_work_t *work, int status)
 {
-    struct file_job *job = (struct file_job *)work;
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
     const uint64_t caller = job->call->caller.node_id;
     (void)status;
     if (job->rc == 0) {

@@ -31,7 +31,7 @@ struct rpc_call;
 enum { FILESERVICE_COPY_MS = 15000 }; /* timeout of a copy, which may still finish */
 
 struct fileservice {
-    struct filepull_shared pulls; /* must be first; its read is fileservice_read_node() */
+    struct filepull_shared pulls; /* its read is fileservice_read_node() */
     struct links *const *links;   /* points to NULL once closed */
     const struct nodeview *view;
 };
@@ -45,7 +45,7 @@ enum fileservice_op {
 
 /* A request. Embed it and fill in the first group of fields. */
 struct fileservice_ask {
-    struct message message; /* must stay first; in use until answered() */
+    struct message message; /* in use until answered() */
     struct loop *home;
     enum fileservice_op op;
     char id[FILESTORE_ID_SIZE];

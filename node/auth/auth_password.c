@@ -3,6 +3,7 @@
  * LDAP bind. An unknown name is checked against a fake verifier, so it takes the same time. */
 #include "base/event/loop.h"
 #include "base/event/pool.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
@@ -14,7 +15,7 @@
 enum { PASSWORD_DELAY_MAX_MS = 5000 }; /* a request that would wait longer is refused */
 
 struct password_job {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct auth_service *service;
     uint64_t number; /* identifies the check */
     struct scram_verifier verifier;
@@ -52,7 +53,7 @@ static void password_checked(struct auth_check *check, bool is_right)
 
 static void password_job_free(struct message *message)
 {
-    struct password_job *job = (struct password_job *)message;
+    struct password_job *job = CONTAINER_OF(message, struct password_job, job.done);
     strbuf_wipe(&job->password);
     scram_verifier_wipe(&job->verifier);
     free(job);
@@ -60,7 +61,7 @@ static void password_job_free(struct message *message)
 
 static void password_job_done(struct message *message, void *owner)
 {
-    struct password_job *job = (struct password_job *)message;
+    struct password_job *job = CONTAINER_OF(message, struct password_job, job.done);
     struct auth_check *check =
         hashmap_find(&job->service->checks, span_of(&job->number, sizeof(job->number)));
     (void)owner;
@@ -73,7 +74,7 @@ static void password_job_done(struct message *message, void *owner)
 
 static void password_job_work(struct pool_job *pool_job)
 {
-    struct password_job *job = (struct password_job *)pool_job;
+    struct password_job *job = CONTAINER_OF(pool_job, struct password_job, job);
     job->is_right = scram_verifier_matches(&job->verifier, strbuf_span(&job->password));
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_state.h"
@@ -85,7 +86,7 @@ void auth_service_cancel(struct auth_check *check)
 
 static void auth_check_answer(struct message *message, void *owner)
 {
-    struct auth_check *check = (struct auth_check *)message;
+    struct auth_check *check = CONTAINER_OF(message, struct auth_check, answer);
     (void)owner;
     if (check->done)
         check->done(&check->result, check->arg);

@@ -34,7 +34,7 @@ struct auth_service {
 /* Work that cannot be cancelled refers to its check by number, as the check may be gone when
  * that work ends. */
 struct auth_check {
-    struct message answer; /* must be first */
+    struct message answer;
     struct auth_service *service;
     uint64_t number;
     auth_service_done_fn done; /* NULL: cancelled */

@@ -2,20 +2,21 @@
 /* Token checks that the user's home cluster decides (telephony_token.h). Such a token cannot be
  * read, so the client must name the user. Failures are throttled like wrong passwords. */
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/telephony/telephony_token.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
 
 struct uds_question {
-    struct telephony_token_request request; /* must be first */
+    struct telephony_token_request request;
     struct auth_service *service;
     uint64_t number; /* of the check */
 };
 
 static void uds_question_free(struct message *message)
 {
-    struct uds_question *q = (struct uds_question *)message;
+    struct uds_question *q = CONTAINER_OF(message, struct uds_question, request.done);
     strbuf_done(&q->request.address);
     strbuf_done(&q->request.user_id);
     strbuf_wipe(&q->request.token);
@@ -34,7 +35,7 @@ static void uds_refuse(struct auth_check *check, enum login_reason reason, const
 
 static void uds_question_answered(struct message *message, void *owner)
 {
-    const struct uds_question *q = (struct uds_question *)message;
+    const struct uds_question *q = CONTAINER_OF(message, struct uds_question, request.done);
     struct auth_check *check =
         hashmap_find(&q->service->checks, span_of(&q->number, sizeof(q->number)));
     (void)owner;

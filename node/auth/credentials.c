@@ -7,6 +7,7 @@
 #include "base/event/loop.h"
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_user.h"
@@ -46,7 +47,7 @@ struct credentials_check {
 /* Defers the start of a check. It refers to the check by number, because that may be
  * cancelled. */
 struct credentials_start {
-    struct message message; /* must be first */
+    struct message message;
     struct credentials_context *context;
     uint64_t number;
 };
@@ -294,7 +295,7 @@ static void check_start_free(struct message *message)
 
 static void check_start(struct message *message, void *owner)
 {
-    struct credentials_start *start = (struct credentials_start *)message;
+    struct credentials_start *start = CONTAINER_OF(message, struct credentials_start, message);
     struct credentials_check *check =
         hashmap_find(&start->context->checks, check_key(&start->number));
     (void)owner;

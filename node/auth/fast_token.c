@@ -9,6 +9,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/auth/auth_account.h"
@@ -30,7 +31,7 @@
  *                   -> caught_up -> look            once, if the proof matches no token
  */
 struct token_call {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct readindex_read read;
     struct message later; /* delivers a verdict that needs no proposal or read */
     struct fast_token *tokens;
@@ -167,7 +168,7 @@ static void token_finish(struct token_call *call)
 static void token_later_ran(struct message *message, void *owner)
 {
     (void)owner;
-    token_finish((struct token_call *)((char *)message - offsetof(struct token_call, later)));
+    token_finish(CONTAINER_OF(message, struct token_call, later));
 }
 
 static void token_later_dropped(struct message *message)
@@ -194,7 +195,7 @@ static enum sasl_exchange_verdict token_unnoted(const struct token_call *call)
 
 static void token_used(struct proposal *proposal, void *owner)
 {
-    struct token_call *call = (struct token_call *)proposal;
+    struct token_call *call = CONTAINER_OF(proposal, struct token_call, proposal);
     (void)owner;
     if (proposal->rc < 0)
         call->verdict = token_unnoted(call);
@@ -253,8 +254,7 @@ static void token_look(struct token_call *call);
 
 static void token_caught_up(struct readindex_read *read, void *owner)
 {
-    struct token_call *call =
-        (struct token_call *)((char *)read - offsetof(struct token_call, read));
+    struct token_call *call = CONTAINER_OF(read, struct token_call, read);
     (void)owner;
     call->has_caught_up = true;
     if (call->is_cancelled)
@@ -332,7 +332,7 @@ struct token_call *fast_token_check(struct fast_token *tokens, struct sasl_excha
 
 static void token_put(struct proposal *proposal, void *owner)
 {
-    struct token_call *call = (struct token_call *)proposal;
+    struct token_call *call = CONTAINER_OF(proposal, struct token_call, proposal);
     (void)owner;
     const bool is_done =
         proposal->rc == 0 && proposal->result->outcome == STORE__RESULT__OUTCOME__DONE;
@@ -343,8 +343,7 @@ static void token_put(struct proposal *proposal, void *owner)
 
 static void token_not_put(struct message *message, void *owner)
 {
-    struct token_call *call =
-        (struct token_call *)((char *)message - offsetof(struct token_call, later));
+    struct token_call *call = CONTAINER_OF(message, struct token_call, later);
     call->proposal.rc = -1;
     token_put(&call->proposal, owner);
 }

@@ -5,6 +5,7 @@
 #include "base/event/rwlock.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "cluster/services/grant/grant_revocation.h"
@@ -33,7 +34,7 @@ struct single_use {
 };
 
 struct use_call {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct wheel_timer timer;
     struct single_use *owner;
     single_use_done_fn done; /* NULL once it was called */
@@ -111,7 +112,7 @@ static void use_finish(struct wheel_timer *timer, void *arg)
 
 static void use_recorded(struct proposal *proposal, void *owner)
 {
-    struct use_call *call = (struct use_call *)proposal;
+    struct use_call *call = CONTAINER_OF(proposal, struct use_call, proposal);
     (void)owner;
     call->is_proposed = false;
     call->is_first = proposal->rc < 0 || grant_revocation_is_done(proposal->result);

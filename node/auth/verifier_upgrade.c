@@ -3,6 +3,7 @@
 
 #include "base/event/pool.h"
 #include "base/sys/entropy.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "proto/auth/verifier_record.h"
@@ -12,7 +13,7 @@
 enum { UPGRADE_PROPOSALS_MAX = 1024 }; /* per service */
 
 struct upgrade_job {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct auth_service *service;
     struct strbuf user, password;
     uint64_t credentials_index;
@@ -24,7 +25,7 @@ struct upgrade_job {
 
 static void upgrade_job_free(struct message *message)
 {
-    struct upgrade_job *job = (struct upgrade_job *)message;
+    struct upgrade_job *job = CONTAINER_OF(message, struct upgrade_job, job.done);
     strbuf_done(&job->user);
     strbuf_wipe(&job->password);
     verifier_record_wipe(&job->set);
@@ -33,7 +34,7 @@ static void upgrade_job_free(struct message *message)
 
 static void upgrade_derive(struct pool_job *pool_job)
 {
-    struct upgrade_job *job = (struct upgrade_job *)pool_job;
+    struct upgrade_job *job = CONTAINER_OF(pool_job, struct upgrade_job, job);
     uint8_t salts[VERIFIER_RECORD_SALTS_SIZE];
     entropy_fill(salts, sizeof(salts));
     job->rc = verifier_record_derive(strbuf_span(&job->password), job->kinds, job->iterations,
@@ -41,7 +42,7 @@ static void upgrade_derive(struct pool_job *pool_job)
 }
 
 struct upgrade_proposal {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct auth_service *service;
 };
 
@@ -49,15 +50,16 @@ static void upgrade_answered(struct proposal *proposal, void *owner)
 {
     const uintptr_t key = (uintptr_t)proposal;
     (void)owner;
-    (void)hashmap_remove(&((struct upgrade_proposal *)proposal)->service->upgrades,
-                         span_of(&key, sizeof(key)));
+    (void)hashmap_remove(
+        &CONTAINER_OF(proposal, struct upgrade_proposal, proposal)->service->upgrades,
+        span_of(&key, sizeof(key)));
     proposal_release(proposal);
     free(proposal);
 }
 
 static void upgrade_propose(struct message *message, void *owner)
 {
-    struct upgrade_job *job = (struct upgrade_job *)message;
+    struct upgrade_job *job = CONTAINER_OF(message, struct upgrade_job, job.done);
     struct auth_service *s = job->service;
     Store__UserPut put = STORE__USER_PUT__INIT;
     Store__Command command = STORE__COMMAND__INIT;

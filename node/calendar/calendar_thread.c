@@ -4,6 +4,7 @@
 #include "admin/features/calendar_admin.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/calendar/calendar_directory.h"
@@ -82,12 +83,13 @@ static void calendar_thread_begin(struct message *self, void *owner)
 
 static void calendar_thread_refuse(struct message *self)
 {
-    calendar_admin_answer((struct calendar_admin_query *)self, ERR_CLOSED);
+    calendar_admin_answer(CONTAINER_OF(self, struct calendar_admin_query, message), ERR_CLOSED);
 }
 
 static void calendar_thread_queried(struct message *self, void *owner)
 {
-    struct calendar_admin_query *query = (struct calendar_admin_query *)self;
+    struct calendar_admin_query *query =
+        CONTAINER_OF(self, struct calendar_admin_query, message);
     struct calendar_context *context = &((struct calendar_thread *)owner)->context;
 
     if (!context->hub) {
@@ -111,7 +113,7 @@ static void calendar_thread_ignore(struct message *self)
 static void calendar_thread_report_closed(struct message *self, void *owner)
 {
     const struct calendar_thread *thread =
-        (void *)((char *)self - offsetof(struct calendar_thread, closed_message));
+        CONTAINER_OF(self, struct calendar_thread, closed_message);
 
     (void)owner;
     thread->closed(thread->arg);

@@ -5,6 +5,7 @@
 #include "base/net/dial.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/federation/federation_resolver.h"
@@ -26,7 +27,7 @@ enum s2s_step {
 };
 
 struct federation_client {
-    struct federation_stream stream; /* must be first */
+    struct federation_stream stream;
     struct federation_context *context;
     struct federation_client_config config; /* its strings are in the arena */
     struct arena arena;
@@ -162,7 +163,7 @@ static void s2s_take_verdict(struct federation_client *c, const struct server_st
 static void s2s_element(struct federation_stream *s, const struct server_stream_element *e,
                         const struct xml_reader_event *event)
 {
-    struct federation_client *c = (struct federation_client *)s;
+    struct federation_client *c = CONTAINER_OF(s, struct federation_client, stream);
     (void)event;
 
     if (c->step == S2S_AWAITS_FEATURES && e->kind == SERVER_STREAM_FEATURES) {
@@ -189,7 +190,7 @@ static void s2s_element(struct federation_stream *s, const struct server_stream_
 
 static void s2s_opened(struct federation_stream *s, const struct server_stream_element *header)
 {
-    struct federation_client *c = (struct federation_client *)s;
+    struct federation_client *c = CONTAINER_OF(s, struct federation_client, stream);
     c->stream_id = arena_copy(&c->arena, header->id.size ? header->id : SPAN(""));
 }
 
@@ -205,14 +206,14 @@ static void s2s_note_failure(struct federation_client *c, const char *why)
 
 static void s2s_ending(struct federation_stream *s)
 {
-    const struct federation_client *c = (struct federation_client *)s;
+    const struct federation_client *c = CONTAINER_OF(s, struct federation_client, stream);
     if (c->step == S2S_READY)
         c->config.ending(c->config.arg);
 }
 
 static void s2s_closed(struct federation_stream *s)
 {
-    struct federation_client *c = (struct federation_client *)s;
+    struct federation_client *c = CONTAINER_OF(s, struct federation_client, stream);
 
     strbuf_clear(&c->why);
     if (s->why.size || c->step != S2S_READY)

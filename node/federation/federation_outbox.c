@@ -6,6 +6,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
 #include "node/im/message/delivery.h"
@@ -68,7 +69,7 @@ static bool sender_bounce_presence(struct federation_context *c, struct sender_f
 static void sender_finished(struct federation_route_owner *owner, uint64_t position,
                             const char *error)
 {
-    struct federation_outbox *o = (struct federation_outbox *)owner;
+    struct federation_outbox *o = CONTAINER_OF(owner, struct federation_outbox, owner);
     struct loop *loop = owner->context->loop;
     const struct sender_failure failure = {position, error};
 

@@ -7,6 +7,7 @@
 #include "base/event/pool.h"
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "proto/auth/address.h"
@@ -14,7 +15,7 @@
 enum { RESOLVER_THREADS = 4, RESOLVER_QUEUE_MAX = 4096, RESOLVER_DEFAULT_PORT = 5269 };
 
 struct federation_lookup {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     char servers[CLUSTER_SETTINGS_URL_SIZE];
     char domain[DNS_LOOKUP_NAME_SIZE];
     struct federation_targets targets;
@@ -85,7 +86,7 @@ static void resolver_add_host(struct federation_lookup *lookup, const char *host
 static void resolver_work(struct pool_job *job)
 {
     enum { HOSTS_MAX = 8 };
-    struct federation_lookup *lookup = (struct federation_lookup *)job;
+    struct federation_lookup *lookup = CONTAINER_OF(job, struct federation_lookup, job);
     struct resolver_records *records = mem_zeroed(1, sizeof(*records));
 
     resolver_add_service(lookup, true, records);
@@ -107,7 +108,8 @@ static void resolver_discarded(struct message *m)
 
 static void resolver_worked(struct message *m, void *owner)
 {
-    const struct federation_lookup *lookup = (struct federation_lookup *)m;
+    const struct federation_lookup *lookup =
+        CONTAINER_OF(m, struct federation_lookup, job.done);
     (void)owner;
     if (lookup->done)
         lookup->done(&lookup->targets, lookup->arg);

@@ -8,6 +8,7 @@
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/list.h"
@@ -34,7 +35,7 @@ struct incoming_claim {
 };
 
 struct federation_peer {
-    struct federation_stream stream; /* must be first */
+    struct federation_stream stream;
     struct federation_server *server;
     LIST_ENTRY(federation_peer) entry;
     struct arena arena;
@@ -199,7 +200,7 @@ static void incoming_verify(struct federation_peer *p, const struct server_strea
 static void incoming_opened(struct federation_stream *s, const struct server_stream_element *h)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
-    struct federation_peer *p = (struct federation_peer *)s;
+    struct federation_peer *p = CONTAINER_OF(s, struct federation_peer, stream);
     unsigned char id[INCOMING_ID_SIZE];
     unsigned features = SERVER_STREAM_HAS_DIALBACK;
 
@@ -257,7 +258,7 @@ static void incoming_stanza(struct federation_peer *p, const struct xml_reader_e
 static void incoming_element(struct federation_stream *s, const struct server_stream_element *e,
                              const struct xml_reader_event *event)
 {
-    struct federation_peer *p = (struct federation_peer *)s;
+    struct federation_peer *p = CONTAINER_OF(s, struct federation_peer, stream);
     const bool is_secure = federation_stream_is_secure(s);
     const bool is_dialback = e->kind >= SERVER_STREAM_DIALBACK_RESULT && span_is_none(e->type);
 
@@ -286,7 +287,7 @@ static void incoming_element(struct federation_stream *s, const struct server_st
 
 static void incoming_idle(struct federation_stream *s)
 {
-    const struct federation_peer *p = (struct federation_peer *)s;
+    const struct federation_peer *p = CONTAINER_OF(s, struct federation_peer, stream);
 
     federation_inbox_flush(p->server->inbox);
     if (p->is_authenticated && federation_inbox_is_full(p->server->inbox))
@@ -295,7 +296,7 @@ static void incoming_idle(struct federation_stream *s)
 
 static void incoming_closed(struct federation_stream *s)
 {
-    struct federation_peer *p = (struct federation_peer *)s;
+    struct federation_peer *p = CONTAINER_OF(s, struct federation_peer, stream);
 
     if (s->why.size && p->from.size)
         log_info("federation: incoming stream ended", LOG_SPAN("domain", p->from),

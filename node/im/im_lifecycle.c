@@ -6,6 +6,7 @@
 #include "base/event/loop.h"
 #include "base/event/pool.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
@@ -64,7 +65,7 @@ static bool im_worker_is_reaping(const struct im_worker *w)
 static void im_worker_closed(struct message *m, void *owner)
 {
     (void)owner;
-    struct im_worker *w = (struct im_worker *)((char *)m - offsetof(struct im_worker, closing));
+    struct im_worker *w = CONTAINER_OF(m, struct im_worker, closing);
     void *value = NULL;
     if (im_worker_is_reaping(w)) { /* a queued message is embedded in a user */
         loop_later(w->loop, &w->closing);

@@ -9,6 +9,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
@@ -37,7 +38,7 @@ struct link_totals {
 };
 
 struct peering_link {
-    struct message flush; /* must be first */
+    struct message flush;
     struct peering_context *context;
     struct peering_outbound outbound;
     size_t holds; /* references: the owner, the connection, the flush and proposals */
@@ -117,7 +118,7 @@ static bool peering_link_has_window(const struct peering_link *l)
 
 static void peering_link_flushed(struct message *m, void *owner)
 {
-    struct peering_link *l = (struct peering_link *)m;
+    struct peering_link *l = CONTAINER_OF(m, struct peering_link, flush);
     (void)owner;
 
     l->is_flush_due = false;

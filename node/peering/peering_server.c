@@ -4,6 +4,7 @@
 #include "base/net/listener.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/link/rpc_conn.h"
 #include "cluster/pki/jointoken.h"
@@ -33,7 +34,7 @@ struct peering_server {
 };
 
 struct peering_conn {
-    struct rpc_conn rpc; /* must stay first; caller.node_id is the peer, or 0 */
+    struct rpc_conn rpc; /* caller.node_id is the peer, or 0 */
     bool is_delivering;
 };
 
@@ -42,8 +43,8 @@ struct peering_conn {
 static bool peering_conn_is_same_peer(const struct rpc_conn *other, const struct rpc_conn *c)
 {
     return other->caller.node_id == c->caller.node_id &&
-           ((const struct peering_conn *)other)->is_delivering ==
-               ((const struct peering_conn *)c)->is_delivering;
+           CONTAINER_OF(other, struct peering_conn, rpc)->is_delivering ==
+               CONTAINER_OF(c, struct peering_conn, rpc)->is_delivering;
 }
 
 /* ---- Methods ---------------------------------------------------------------------------- */

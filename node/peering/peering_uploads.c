@@ -4,6 +4,7 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/transfer/fileservice.h"
@@ -16,8 +17,8 @@ enum { UPLOADS_CHECK_MS = 5000 };
 static void uploads_read_peer(struct filepull_shared *shared, uint64_t peer,
                               const ProtobufCMessage *request, nodecall_done_fn done, void *arg)
 {
-    peering_calls_start(&((struct peering_uploads *)shared)->calls, peer, PEERING_UPLOADS_READ,
-                        request, FILEPULL_PIECE_MS, done, arg);
+    peering_calls_start(&CONTAINER_OF(shared, struct peering_uploads, pulls)->calls, peer,
+                        PEERING_UPLOADS_READ, request, FILEPULL_PIECE_MS, done, arg);
 }
 
 void peering_uploads_init(struct peering_uploads *uploads, struct peering_context *context,
@@ -115,7 +116,7 @@ enum uploads_place { UPLOADS_THIS_NODE, UPLOADS_THIS_CLUSTER, UPLOADS_CALLER };
 
 /* A call of Read or Copy. It opens the file again after each fetch. */
 struct uploads_job {
-    uv_work_t work; /* must stay first */
+    uv_work_t work;
     struct fileservice_ask ask;
     struct peering_uploads *uploads;
     struct rpc_call *call;
@@ -150,7 +151,7 @@ static void uploads_end(struct uploads_job *job, int rc)
 
 static void uploads_open(uv_work_t *work)
 {
-    struct uploads_job *job = (struct uploads_job *)work;
+    struct uploads_job *job = CONTAINER_OF(work, struct uploads_job, work);
     int fd = -1;
 
     job->rc =
@@ -180,8 +181,7 @@ static void uploads_fetched(int rc, void *arg)
 
 static void uploads_cluster_answered(struct fileservice_ask *ask, void *owner)
 {
-    struct uploads_job *job =
-        (struct uploads_job *)((char *)ask - offsetof(struct uploads_job, ask));
+    struct uploads_job *job = CONTAINER_OF(ask, struct uploads_job, ask);
     (void)owner;
 
     if (ask->op == FILESERVICE_FETCH)
@@ -222,7 +222,7 @@ static void uploads_look_further(struct uploads_job *job)
 
 static void uploads_opened(uv_work_t *work, int status)
 {
-    struct uploads_job *job = (struct uploads_job *)work;
+    struct uploads_job *job = CONTAINER_OF(work, struct uploads_job, work);
     (void)status;
 
     if (job->rc == ERR_NOT_FOUND)

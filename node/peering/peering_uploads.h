@@ -22,7 +22,7 @@ enum { PEERING_UPLOADS_JOBS_MAX = 256 }; /* calls of peers in progress */
 struct rpc_call;
 
 struct peering_uploads {
-    struct filepull_shared pulls; /* must be first */
+    struct filepull_shared pulls;
     struct peering_calls calls;
     const struct upload_config *place;
     size_t job_count;

@@ -5,6 +5,7 @@
 #include <nghttp2/nghttp2.h>
 #include <stdio.h>
 
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
@@ -21,7 +22,7 @@ struct h2_session {
 };
 
 struct h2_stream {
-    struct http_exchange exchange; /* must stay first: the ops cast back */
+    struct http_exchange exchange;
     struct h2_session *session;
     LIST_ENTRY(h2_stream) entry;
     int32_t id;
@@ -35,7 +36,7 @@ struct h2_stream {
 
 static struct h2_stream *h2_stream_of(struct http_exchange *x)
 {
-    return (struct h2_stream *)(void *)x;
+    return CONTAINER_OF(x, struct h2_stream, exchange);
 }
 
 static struct h2_stream *h2_stream_find(nghttp2_session *session, int32_t id)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
@@ -18,7 +19,7 @@ enum {
 enum http1_phase { PHASE_HEAD, PHASE_BODY, PHASE_SERVING, PHASE_DONE, PHASE_SWITCHED };
 
 struct http1 {
-    struct http_exchange exchange; /* must stay first: the ops cast back */
+    struct http_exchange exchange;
     struct httpmsg_events events;
     size_t body_max;
     llhttp_t parser;
@@ -43,7 +44,7 @@ struct http1 {
 
 static struct http1 *http1_of(struct http_exchange *x)
 {
-    return (struct http1 *)(void *)x;
+    return CONTAINER_OF(x, struct http1, exchange);
 }
 
 /* ---- llhttp callbacks -------------------------------------------------------------------- */

@@ -56,10 +56,10 @@ struct presence_state_tuple {
 };
 
 struct presence_state {
-    struct shared_ref_value ref; /* must be first */
-    uint32_t activities;         /* of the person */
-    struct span note, lang;      /* of the person or the whole document */
-    struct span rich;            /* of the person; see the tuple's */
+    struct shared_ref_value ref;
+    uint32_t activities;    /* of the person */
+    struct span note, lang; /* of the person or the whole document */
+    struct span rich;       /* of the person; see the tuple's */
     const struct presence_state_tuple *tuples;
     size_t tuple_count;                    /* composed: 0 if the user is offline */
     const struct presence_dialog *dialogs; /* their texts are cut like an id */

@@ -13,13 +13,14 @@
 #include <stdio.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "base/util/mem.h"
 #include "proto/sip/sip_text.h"
 #include "proto/sip/sipmsg_scan.h"
 
 struct sipmsg_storage {
-    struct sipmsg message; /* must stay first */
+    struct sipmsg message;
     msg_t *sofia;
     struct arena arena;
     char text[];
@@ -360,7 +361,7 @@ int sipmsg_parse(struct span bytes, struct sipmsg **ret_message)
 
 void sipmsg_free(struct sipmsg *message)
 {
-    struct sipmsg_storage *s = (struct sipmsg_storage *)message;
+    struct sipmsg_storage *s = CONTAINER_OF_OR_NULL(message, struct sipmsg_storage, message);
     if (!s)
         return;
     if (s->sofia)

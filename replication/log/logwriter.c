@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/cursor.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
@@ -48,14 +49,14 @@ void logwriter_request_free(struct logwriter_request *request)
 
 static void request_discarded(struct message *self)
 {
-    logwriter_request_free((struct logwriter_request *)self);
+    logwriter_request_free(CONTAINER_OF(self, struct logwriter_request, message));
 }
 
 /* ---- On the writing thread ------------------------------------------------------------ */
 
 static void report_delivered(struct message *self, void *owner)
 {
-    struct logwriter_report *report = (struct logwriter_report *)self;
+    struct logwriter_report *report = CONTAINER_OF(self, struct logwriter_report, message);
     report->written(report->rc, report->generation, report->index, owner);
     free(report);
 }
@@ -114,8 +115,8 @@ void logwriter_request_put(struct logwriter_request *request, struct raftdb *raf
 static void request_delivered(struct message *self, void *owner)
 {
     struct logwriter *w = owner;
-    logwriter_request_put((struct logwriter_request *)self, w->raftdb, &w->generation,
-                          &w->index);
+    logwriter_request_put(CONTAINER_OF(self, struct logwriter_request, message), w->raftdb,
+                          &w->generation, &w->index);
     if (!w->is_sync_queued) /* runs after the queued requests, so that one sync covers them */
         loop_later(w->loop, &w->sync);
     w->is_sync_queued = true;

@@ -21,7 +21,7 @@ struct loop;
 enum { PROPOSAL_WAIT_MS = 100 };
 
 struct proposal {
-    struct message message; /* must be first; owned by the replica while proposed */
+    struct message message; /* owned by the replica while proposed */
     struct loop *home;      /* where the answer is delivered; not NULL */
     /* Called on the originating loop with its owner. The caller owns the proposal again. */
     void (*answered)(struct proposal *p, void *owner);

@@ -2,6 +2,7 @@
 #include "replication/raft/proposalqueue.h"
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 
 void proposalqueue_push(struct proposalqueue *q, struct proposal *p)
@@ -26,13 +27,13 @@ struct proposal *proposalqueue_pop(struct proposalqueue *q)
 
 static void proposal_returned(struct message *self, void *owner)
 {
-    struct proposal *p = (struct proposal *)self;
+    struct proposal *p = CONTAINER_OF(self, struct proposal, message);
     p->answered(p, owner);
 }
 
 static void proposal_undeliverable(struct message *self)
 {
-    proposal_release((struct proposal *)self);
+    proposal_release(CONTAINER_OF(self, struct proposal, message));
 }
 
 void proposalqueue_answer(struct proposal *p, int rc)
@@ -45,5 +46,5 @@ void proposalqueue_answer(struct proposal *p, int rc)
 
 void proposalqueue_rejected(struct message *self)
 {
-    proposalqueue_answer((struct proposal *)self, ERR_CLOSED);
+    proposalqueue_answer(CONTAINER_OF(self, struct proposal, message), ERR_CLOSED);
 }

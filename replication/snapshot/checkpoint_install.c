@@ -5,6 +5,7 @@
 #include "base/sys/dirtree.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/snapshot/backup_restore.h"
@@ -38,7 +39,7 @@ struct checkpoint_install_result {
 static void result_arrived(struct message *self, void *owner)
 {
     const struct checkpoint_install_result *result =
-        (const struct checkpoint_install_result *)self;
+        CONTAINER_OF(self, struct checkpoint_install_result, message);
     result->take(result->about, result->base, owner);
     free(self);
 }
@@ -47,7 +48,7 @@ static void result_arrived(struct message *self, void *owner)
 static void result_discarded(struct message *self)
 {
     const struct checkpoint_install_result *result =
-        (const struct checkpoint_install_result *)self;
+        CONTAINER_OF(self, struct checkpoint_install_result, message);
     checkpoint_free(result->about);
     statedb_disk_close(result->base);
     free(self);
@@ -103,7 +104,8 @@ static int take_bytes(struct checkpoint_install *t, const struct checkpoint_inst
 
 static void take_piece(struct pool_job *job)
 {
-    struct checkpoint_install_piece *p = (struct checkpoint_install_piece *)job;
+    struct checkpoint_install_piece *p =
+        CONTAINER_OF(job, struct checkpoint_install_piece, job);
     struct checkpoint_install *t = p->taker;
     if (p->is_query) {
         checkpoint_staging_look(t->config.data_dir, &p->node_id, &p->received);
@@ -126,13 +128,15 @@ static void take_piece(struct pool_job *job)
 
 static void piece_returned(struct message *self, void *owner)
 {
-    struct checkpoint_install_piece *p = (struct checkpoint_install_piece *)self;
+    struct checkpoint_install_piece *p =
+        CONTAINER_OF(self, struct checkpoint_install_piece, job.done);
     p->taken(p, owner);
 }
 
 static void piece_undeliverable(struct message *self)
 {
-    struct checkpoint_install_piece *p = (struct checkpoint_install_piece *)self;
+    struct checkpoint_install_piece *p =
+        CONTAINER_OF(self, struct checkpoint_install_piece, job.done);
     p->dropped(p);
 }
 
@@ -148,14 +152,15 @@ int checkpoint_install_take(struct checkpoint_install *t, struct checkpoint_inst
 /* ---- Removing old states ----------------------------------------------------------------- */
 
 struct checkpoint_install_retired {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct statedb_disk *base;
     struct checkpoint_install_retired *next;
 };
 
 static void remove_base(struct pool_job *job)
 {
-    struct checkpoint_install_retired *former = (struct checkpoint_install_retired *)job;
+    struct checkpoint_install_retired *former =
+        CONTAINER_OF(job, struct checkpoint_install_retired, job);
     CLEANUP(strbuf_done) struct strbuf path = {0};
     strbuf_add_text(&path, former->base->path);
     statedb_disk_close(STEAL(former->base));
@@ -170,7 +175,8 @@ static void base_removed(struct message *self, void *owner)
 
 static void base_not_removed(struct message *self)
 {
-    struct checkpoint_install_retired *former = (struct checkpoint_install_retired *)self;
+    struct checkpoint_install_retired *former =
+        CONTAINER_OF(self, struct checkpoint_install_retired, job.done);
     statedb_disk_close(former->base);
     free(former);
 }

@@ -21,7 +21,7 @@ struct checkpoint_install;
 
 /* Embedded by the caller; returns with the position of the next chunk. */
 struct checkpoint_install_piece {
-    struct pool_job job; /* must be first; the caller sets only job.home */
+    struct pool_job job; /* the caller sets only job.home */
     void (*taken)(struct checkpoint_install_piece *p, void *owner); /* on job.home */
     void (*dropped)(struct checkpoint_install_piece *p); /* job.home closed; free p */
 

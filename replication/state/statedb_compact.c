@@ -5,6 +5,7 @@
 #include "base/event/pool.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "replication/log/freespace.h"
 #include "replication/state/compaction_plan.h"
@@ -28,7 +29,7 @@ struct statedb_compact {
 };
 
 struct compact_job {
-    struct pool_job job;             /* must be first */
+    struct pool_job job;
     struct statedb_compact *compact; /* NULL after the close */
     struct statedb_disk *base;
     struct metric *uncompressed;
@@ -112,7 +113,7 @@ static uint64_t compact_room(const struct statedb_disk *base)
 
 static void compact_work(struct pool_job *self)
 {
-    struct compact_job *job = (struct compact_job *)self;
+    struct compact_job *job = CONTAINER_OF(self, struct compact_job, job);
     const rocksdb_livefiles_t *live = rocksdb_livefiles(job->base->rocks.db);
     const uint64_t converted_from = compact_converted_from(job->base, live);
     struct compaction_plan_file *files =
@@ -161,7 +162,7 @@ static void compact_release(struct statedb_compact *c)
 /* May run on the pool's thread, so statedb_compact_close() frees the job. */
 static void compact_discarded(struct message *self)
 {
-    struct compact_job *job = (struct compact_job *)self;
+    struct compact_job *job = CONTAINER_OF(self, struct compact_job, job.done);
     if (job->compact)
         job->is_discarded = true;
     else
@@ -170,7 +171,7 @@ static void compact_discarded(struct message *self)
 
 static void compact_returned(struct message *self, void *owner)
 {
-    const struct compact_job *job = (const struct compact_job *)self;
+    const struct compact_job *job = CONTAINER_OF(self, struct compact_job, job.done);
     (void)owner;
     if (job->compact) {
         compact_wait(job->compact, job->has_compacted ? COMPACT_NEXT_MS : COMPACT_LOOK_MS);

@@ -5,6 +5,7 @@
 #include "base/event/thread_nice.h"
 #include "base/util/allocator.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "replication/log/raftdb.h"
 #include "replication/state/idle_release.h"
@@ -55,17 +56,17 @@ static void flush_job_free(struct statewriter_job *job)
 static void flush_done(struct message *self, void *owner)
 {
     (void)owner;
-    flush_job_free((struct statewriter_job *)self);
+    flush_job_free(CONTAINER_OF(self, struct statewriter_job, message));
 }
 
 static void flush_done_undelivered(struct message *self)
 {
-    flush_job_free((struct statewriter_job *)self);
+    flush_job_free(CONTAINER_OF(self, struct statewriter_job, message));
 }
 
 static void flush_returned(struct message *self, void *owner)
 {
-    struct statewriter_job *job = (struct statewriter_job *)self;
+    struct statewriter_job *job = CONTAINER_OF(self, struct statewriter_job, message);
     struct statewriter *w = job->writer;
     if (!w) {
         flush_job_free(job);
@@ -85,7 +86,7 @@ static void flush_returned(struct message *self, void *owner)
 
 static void flush_discarded(struct message *self)
 {
-    struct statewriter_job *job = (struct statewriter_job *)self;
+    struct statewriter_job *job = CONTAINER_OF(self, struct statewriter_job, message);
     if (job->writer) {
         job->writer->job = NULL;
         if (job->flush)
@@ -97,7 +98,7 @@ static void flush_discarded(struct message *self)
 static void flush_due(struct message *self, void *owner)
 {
     (void)owner;
-    struct statewriter_job *job = (struct statewriter_job *)self;
+    struct statewriter_job *job = CONTAINER_OF(self, struct statewriter_job, message);
     thread_nice_thread(WRITER_NICENESS);
     if (job->flush)
         statedb_flush_write(job->flush);

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/raft/readindex.h"
@@ -15,7 +16,7 @@ enum op_kind { OP_SETUP, OP_MESSAGE, OP_WRITE, OP_READ };
 
 /* One operation of a client. */
 struct sim_life_op {
-    struct proposal proposal; /* first */
+    struct proposal proposal;
     struct readindex_read read;
     struct sim_life *life;
     struct sim_life_op *next; /* the machine's pending operations */
@@ -96,7 +97,7 @@ static void op_refused(struct sim_life_op *op)
 void sim_life_client_answered(struct proposal *p, void *arg)
 {
     struct sim_life *l = arg;
-    struct sim_life_op *op = (struct sim_life_op *)p;
+    struct sim_life_op *op = CONTAINER_OF(p, struct sim_life_op, proposal);
     if (p->rc == 0)
         op_committed(op);
     else if (p->rc == ERR_UNKNOWN)
@@ -109,8 +110,7 @@ void sim_life_client_answered(struct proposal *p, void *arg)
 void sim_life_client_read_ready(struct readindex_read *read, void *arg)
 {
     struct sim_life *l = arg;
-    struct sim_life_op *op =
-        (struct sim_life_op *)((char *)read - offsetof(struct sim_life_op, read));
+    struct sim_life_op *op = CONTAINER_OF(read, struct sim_life_op, read);
     if (read->rc == 0) {
         const struct statedb *state = sim_node_state(l->machines[op->machine].node);
         const char name[] = {'r', (char)('0' + op->at), 0};

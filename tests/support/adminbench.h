@@ -12,6 +12,7 @@
 #include "base/event/loop.h"
 #include "base/event/pool.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "cluster/services/config/node_config.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/replica.h"
@@ -93,14 +94,14 @@ static inline int adminbench_close(void **state)
 /* ---- Calls ------------------------------------------------------------------------------ */
 
 struct adminbench_call {
-    struct admin_local_call inquiry; /* must stay first */
+    struct admin_local_call inquiry;
     bool is_answered;
 };
 
 static inline void adminbench_answered(struct admin_local_call *q, void *owner)
 {
     (void)owner;
-    ((struct adminbench_call *)(void *)q)->is_answered = true;
+    CONTAINER_OF(q, struct adminbench_call, inquiry)->is_answered = true;
 }
 
 /* Calls a method such as "UserService/Create". If type is not NULL, the response is unpacked as

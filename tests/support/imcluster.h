@@ -4,6 +4,7 @@
  * dead node's loops do not run and it receives nothing. It returns as if after a partition. */
 #pragma once
 
+#include "base/util/container_of.h"
 #include "cluster/cluster.h"
 #include "cluster/link/link_batch.h"
 #include "node/im/core/live_session.h"
@@ -30,12 +31,12 @@ struct imcluster {
 static inline struct imcluster *imcluster_of(struct imworld *w)
 {
     struct imworld *first = w - (w->node_id - 1);
-    return (struct imcluster *)((char *)first - offsetof(struct imcluster, nodes));
+    return CONTAINER_OF(first, struct imcluster, nodes);
 }
 
 static inline void imcluster_returned(struct message *m, void *owner)
 {
-    struct cluster_post *post = (struct cluster_post *)m;
+    struct cluster_post *post = CONTAINER_OF(m, struct cluster_post, message);
     post->returned(post, post->to != UINT64_MAX, owner);
 }
 

@@ -17,6 +17,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/frontend.h"
@@ -110,14 +111,14 @@ static inline void imworld_settings(struct im_settings *settings, void *arg)
 }
 
 struct imworld_proposal {
-    struct proposal proposal; /* first */
+    struct proposal proposal;
     struct imworld *world;
 };
 
 static inline void imworld_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct imworld *w = ((struct imworld_proposal *)p)->world;
+    struct imworld *w = CONTAINER_OF(p, struct imworld_proposal, proposal)->world;
     assert_int_equal(p->rc, 0);
     w->outcome = p->result->outcome;
     w->open_count--;

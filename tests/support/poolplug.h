@@ -4,17 +4,18 @@
 #pragma once
 
 #include "base/event/pool.h"
+#include "base/util/container_of.h"
 #include "tests/support/imworld.h"
 
 struct poolplug {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     uv_sem_t has_begun, may_end;
     bool is_home;
 };
 
 static inline void poolplug_work(struct pool_job *job)
 {
-    struct poolplug *plug = (struct poolplug *)(void *)job;
+    struct poolplug *plug = CONTAINER_OF(job, struct poolplug, job);
     uv_sem_post(&plug->has_begun);
     uv_sem_wait(&plug->may_end);
 }
@@ -22,7 +23,7 @@ static inline void poolplug_work(struct pool_job *job)
 static inline void poolplug_came_home(struct message *message, void *owner)
 {
     (void)owner;
-    ((struct poolplug *)(void *)message)->is_home = true;
+    CONTAINER_OF(message, struct poolplug, job.done)->is_home = true;
 }
 
 static inline void poolplug_dropped(struct message *message)

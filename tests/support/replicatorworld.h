@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/log/logwriter.h"
@@ -68,8 +69,8 @@ struct world {
 
 /* One client proposal. Its rc is OPEN until it completes. */
 struct call {
-    struct proposal proposal; /* first */
-    size_t order;             /* completion order, from 1 */
+    struct proposal proposal;
+    size_t order; /* completion order, from 1 */
 };
 
 /* ---- The replicator's I/O interface ------------------------------------------------------ */
@@ -153,7 +154,7 @@ static inline int w_check_space(void *arg)
 
 static inline void w_answer(struct proposal *p, void *arg)
 {
-    ((struct call *)p)->order = ++((struct node *)arg)->world->answer_count;
+    CONTAINER_OF(p, struct call, proposal)->order = ++((struct node *)arg)->world->answer_count;
 }
 
 static inline void w_answer_read(struct readindex_read *read, void *arg)

@@ -7,6 +7,7 @@
 #include "base/sys/faults.h"
 #include "base/sys/file_cipher.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "cluster/services/backup/backup_database.h"
 #include "cluster/services/backup/backup_plan.h"
@@ -140,7 +141,7 @@ static int attempt_verify(struct backup_work *w)
 
 void backup_attempt_run(struct pool_job *job)
 {
-    struct backup_work *w = (struct backup_work *)job;
+    struct backup_work *w = CONTAINER_OF(job, struct backup_work, job);
     w->rc = attempt_step(attempt_open(w));
     if (w->rc == 0)
         w->rc = w->state->run->is_verification ? attempt_verify(w) : attempt_backup(w);

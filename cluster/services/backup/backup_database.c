@@ -11,6 +11,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
@@ -48,14 +49,14 @@ static void database_done(struct database *d)
 /* ---- The checkpoint ---------------------------------------------------------------------- */
 
 struct database_request {
-    struct checkpoint_source_request request; /* must stay first */
+    struct checkpoint_source_request request;
     struct completion done;
 };
 
 static void database_answered(struct checkpoint_source_request *q, void *owner)
 {
     (void)owner;
-    completion_signal(&((struct database_request *)q)->done);
+    completion_signal(&CONTAINER_OF(q, struct database_request, request)->done);
 }
 
 static void database_dropped(struct checkpoint_source_request *q)

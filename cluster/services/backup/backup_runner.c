@@ -6,6 +6,7 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/services/backup/backup_attempt.h"
@@ -80,7 +81,7 @@ static void runner_free_work(struct backup_work *w)
 
 static void runner_work_returned(struct message *self, void *owner)
 {
-    struct backup_work *w = (struct backup_work *)self;
+    struct backup_work *w = CONTAINER_OF(self, struct backup_work, job.done);
     (void)owner;
     w->has_returned = true;
     services_context_release(w->services);

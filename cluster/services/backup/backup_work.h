@@ -21,7 +21,7 @@ enum backup_work_phase {
 };
 
 struct backup_work {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     struct arena arena;
 
     /* Inputs, in the arena. */

@@ -13,6 +13,7 @@
 #include "base/sys/token_bucket.h"
 #include "base/util/backoff.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
@@ -30,7 +31,7 @@ enum {
 };
 
 struct upload_repair {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     struct services_context *services;
     struct wheel_timer timer;
     struct pool *pool; /* exists during a pass */
@@ -94,7 +95,7 @@ static void repair_folders(struct upload_repair *r)
 
 static void repair_pass(struct pool_job *job)
 {
-    struct upload_repair *r = (struct upload_repair *)job;
+    struct upload_repair *r = CONTAINER_OF(job, struct upload_repair, job);
     CLEANUP(strbuf_done) struct strbuf path = {0};
     char wanted[32], recorded[sizeof(wanted)] = "";
     strbuf_printf(&path, "%s/uploads", r->services->node->data_dir);
@@ -129,7 +130,7 @@ static void repair_later(struct upload_repair *r, uint64_t ms)
 
 static void repair_returned(struct message *self, void *owner)
 {
-    struct upload_repair *r = (struct upload_repair *)self;
+    struct upload_repair *r = CONTAINER_OF(self, struct upload_repair, job.done);
     (void)owner;
     pool_free(STEAL(r->pool));
     if (r->copied > 0)

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/event/pool.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
@@ -13,7 +14,7 @@
 
 /* While call is set, the pool's thread owns the rest. */
 struct upload_restore {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     const char *data_dir;
     struct rpc_call *call;
     const Presenced__Admin__V1__UploadChunk *chunk;
@@ -65,7 +66,7 @@ static int upload_restore_write(struct upload_restore *u)
 
 static void upload_restore_work(struct pool_job *job)
 {
-    struct upload_restore *u = (struct upload_restore *)job;
+    struct upload_restore *u = CONTAINER_OF(job, struct upload_restore, job);
     struct filestore_label label;
     int fd = -1;
     u->is_stored = u->chunk->offset == 0 &&
@@ -79,7 +80,7 @@ static void upload_restore_work(struct pool_job *job)
 
 static void upload_restore_answer(struct message *self, void *owner)
 {
-    struct upload_restore *u = (struct upload_restore *)self;
+    struct upload_restore *u = CONTAINER_OF(self, struct upload_restore, job.done);
     Presenced__Admin__V1__UploadState answer = PRESENCED__ADMIN__V1__UPLOAD_STATE__INIT;
     struct rpc_call *call = u->call;
     (void)owner;

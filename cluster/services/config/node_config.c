@@ -150,7 +150,7 @@ static bool is_host_name(const char *text)
 }
 
 struct config_reader {
-    struct node_config config; /* must stay first */
+    struct node_config config;
     node_config_resolve_fn resolve;
     char wildcard[NODE_CONFIG_ADDRESS_SIZE]; /* a wildcard first entry; only for listening */
 };

@@ -3,6 +3,7 @@
 
 #include "base/event/pool.h"
 #include "base/sys/entropy.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "proto/auth/saslprep.h"
@@ -21,7 +22,7 @@ struct password_hash_list {
 };
 
 struct password_job {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     struct password_hash_list *list;
     size_t first, count;
 };
@@ -31,7 +32,7 @@ static void password_list_continue(struct password_hash_list *list);
 /* Runs on a pool thread. */
 static void password_work(struct pool_job *job)
 {
-    struct password_job *self = (struct password_job *)(void *)job;
+    struct password_job *self = CONTAINER_OF(job, struct password_job, job);
     struct password_hash *rows = self->list->rows + self->first;
     char salts[PASSWORD_HASH_ROWS_A_JOB][SCRAM_VERIFIER_SALT_SIZE];
     struct scram_verifier_ask asks[PASSWORD_HASH_ROWS_A_JOB];
@@ -51,7 +52,7 @@ static void password_work(struct pool_job *job)
 
 static void password_worked(struct message *message, void *owner)
 {
-    struct password_job *self = (struct password_job *)(void *)message;
+    struct password_job *self = CONTAINER_OF(message, struct password_job, job.done);
     struct password_hash_list *list = self->list;
     (void)owner;
     free(self);
@@ -99,7 +100,7 @@ static void password_list_continue(struct password_hash_list *list)
 static void password_list_start(struct message *message, void *owner)
 {
     (void)owner;
-    password_list_continue((struct password_hash_list *)(void *)message);
+    password_list_continue(CONTAINER_OF(message, struct password_hash_list, start));
 }
 
 struct password_hash_list *password_hash_derive(struct pool *pool, struct loop *home,

@@ -2,6 +2,7 @@
 #include "cluster/services/core/services_propose.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
@@ -12,7 +13,7 @@
 #include "replication/replica.h"
 
 struct pending_call {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal;
     struct services_context *services;
     services_propose_fn done;
     void *arg;
@@ -98,7 +99,7 @@ bool services_propose_succeeded(struct rpc_call *call, int rc, const Store__Resu
 }
 
 struct worker_wait {
-    struct message message; /* must stay first */
+    struct message message;
     struct services_context *services;
     void (*done)(void *arg);
     void *arg;
@@ -106,7 +107,7 @@ struct worker_wait {
 
 static void worker_wait_ended(struct message *m, void *owner)
 {
-    const struct worker_wait wait = *(struct worker_wait *)m;
+    const struct worker_wait wait = *CONTAINER_OF(m, struct worker_wait, message);
     (void)owner;
     free(m);
     wait.done(wait.arg);
@@ -139,7 +140,7 @@ static void pending_call_finish(void *arg)
 
 static void pending_call_answered(struct proposal *p, void *owner)
 {
-    struct pending_call *pending = (struct pending_call *)(void *)p;
+    struct pending_call *pending = CONTAINER_OF(p, struct pending_call, proposal);
     (void)owner;
     if (p->rc < 0)
         pending_call_finish(pending);

@@ -6,6 +6,7 @@
 #include "base/event/rwlock.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
@@ -31,7 +32,7 @@ struct index_record {
 };
 
 struct directory_index {
-    struct statedb_observer observer; /* must be first */
+    struct statedb_observer observer;
     const struct statedb_view *view;
     const struct directory_index_source *source;
     struct pool *pool;
@@ -48,7 +49,7 @@ struct directory_index {
 
 static struct directory_index *index_of(const struct statedb_view *view)
 {
-    return (struct directory_index *)statedb_observer(view);
+    return CONTAINER_OF_OR_NULL(statedb_observer(view), struct directory_index, observer);
 }
 
 /* ---- Records ---------------------------------------------------------------------------- */
@@ -149,7 +150,7 @@ static struct span index_key_text(struct span key, const struct strbuf *prefix, 
 static void index_note_change(struct statedb_observer *observer, enum keyspace_cf cf,
                               struct span key)
 {
-    struct directory_index *index = (struct directory_index *)observer;
+    struct directory_index *index = CONTAINER_OF(observer, struct directory_index, observer);
     struct span name = cf == KEYSPACE_USERS ? keyspace_text_at(key, 0)
                                             : index_key_text(key, &index->entry_key, 0);
 
@@ -168,7 +169,7 @@ static void index_note_change(struct statedb_observer *observer, enum keyspace_c
 
 static void index_note_void(struct statedb_observer *observer)
 {
-    struct directory_index *index = (struct directory_index *)observer;
+    struct directory_index *index = CONTAINER_OF(observer, struct directory_index, observer);
     rwlock_write(&index->changes_lock);
     index->is_void = true;
     rwlock_leave(&index->changes_lock);

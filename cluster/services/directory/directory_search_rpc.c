@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_user.h"
@@ -13,7 +14,7 @@ enum { SEARCH_PAGE = 100, SEARCH_PAGE_MAX = 1000, SEARCH_ENTRIES_MAX = 200 };
 
 /* In the call's arena. */
 struct search_call {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct rpc_call *call;
     const struct statedb_view *view;
     struct directory_index_query query;
@@ -25,7 +26,7 @@ struct search_call {
 
 static void search_call_work(struct pool_job *job)
 {
-    struct search_call *s = (struct search_call *)job;
+    struct search_call *s = CONTAINER_OF(job, struct search_call, job);
     s->rc = directory_index_search(s->view, &s->query, &s->arena, &s->result);
 }
 
@@ -38,7 +39,7 @@ static bool search_is_by_address(const struct directory_index_query *query)
 
 static void search_call_worked(struct message *message, void *owner)
 {
-    const struct search_call *s = (struct search_call *)message;
+    const struct search_call *s = CONTAINER_OF(message, struct search_call, job.done);
     const struct directory_index_result *found = &s->result;
     const uint64_t end = s->query.start + found->count;
     struct arena arena = s->arena;

@@ -13,6 +13,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "base/util/hashmap.h"
 #include "base/util/list.h"
@@ -64,7 +65,7 @@ struct httpd_connection {
 enum httpd_call_state { HTTPD_RECEIVING, HTTPD_COMPLETE, HTTPD_HANDLING };
 
 struct httpd_call {
-    struct httpd_request request; /* must stay first */
+    struct httpd_request request;
     struct httpd *server;
     struct httpd_connection *connection; /* NULL once the client is gone */
     const struct httpd_service *service;
@@ -280,7 +281,7 @@ static void httpd_advance(struct httpd_connection *c)
 
 void httpd_add_header(struct httpd_request *request, const char *name, struct span value)
 {
-    struct httpd_call *call = (struct httpd_call *)request;
+    struct httpd_call *call = CONTAINER_OF(request, struct httpd_call, request);
     for (size_t i = 0; i < value.size; i++)
         call->has_bad_header |= (uint8_t)value.ptr[i] < ' ' || value.ptr[i] == 0x7f;
     call->has_bad_header |= call->header_count == HTTPD_REPLY_HEADERS_MAX;
@@ -314,7 +315,7 @@ static void httpd_send(struct httpd_call *call, int status, const char *type, st
 void httpd_reply(struct httpd_request *request, int status, const char *content_type,
                  struct span body)
 {
-    struct httpd_call *call = (struct httpd_call *)request;
+    struct httpd_call *call = CONTAINER_OF(request, struct httpd_call, request);
     struct httpd *server = call->server;
     if (call->has_bad_header || body.size > HTTPD_REPLY_MAX) {
         call->header_count = 0;

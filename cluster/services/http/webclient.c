@@ -8,6 +8,7 @@
 #include "base/net/egress.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
@@ -34,7 +35,7 @@ struct webclient_transfer {
 };
 
 struct webclient_socket {
-    uv_poll_t poll; /* must stay first */
+    uv_poll_t poll;
     struct webclient *client;
     curl_socket_t fd;
 };
@@ -108,7 +109,7 @@ static void webclient_drive(struct webclient *client, curl_socket_t fd, int even
 
 static void webclient_on_poll(uv_poll_t *poll, int status, int events)
 {
-    const struct webclient_socket *s = (void *)poll;
+    const struct webclient_socket *s = CONTAINER_OF(poll, struct webclient_socket, poll);
     webclient_drive(s->client, s->fd,
                     (status < 0 ? CURL_CSELECT_ERR : 0) |
                         (events & UV_READABLE ? CURL_CSELECT_IN : 0) |

@@ -5,6 +5,7 @@
 #include "base/event/pool.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
@@ -28,7 +29,7 @@ enum {
 };
 
 struct ils_publisher {
-    struct pool_job scan; /* must stay first */
+    struct pool_job scan;
     struct services_context *services;
     struct pool *pool;
     struct ils_directory directory; /* owned by the scan while it runs */
@@ -45,7 +46,7 @@ struct ils_publisher {
 
 static void ils_publisher_scan(struct pool_job *job)
 {
-    struct ils_publisher *p = (struct ils_publisher *)job;
+    struct ils_publisher *p = CONTAINER_OF(job, struct ils_publisher, scan);
     const uint64_t began_us = monoclock_us();
 
     p->scan_rc = ils_directory_build(replica_view(p->services->replica), &p->directory);
@@ -55,7 +56,7 @@ static void ils_publisher_scan(struct pool_job *job)
 
 static void ils_publisher_scanned(struct message *message, void *owner)
 {
-    struct ils_publisher *p = (struct ils_publisher *)message;
+    struct ils_publisher *p = CONTAINER_OF(message, struct ils_publisher, scan.done);
     (void)owner;
 
     p->is_scanning = false;

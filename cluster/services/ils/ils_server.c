@@ -3,6 +3,7 @@
 
 #include "base/net/listener.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
@@ -29,8 +30,8 @@ struct ils_server {
 /* Unauthenticated connections count as those of one cluster. */
 static bool ils_conn_is_same_cluster(const struct rpc_conn *other, const struct rpc_conn *c)
 {
-    return strcmp(((const struct ils_conn *)other)->cluster,
-                  ((const struct ils_conn *)c)->cluster) == 0;
+    return strcmp(CONTAINER_OF(other, struct ils_conn, rpc)->cluster,
+                  CONTAINER_OF(c, struct ils_conn, rpc)->cluster) == 0;
 }
 
 /* The caller authenticates later, with Hello. */
@@ -42,7 +43,7 @@ static size_t ils_conn_identify(struct rpc_conn *c)
 
 static void ils_conn_received(struct rpc_conn *c)
 {
-    if (((struct ils_conn *)c)->cluster[0]) {
+    if (CONTAINER_OF(c, struct ils_conn, rpc)->cluster[0]) {
         rpc_conn_set_deadline(c, ILS_IDLE_MS);
         rpc_conn_limit(c, ILS_PER_CLUSTER_MAX, ils_conn_is_same_cluster);
     }

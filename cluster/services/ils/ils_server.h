@@ -14,7 +14,7 @@ struct ils_server;
 
 /* Reached through rpc_call.caller.line; valid as long as the call has its exchange. */
 struct ils_conn {
-    struct rpc_conn rpc;                  /* must stay first */
+    struct rpc_conn rpc;
     char cluster[PEER_INFO_NAME_MAX + 1]; /* the caller, once it has authenticated */
     bool has_greeted, is_hub;
     struct rpc_call *watch;  /* the pending Watch call */

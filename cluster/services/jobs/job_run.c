@@ -9,6 +9,7 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
@@ -30,7 +31,7 @@ enum {
 
 /* An operation in the step's batch, or a separate command. */
 struct job_change {
-    struct proposal proposal; /* must stay first; unused by an operation */
+    struct proposal proposal; /* unused by an operation */
     struct job_change *next;
     struct job_run *run;
     struct job_item item;
@@ -304,7 +305,7 @@ static void job_send_commands(struct job_run *run)
 
 static void job_command_answered(struct proposal *p, void *owner)
 {
-    const struct job_change *change = (struct job_change *)p;
+    const struct job_change *change = CONTAINER_OF(p, struct job_change, proposal);
     struct job_run *run = change->run;
     (void)owner;
     if (!job_take_answer(run, p))
@@ -328,7 +329,7 @@ static void job_command_answered(struct proposal *p, void *owner)
 
 static void job_batch_answered(struct proposal *p, void *owner)
 {
-    struct job_run *run = ((struct job_change *)p)->run;
+    struct job_run *run = CONTAINER_OF(p, struct job_change, proposal)->run;
     (void)owner;
     if (!job_take_answer(run, p) || p->result->outcome != STORE__RESULT__OUTCOME__DONE) {
         run->is_over = true;

@@ -9,6 +9,7 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
@@ -38,7 +39,7 @@ struct ldapauth {
 };
 
 struct ldapauth_request {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     struct ldapauth *auth;
     struct arena arena;
     const struct statedb_view *view;
@@ -315,7 +316,7 @@ static void ldapauth_ask_directory(struct ldapauth_request *r, const struct ldap
 
 static void ldapauth_work(struct pool_job *job)
 {
-    struct ldapauth_request *r = (struct ldapauth_request *)job;
+    struct ldapauth_request *r = CONTAINER_OF(job, struct ldapauth_request, job);
     if (!r->others)
         ldapauth_ask_directory(r, &r->source);
     for (size_t i = 0; r->others && i < r->other_count && r->is_absent; i++)
@@ -326,7 +327,7 @@ static void ldapauth_work(struct pool_job *job)
 
 static void ldapauth_release(struct message *message)
 {
-    struct ldapauth_request *r = (struct ldapauth_request *)message;
+    struct ldapauth_request *r = CONTAINER_OF(message, struct ldapauth_request, job.done);
     rwlock_write(&r->lock);
     const bool is_last = --r->references == 0;
     rwlock_leave(&r->lock);
@@ -360,7 +361,7 @@ static void ldapauth_expire(struct wheel_timer *timer, void *arg)
 
 static void ldapauth_deliver(struct message *message, void *owner)
 {
-    struct ldapauth_request *r = (struct ldapauth_request *)message;
+    struct ldapauth_request *r = CONTAINER_OF(message, struct ldapauth_request, job.done);
     (void)owner;
     if (atomic_cell_get(&r->is_abandoned)) {
         ldapauth_release(message);

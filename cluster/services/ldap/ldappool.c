@@ -7,6 +7,7 @@
 #include "base/event/rwlock.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 
 enum { LDAPPOOL_SWEEP_MS = 200 };
@@ -21,7 +22,7 @@ struct ldappool {
 };
 
 struct ldappool_sweep {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     struct ldappool *pool;
 };
 
@@ -56,7 +57,7 @@ static void ldappool_close_expired(struct ldappool *pool)
 
 static void ldappool_sweep(struct pool_job *job)
 {
-    struct ldappool *pool = ((struct ldappool_sweep *)job)->pool;
+    struct ldappool *pool = CONTAINER_OF(job, struct ldappool_sweep, job)->pool;
     for (bool is_sweeping = true; is_sweeping;) {
         (void)poll(NULL, 0, LDAPPOOL_SWEEP_MS);
         rwlock_write(&pool->lock);

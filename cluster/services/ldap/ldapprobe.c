@@ -4,6 +4,7 @@
 #include "base/event/pool.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
@@ -20,7 +21,7 @@ enum {
 };
 
 struct ldapprobe {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     struct object_probe *probe;
     struct ldapsource *sources; /* in the call's arena */
     size_t source_count;
@@ -88,7 +89,7 @@ static void ldapprobe_search(struct object_probe *p, struct ldapconn *c,
 
 static void ldapprobe_work(struct pool_job *job)
 {
-    const struct ldapprobe *run = (struct ldapprobe *)job;
+    const struct ldapprobe *run = CONTAINER_OF(job, struct ldapprobe, job);
     const uint64_t deadline_ms = monoclock_ms() + LDAPPROBE_BUDGET_MS;
     struct object_probe *p = run->probe;
 
@@ -111,7 +112,7 @@ static void ldapprobe_discard(struct message *message)
 static void ldapprobe_worked(struct message *message, void *owner)
 {
     (void)owner;
-    object_probe_finish(((struct ldapprobe *)message)->probe);
+    object_probe_finish(CONTAINER_OF(message, struct ldapprobe, job.done)->probe);
     free(message);
 }
 

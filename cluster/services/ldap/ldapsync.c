@@ -3,6 +3,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/ldap/ldapcontacts.h"
@@ -31,7 +32,7 @@ ldapsync_state(const struct statedb_view *view,
 
 static void sync_free(struct message *message)
 {
-    struct ldapsync *s = (struct ldapsync *)message;
+    struct ldapsync *s = CONTAINER_OF(message, struct ldapsync, fetching.done);
     ldapfetch_done(&s->fetch);
     ldaplookup_done(&s->lookup);
     ldapimage_clear(&s->photos.batch);
@@ -59,22 +60,22 @@ static void sync_close(void *state)
 
 static void sync_fetch(struct pool_job *job)
 {
-    ldapfetch_run(&((struct ldapsync *)job)->fetch);
+    ldapfetch_run(&CONTAINER_OF(job, struct ldapsync, fetching)->fetch);
 }
 
 static void sync_look_up(struct pool_job *job)
 {
-    ldaplookup_run(&((struct ldapsync *)job)->lookup);
+    ldaplookup_run(&CONTAINER_OF(job, struct ldapsync, fetching)->lookup);
 }
 
 static void sync_fetch_photos(struct pool_job *job)
 {
-    ldapimage_fetch(&((struct ldapsync *)job)->photos.batch);
+    ldapimage_fetch(&CONTAINER_OF(job, struct ldapsync, fetching)->photos.batch);
 }
 
 static void sync_fetched(struct message *message, void *owner)
 {
-    struct ldapsync *s = (struct ldapsync *)message;
+    struct ldapsync *s = CONTAINER_OF(message, struct ldapsync, fetching.done);
     (void)owner;
     s->is_fetching = false;
     services_context_release(s->services);

@@ -41,7 +41,7 @@ struct ldapsync_photos {
 };
 
 struct ldapsync {
-    struct pool_job fetching; /* must stay first */
+    struct pool_job fetching;
     struct services_context *services;
     struct job_run *run; /* NULL: the job ended during the fetch */
     struct arena arena;

@@ -8,6 +8,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/backoff.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -36,7 +37,7 @@ struct rotation_first {
 };
 
 struct rotation_job {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     struct services_context *services;
     char issuer[JWT_KEY_ISSUER_MAX + 1];
     struct jwt_key *keys[OAUTH_KEY_ROLES];
@@ -49,7 +50,7 @@ struct rotation_job {
 
 static void rotation_generate(struct pool_job *pool_job)
 {
-    struct rotation_job *job = (struct rotation_job *)pool_job;
+    struct rotation_job *job = CONTAINER_OF(pool_job, struct rotation_job, job);
     for (size_t role = 0; role < OAUTH_KEY_ROLES; role++)
         job->keys[role] =
             jwt_key_generate(role == OAUTH_KEY_SIGNING ? JWT_KEY_SIGNING : JWT_KEY_ENCRYPTION,
@@ -58,7 +59,7 @@ static void rotation_generate(struct pool_job *pool_job)
 
 static void rotation_job_free(struct message *message)
 {
-    struct rotation_job *job = (struct rotation_job *)message;
+    struct rotation_job *job = CONTAINER_OF(message, struct rotation_job, job.done);
     for (size_t role = 0; role < OAUTH_KEY_ROLES; role++)
         jwt_key_free(job->keys[role]);
     free(job);
@@ -144,7 +145,7 @@ static void first_store(struct rotation_first *first)
 
 static void first_generated(struct message *message, void *owner)
 {
-    struct rotation_job *job = (struct rotation_job *)message;
+    struct rotation_job *job = CONTAINER_OF(message, struct rotation_job, job.done);
     struct rotation_first *first = job->first;
     (void)owner;
     first->generated = job;
@@ -283,7 +284,7 @@ static size_t rotation_stage_old(const struct rotation_job *job,
 
 static void rotation_generated(struct message *message, void *owner)
 {
-    struct rotation_job *job = (struct rotation_job *)message;
+    struct rotation_job *job = CONTAINER_OF(message, struct rotation_job, job.done);
     struct rpc_call *call = job->call;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct oauth_key_list own;

@@ -3,6 +3,7 @@
 
 #include "base/event/pool.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_probe.h"
@@ -12,7 +13,7 @@
 enum { PROBE_SILENCE_MS = 12000 }; /* longer than the wait for a lock */
 
 struct pgfeed_probe {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct object_probe *probe;
     const struct atomic_cell *cancel;
 };
@@ -40,7 +41,7 @@ static bool probe_open(struct object_probe *p, struct pgfeed_conn *c)
 
 static void probe_work(struct pool_job *job)
 {
-    const struct pgfeed_probe *run = (struct pgfeed_probe *)job;
+    const struct pgfeed_probe *run = CONTAINER_OF(job, struct pgfeed_probe, job);
     CLEANUP(pgfeed_conn_done)
     struct pgfeed_conn c = {.cancel = run->cancel, .silence_ms = PROBE_SILENCE_MS};
     struct pgfeed_schema schema;
@@ -64,7 +65,7 @@ static void probe_discard(struct message *message)
 static void probe_worked(struct message *message, void *owner)
 {
     (void)owner;
-    object_probe_finish(((struct pgfeed_probe *)message)->probe);
+    object_probe_finish(CONTAINER_OF(message, struct pgfeed_probe, job.done)->probe);
     free(message);
 }
 

@@ -9,6 +9,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/backoff.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
@@ -21,7 +22,7 @@ enum { RUNNER_PAUSE_MS = 500, RUNNER_PAUSE_MAX_MS = 15000 };
 
 /* One version of a feed. While a round runs, the pool's thread has `send`. */
 struct runner_slot {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct runner_slot *next;
     struct pgfeed_runner *runner;
     struct pool *pool;
@@ -62,7 +63,7 @@ static bool runner_is_current(const struct runner_slot *slot)
 
 static void runner_work(struct pool_job *job)
 {
-    pgfeed_send_round(&((struct runner_slot *)job)->send);
+    pgfeed_send_round(&CONTAINER_OF(job, struct runner_slot, job)->send);
 }
 
 static void runner_worked(struct message *message, void *owner);
@@ -134,7 +135,7 @@ static void runner_worked(struct message *message, void *owner)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    struct runner_slot *slot = (struct runner_slot *)message;
+    struct runner_slot *slot = CONTAINER_OF(message, struct runner_slot, job.done);
     struct services_context *services = slot->runner->services;
     const struct pgfeed_send *send = &slot->send;
     Presenced__Admin__V1__FeedState *state = pgfeed_state_read(send->view, send->feed, &arena);

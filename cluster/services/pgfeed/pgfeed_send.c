@@ -7,6 +7,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "cluster/services/pgfeed/pgfeed_rows.h"
@@ -38,7 +39,7 @@ struct send_source {
 };
 
 struct send_batch {
-    struct pgfeed_rows rows; /* must be first */
+    struct pgfeed_rows rows;
     struct pgfeed_send *send;
     struct send_cursor end;
     uint64_t first_id, count, size;
@@ -87,7 +88,7 @@ static bool send_copy_table(struct send_batch *b, enum pgfeed_table_id id)
 /* The rows of jm are streamed, so the server stores some while the next are made. */
 static void send_added(struct pgfeed_rows *rows)
 {
-    struct send_batch *b = (struct send_batch *)rows;
+    struct send_batch *b = CONTAINER_OF(rows, struct send_batch, rows);
     struct strbuf *data = &rows->data[PGFEED_TABLE_JM];
 
     if (data->size < SEND_CHUNK_SIZE)

@@ -6,6 +6,7 @@
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
@@ -102,7 +103,7 @@ static int search_list(const struct statedb_view *view,
 /* ---- The module ------------------------------------------------------------------------- */
 
 struct search_keeper {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct services_context *services;
     struct directory_index *index;
     struct wheel_timer timer;
@@ -119,12 +120,12 @@ static void search_wait(struct search_keeper *k)
 
 static void search_refresh(struct pool_job *job)
 {
-    directory_index_refresh(((struct search_keeper *)job)->index);
+    directory_index_refresh(CONTAINER_OF(job, struct search_keeper, job)->index);
 }
 
 static void search_refreshed(struct message *message, void *owner)
 {
-    struct search_keeper *k = (struct search_keeper *)message;
+    struct search_keeper *k = CONTAINER_OF(message, struct search_keeper, job.done);
     (void)owner;
     search_wait(k);
     services_context_release(k->services);

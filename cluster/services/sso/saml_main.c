@@ -14,6 +14,7 @@
 #include <xmlsec/transforms.h>
 #include <xmlsec/xmltree.h>
 
+#include "base/util/container_of.h"
 #include "cluster/services/sso/saml_verifier.h"
 #include "proto/auth/sso/saml_response.h"
 
@@ -75,7 +76,7 @@ static const struct saml_hash saml_masks[] = {
 };
 
 struct saml_transport {
-    xmlSecTransform transform; /* must be first */
+    xmlSecTransform transform;
     EVP_PKEY_CTX *rsa;
 };
 
@@ -124,7 +125,7 @@ static int saml_transport_read(xmlSecTransform *transform, xmlNode *method,
     EVP_PKEY *key =
         PEM_read_bio_PrivateKey(BIO_new_mem_buf(saml_fields[FIELD_KEY], -1), NULL, NULL, NULL);
     EVP_PKEY_CTX *rsa = key ? EVP_PKEY_CTX_new(key, NULL) : NULL;
-    ((struct saml_transport *)transform)->rsa = rsa;
+    CONTAINER_OF(transform, struct saml_transport, transform)->rsa = rsa;
     return rsa && EVP_PKEY_decrypt_init(rsa) > 0 && (!is_oaep || saml_set_oaep(rsa, method))
                ? 0
                : -1;
@@ -133,7 +134,7 @@ static int saml_transport_read(xmlSecTransform *transform, xmlNode *method,
 static int saml_transport_decrypt(xmlSecTransform *transform, int is_last,
                                   xmlSecTransformCtx *context)
 {
-    EVP_PKEY_CTX *rsa = ((struct saml_transport *)transform)->rsa;
+    EVP_PKEY_CTX *rsa = CONTAINER_OF(transform, struct saml_transport, transform)->rsa;
     const xmlSecSize size = xmlSecBufferGetSize(&transform->inBuf);
     unsigned char key[OPENSSL_RSA_MAX_MODULUS_BITS / 8];
     size_t key_size = sizeof(key);

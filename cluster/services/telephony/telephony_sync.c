@@ -9,6 +9,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
@@ -391,7 +392,7 @@ static void keysync_tick(struct wheel_timer *timer, void *arg)
 }
 
 struct keysync_message {
-    struct message message; /* must stay first */
+    struct message message;
     struct services_context *services;
     char uuid[KEYSYNC_UUID_SIZE];
 };
@@ -403,7 +404,7 @@ static void keysync_discard(struct message *message)
 
 static void keysync_requested(struct message *message, void *owner)
 {
-    const struct keysync_message *m = (struct keysync_message *)message;
+    const struct keysync_message *m = CONTAINER_OF(message, struct keysync_message, message);
     struct keysync *sync = keysync_of(m->services);
     (void)owner;
     bool is_new = !sync->schedules;

@@ -7,6 +7,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/oauth/oauth_sharing.h"
@@ -31,7 +32,7 @@ struct token_verifier {
 };
 
 struct token_run {
-    struct message message; /* must be first */
+    struct message message;
     struct services_context *services;
     struct token_verifier *verifier;
     struct telephony_token_request *request; /* NULL once it is answered */
@@ -309,7 +310,7 @@ static bool token_is_within_limits(struct token_verifier *v)
 static void token_begin(struct message *message, void *owner)
 {
     CLEANUP(strbuf_done) struct strbuf arguments = {0};
-    struct token_run *run = (struct token_run *)message;
+    struct token_run *run = CONTAINER_OF(message, struct token_run, message);
     struct token_verifier *v = services_module_state(run->services, &telephony_token_module);
     telephony_cluster **clusters = NULL;
     size_t count = 0;
@@ -348,7 +349,7 @@ static void token_begin(struct message *message, void *owner)
 
 static void token_discard(struct message *message)
 {
-    struct token_run *run = (struct token_run *)message;
+    struct token_run *run = CONTAINER_OF(message, struct token_run, message);
     token_answer(run, TELEPHONY_TOKEN_UNAVAILABLE, "This node is stopping");
     free(run);
 }

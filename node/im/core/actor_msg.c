@@ -7,6 +7,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -73,7 +74,7 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
 static void actor_msg_deliver(struct message *m, void *owner)
 {
     (void)owner;
-    struct actor_msg *n = (struct actor_msg *)m;
+    struct actor_msg *n = CONTAINER_OF(m, struct actor_msg, message);
     struct im_worker *w = n->worker;
     if (w->is_open) {
         if (n->after_index > w->feed.position)
@@ -90,7 +91,7 @@ static void actor_msg_deliver(struct message *m, void *owner)
 
 static void actor_msg_discard(struct message *m)
 {
-    actor_msg_free((struct actor_msg *)m);
+    actor_msg_free(CONTAINER_OF(m, struct actor_msg, message));
 }
 
 struct actor_msg *actor_msg_new(enum actor_msg_kind kind)

@@ -37,7 +37,7 @@ enum actor_msg_kind {
 };
 
 struct actor_msg {
-    struct message message; /* must be first */
+    struct message message;
     enum actor_msg_kind kind;
     struct im_worker *worker; /* the recipients' worker; set when posted */
     struct strbuf users;      /* NUL-terminated bare JIDs, local or remote */

@@ -8,6 +8,7 @@
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -122,7 +123,7 @@ void user_forget_roster(struct user *u)
 
 static void user_evict(struct message *m, void *owner)
 {
-    struct im_worker *w = (struct im_worker *)((char *)m - offsetof(struct im_worker, evict));
+    struct im_worker *w = CONTAINER_OF(m, struct im_worker, evict);
     (void)owner;
     w->is_evict_asked = false;
     while (w->evicting) {
@@ -137,8 +138,7 @@ static void user_evict(struct message *m, void *owner)
 
 static void user_evict_discard(struct message *m)
 {
-    ((struct im_worker *)((char *)m - offsetof(struct im_worker, evict)))->is_evict_asked =
-        false;
+    CONTAINER_OF(m, struct im_worker, evict)->is_evict_asked = false;
 }
 
 /* Evicts the caches of w->evicting at the end of the loop iteration. */
@@ -261,7 +261,7 @@ static bool user_is_needed(const struct user *u)
 static void user_reap(struct message *m, void *owner)
 {
     (void)owner;
-    struct user *u = (struct user *)((char *)m - offsetof(struct user, reap));
+    struct user *u = CONTAINER_OF(m, struct user, reap);
     u->is_reaping = false;
     if (user_is_needed(u))
         return;
@@ -273,7 +273,7 @@ static void user_reap(struct message *m, void *owner)
 
 static void user_discard(struct message *m)
 {
-    struct user *u = (struct user *)((char *)m - offsetof(struct user, reap));
+    struct user *u = CONTAINER_OF(m, struct user, reap);
     u->is_reaping = false;
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/im/hub/hub_grants.h"
 
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "node/im/core/im_worker.h"
@@ -8,7 +9,7 @@
 #include "node/im/presence/publication.h"
 
 struct hub_grants_call {
-    struct hub_link_call call; /* must be first */
+    struct hub_link_call call;
     char user[];
 };
 
@@ -34,7 +35,7 @@ struct hashmap hub_grants_take(struct im_hub *hub)
 static void hub_grants_run(struct hub_link_call *call)
 {
     publication_check_user(call->link->worker,
-                           span_text(((const struct hub_grants_call *)call)->user));
+                           span_text(CONTAINER_OF(call, struct hub_grants_call, call)->user));
 }
 
 void hub_grants_check_publications(struct im_hub *hub, struct span user)

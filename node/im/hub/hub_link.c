@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/hub/hub_contact.h"
@@ -13,7 +14,7 @@
 
 /* The call object for the small requests and events of this file. */
 struct hub_link_note {
-    struct hub_link_call call; /* must be first */
+    struct hub_link_call call;
     struct presence_state *state;
     struct message *detached;
     struct record_peers_node node;
@@ -27,7 +28,7 @@ static char hub_link_plain, hub_link_dnd;
 
 static void hub_link_note_release(struct hub_link_call *call)
 {
-    presence_state_unref(((struct hub_link_note *)call)->state);
+    presence_state_unref(CONTAINER_OF(call, struct hub_link_note, call)->state);
 }
 
 static struct hub_link_note *hub_link_note_new(struct span first, struct span second)
@@ -54,7 +55,7 @@ void hub_link_free_call(struct hub_link_call *call)
 
 static void hub_link_discard(struct message *m)
 {
-    hub_link_free_call((struct hub_link_call *)m);
+    hub_link_free_call(CONTAINER_OF(m, struct hub_link_call, message));
 }
 
 static void hub_link_unref(struct hub_link *link)
@@ -66,7 +67,7 @@ static void hub_link_unref(struct hub_link *link)
 static void hub_link_run(struct message *m, void *owner)
 {
     (void)owner;
-    struct hub_link_call *call = (struct hub_link_call *)m;
+    struct hub_link_call *call = CONTAINER_OF(m, struct hub_link_call, message);
     const bool is_answered = call->done != NULL;
     call->link->call_count++;
     call->run(call);
@@ -86,7 +87,7 @@ void hub_link_post(struct hub_link *link, struct hub_link_call *call)
 static void hub_link_deliver(struct message *m, void *owner)
 {
     (void)owner;
-    im_hub_receive((struct hub_link_call *)m);
+    im_hub_receive(CONTAINER_OF(m, struct hub_link_call, message));
 }
 
 static void hub_link_send(const struct hub_link *link, struct hub_link_call *call)
@@ -124,7 +125,7 @@ static bool hub_link_is_relay(struct im_worker *w)
 static void hub_link_peer_done(struct hub_link_call *call, bool is_closed)
 {
     (void)is_closed;
-    im_hub_set_peer(call->hub, ((struct hub_link_note *)call)->node);
+    im_hub_set_peer(call->hub, CONTAINER_OF(call, struct hub_link_note, call)->node);
 }
 
 static void hub_link_emit_peer(const struct hub_link *link, struct record_peers_node node)
@@ -147,7 +148,7 @@ void hub_link_set_peer(struct im_worker *w, struct record_peers_node node)
 static void hub_link_record_done(struct hub_link_call *call, bool is_closed)
 {
     (void)is_closed;
-    const struct hub_link_note *n = (struct hub_link_note *)call;
+    const struct hub_link_note *n = CONTAINER_OF(call, struct hub_link_note, call);
     Live__Record *m = live__record__unpack(NULL, n->first.size, (const uint8_t *)n->first.ptr);
     if (!m)
         return;
@@ -178,7 +179,7 @@ void hub_link_receive_record(struct im_worker *w, uint64_t from, const Live__Rec
 static void hub_link_state_done(struct hub_link_call *call, bool is_closed)
 {
     (void)is_closed;
-    const struct hub_link_note *n = (struct hub_link_note *)call;
+    const struct hub_link_note *n = CONTAINER_OF(call, struct hub_link_note, call);
     watcher_set_state(call->hub, n->first, n->state);
 }
 
@@ -201,7 +202,7 @@ static void hub_link_report_contact(const struct hub_link *link, struct span key
 
 static void hub_link_watch_run(struct hub_link_call *call)
 {
-    const struct hub_link_note *n = (struct hub_link_note *)call;
+    const struct hub_link_note *n = CONTAINER_OF(call, struct hub_link_note, call);
     static const struct hub_contact_hooks hooks = {presentity_probe_remote,
                                                    hub_link_report_contact};
     if (hub_contact_user_of(n->first).size) {
@@ -227,7 +228,7 @@ void hub_link_watch(struct hub_link *link, struct span user, bool is_watched)
 static void hub_link_observe_run(struct hub_link_call *call)
 {
     struct hub_link *link = call->link;
-    link->is_observing = ((struct hub_link_note *)call)->is_on;
+    link->is_observing = CONTAINER_OF(call, struct hub_link_note, call)->is_on;
     hashmap_done(&link->observed);
     link->observed = (struct hashmap){0};
     if (link->is_observing)
@@ -253,7 +254,7 @@ bool hub_link_wants(const struct im_worker *w, struct span user)
 static void hub_link_observed_done(struct hub_link_call *call, bool is_closed)
 {
     (void)is_closed;
-    const struct hub_link_note *n = (struct hub_link_note *)call;
+    const struct hub_link_note *n = CONTAINER_OF(call, struct hub_link_note, call);
     const struct im_hub_observer *observer = &call->hub->observer;
     if (observer->user_changed)
         observer->user_changed(observer->arg, n->first, n->is_on, n->is_dnd);
@@ -286,7 +287,7 @@ void hub_link_composed(struct im_worker *w, struct span user, const struct compo
 static void hub_link_reauthorize_done(struct hub_link_call *call, bool is_closed)
 {
     (void)is_closed;
-    const struct hub_link_note *n = (struct hub_link_note *)call;
+    const struct hub_link_note *n = CONTAINER_OF(call, struct hub_link_note, call);
     if (n->second.size == 0)
         im_hub_add_grant_user(call->hub, n->first);
     watcher_reauthorize(call->hub, n->first, n->second);
@@ -338,7 +339,7 @@ static void hub_link_detach_run(struct hub_link_call *call)
     hub_contact_stop_all(link);
     hashmap_done(&link->observed);
     hashmap_done(&link->receivers);
-    loop_reply(link->hub_loop, ((struct hub_link_note *)call)->detached);
+    loop_reply(link->hub_loop, CONTAINER_OF(call, struct hub_link_note, call)->detached);
 }
 
 void hub_link_detach(struct hub_link *link, struct message *detached)

@@ -4,13 +4,14 @@
 #include <stdlib.h>
 
 #include "base/util/arena.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/hub/im_hub_core.h"
 
 struct hub_publish_call {
-    struct hub_link_call call; /* must be first */
+    struct hub_link_call call;
     struct publication_request request;
     hub_publish_done_fn done;
     void *arg;
@@ -30,7 +31,7 @@ static void hub_publish_applied(void *arg, int rc, const char *etag)
 
 static void hub_publish_run(struct hub_link_call *call)
 {
-    struct hub_publish_call *c = (struct hub_publish_call *)call;
+    struct hub_publish_call *c = CONTAINER_OF(call, struct hub_publish_call, call);
     if (c->rc < 0)
         hub_link_return(call);
     else
@@ -39,14 +40,14 @@ static void hub_publish_run(struct hub_link_call *call)
 
 static void hub_publish_done(struct hub_link_call *call, bool is_closed)
 {
-    const struct hub_publish_call *c = (struct hub_publish_call *)call;
+    const struct hub_publish_call *c = CONTAINER_OF(call, struct hub_publish_call, call);
     if (c->done)
         c->done(c->arg, is_closed ? ERR_CLOSED : c->rc, span_text(is_closed ? "" : c->etag));
 }
 
 static void hub_publish_release(struct hub_link_call *call)
 {
-    presence_state_unref(((struct hub_publish_call *)call)->request.state);
+    presence_state_unref(CONTAINER_OF(call, struct hub_publish_call, call)->request.state);
 }
 
 static struct span hub_publish_copy(char **room, struct span text)
@@ -82,14 +83,15 @@ void hub_publish(struct im_hub *hub, const struct publication_request *request,
 }
 
 struct hub_publish_device_call {
-    struct hub_link_call call; /* must be first */
+    struct hub_link_call call;
     struct publication_device change;
     char user[];
 };
 
 static void hub_publish_device_run(struct hub_link_call *call)
 {
-    const struct hub_publish_device_call *c = (struct hub_publish_device_call *)call;
+    const struct hub_publish_device_call *c =
+        CONTAINER_OF(call, struct hub_publish_device_call, call);
     publication_set_device(call->link->worker, span_text(c->user), &c->change);
 }
 
@@ -113,7 +115,7 @@ struct hub_publish_listing {
 };
 
 struct hub_publish_list_call {
-    struct hub_link_call call; /* must be first */
+    struct hub_link_call call;
     struct hub_publish_listing *listing;
     struct arena arena;
     struct span user;
@@ -138,14 +140,15 @@ static void hub_publish_list_add(void *arg, const struct publication_info *info)
 
 static void hub_publish_list_run(struct hub_link_call *call)
 {
-    struct hub_publish_list_call *c = (struct hub_publish_list_call *)call;
+    struct hub_publish_list_call *c = CONTAINER_OF(call, struct hub_publish_list_call, call);
     publication_each(call->link->worker, c->user, hub_publish_list_add, c);
     hub_link_return(call);
 }
 
 static void hub_publish_list_done(struct hub_link_call *call, bool is_closed)
 {
-    const struct hub_publish_list_call *c = (struct hub_publish_list_call *)call;
+    const struct hub_publish_list_call *c =
+        CONTAINER_OF(call, struct hub_publish_list_call, call);
     struct hub_publish_listing *listing = c->listing;
     for (size_t i = 0; !is_closed && i < c->count; i++)
         listing->each(listing->arg, &c->infos[i]);
@@ -157,7 +160,7 @@ static void hub_publish_list_done(struct hub_link_call *call, bool is_closed)
 
 static void hub_publish_list_release(struct hub_link_call *call)
 {
-    struct hub_publish_list_call *c = (struct hub_publish_list_call *)call;
+    struct hub_publish_list_call *c = CONTAINER_OF(call, struct hub_publish_list_call, call);
     for (size_t i = 0; i < c->count; i++)
         presence_state_unref(c->infos[i].state);
     free(c->infos);

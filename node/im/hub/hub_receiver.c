@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/frontend.h"
 #include "node/im/hub/im_hub_core.h"
@@ -42,7 +43,7 @@ struct hub_receiver_session {
 
 /* A request or an event. */
 struct hub_receiver_call {
-    struct hub_link_call call; /* must be first */
+    struct hub_link_call call;
     uint64_t id, seq;
     const char *protocol;
     size_t size;
@@ -174,7 +175,7 @@ static void hub_receiver_start_run(struct hub_link_call *call)
                                              .safe_moved = hub_receiver_safe_moved,
                                              .window = hub_receiver_window,
                                              .ended = hub_receiver_session_ended};
-    const struct hub_receiver_call *c = (struct hub_receiver_call *)call;
+    const struct hub_receiver_call *c = CONTAINER_OF(call, struct hub_receiver_call, call);
     struct session_options options = {.user = span_text(c->text)};
     options.resource = span_text(options.user.ptr + options.user.size + 1);
     const struct span address = span_text(options.resource.ptr + options.resource.size + 1);
@@ -189,7 +190,7 @@ static void hub_receiver_start_run(struct hub_link_call *call)
 
 static void hub_receiver_confirm_run(struct hub_link_call *call)
 {
-    const struct hub_receiver_call *c = (struct hub_receiver_call *)call;
+    const struct hub_receiver_call *c = CONTAINER_OF(call, struct hub_receiver_call, call);
     const struct hub_receiver_session *s =
         hashmap_find(&call->link->receivers, hub_receiver_key(&c->id));
     if (s && s->session)
@@ -198,7 +199,7 @@ static void hub_receiver_confirm_run(struct hub_link_call *call)
 
 static void hub_receiver_stop_run(struct hub_link_call *call)
 {
-    const struct hub_receiver_call *c = (struct hub_receiver_call *)call;
+    const struct hub_receiver_call *c = CONTAINER_OF(call, struct hub_receiver_call, call);
     struct hub_receiver_session *s =
         hashmap_find(&call->link->receivers, hub_receiver_key(&c->id));
     if (!s)
@@ -253,7 +254,7 @@ static void hub_receiver_pump(struct hub_receiver *r)
 static void hub_receiver_stanza_done(struct hub_link_call *call, bool is_closed)
 {
     (void)is_closed;
-    const struct hub_receiver_call *c = (struct hub_receiver_call *)call;
+    const struct hub_receiver_call *c = CONTAINER_OF(call, struct hub_receiver_call, call);
     struct hub_receiver *r = hashmap_find(&call->hub->receivers, hub_receiver_key(&c->id));
     if (!r)
         return;
@@ -278,7 +279,7 @@ static void hub_receiver_stanza_done(struct hub_link_call *call, bool is_closed)
 static void hub_receiver_ended_done(struct hub_link_call *call, bool is_closed)
 {
     (void)is_closed;
-    const struct hub_receiver_call *c = (struct hub_receiver_call *)call;
+    const struct hub_receiver_call *c = CONTAINER_OF(call, struct hub_receiver_call, call);
     const struct hub_receiver *r =
         hashmap_find(&call->hub->receivers, hub_receiver_key(&c->id));
     if (r)

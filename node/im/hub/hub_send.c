@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "base/sys/entropy.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_command.h"
@@ -19,8 +20,8 @@
 
 /* Runs on the recipient's worker, which knows whether the recipient is online. */
 struct hub_send_call {
-    struct hub_link_call call; /* must be first */
-    struct packet *packet;     /* either packet or presence is set */
+    struct hub_link_call call;
+    struct packet *packet; /* either packet or presence is set */
     struct presence *presence;
     struct proposal proposal;
     hub_send_done_fn done;
@@ -65,8 +66,7 @@ static int hub_send_outcome(struct im_worker *w, const struct packet *p)
 static void hub_send_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct hub_send_call *c =
-        (struct hub_send_call *)((char *)p - offsetof(struct hub_send_call, proposal));
+    struct hub_send_call *c = CONTAINER_OF(p, struct hub_send_call, proposal);
     struct im_worker *w = c->call.link->worker;
     if (p->rc < 0)
         hub_send_finish(c, p->rc == ERR_UNKNOWN ? ERR_UNKNOWN : ERR_FULL, NULL);
@@ -152,7 +152,7 @@ static void hub_send_transient(struct hub_send_call *c, struct im_worker *w)
 
 static void hub_send_run(struct hub_link_call *call)
 {
-    struct hub_send_call *c = (struct hub_send_call *)call;
+    struct hub_send_call *c = CONTAINER_OF(call, struct hub_send_call, call);
     struct im_worker *w = call->link->worker;
     if (c->rc < 0 || !w->is_open || w->is_closing)
         hub_send_finish(c, ERR_FULL, NULL);
@@ -168,14 +168,14 @@ static void hub_send_run(struct hub_link_call *call)
 
 static void hub_send_done(struct hub_link_call *call, bool is_closed)
 {
-    const struct hub_send_call *c = (struct hub_send_call *)call;
+    const struct hub_send_call *c = CONTAINER_OF(call, struct hub_send_call, call);
     if (c->done)
         c->done(c->arg, is_closed ? ERR_CLOSED : c->rc, is_closed ? NULL : c->reason);
 }
 
 static void hub_send_release(struct hub_link_call *call)
 {
-    struct hub_send_call *c = (struct hub_send_call *)call;
+    struct hub_send_call *c = CONTAINER_OF(call, struct hub_send_call, call);
     packet_unref(c->packet);
     presence_unref(c->presence);
     proposal_release(&c->proposal);

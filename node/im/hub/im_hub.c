@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/hub/im_hub_core.h"
@@ -100,7 +101,7 @@ void im_hub_observe(struct im_hub *hub, const struct im_hub_observer *observer)
 /* ---- Closing ---------------------------------------------------------------------------- */
 
 struct im_hub_detached {
-    struct message message; /* must be first */
+    struct message message;
     struct im_hub *hub;
 };
 
@@ -133,7 +134,7 @@ static void im_hub_detached_discard(struct message *m)
 static void im_hub_detached_deliver(struct message *m, void *owner)
 {
     (void)owner;
-    im_hub_part_closed(((struct im_hub_detached *)m)->hub);
+    im_hub_part_closed(CONTAINER_OF(m, struct im_hub_detached, message)->hub);
     free(m);
 }
 

@@ -9,6 +9,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
@@ -91,7 +92,7 @@ static void trace_gather(const struct im_worker *w, struct span user, struct are
 /* ---- Requests --------------------------------------------------------------------------- */
 
 struct trace_pending {
-    struct message message; /* must be first; posted to the worker */
+    struct message message; /* posted to the worker */
     struct im *im;
     struct admin_hooks_trace *ask;
     SLIST_ENTRY(trace_pending) entry;
@@ -192,7 +193,7 @@ void trace_receive(struct im_worker *w, uint64_t from, const Live__Note *note)
 /* Runs on the user's worker. */
 static void trace_begin(struct message *message, void *owner)
 {
-    struct trace_pending *q = (struct trace_pending *)(void *)message;
+    struct trace_pending *q = CONTAINER_OF(message, struct trace_pending, message);
     struct im_worker *w = im_worker_of(q->im, span_text(q->ask->user));
     CLEANUP(arena_done) struct arena arena = {0};
     Live__Trace own = LIVE__TRACE__INIT, question = LIVE__TRACE__INIT;
@@ -215,7 +216,7 @@ static void trace_begin(struct message *message, void *owner)
 /* Called if the worker's loop has ended. */
 static void trace_dropped(struct message *message)
 {
-    struct trace_pending *q = (struct trace_pending *)(void *)message;
+    struct trace_pending *q = CONTAINER_OF(message, struct trace_pending, message);
     admin_hooks_trace_answer(q->ask);
     free(q);
 }

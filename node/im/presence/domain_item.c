@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
@@ -12,7 +13,7 @@
 #include "replication/replica.h"
 
 struct domain_item {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct im_worker *worker;
 };
 
@@ -31,7 +32,7 @@ bool domain_item_get(const struct im *im, struct span node, struct span id,
 
 static void domain_item_answered(struct proposal *p, void *owner)
 {
-    struct im_worker *w = ((struct domain_item *)p)->worker;
+    struct im_worker *w = CONTAINER_OF(p, struct domain_item, proposal)->worker;
     (void)owner;
 
     proposal_release(p);

@@ -6,6 +6,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
@@ -16,7 +17,7 @@
 /* One message carries the query to the user's worker and the answer back:
  *     lastseen_ask -> lastseen_look -> lastseen_answer */
 struct lastseen {
-    struct message message; /* must be first */
+    struct message message;
     struct im *im;
     struct im_worker *home; /* the requester's worker */
     bool has_session;
@@ -29,7 +30,7 @@ struct lastseen {
 
 static void lastseen_discard(struct message *m)
 {
-    struct lastseen *l = (struct lastseen *)m;
+    struct lastseen *l = CONTAINER_OF(m, struct lastseen, message);
     free(l->user);
     strbuf_done(&l->ticket);
     free(l);
@@ -38,7 +39,7 @@ static void lastseen_discard(struct message *m)
 static void lastseen_answer(struct message *m, void *owner)
 {
     (void)owner;
-    struct lastseen *l = (struct lastseen *)m;
+    struct lastseen *l = CONTAINER_OF(m, struct lastseen, message);
     struct im_worker *w = l->home;
     struct session *s =
         w->is_open && l->has_session
@@ -73,7 +74,7 @@ static uint64_t lastseen_away_s(const struct lastseen *l)
 static void lastseen_look(struct message *m, void *owner)
 {
     (void)owner;
-    struct lastseen *l = (struct lastseen *)m;
+    struct lastseen *l = CONTAINER_OF(m, struct lastseen, message);
     struct im_worker *w = im_worker_of(l->im, span_text(l->user));
     const bool is_there = w->is_open && lastseen_is_there(user_find(w, span_text(l->user)));
     l->seconds = is_there ? 0 : lastseen_away_s(l);

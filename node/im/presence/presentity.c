@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
@@ -339,8 +340,7 @@ static void presentity_compose(struct im_worker *w, struct span user)
 static void presentity_turn(struct message *m, void *owner)
 {
     (void)owner;
-    struct im_worker *w =
-        (struct im_worker *)((char *)m - offsetof(struct im_worker, presentities.turn));
+    struct im_worker *w = CONTAINER_OF(m, struct im_worker, presentities.turn);
     CLEANUP(strbuf_done) struct strbuf users = w->presentities.users;
     w->presentities.users = (struct strbuf){0};
     for (struct span rest = strbuf_span(&users); rest.size && !w->is_closing;) {
@@ -354,8 +354,7 @@ static void presentity_turn(struct message *m, void *owner)
 
 static void presentity_turn_discard(struct message *m)
 {
-    struct presentity_queue *q =
-        (struct presentity_queue *)((char *)m - offsetof(struct presentity_queue, turn));
+    struct presentity_queue *q = CONTAINER_OF(m, struct presentity_queue, turn);
     strbuf_done(&q->users);
 }
 

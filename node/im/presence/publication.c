@@ -6,6 +6,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
@@ -38,7 +39,7 @@ struct publication {
 };
 
 struct publication_job {
-    struct record_table_wait wait; /* must be first */
+    struct record_table_wait wait;
     struct im_worker *worker;
     const struct publication_request *request;
     publication_done_fn done;
@@ -383,12 +384,12 @@ static void publication_finish(struct publication_job *job, int rc)
 
 static void publication_synced(struct record_table_wait *wait)
 {
-    publication_finish((struct publication_job *)wait, 0);
+    publication_finish(CONTAINER_OF(wait, struct publication_job, wait), 0);
 }
 
 static void publication_run(struct record_table_wait *wait)
 {
-    struct publication_job *job = (struct publication_job *)wait;
+    struct publication_job *job = CONTAINER_OF(wait, struct publication_job, wait);
     struct im_worker *w = job->worker;
     const struct publication_request *request = job->request;
     const struct publication *former = publication_find(w, request);

@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "cluster/link/cluster_types.h"
@@ -19,7 +20,7 @@ enum {
 };
 
 struct record_channel_batch {
-    struct cluster_post post; /* must be first */
+    struct cluster_post post;
     struct record_channel *channel;
     struct record_table_wait *waits, *last_wait;
 };
@@ -40,8 +41,7 @@ static void record_channel_flush(struct record_channel *c);
 static void record_channel_turn(struct message *m, void *owner)
 {
     (void)owner;
-    struct record_channel *c =
-        (struct record_channel *)((char *)m - offsetof(struct record_channel, turn));
+    struct record_channel *c = CONTAINER_OF(m, struct record_channel, turn);
     while (c->ready) {
         struct record_table_wait *wait = c->ready;
         c->ready = wait->next;
@@ -149,7 +149,7 @@ void record_channel_pong(struct record_channel *c, uint64_t node, uint64_t id)
 static void record_channel_returned(struct cluster_post *post, bool is_taken, void *owner)
 {
     (void)owner;
-    struct record_channel_batch *batch = (struct record_channel_batch *)post;
+    struct record_channel_batch *batch = CONTAINER_OF(post, struct record_channel_batch, post);
     struct record_channel *c = batch->channel;
     c->flight_count--;
     c->flight_size -= post->parcel.size;

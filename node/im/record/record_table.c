@@ -6,6 +6,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -52,7 +53,7 @@ static void record_table_free_record(struct record_table *t, struct record *r)
 static void record_table_expired(struct wheel_timer *timer, void *arg)
 {
     struct record_table *t = arg;
-    struct record *r = (struct record *)((char *)timer - offsetof(struct record, timer));
+    struct record *r = CONTAINER_OF(timer, struct record, timer);
     /* Keep the tombstone while an unreachable node may still have the removed record. */
     if (r->is_removed && r->expires_ms > record_table_now(t) &&
         record_peers_has_unreachable(&t->channel.peers)) {

@@ -2,12 +2,13 @@
 #include "node/im/remote/remote_command.h"
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "replication/replica.h"
 
 struct remote_command {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct im_worker *worker;
     remote_command_fn done;
     void *arg;
@@ -15,13 +16,13 @@ struct remote_command {
 
 static void remote_command_free(struct message *m)
 {
-    proposal_release((struct proposal *)m);
+    proposal_release(CONTAINER_OF(m, struct proposal, message));
     free(m);
 }
 
 static void remote_command_answered(struct proposal *p, void *owner)
 {
-    const struct remote_command *command = (struct remote_command *)p;
+    const struct remote_command *command = CONTAINER_OF(p, struct remote_command, proposal);
     struct im_worker *w = command->worker;
     (void)owner;
     command->done(p->rc, p->rc == 0 ? p->result : NULL, command->arg);
@@ -32,7 +33,7 @@ static void remote_command_answered(struct proposal *p, void *owner)
 
 static void remote_command_refused(struct message *m, void *owner)
 {
-    remote_command_answered((struct proposal *)m, owner);
+    remote_command_answered(CONTAINER_OF(m, struct proposal, message), owner);
 }
 
 void remote_command_propose(struct im_worker *w, const Store__Command *command,

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_command.h"
@@ -16,7 +17,7 @@
 #include "replication/replica.h"
 
 struct remote_input {
-    struct proposal proposal; /* must be first; unused for a transient stanza */
+    struct proposal proposal; /* unused for a transient stanza */
     struct remote_input *next;
     struct remote_input_queue *queue;
     struct span target;        /* bare recipient JID; points into the stanza */
@@ -168,14 +169,13 @@ static void remote_input_advance(struct remote_input_queue *q, struct span addre
 
 static void remote_input_passed(struct order_barrier_wait *wait)
 {
-    const struct remote_input *op =
-        (struct remote_input *)((char *)wait - offsetof(struct remote_input, barrier));
+    const struct remote_input *op = CONTAINER_OF(wait, struct remote_input, barrier);
     remote_input_advance(op->queue, op->target);
 }
 
 static void remote_input_answered(struct proposal *proposal, void *owner)
 {
-    struct remote_input *op = (struct remote_input *)proposal;
+    struct remote_input *op = CONTAINER_OF(proposal, struct remote_input, proposal);
     struct remote_input_queue *q = op->queue;
     struct im_worker *w = q->worker;
     (void)owner;

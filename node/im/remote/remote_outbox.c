@@ -3,6 +3,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "replication/read/read.h"
@@ -18,7 +19,7 @@ static void remote_outbox_report(struct remote_outbox *q);
 
 static void remote_outbox_reported(struct proposal *p, void *owner)
 {
-    struct remote_outbox *q = (struct remote_outbox *)p;
+    struct remote_outbox *q = CONTAINER_OF(p, struct remote_outbox, proposal);
     struct im_worker *w = q->worker;
     (void)owner;
     q->is_telling = false;

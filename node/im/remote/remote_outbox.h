@@ -17,7 +17,7 @@ struct im_worker;
 struct packet;
 
 struct remote_outbox {
-    struct proposal proposal; /* must be first; records the position */
+    struct proposal proposal; /* records the position */
     struct im_worker *worker;
     const char *domain;                      /* borrowed */
     uint64_t handed_to, telling_to, told_to; /* log indexes */

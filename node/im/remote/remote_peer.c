@@ -3,6 +3,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/presence.h"
@@ -31,7 +32,7 @@ struct remote_peer {
 };
 
 struct remote_peer_frame {
-    struct message message; /* must be first */
+    struct message message;
     struct im_worker *worker;
     uint64_t peer, after_index;
     size_t size;
@@ -302,7 +303,7 @@ static void remote_peer_frame_free(struct message *m)
 
 static void remote_peer_frame_arrived(struct message *m, void *owner)
 {
-    const struct remote_peer_frame *came = (struct remote_peer_frame *)m;
+    const struct remote_peer_frame *came = CONTAINER_OF(m, struct remote_peer_frame, message);
     struct im_worker *w = came->worker;
     Peering__Frame *frame = w->is_open && !w->is_closing
                                 ? peering__frame__unpack(NULL, came->size, came->bytes)

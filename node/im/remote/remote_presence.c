@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
@@ -82,7 +83,7 @@ static void remote_presence_part(struct user *u, struct span domain)
 /* ---- Reachability ----------------------------------------------------------------------- */
 
 struct remote_presence_news {
-    struct message message; /* must be first */
+    struct message message;
     struct im_worker *worker;
     char *domain;
     uint64_t node;
@@ -139,14 +140,14 @@ static void remote_presence_receive(struct remote_presence_news *news)
 
 static void remote_presence_news_free(struct message *m)
 {
-    struct remote_presence_news *news = (struct remote_presence_news *)m;
+    struct remote_presence_news *news = CONTAINER_OF(m, struct remote_presence_news, message);
     free(news->domain);
     free(news);
 }
 
 static void remote_presence_news_arrived(struct message *m, void *owner)
 {
-    struct remote_presence_news *news = (struct remote_presence_news *)m;
+    struct remote_presence_news *news = CONTAINER_OF(m, struct remote_presence_news, message);
     (void)owner;
     if (news->worker->is_open && !news->worker->is_closing)
         remote_presence_receive(news);

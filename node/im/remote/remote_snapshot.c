@@ -2,6 +2,7 @@
 #include "node/im/remote/remote_snapshot.h"
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/presence.h"
@@ -12,7 +13,7 @@
 enum { SNAPSHOT_USERS_PER_TURN = 100 };
 
 struct remote_snapshot {
-    struct message message; /* must be first */
+    struct message message;
     struct im_worker *home, *worker;
     uint64_t peer, number;
     struct strbuf users; /* of this worker, NUL-terminated */
@@ -23,7 +24,7 @@ struct remote_snapshot {
 
 static void remote_snapshot_free(struct message *m)
 {
-    strbuf_done(&((struct remote_snapshot *)m)->users);
+    strbuf_done(&CONTAINER_OF(m, struct remote_snapshot, message)->users);
     free(m);
 }
 
@@ -71,7 +72,7 @@ static bool remote_snapshot_step(struct remote_snapshot *s)
 
 static void remote_snapshot_arrived(struct message *m, void *owner)
 {
-    struct remote_snapshot *s = (struct remote_snapshot *)m;
+    struct remote_snapshot *s = CONTAINER_OF(m, struct remote_snapshot, message);
     const struct im *im = s->worker->im;
     const bool is_open = s->worker->is_open && !s->worker->is_closing;
     (void)owner;

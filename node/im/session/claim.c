@@ -6,6 +6,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -91,8 +92,7 @@ void claim_answer_resume(struct session_request *r, enum session_resumed outcome
 static void claim_later(struct message *m, void *owner)
 {
     (void)owner;
-    struct session_request *r =
-        (struct session_request *)((char *)m - offsetof(struct session_request, later));
+    struct session_request *r = CONTAINER_OF(m, struct session_request, later);
     if (r->bound)
         claim_answer_bind(r, r->rc, NULL);
     else
@@ -101,7 +101,7 @@ static void claim_later(struct message *m, void *owner)
 
 static void claim_later_discard(struct message *m)
 {
-    claim_free((struct session_request *)((char *)m - offsetof(struct session_request, later)));
+    claim_free(CONTAINER_OF(m, struct session_request, later));
 }
 
 void claim_answer_later(struct session_request *r)
@@ -144,7 +144,7 @@ static bool claim_is_contested(const struct proposal *p)
 static void claim_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct session_request *r = (struct session_request *)p;
+    struct session_request *r = CONTAINER_OF(p, struct session_request, proposal);
     struct im_worker *w = r->worker;
     /* A resume in degraded mode fails fast, so that the client can log in again. */
     const bool is_urgent = r->resumed && w->outage.is_on;
@@ -170,10 +170,7 @@ static void claim_answered(struct proposal *p, void *owner)
 
 static void claim_refused(struct message *m, void *owner)
 {
-    claim_answered(
-        &((struct session_request *)((char *)m - offsetof(struct session_request, later)))
-             ->proposal,
-        owner);
+    claim_answered(&(CONTAINER_OF(m, struct session_request, later))->proposal, owner);
 }
 
 void claim_propose(struct session_request *r, const Store__Command *command)

@@ -22,7 +22,7 @@
 struct user;
 
 struct session_request {
-    struct proposal proposal;           /* must be first */
+    struct proposal proposal;
     struct message later;               /* defers the answer until after the current callback */
     SLIST_ENTRY(session_request) entry; /* in the user's list */
     struct im_worker *worker;

@@ -6,6 +6,7 @@
 #include "base/event/loop.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/sync/session_mirror.h"
@@ -118,7 +119,7 @@ static void orphans_next(struct orphans *o);
 static void orphans_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct orphans *o = (struct orphans *)p;
+    struct orphans *o = CONTAINER_OF(p, struct orphans, proposal);
     struct im_worker *w = o->worker;
     const int rc = p->rc;
     w->pending--;

@@ -18,7 +18,7 @@ struct im_worker;
 enum { ORPHANS_FOUND_MAX = 256 }; /* per scan of all sessions */
 
 struct orphans {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct im_worker *worker;
     struct wheel_timer timer;
     struct orphans_session {

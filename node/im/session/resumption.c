@@ -7,6 +7,7 @@
 #include "base/event/loop.h"
 #include "base/sys/faults.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -393,8 +394,7 @@ static void resumption_read_refused(struct session_request *r, int rc)
 
 static void resumption_informed(struct readindex_read *read, void *owner)
 {
-    struct session_request *r =
-        (struct session_request *)((char *)read - offsetof(struct session_request, barrier));
+    struct session_request *r = CONTAINER_OF(read, struct session_request, barrier);
     (void)owner;
     const int rc = FAULT("resumption.read") ? ERR_NOT_LEADER : read->rc;
     if (rc == 0)

@@ -5,6 +5,7 @@
 
 #include "admin/core/admin_hooks.h"
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -15,7 +16,7 @@
 /* A query in progress. It has its own message instead of using the request's, because deliver()
  * needs the struct im. */
 struct session_query {
-    struct message message; /* must be first */
+    struct message message;
     struct im *im;
     struct admin_hooks_ask *ask;
     unsigned index;
@@ -115,7 +116,7 @@ static void session_query_finish(struct session_query *r, int rc)
 static void session_query_deliver(struct message *m, void *owner)
 {
     (void)owner;
-    struct session_query *r = (struct session_query *)m;
+    struct session_query *r = CONTAINER_OF(m, struct session_query, message);
     session_query_worker(r->ask, r->im->workers[r->index]);
     if (++r->index == r->im->config.worker_count)
         session_query_finish(r, 0);
@@ -125,7 +126,7 @@ static void session_query_deliver(struct message *m, void *owner)
 
 static void session_query_discard(struct message *m)
 {
-    session_query_finish((struct session_query *)m, ERR_CLOSED);
+    session_query_finish(CONTAINER_OF(m, struct session_query, message), ERR_CLOSED);
 }
 
 int session_query_ask(struct im *im, struct admin_hooks_ask *ask)

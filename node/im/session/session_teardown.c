@@ -6,6 +6,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -28,7 +29,7 @@ enum { SESSION_TEARDOWN_RETRY_MS = 500 };
 
 /* Allocated only when needed, to keep idle sessions small. */
 struct session_ending {
-    struct proposal proposal; /* must stay first */
+    struct proposal proposal;
     struct wheel_timer retry;
     struct session *session;
 };
@@ -73,7 +74,7 @@ static void session_teardown_again(struct wheel_timer *t, void *arg)
 static void session_teardown_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct session *s = ((struct session_ending *)p)->session;
+    struct session *s = CONTAINER_OF(p, struct session_ending, proposal)->session;
     /* Give up if there is no leader and this node is stopping: the session will expire as an
      * orphan. */
     const bool is_vain = p->rc == ERR_NOT_LEADER && s->worker->is_closing;
@@ -350,7 +351,7 @@ void session_teardown_hand_over(struct session *s)
 static void session_teardown_close_due(struct message *m, void *owner)
 {
     (void)owner;
-    struct session *s = (struct session *)((char *)m - offsetof(struct session, close_later));
+    struct session *s = CONTAINER_OF(m, struct session, close_later);
     s->is_close_scheduled = false;
     if (s->is_ending)
         session_teardown_settle(s);
@@ -360,7 +361,7 @@ static void session_teardown_close_due(struct message *m, void *owner)
 
 static void session_teardown_close_discarded(struct message *m)
 {
-    struct session *s = (struct session *)((char *)m - offsetof(struct session, close_later));
+    struct session *s = CONTAINER_OF(m, struct session, close_later);
     s->is_close_scheduled = false;
 }
 

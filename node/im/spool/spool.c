@@ -9,6 +9,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/packet.h"
@@ -114,7 +115,7 @@ static void spool_keep_message(struct message *message)
 
 static void spool_answer_arrived(struct message *message, void *owner)
 {
-    struct spool_request *request = (struct spool_request *)message;
+    struct spool_request *request = CONTAINER_OF(message, struct spool_request, message);
 
     (void)owner;
     request->answered(request);
@@ -209,7 +210,7 @@ static int spool_write_request(struct spool *spool, struct spool_request *reques
 static void spool_request_arrived(struct message *message, void *owner)
 {
     struct spool *spool = owner;
-    struct spool_request *request = (struct spool_request *)message;
+    struct spool_request *request = CONTAINER_OF(message, struct spool_request, message);
 
     request->rc = spool_write_request(spool, request);
     request->next = NULL;
@@ -231,7 +232,7 @@ void spool_append(struct spool *spool, struct spool_request *request)
 /* ---- Confirmation and replay ------------------------------------------------------------ */
 
 struct spool_call {
-    struct message message; /* must be first */
+    struct message message;
     uint64_t sequence;
     void (*each)(struct packet *p, void *arg);
     void *arg;
@@ -254,7 +255,7 @@ static void spool_call_post(struct spool *spool, struct spool_call fields)
 static void spool_confirm_arrived(struct message *message, void *owner)
 {
     struct spool *spool = owner;
-    const uint64_t sequence = ((struct spool_call *)message)->sequence;
+    const uint64_t sequence = CONTAINER_OF(message, struct spool_call, message)->sequence;
 
     free(message);
     if (!spool_mark_delivered(spool, sequence))
@@ -294,7 +295,7 @@ static struct packet *spool_packet_of(const Store__MessagePut *put)
 static void spool_replay_arrived(struct message *message, void *owner)
 {
     struct spool *spool = owner;
-    struct spool_call *call = (struct spool_call *)message;
+    struct spool_call *call = CONTAINER_OF(message, struct spool_call, message);
 
     for (size_t i = spool->committed_count; i < spool->synced_count; i++) {
         const struct spool_entry *entry = &spool->entries[i];

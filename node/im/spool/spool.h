@@ -32,7 +32,7 @@ void spool_halt(struct spool *spool);
 void spool_free(struct spool *spool);
 
 struct spool_request {
-    struct message message; /* must be first */
+    struct message message;
     struct loop *home;
     void (*answered)(struct spool_request *request); /* called on the `home` loop */
     /* Both must stay valid until the answer. The spool links them, and sets the node, the

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
@@ -16,7 +17,7 @@
 #include "node/im/sync/feed.h"
 
 struct spool_backlog_item {
-    struct message message; /* must be first; posted to the worker */
+    struct message message; /* posted to the worker */
     struct im_worker *worker;
     struct packet *packet;
     struct spool_backlog_item *next;
@@ -31,7 +32,7 @@ struct spool_backlog_user {
 
 /* Sends a user's next batch, outside the callbacks of sessions and the feed. */
 struct spool_backlog_turn {
-    struct message message; /* must be first */
+    struct message message;
     struct im_worker *worker;
     size_t size;
     char name[];
@@ -39,7 +40,7 @@ struct spool_backlog_turn {
 
 static void spool_backlog_item_free(struct message *message)
 {
-    packet_unref(((struct spool_backlog_item *)message)->packet);
+    packet_unref(CONTAINER_OF(message, struct spool_backlog_item, message)->packet);
     free(message);
 }
 
@@ -94,7 +95,7 @@ static void spool_backlog_turn_free(struct message *message)
 
 static void spool_backlog_turn_arrived(struct message *message, void *owner)
 {
-    struct spool_backlog_turn *turn = (struct spool_backlog_turn *)message;
+    struct spool_backlog_turn *turn = CONTAINER_OF(message, struct spool_backlog_turn, message);
     struct im_worker *w = turn->worker;
     const struct span name = span_of(turn->name, turn->size);
     struct spool_backlog_user *user = w->is_open ? hashmap_find(&w->backlog.users, name) : NULL;
@@ -126,7 +127,7 @@ static void spool_backlog_schedule(struct im_worker *w, struct span name,
 
 static void spool_backlog_arrived(struct message *message, void *owner)
 {
-    struct spool_backlog_item *item = (struct spool_backlog_item *)message;
+    struct spool_backlog_item *item = CONTAINER_OF(message, struct spool_backlog_item, message);
     struct im_worker *w = item->worker;
     const struct span name = im_bare(item->packet->to);
 

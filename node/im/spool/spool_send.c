@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_command.h"
 #include "node/im/core/im_worker.h"
@@ -11,7 +12,7 @@
 #include "replication/read/read.h"
 
 struct spool_send {
-    struct spool_request request; /* must be first */
+    struct spool_request request;
     struct im_worker *worker;
     struct packet *packet;
     spool_send_done_fn done;
@@ -44,7 +45,7 @@ const char *spool_send_refusal(const struct im_worker *w, const struct packet *p
 
 static void spool_send_answered(struct spool_request *request)
 {
-    struct spool_send *send = (struct spool_send *)request;
+    struct spool_send *send = CONTAINER_OF(request, struct spool_send, request);
     struct im_worker *w = send->worker;
     struct packet *p = send->packet;
     const bool is_new = request->rc == 0 && !request->is_duplicate;

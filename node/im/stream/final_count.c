@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
@@ -41,7 +42,7 @@ static void final_count_schedule(struct final_count *f, uint64_t delay_ms)
 static void final_count_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct final_count *f = (struct final_count *)p;
+    struct final_count *f = CONTAINER_OF(p, struct final_count, proposal);
     f->is_proposing = false;
     final_count_schedule(f, p->rc < 0 ? PROGRESS_DELAY_MS : 0);
     proposal_release(p);

@@ -3,6 +3,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
@@ -125,8 +126,7 @@ void hold_queue_put(struct session *s, uint64_t n, struct actor_msg *msg)
 
 static void hold_queue_passed(struct order_barrier_wait *wait)
 {
-    session_input_continue(
-        ((struct pending_op *)((char *)wait - offsetof(struct pending_op, barrier)))->session);
+    session_input_continue(CONTAINER_OF(wait, struct pending_op, barrier)->session);
 }
 
 static void hold_queue_reserve_overdue(struct wheel_timer *t, void *arg)

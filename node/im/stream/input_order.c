@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
@@ -21,7 +22,7 @@ uint64_t input_order_pending(const struct session *s, uint64_t after)
 
 /* Refers to the session by id, because reading the feed may end it. */
 struct input_order_reply {
-    struct message message; /* must be first */
+    struct message message;
     struct im_worker *worker;
     char session_id[SESSION_ID_SIZE];
     uint64_t index;
@@ -36,7 +37,7 @@ static void input_order_discard(struct message *message)
 
 static void input_order_deliver(struct message *message, void *owner)
 {
-    struct input_order_reply *reply = (struct input_order_reply *)message;
+    struct input_order_reply *reply = CONTAINER_OF(message, struct input_order_reply, message);
     struct im_worker *w = reply->worker;
     const struct span id = span_of(reply->session_id, SESSION_ID_SIZE);
     (void)owner;

@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
@@ -40,7 +41,7 @@ static bool order_barrier_is_fresh(uint32_t said_ms, const struct im_worker *w)
 /* Owned by the worker that it is currently at, except for the fields of the originating worker,
  * `home`. */
 struct order_barrier {
-    struct message message; /* must be first */
+    struct message message;
     struct im_worker *home, *worker;
     char *own, *to;             /* own: set while waiting for the sender's carbons, on `home` */
     bool is_local_only;         /* do not wait for other nodes */
@@ -54,7 +55,7 @@ struct order_barrier {
 
 static void order_barrier_free(struct message *m)
 {
-    struct order_barrier *p = (struct order_barrier *)m;
+    struct order_barrier *p = CONTAINER_OF(m, struct order_barrier, message);
     free(p->own);
     free(p->to);
     free(p);
@@ -84,7 +85,7 @@ static void order_barrier_overdue(struct wheel_timer *t, void *arg)
 static void order_barrier_returned(struct message *m, void *owner)
 {
     (void)owner;
-    struct order_barrier *p = (struct order_barrier *)m;
+    struct order_barrier *p = CONTAINER_OF(m, struct order_barrier, message);
     struct im_worker *home = p->home;
     order_barrier_end(p);
     order_barrier_free(m);
@@ -96,7 +97,7 @@ static void order_barrier_return(struct message *m)
 {
     m->deliver = order_barrier_returned;
     m->discard = order_barrier_free;
-    loop_reply(((struct order_barrier *)m)->home->loop, m);
+    loop_reply(CONTAINER_OF(m, struct order_barrier, message)->home->loop, m);
 }
 
 /* Whether a node that serves the JID has yet to acknowledge a batch. If so, starts waiting for
@@ -121,7 +122,7 @@ static bool order_barrier_is_under_way(struct order_barrier *p)
 static void order_barrier_arrived(struct message *m, void *owner)
 {
     (void)owner;
-    struct order_barrier *p = (struct order_barrier *)m;
+    struct order_barrier *p = CONTAINER_OF(m, struct order_barrier, message);
     p->last_post = p->worker->live_send.post_count;
     p->wait.taken(&p->wait);
 }
@@ -139,8 +140,7 @@ static void order_barrier_leave(struct order_barrier *p)
 
 static void order_barrier_look(struct live_send_wait *wait)
 {
-    struct order_barrier *p =
-        (struct order_barrier *)((char *)wait - offsetof(struct order_barrier, wait));
+    struct order_barrier *p = CONTAINER_OF(wait, struct order_barrier, wait);
     if (order_barrier_is_under_way(p))
         return;
     if (p->own)

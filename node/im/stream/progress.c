@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -29,7 +30,7 @@ struct progress_part {
 };
 
 struct progress_batch {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct im_worker *worker;
     struct progress_batch *next;
     size_t count;
@@ -264,7 +265,7 @@ static void progress_settle(struct progress_part *part, bool is_applied)
 static void progress_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct progress_batch *b = (struct progress_batch *)p;
+    struct progress_batch *b = CONTAINER_OF(p, struct progress_batch, proposal);
     struct im_worker *w = b->worker;
     w->pending--;
     const bool is_final = p->rc == ERR_CLOSED || (p->rc == ERR_NOT_LEADER && w->is_closing);
@@ -447,7 +448,7 @@ static void progress_due(struct wheel_timer *t, void *arg)
 
 static struct progress *progress_of_turn(struct message *message)
 {
-    return (struct progress *)((char *)message - offsetof(struct progress, turn));
+    return CONTAINER_OF(message, struct progress, turn);
 }
 
 static void progress_turn(struct message *message, void *owner)

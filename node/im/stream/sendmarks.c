@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -19,7 +20,7 @@ enum { RETRY_MS = 100 };
 
 /* The marks of one proposal. */
 struct sendmarks_flight {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct sendmarks *marks;
     size_t count;
     struct sendmarks_mark list[];
@@ -39,16 +40,14 @@ static void sendmarks_ask(struct sendmarks *m)
 static void sendmarks_turn(struct message *message, void *owner)
 {
     (void)owner;
-    struct sendmarks *m =
-        (struct sendmarks *)((char *)message - offsetof(struct sendmarks, turn));
+    struct sendmarks *m = CONTAINER_OF(message, struct sendmarks, turn);
     m->is_turn_asked = false;
     sendmarks_propose(m);
 }
 
 static void sendmarks_turn_discard(struct message *message)
 {
-    struct sendmarks *m =
-        (struct sendmarks *)((char *)message - offsetof(struct sendmarks, turn));
+    struct sendmarks *m = CONTAINER_OF(message, struct sendmarks, turn);
     m->is_turn_asked = false;
 }
 
@@ -101,7 +100,7 @@ static void sendmarks_again(struct sendmarks *m, const struct sendmarks_flight *
 static void sendmarks_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct sendmarks_flight *f = (struct sendmarks_flight *)p;
+    struct sendmarks_flight *f = CONTAINER_OF(p, struct sendmarks_flight, proposal);
     struct sendmarks *m = f->marks;
     struct im_worker *w = m->worker;
     w->pending--;

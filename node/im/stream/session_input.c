@@ -6,6 +6,7 @@
 
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_command.h"
@@ -276,7 +277,7 @@ static void session_input_forget_reserved(struct pending_op *op)
 static void session_input_answered(struct proposal *p, void *owner)
 {
     (void)owner;
-    struct pending_op *op = (struct pending_op *)p;
+    struct pending_op *op = CONTAINER_OF(p, struct pending_op, proposal);
     struct session *s = op->session;
     struct im_worker *w = op->worker;
     w->pending--;

@@ -6,6 +6,7 @@
 #include "base/event/loop.h"
 #include "base/event/wakeup.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "cluster/ha/failover.h"
 #include "node/im/core/im_worker.h"
@@ -445,7 +446,7 @@ void feed_want_all(struct feed *f, bool wants_all)
 static void feed_turn(struct message *m, void *owner)
 {
     (void)owner;
-    struct feed *f = (struct feed *)((char *)m - offsetof(struct feed, turn));
+    struct feed *f = CONTAINER_OF(m, struct feed, turn);
     struct im_worker *w = f->worker;
     f->is_turn_asked = false;
     if (!f->wakeup)
@@ -460,7 +461,7 @@ static void feed_turn(struct message *m, void *owner)
 
 static void feed_turn_discard(struct message *m)
 {
-    struct feed *f = (struct feed *)((char *)m - offsetof(struct feed, turn));
+    struct feed *f = CONTAINER_OF(m, struct feed, turn);
     f->is_turn_asked = false;
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/event/loop.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/sync/feed.h"
@@ -11,7 +12,7 @@
 
 /* Goes to one worker and back. */
 struct feed_barrier_visit {
-    struct message message; /* must be first */
+    struct message message;
     struct feed_barrier *barrier;
     struct im_worker *worker;
 };
@@ -26,7 +27,7 @@ struct feed_barrier {
 
 static void feed_barrier_returned(struct message *m, void *owner)
 {
-    struct feed_barrier *b = ((struct feed_barrier_visit *)m)->barrier;
+    struct feed_barrier *b = CONTAINER_OF(m, struct feed_barrier_visit, message)->barrier;
     struct message *done = b->done;
     if (--b->pending_count > 0)
         return;
@@ -44,12 +45,13 @@ static void feed_barrier_return(struct message *m)
 {
     m->deliver = feed_barrier_returned;
     m->discard = feed_barrier_lost;
-    loop_reply(((struct feed_barrier_visit *)m)->barrier->home, m);
+    loop_reply(CONTAINER_OF(m, struct feed_barrier_visit, message)->barrier->home, m);
 }
 
 static void feed_barrier_arrived(struct message *m, void *owner)
 {
-    const struct feed_barrier_visit *visit = (struct feed_barrier_visit *)m;
+    const struct feed_barrier_visit *visit =
+        CONTAINER_OF(m, struct feed_barrier_visit, message);
     (void)owner;
     if (visit->worker->is_open)
         feed_follow(visit->worker, visit->barrier->index);

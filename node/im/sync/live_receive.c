@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -22,7 +23,7 @@
 enum { LIVE_RECEIVE_RECENT_MS = 10000 };
 
 struct live_receive_note {
-    struct message message; /* must be first */
+    struct message message;
     struct im_worker *worker;
     struct live_receive_note *next;
     uint64_t from;
@@ -186,7 +187,7 @@ static void live_receive_due(struct wheel_timer *t, void *arg)
 static void live_receive_note_arrived(struct message *m, void *owner)
 {
     (void)owner;
-    struct live_receive_note *n = (struct live_receive_note *)m;
+    struct live_receive_note *n = CONTAINER_OF(m, struct live_receive_note, message);
     struct live_receive *in = &n->worker->live_receive;
     if (!n->worker->is_open || n->worker->is_closing) {
         live_receive_note_free(n);
@@ -213,7 +214,7 @@ static void live_receive_note_arrived(struct message *m, void *owner)
 
 static void live_receive_note_discard(struct message *m)
 {
-    live_receive_note_free((struct live_receive_note *)m);
+    live_receive_note_free(CONTAINER_OF(m, struct live_receive_note, message));
 }
 
 void live_receive_input(struct im *im, uint64_t from, struct span bytes)
@@ -255,8 +256,7 @@ static void live_receive_finish(struct live_receive *in, struct live_receive_ech
 
 static void live_receive_echo_overdue(struct wheel_timer *t, void *arg)
 {
-    struct live_receive_echo *echo =
-        (struct live_receive_echo *)((char *)t - offsetof(struct live_receive_echo, timer));
+    struct live_receive_echo *echo = CONTAINER_OF(t, struct live_receive_echo, timer);
     live_receive_finish(arg, echo);
 }
 
@@ -287,7 +287,7 @@ void live_receive_answered(struct live_receive *in, uint64_t ticket)
 /* ---- Other nodes ------------------------------------------------------------------------ */
 
 struct live_receive_change {
-    struct message message; /* must be first */
+    struct message message;
     struct im_worker *worker;
     uint64_t node, epoch;
     bool is_there;
@@ -308,7 +308,8 @@ static struct live_receive_peer *live_receive_peer(struct live_receive *in, uint
 static void live_receive_change_arrived(struct message *m, void *owner)
 {
     (void)owner;
-    const struct live_receive_change *change = (struct live_receive_change *)m;
+    const struct live_receive_change *change =
+        CONTAINER_OF(m, struct live_receive_change, message);
     struct im_worker *w = change->worker;
     struct live_receive_peer *peer =
         w->is_open ? live_receive_peer(&w->live_receive, change->node) : NULL;

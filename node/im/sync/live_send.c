@@ -6,6 +6,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/log.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
@@ -27,7 +28,7 @@ struct live_send_effect {
 
 /* A batch of notes for one node, or for all. */
 struct live_send_post {
-    struct cluster_post post; /* must be first */
+    struct cluster_post post;
     struct live_send *live_send;
     struct live_send_way *way; /* NULL: to all nodes */
     union {                    /* a batch fails only after it has left its node's list */
@@ -186,7 +187,7 @@ static void live_send_safe_returned(struct im_worker *w, const struct live_send_
 static void live_send_returned(struct cluster_post *post, bool is_taken, void *owner)
 {
     (void)owner;
-    struct live_send_post *p = (struct live_send_post *)post;
+    struct live_send_post *p = CONTAINER_OF(post, struct live_send_post, post);
     struct live_send *o = p->live_send;
     struct im_worker *w = o->worker;
     live_send_arrive(o, p);
@@ -222,14 +223,14 @@ void live_send_flush(struct live_send *o)
 static void live_send_turn(struct message *m, void *owner)
 {
     (void)owner;
-    struct live_send *o = (struct live_send *)((char *)m - offsetof(struct live_send, turn));
+    struct live_send *o = CONTAINER_OF(m, struct live_send, turn);
     o->is_turn_asked = false;
     live_send_flush(o);
 }
 
 static void live_send_turn_discard(struct message *m)
 {
-    ((struct live_send *)((char *)m - offsetof(struct live_send, turn)))->is_turn_asked = false;
+    CONTAINER_OF(m, struct live_send, turn)->is_turn_asked = false;
 }
 
 /* The open batch for a node. An open batch for another destination is sent first. */

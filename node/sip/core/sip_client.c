@@ -5,6 +5,7 @@
 #include "base/sys/metric.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
@@ -37,7 +38,7 @@ struct sip_client {
 };
 
 struct sip_client_call {
-    struct sip_connection_waiter waiter; /* must be first */
+    struct sip_connection_waiter waiter;
     struct sip_client *client;
     LIST_ENTRY(sip_client_call) entry;
     sip_client_done_fn done;
@@ -203,7 +204,7 @@ static void call_attempt(struct sip_client_call *call, struct sip_hop hop)
 
 static void call_connection_lost(struct sip_connection_waiter *waiter, const char *why)
 {
-    struct sip_client_call *call = (struct sip_client_call *)waiter;
+    struct sip_client_call *call = CONTAINER_OF(waiter, struct sip_client_call, waiter);
     if (!call->is_upgraded) {
         call_fail_attempt(call, 503, why);
         return;

@@ -2,6 +2,7 @@
 #include "node/sip/core/sip_requests.h"
 
 #include "base/sys/metric.h"
+#include "base/util/container_of.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/sip/core/sip_keepalive.h"
@@ -21,7 +22,7 @@ struct server_txn {
 };
 
 struct open_request {
-    struct sip_incoming incoming; /* must be first */
+    struct sip_incoming incoming;
     struct sipmsg *message;
     LIST_ENTRY(open_request) entry; /* linked once it is given to a handler */
     uint64_t request_key, branch_key;
@@ -133,7 +134,7 @@ static void requests_make_keys(struct open_request *o, struct strbuf *text)
 
 bool sip_requests_absorb(struct sip_incoming *request)
 {
-    struct open_request *o = (struct open_request *)request;
+    struct open_request *o = CONTAINER_OF(request, struct open_request, incoming);
     const struct sip_context *context = request->context;
     struct sip_requests *r = context->requests;
     requests_make_keys(o, sip_requests_buffer(r));
@@ -155,7 +156,7 @@ bool sip_requests_absorb(struct sip_incoming *request)
 
 bool sip_requests_begin(struct sip_incoming *request)
 {
-    struct open_request *o = (struct open_request *)request;
+    struct open_request *o = CONTAINER_OF(request, struct open_request, incoming);
     struct sip_requests *r = request->context->requests;
     if (r->open_count >= SIP_REQUESTS_OPEN_MAX) {
         metric_add(r->overloads, 1);
@@ -184,7 +185,7 @@ struct strbuf *sip_requests_buffer(struct sip_requests *requests)
 
 void sip_requests_complete(struct sip_incoming *request, unsigned status)
 {
-    struct open_request *o = (struct open_request *)request;
+    struct open_request *o = CONTAINER_OF(request, struct open_request, incoming);
     const struct sip_context *context = request->context;
     struct sip_requests *r = context->requests;
     if (!o->txn || sip_txn_server_step(&o->txn->state, SIP_TXN_FINAL,

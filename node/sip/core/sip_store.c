@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/sip/core/sip_store.h"
 
+#include "base/util/container_of.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "replication/raft/proposal.h"
 #include "replication/replica.h"
 
 struct sip_store_proposal {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     LIST_ENTRY(sip_store_proposal) entry;
 };
 
 static void store_forget(struct proposal *proposal, void *owner)
 {
-    struct sip_store_proposal *p = (struct sip_store_proposal *)(void *)proposal;
+    struct sip_store_proposal *p = CONTAINER_OF(proposal, struct sip_store_proposal, proposal);
     (void)owner;
     LIST_REMOVE(p, entry);
     proposal_release(proposal);

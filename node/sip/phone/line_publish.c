@@ -4,6 +4,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/list.h"
@@ -28,7 +29,7 @@ enum {
 
 /* A change that waits for its commit. It outlives the module if that closes first. */
 struct line_commit {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     LIST_ENTRY(line_commit) entry;
     struct sip_incoming *request; /* NULL after the module has closed */
     char etag[2 * LINE_PUBLISH_ETAG_BYTES + 1];
@@ -197,7 +198,7 @@ static bool line_change_stage(struct line_change *c, const struct line_commit *c
 static void line_commit_answered(struct proposal *proposal, void *owner)
 {
     CLEANUP(strbuf_done) struct strbuf headers = {0};
-    struct line_commit *commit = (struct line_commit *)(void *)proposal;
+    struct line_commit *commit = CONTAINER_OF(proposal, struct line_commit, proposal);
     const bool is_done =
         proposal->rc == 0 && proposal->result->outcome == STORE__RESULT__OUTCOME__DONE;
 

@@ -2,6 +2,7 @@
 #include "node/sip/presence/sip_list.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/sip/core/sip_target.h"
@@ -16,7 +17,7 @@
 enum { LIST_MEMBERS_SIZE_MAX = 128 << 10 };
 
 struct list_member {
-    struct watcher watcher; /* must be first; not started if the URI names no user */
+    struct watcher watcher; /* not started if the URI names no user */
     struct sip_subscription *subscription;
     uint64_t tag;      /* of its current state; 0: to be computed */
     uint64_t sent_tag; /* of the state that the subscriber has */
@@ -34,7 +35,7 @@ struct member_list {
 
 static void list_member_changed(struct watcher *watcher, unsigned changes)
 {
-    struct list_member *member = (struct list_member *)watcher;
+    struct list_member *member = CONTAINER_OF(watcher, struct list_member, watcher);
     (void)changes;
     member->tag = 0;
     sip_notify_changed(member->subscription);

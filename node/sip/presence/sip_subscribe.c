@@ -3,6 +3,7 @@
 
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "node/sip/core/sip_grant.h"
@@ -19,7 +20,7 @@ enum { SUBSCRIBE_TAKEOVERS_MAX = 3 };
 
 /* A SUBSCRIBE in progress, in the request's arena. */
 struct subscribe_job {
-    struct record_table_wait wait; /* must be first */
+    struct record_table_wait wait;
     struct sip_notifier *notifier;
     struct sip_incoming *request;
     struct sip_subscription *subscription; /* held */
@@ -32,7 +33,7 @@ static void subscribe_refresh(struct record_table_wait *wait);
 static void subscribe_stored(struct record_table_wait *wait)
 {
     CLEANUP(strbuf_done) struct strbuf headers = {0};
-    struct subscribe_job *job = (struct subscribe_job *)wait;
+    struct subscribe_job *job = CONTAINER_OF(wait, struct subscribe_job, wait);
     struct sip_subscription *s = job->subscription;
     const bool is_lost = s->is_dropped && !s->end_reason;
     if (is_lost && job->request->message->to.tag.ptr &&
@@ -154,7 +155,7 @@ static unsigned subscribe_judge(const struct sip_incoming *request,
 
 static void subscribe_refresh(struct record_table_wait *wait)
 {
-    struct subscribe_job *job = (struct subscribe_job *)wait;
+    struct subscribe_job *job = CONTAINER_OF(wait, struct subscribe_job, wait);
     struct record_table *table = job->notifier->table;
     struct record *record =
         table ? record_table_find(table, job->request->message->to.tag) : NULL;

@@ -3,6 +3,7 @@
 
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
 #include "node/im/hub/im_hub.h"
@@ -18,7 +19,7 @@ struct subscriber_load {
 };
 
 struct reservation {
-    struct record_table_wait wait; /* must be first */
+    struct record_table_wait wait;
     struct sip_subscription *subscription;
     uint32_t reserved_cseq;
 };
@@ -62,7 +63,7 @@ void sip_subscription_set_load(struct sip_subscription *s, uint32_t load)
 
 static void subscription_watched(struct watcher *watcher, unsigned changes)
 {
-    struct sip_subscription *s = (struct sip_subscription *)watcher;
+    struct sip_subscription *s = CONTAINER_OF(watcher, struct sip_subscription, watcher);
     if ((changes & WATCHER_CHANGED_ROSTER) && s->package->roster_changed)
         s->package->roster_changed(s);
     if (changes & WATCHER_CHANGED_PERMISSION)
@@ -196,7 +197,7 @@ void sip_subscription_confirm(struct sip_subscription *s, uint32_t reserved_cseq
 
 static void subscription_reserved(struct record_table_wait *wait)
 {
-    struct reservation *reservation = (struct reservation *)wait;
+    struct reservation *reservation = CONTAINER_OF(wait, struct reservation, wait);
     struct sip_subscription *s = reservation->subscription;
     sip_subscription_confirm(s, reservation->reserved_cseq);
     free(reservation);

@@ -29,7 +29,7 @@ struct sip_notifier {
 };
 
 struct sip_subscription {
-    struct watcher watcher; /* must be first; watches the presentity */
+    struct watcher watcher; /* watches the presentity */
     struct sip_notifier *notifier;
     const struct sip_package *package;
     void *detail;          /* private to the package */

@@ -3,6 +3,7 @@
 
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -17,7 +18,7 @@ enum { REGISTRAR_AGENT_MAX = 128 };
 
 /* A REGISTER in progress, in the request's arena. */
 struct registration {
-    struct record_table_wait wait; /* must be first */
+    struct record_table_wait wait;
     struct sip_registrar *registrar;
     struct sip_incoming *request;
     struct span user;
@@ -35,7 +36,7 @@ static void registrar_stored(struct record_table_wait *wait)
 {
     CLEANUP(strbuf_done) struct strbuf headers = {0};
     /* A copy, which outlives the reply. */
-    const struct registration r = *(struct registration *)wait;
+    const struct registration r = *CONTAINER_OF(wait, struct registration, wait);
     const struct sipmsg *m = r.request->message;
     const size_t contact_count = m->contact_count;
     if (!r.registrar->table) {

@@ -8,6 +8,7 @@
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/list.h"
@@ -33,7 +34,7 @@ struct locator_request {
 };
 
 struct locator_entry {
-    struct pool_job job;         /* must be first */
+    struct pool_job job;
     struct sip_locator *locator; /* NULL once that is freed */
     struct locator_request question;
     struct sip_hop hops[SIP_LOCATOR_HOPS_MAX];
@@ -102,7 +103,7 @@ static struct dns_lookup_srv locator_draw(struct dns_lookup_services *services)
 static void locator_work(struct pool_job *job)
 {
     static const char *const names[] = {"_sip._udp", "_sip._tcp", "_sips._tcp"};
-    struct locator_entry *e = (struct locator_entry *)job;
+    struct locator_entry *e = CONTAINER_OF(job, struct locator_entry, job);
     const struct locator_request *q = &e->question;
     const uint64_t deadline_ms = monoclock_ms() + LOCATOR_WORK_MS;
     struct dns_lookup_services services;
@@ -162,7 +163,7 @@ static void locator_discarded(struct message *self)
 
 static void locator_worked(struct message *self, void *owner)
 {
-    struct locator_entry *e = (struct locator_entry *)self;
+    struct locator_entry *e = CONTAINER_OF(self, struct locator_entry, job.done);
     (void)owner;
     if (!e->locator) {
         free(e);

@@ -8,6 +8,7 @@
 
 #include "admin/access/audit_trail.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
@@ -247,7 +248,7 @@ static void axl_fail_with_status(struct axl_call *call, enum rpc_status status,
 
 static void axl_answered(struct admin_local_call *q, void *owner)
 {
-    struct axl_call *call = (struct axl_call *)q;
+    struct axl_call *call = CONTAINER_OF(q, struct axl_call, inquiry);
     (void)owner;
     arena_reset(&call->reply_arena);
     const void *reply = admin_local_call_take(q, call->reply_type, &call->reply_arena);

@@ -33,7 +33,7 @@ struct statedb_view;
 typedef void (*axl_call_then_fn)(struct axl_call *call, const void *reply);
 
 struct axl_call {
-    struct admin_local_call inquiry; /* must be first; holds the caller's name and role */
+    struct admin_local_call inquiry; /* holds the caller's name and role */
     struct httpd_request *request;
     struct web_context *context;
     struct pool *sql_pool;

@@ -8,6 +8,7 @@
 
 #include "base/event/pool.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/hashmap.h"
 #include "cluster/services/config/node_config.h"
 #include "node/soap/axl/axl_record.h"
@@ -30,7 +31,7 @@ enum {
 
 /* While a pool thread works on it, that thread owns the call. */
 struct sql_query {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct axl_call *call;
     struct axl_sql_source source;
     const char *text, *translated;
@@ -225,7 +226,7 @@ static bool sql_run(struct sql_query *q)
 
 static void sql_work(struct pool_job *job)
 {
-    struct sql_query *q = (struct sql_query *)job;
+    struct sql_query *q = CONTAINER_OF(job, struct sql_query, job);
     const uint64_t end_ms = monoclock_ms() + SQL_RUN_MS;
     const struct informix_schema schema = {axl_sql_tables_has_column, axl_sql_tables_is_flag};
     const char *error = NULL;
@@ -250,7 +251,7 @@ static void sql_work(struct pool_job *job)
 
 static void sql_worked(struct message *message, void *owner)
 {
-    const struct sql_query *q = (struct sql_query *)message;
+    const struct sql_query *q = CONTAINER_OF(message, struct sql_query, job.done);
     (void)owner;
     if (q->error[0])
         (void)axl_call_fail(q->call, q->code, "%s", q->error);

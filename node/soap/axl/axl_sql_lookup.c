@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/directory/directory_index.h"
@@ -13,13 +14,13 @@
 enum { LOOKUP_USERS_MAX = 2000, LOOKUP_VALUES_MAX = 500000 };
 
 struct lookup_table {
-    sqlite3_vtab base; /* must be first */
+    sqlite3_vtab base;
     struct axl_sql_source *source;
     const struct axl_sql_table *table;
 };
 
 struct lookup_cursor {
-    sqlite3_vtab_cursor base; /* must be first */
+    sqlite3_vtab_cursor base;
     struct axl_sql_rows rows;
     size_t at;
 };
@@ -42,7 +43,7 @@ static uint32_t lookup_fields(const struct axl_sql_table *table, int n)
  * the condition again, so the index may find more than it asks for. */
 static int lookup_plan(sqlite3_vtab *base, sqlite3_index_info *info)
 {
-    const struct lookup_table *t = (struct lookup_table *)base;
+    const struct lookup_table *t = CONTAINER_OF(base, struct lookup_table, base);
     int best = -1;
 
     info->estimatedCost = 1e9;
@@ -85,8 +86,8 @@ static bool lookup_condition(const struct axl_sql_table *table, int plan, sqlite
 static int lookup_filter(sqlite3_vtab_cursor *base, int plan, const char *name, int count,
                          sqlite3_value **values)
 {
-    struct lookup_cursor *c = (struct lookup_cursor *)base;
-    const struct lookup_table *t = (struct lookup_table *)base->pVtab;
+    struct lookup_cursor *c = CONTAINER_OF(base, struct lookup_cursor, base);
+    const struct lookup_table *t = CONTAINER_OF(base->pVtab, struct lookup_table, base);
     struct axl_sql_source *source = t->source;
     struct directory_index_query query = {.without = DIRECTORY_INDEX_REMOTE,
                                           .max = LOOKUP_USERS_MAX};
@@ -115,21 +116,21 @@ static int lookup_filter(sqlite3_vtab_cursor *base, int plan, const char *name, 
 
 static int lookup_next(sqlite3_vtab_cursor *base)
 {
-    struct lookup_cursor *c = (struct lookup_cursor *)base;
+    struct lookup_cursor *c = CONTAINER_OF(base, struct lookup_cursor, base);
     c->at += c->rows.width;
     return SQLITE_OK;
 }
 
 static int lookup_is_at_end(sqlite3_vtab_cursor *base)
 {
-    const struct lookup_cursor *c = (struct lookup_cursor *)base;
+    const struct lookup_cursor *c = CONTAINER_OF(base, struct lookup_cursor, base);
     return c->at >= c->rows.count;
 }
 
 static int lookup_value(sqlite3_vtab_cursor *base, sqlite3_context *context, int n)
 {
-    const struct lookup_cursor *c = (struct lookup_cursor *)base;
-    const struct lookup_table *t = (struct lookup_table *)base->pVtab;
+    const struct lookup_cursor *c = CONTAINER_OF(base, struct lookup_cursor, base);
+    const struct lookup_table *t = CONTAINER_OF(base->pVtab, struct lookup_table, base);
     const char *text = c->rows.values[c->at + (size_t)n];
 
     if (text && lookup_is_integer(axl_sql_tables_column(t->table, n)))
@@ -142,7 +143,7 @@ static int lookup_value(sqlite3_vtab_cursor *base, sqlite3_context *context, int
 /* Only a copy numbers its rows. SQLite also asks for these to merge the lookups of an OR. */
 static int lookup_row_id(sqlite3_vtab_cursor *base, sqlite3_int64 *ret_id)
 {
-    const struct lookup_table *t = (struct lookup_table *)base->pVtab;
+    const struct lookup_table *t = CONTAINER_OF(base->pVtab, struct lookup_table, base);
     *ret_id = 0;
     t->source->copied |= 1U << (t->table - axl_sql_tables);
     return SQLITE_ABORT;
@@ -157,7 +158,7 @@ static int lookup_open_cursor(sqlite3_vtab *table, sqlite3_vtab_cursor **ret_cur
 
 static int lookup_close_cursor(sqlite3_vtab_cursor *base)
 {
-    struct lookup_cursor *c = (struct lookup_cursor *)base;
+    struct lookup_cursor *c = CONTAINER_OF(base, struct lookup_cursor, base);
     arena_done(&c->rows.arena);
     free(c->rows.values);
     free(c);

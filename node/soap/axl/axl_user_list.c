@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "cluster/services/directory/directory_index.h"
 #include "proto/rpc/object/object_rules.h"
 
@@ -22,7 +23,7 @@ static const struct {
 
 /* While the index's thread works on it, that thread owns the call. */
 struct user_list {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct axl_call *call;
     const struct statedb_view *view;
     struct directory_index_query query;
@@ -35,7 +36,7 @@ struct user_list {
 static void user_list_work(struct pool_job *job)
 {
     CLEANUP(arena_done) struct arena scratch = {0};
-    struct user_list *l = (struct user_list *)job;
+    struct user_list *l = CONTAINER_OF(job, struct user_list, job);
     struct directory_index_result found;
 
     l->rc = directory_index_search(l->view, &l->query, l->call->arena, &found);
@@ -57,7 +58,7 @@ static void user_list_work(struct pool_job *job)
 
 static void user_list_worked(struct message *message, void *owner)
 {
-    const struct user_list *l = (struct user_list *)message;
+    const struct user_list *l = CONTAINER_OF(message, struct user_list, job.done);
     (void)owner;
     if (l->rc < 0)
         (void)axl_call_fail(l->call, AXL_FAILED, "the store cannot be read");

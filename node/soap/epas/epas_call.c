@@ -2,6 +2,7 @@
 #include "node/soap/epas/epas_call.h"
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "cluster/services/directory/directory_user.h"
 #include "proto/auth/address.h"
@@ -69,7 +70,7 @@ static struct epas_status epas_status_of(int rc, const Store__Result *result)
 
 static void epas_call_answered(struct proposal *proposal, void *owner)
 {
-    struct epas_call *call = (struct epas_call *)proposal;
+    struct epas_call *call = CONTAINER_OF(proposal, struct epas_call, proposal);
     const struct epas_status status = epas_status_of(proposal->rc, proposal->result);
     (void)owner;
     proposal_release(proposal);

@@ -20,7 +20,7 @@ struct epas_status {
 
 /* Allocated in the request's arena, so the reply frees it. */
 struct epas_call {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct httpd_request *http;
     struct web_context *web;
     const struct statedb_view *view;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "admin/admin_local_call.h"
+#include "base/util/container_of.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/topology.h"
 #include "node/soap/epas/epas_rules.h"
@@ -38,7 +39,7 @@ void epas_status_get_cluster(struct epas_call *call)
 /* ---- get-user-login-info ---------------------------------------------------------------- */
 
 struct status_logins {
-    struct admin_local_call inquiry; /* must be first */
+    struct admin_local_call inquiry;
     struct epas_call *call;
     const struct xml_node *next; /* user element of the request */
 };
@@ -84,7 +85,7 @@ static void status_ask_next(struct status_logins *logins)
 
 static void status_sessions_listed(struct admin_local_call *q, void *owner)
 {
-    struct status_logins *logins = (struct status_logins *)q;
+    struct status_logins *logins = CONTAINER_OF(q, struct status_logins, inquiry);
     struct epas_call *call = logins->call;
     const Presenced__Admin__V1__ListSessionsResponse *list = admin_local_call_take(
         q, &presenced__admin__v1__list_sessions_response__descriptor, call->arena);

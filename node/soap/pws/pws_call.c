@@ -5,6 +5,7 @@
 #include "base/sys/metric.h"
 #include "base/sys/token_bucket.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/web/oauth/oauth_call.h"
 #include "replication/replica.h"
@@ -26,7 +27,7 @@ const struct statedb_view *pws_call_view(const struct pws_call *call)
 
 static void pws_call_replicated(struct record_table_wait *wait)
 {
-    struct pws_call *call = (struct pws_call *)wait;
+    struct pws_call *call = CONTAINER_OF(wait, struct pws_call, wait);
     call->next(call);
 }
 

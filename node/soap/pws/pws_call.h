@@ -8,7 +8,7 @@
 
 /* Allocated in the request's arena, so the reply frees it. */
 struct pws_call {
-    struct record_table_wait wait; /* must be first */
+    struct record_table_wait wait;
     struct httpd_request *http;
     struct pws_service *service;
     struct arena *arena;

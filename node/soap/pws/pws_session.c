@@ -4,6 +4,7 @@
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/ha/redirect.h"
@@ -14,7 +15,7 @@
 enum { PWS_SESSIONS_MAX = 500000 };
 
 struct pws_revocation {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct pws_service *service;
     struct pws_call *call; /* the logout that waits for it, or NULL */
 };
@@ -63,7 +64,7 @@ static struct pws_entry *pws_session_of(const struct pws_call *call)
 
 static void pws_session_caught_up(struct record_table_wait *wait)
 {
-    struct pws_call *call = (struct pws_call *)wait;
+    struct pws_call *call = CONTAINER_OF(wait, struct pws_call, wait);
     if (pws_session_of(call))
         call->next(call);
     else
@@ -102,7 +103,7 @@ void pws_session_authenticate(struct pws_call *call, void (*next)(struct pws_cal
 
 static void pws_session_revoked(struct proposal *proposal, void *owner)
 {
-    struct pws_revocation *r = (struct pws_revocation *)proposal;
+    struct pws_revocation *r = CONTAINER_OF(proposal, struct pws_revocation, proposal);
     struct pws_service *service = r->service;
     struct pws_call *call = r->call;
     const int rc = proposal->rc;

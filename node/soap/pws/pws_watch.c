@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/soap/pws/pws_watch.h"
 
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 
 struct pws_watch *pws_watch_new(struct im_hub *hub, const char *user, bool is_approved,
@@ -25,7 +26,7 @@ static void pws_watch_mark(struct pws_contact *c, bool is_known, bool is_changed
 
 static void pws_watch_contact_changed(struct watcher *w, unsigned changes)
 {
-    struct pws_contact *c = (struct pws_contact *)w;
+    struct pws_contact *c = CONTAINER_OF(w, struct pws_contact, watcher);
     (void)changes;
     pws_watch_mark(c, watcher_state(w) != NULL, true);
     c->watch->changed(c->watch->arg);

@@ -9,7 +9,7 @@
 #include "node/im/hub/watcher.h"
 
 struct pws_contact {
-    struct watcher watcher; /* must be first */
+    struct watcher watcher;
     struct pws_watch *watch;
     bool is_known, is_changed;
 };

@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/oauth/oauth_keys.h"
@@ -168,7 +169,7 @@ void oauth_call_authenticate(struct oauth_call *call, void (*next)(struct oauth_
 
 static void oauth_call_committed(struct proposal *proposal, void *owner)
 {
-    struct oauth_call *call = (struct oauth_call *)proposal;
+    struct oauth_call *call = CONTAINER_OF(proposal, struct oauth_call, proposal);
     const bool is_applied = proposal->rc == 0;
     const bool is_done = is_applied && grant_revocation_is_done(proposal->result);
     void (*refused)(struct oauth_call * call) = STEAL(call->refused);

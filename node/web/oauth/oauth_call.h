@@ -20,7 +20,7 @@
 
 /* Allocated in the request's arena, so the reply frees it. */
 struct oauth_call {
-    struct proposal proposal; /* must be first */
+    struct proposal proposal;
     struct httpd_request *http;
     struct web_context *web;
     const struct statedb_view *view;

@@ -5,6 +5,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "cluster/services/sso/saml_verifier.h"
 #include "node/web/sso/sso_service.h"
@@ -14,7 +15,7 @@
 
 /* Allocated in the request's arena. The pool's thread owns the login until the job returns. */
 struct saml_job {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct sso_login *login;
     struct saml_verifier_input input;
     struct saml_response_terms terms;
@@ -77,13 +78,13 @@ static int saml_judge_response(struct saml_job *job, struct sso_claims *claims)
 
 static void saml_work(struct pool_job *base)
 {
-    struct saml_job *job = (struct saml_job *)base;
+    struct saml_job *job = CONTAINER_OF(base, struct saml_job, job);
     job->rc = saml_judge_response(job, &job->login->claims);
 }
 
 static void saml_worked(struct message *message, void *owner)
 {
-    const struct saml_job *job = (struct saml_job *)message;
+    const struct saml_job *job = CONTAINER_OF(message, struct saml_job, job.done);
     (void)owner;
     if (job->rc == 0)
         sso_login_accept(job->login);

@@ -14,7 +14,7 @@ struct statedb_view;
 struct uds_remote;
 
 struct uds_call {
-    struct admin_local_call inquiry; /* must be first */
+    struct admin_local_call inquiry;
     struct httpd_request *request;
     struct web_context *context;
     struct uds_remote *remote;

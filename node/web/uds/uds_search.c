@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "cluster/services/directory/directory_index.h"
 #include "cluster/services/directory/directory_user.h"
@@ -34,7 +35,7 @@ static const struct uds_filter {
 
 /* While the index's thread works on it, that thread owns the call. */
 struct uds_query {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct uds_call *call;
     struct directory_index_query search;
     const struct xml_node *wanted; /* the request of a lookup */
@@ -59,7 +60,7 @@ static void uds_add_user(struct uds_query *q, const Presenced__Admin__V1__EndUse
 static void uds_find_users(struct pool_job *job)
 {
     CLEANUP(arena_done) struct arena scratch = {0};
-    struct uds_query *q = (struct uds_query *)job;
+    struct uds_query *q = CONTAINER_OF(job, struct uds_query, job);
     struct directory_index_result found;
 
     q->rc = directory_index_search(q->call->view, &q->search, q->call->arena, &found);
@@ -76,7 +77,7 @@ static void uds_find_users(struct pool_job *job)
 /* Each child of the root is a name, or an element that holds one. */
 static void uds_look_up_users(struct pool_job *job)
 {
-    struct uds_query *q = (struct uds_query *)job;
+    struct uds_query *q = CONTAINER_OF(job, struct uds_query, job);
     for (const struct xml_node *entry = xml_node_child(q->wanted, NULL, NULL);
          entry && q->rc >= 0; entry = xml_node_next(entry, NULL, NULL)) {
         CLEANUP(arena_done) struct arena arena = {0};
@@ -94,7 +95,7 @@ static void uds_look_up_users(struct pool_job *job)
 
 static void uds_query_done(struct message *message, void *owner)
 {
-    struct uds_query *q = (struct uds_query *)message;
+    struct uds_query *q = CONTAINER_OF(message, struct uds_query, job.done);
     struct uds_call *call = q->call;
     (void)owner;
     uds_call_begin(call, "users");

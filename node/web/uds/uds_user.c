@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldapauth.h"
@@ -180,7 +181,7 @@ void uds_user_policy(struct uds_call *call)
 
 static void uds_updated(struct admin_local_call *q, void *owner)
 {
-    struct uds_call *call = (struct uds_call *)q;
+    struct uds_call *call = CONTAINER_OF(q, struct uds_call, inquiry);
     (void)owner;
     if (q->status == RPC_STATUS_OK)
         uds_user_get(call);

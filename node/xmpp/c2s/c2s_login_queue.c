@@ -7,6 +7,7 @@
 #include "base/net/bytestream.h"
 #include "base/net/cidr.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/hashmap.h"
 #include "node/xmpp/c2s/c2s_channel.h"
 #include "node/xmpp/c2s/c2s_state.h"
@@ -71,7 +72,7 @@ static void turn_ticked(struct wheel_timer *timer, void *arg)
     (void)timer;
     turn_measure(s);
     while ((place = login_limit_next(&t->pacing, now_ms)) != NULL) {
-        struct c2s *c = (struct c2s *)((char *)place - offsetof(struct c2s, place));
+        struct c2s *c = CONTAINER_OF(place, struct c2s, place);
         t->busy_ms = now_ms;
         turn_go(c, place->step);
         c2s_unhold(c, C2S_HOLD_TURN);

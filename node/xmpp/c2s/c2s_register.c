@@ -9,6 +9,7 @@
 #include "base/event/loop.h"
 #include "base/net/cidr.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/auth/register_limit.h"
 #include "node/xmpp/c2s/c2s_state.h"
@@ -16,8 +17,8 @@
 #include "proto/auth/address.h"
 
 struct c2s_register {
-    struct admin_local_call inquiry; /* must stay first */
-    struct c2s *c;                   /* NULL: the connection has closed */
+    struct admin_local_call inquiry;
+    struct c2s *c; /* NULL: the connection has closed */
 };
 
 static void register_free(struct admin_local_call *q)
@@ -49,7 +50,7 @@ static enum stanza_error_condition register_condition(enum rpc_status status)
 
 static void register_answered(struct admin_local_call *q, void *owner)
 {
-    struct c2s *c = ((struct c2s_register *)(void *)q)->c;
+    struct c2s *c = CONTAINER_OF(q, struct c2s_register, inquiry)->c;
     (void)owner;
     if (c) {
         c->registration = NULL;

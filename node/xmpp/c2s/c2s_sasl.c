@@ -7,6 +7,7 @@
 #include "base/sys/metric.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/edge/edge_policy.h"
 #include "node/auth/auth_account.h"
@@ -383,8 +384,7 @@ static void c2s_sasl_granted(const struct fast_token_grant *grant, void *arg)
 /* Delivers a deferred event, so that callbacks never run inside a call from the connection. */
 static void c2s_sasl_later_ran(struct message *message, void *owner)
 {
-    struct c2s_sasl *s =
-        (struct c2s_sasl *)((char *)message - offsetof(struct c2s_sasl, later));
+    struct c2s_sasl *s = CONTAINER_OF(message, struct c2s_sasl, later);
     (void)owner;
 
     s->is_later_queued = false;
@@ -402,8 +402,7 @@ static void c2s_sasl_later_ran(struct message *message, void *owner)
 
 static void c2s_sasl_later_dropped(struct message *message)
 {
-    struct c2s_sasl *s =
-        (struct c2s_sasl *)((char *)message - offsetof(struct c2s_sasl, later));
+    struct c2s_sasl *s = CONTAINER_OF(message, struct c2s_sasl, later);
     s->is_later_queued = false;
     if (s->is_freed)
         c2s_sasl_release(s);

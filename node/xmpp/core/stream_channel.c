@@ -4,6 +4,7 @@
 #include "base/event/loop.h"
 #include "base/event/mailbox.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 
@@ -32,7 +33,7 @@ enum stream_channel_word {
 };
 
 struct stream_channel_item {
-    struct message message; /* must stay first */
+    struct message message;
     struct stream_channel *channel;
     enum stream_channel_word word;
     bool flag;
@@ -47,14 +48,16 @@ struct stream_channel_item {
 
 static void item_discard(struct message *message)
 {
-    struct stream_channel_item *item = (struct stream_channel_item *)message;
+    struct stream_channel_item *item =
+        CONTAINER_OF(message, struct stream_channel_item, message);
     arena_done(&item->arena);
     free(item);
 }
 
 static void item_arrived_up(struct message *message, void *owner)
 {
-    struct stream_channel_item *item = (struct stream_channel_item *)message;
+    struct stream_channel_item *item =
+        CONTAINER_OF(message, struct stream_channel_item, message);
     const struct stream_channel *channel = item->channel;
     const struct span bytes = span_of(item->bytes, item->size);
     (void)owner;
@@ -74,7 +77,8 @@ static void item_arrived_up(struct message *message, void *owner)
 
 static void item_arrived_down(struct message *message, void *owner)
 {
-    struct stream_channel_item *item = (struct stream_channel_item *)message;
+    struct stream_channel_item *item =
+        CONTAINER_OF(message, struct stream_channel_item, message);
     struct stream_channel *channel = item->channel;
     const struct span bytes = span_of(item->bytes, item->size);
     (void)owner;

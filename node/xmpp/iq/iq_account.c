@@ -9,6 +9,7 @@
 #include "base/sys/entropy.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/strbuf.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -29,7 +30,7 @@
  *
  * After iq_account_cancel(), account_change_derived() only frees it. */
 struct iq_account_change {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
 
     struct xmpp_session *xmpp; /* originating loop only; NULL: cancelled */
     uint64_t n;
@@ -60,7 +61,7 @@ static void account_change_free(struct iq_account_change *change)
 
 static void account_change_work(struct pool_job *job)
 {
-    struct iq_account_change *change = (struct iq_account_change *)job;
+    struct iq_account_change *change = CONTAINER_OF(job, struct iq_account_change, job);
     change->rc = verifier_record_derive(span_of(change->password, change->password_size),
                                         SCRAM_VERIFIER_ALL, change->iterations, change->salts,
                                         &change->set);
@@ -90,7 +91,8 @@ static void account_change_put(struct iq_account_change *change)
 
 static void account_change_derived(struct message *message, void *owner)
 {
-    struct iq_account_change *change = (struct iq_account_change *)message;
+    struct iq_account_change *change =
+        CONTAINER_OF(message, struct iq_account_change, job.done);
     (void)owner;
 
     if (change->xmpp) {
@@ -106,7 +108,7 @@ static void account_change_derived(struct message *message, void *owner)
 /* The pool or the loop has stopped, so the front end no longer exists. */
 static void account_change_dropped(struct message *message)
 {
-    account_change_free((struct iq_account_change *)message);
+    account_change_free(CONTAINER_OF(message, struct iq_account_change, job.done));
 }
 
 static void account_change_start(struct xmpp_iq *iq, struct span password)

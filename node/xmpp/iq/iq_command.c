@@ -8,6 +8,7 @@
 #include "admin/admin_local_call.h"
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "node/im/core/im.h"
@@ -27,8 +28,8 @@
  *
  * After iq_command_cancel(), command_answered() only frees it. */
 struct iq_command_run {
-    struct admin_local_call inquiry; /* must stay first */
-    struct xmpp_session *xmpp;       /* NULL: cancelled */
+    struct admin_local_call inquiry;
+    struct xmpp_session *xmpp; /* NULL: cancelled */
     uint64_t n;
     struct strbuf ticket;
     struct arena arena;
@@ -48,7 +49,7 @@ static void command_run_free(struct iq_command_run *run)
 
 static void command_dropped(struct admin_local_call *q)
 {
-    command_run_free((struct iq_command_run *)(void *)q);
+    command_run_free(CONTAINER_OF(q, struct iq_command_run, inquiry));
 }
 
 /* ---- Execution --------------------------------------------------------------------------- */
@@ -94,7 +95,7 @@ static void command_continue(struct iq_command_run *run)
 
 static void command_answered(struct admin_local_call *q, void *owner)
 {
-    struct iq_command_run *run = (struct iq_command_run *)(void *)q;
+    struct iq_command_run *run = CONTAINER_OF(q, struct iq_command_run, inquiry);
     (void)owner;
     if (!run->xmpp) {
         command_run_free(run);

@@ -5,6 +5,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_index.h"
@@ -17,7 +18,7 @@
 #include "proto/xmpp/ext/search_stanza.h"
 
 struct search {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct im_worker *worker;
     const struct statedb_view *view;
     bool has_session; /* otherwise a component asks */
@@ -53,7 +54,7 @@ static void search_add(struct search *search, const struct directory_index_user 
 static void search_work(struct pool_job *job)
 {
     CLEANUP(arena_done) struct arena scratch = {0};
-    struct search *search = (struct search *)job;
+    struct search *search = CONTAINER_OF(job, struct search, job);
     struct directory_index_result found;
     const uint64_t began_us = monoclock_us();
 
@@ -70,7 +71,7 @@ static void search_work(struct pool_job *job)
 
 static void search_free(struct message *message)
 {
-    struct search *search = (struct search *)message;
+    struct search *search = CONTAINER_OF(message, struct search, job.done);
     strbuf_done(&search->ticket);
     arena_done(&search->arena);
     free(search);
@@ -87,7 +88,7 @@ static struct session *search_session(const struct search *search)
 
 static void search_worked(struct message *message, void *owner)
 {
-    const struct search *search = (struct search *)message;
+    const struct search *search = CONTAINER_OF(message, struct search, job.done);
     const struct span ticket = strbuf_span(&search->ticket);
     struct im_worker *w = search->worker;
     struct session *s = search_session(search);

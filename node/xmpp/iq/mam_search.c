@@ -4,6 +4,7 @@
 #include "base/event/pool.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "base/util/mem.h"
 #include "node/im/core/im_worker.h"
@@ -21,7 +22,7 @@ enum {
 };
 
 struct mam_search {
-    struct pool_job job; /* must be first */
+    struct pool_job job;
     struct im_worker *worker;
     const struct statedb_view *view;
     bool has_session; /* otherwise the requester is remote */
@@ -71,7 +72,7 @@ static bool mam_search_visit(const struct read_archive_row *row, void *arg)
 
 static void mam_search_scan(struct pool_job *job)
 {
-    struct mam_search *s = (struct mam_search *)job;
+    struct mam_search *s = CONTAINER_OF(job, struct mam_search, job);
     const uint64_t end_ms = monoclock_ms() + MAM_SEARCH_TIME_MS;
     struct read_archive_query step = s->bounds;
 
@@ -91,7 +92,7 @@ static void mam_search_scan(struct pool_job *job)
 
 static void mam_search_free(struct message *message)
 {
-    struct mam_search *s = (struct mam_search *)message;
+    struct mam_search *s = CONTAINER_OF(message, struct mam_search, job.done);
     mam_page_done(&s->page);
     strbuf_done(&s->ticket);
     arena_done(&s->arena);
@@ -141,7 +142,7 @@ static void mam_search_answer(struct mam_search *s)
 
 static void mam_search_scanned(struct message *message, void *owner)
 {
-    struct mam_search *s = (struct mam_search *)message;
+    struct mam_search *s = CONTAINER_OF(message, struct mam_search, job.done);
     struct im_worker *w = s->worker;
     (void)owner;
 

@@ -6,6 +6,7 @@
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
 #include "node/im/core/packet.h"
@@ -31,7 +32,7 @@
 enum { COMPONENT_LATE_US = 5 * 1000 * 1000 }; /* older messages get a delay element */
 
 struct component_session {
-    struct message message; /* must stay first; carries the session to its worker */
+    struct message message; /* carries the session to its worker */
     struct im *im;
     struct stream_channel *channel;
     char *domain;
@@ -294,7 +295,7 @@ static const struct stream_channel_upper component_channel = {
 
 static void component_arrived(struct message *message, void *owner)
 {
-    struct component_session *f = (struct component_session *)message;
+    struct component_session *f = CONTAINER_OF(message, struct component_session, message);
     (void)owner;
     stream_channel_join(f->channel, &component_channel, f);
     f->gate = remote_domain_open(im_worker_of(f->im, span_text(f->domain)),
@@ -303,7 +304,7 @@ static void component_arrived(struct message *message, void *owner)
 
 static void component_rejected(struct message *message)
 {
-    component_session_free((struct component_session *)message);
+    component_session_free(CONTAINER_OF(message, struct component_session, message));
 }
 
 int component_session_start(struct im *im, struct stream_channel *channel, struct span domain)

@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/event/mailbox.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "node/im/core/im.h"
 #include "node/im/stream/input_order.h"
@@ -15,7 +16,7 @@
 
 /* Defers the end of a wait until the IM core has returned to the loop. */
 struct xmpp_order_wakeup {
-    struct message message;    /* must stay first */
+    struct message message;
     struct xmpp_session *xmpp; /* NULL: cancelled */
     uint64_t index;            /* of the newest finished change */
 };
@@ -37,7 +38,7 @@ static void order_expired(struct wheel_timer *timer, void *arg)
 
 static void order_wakeup_free(struct message *message)
 {
-    struct xmpp_order_wakeup *wakeup = (struct xmpp_order_wakeup *)message;
+    struct xmpp_order_wakeup *wakeup = CONTAINER_OF(message, struct xmpp_order_wakeup, message);
 
     if (wakeup->xmpp)
         wakeup->xmpp->order.wakeup = NULL;
@@ -46,7 +47,8 @@ static void order_wakeup_free(struct message *message)
 
 static void order_woken(struct message *message, void *owner)
 {
-    const struct xmpp_order_wakeup *wakeup = (struct xmpp_order_wakeup *)message;
+    const struct xmpp_order_wakeup *wakeup =
+        CONTAINER_OF(message, struct xmpp_order_wakeup, message);
     struct xmpp_session *f = wakeup->xmpp;
     const uint64_t index = wakeup->index;
     (void)owner;

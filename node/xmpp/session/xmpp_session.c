@@ -6,6 +6,7 @@
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
@@ -462,13 +463,14 @@ static const struct stream_channel_upper xmpp_session_channel = {.bind = xmpp_se
 
 /* Carries a new front end to the user's worker. */
 struct xmpp_session_arrival {
-    struct message message; /* must stay first */
+    struct message message;
     struct xmpp_session *xmpp;
 };
 
 static void xmpp_session_arrived(struct message *message, void *owner)
 {
-    struct xmpp_session_arrival *arrival = (struct xmpp_session_arrival *)message;
+    struct xmpp_session_arrival *arrival =
+        CONTAINER_OF(message, struct xmpp_session_arrival, message);
     struct xmpp_session *f = arrival->xmpp;
     (void)owner;
 
@@ -482,7 +484,8 @@ static void xmpp_session_arrived(struct message *message, void *owner)
 
 static void xmpp_session_rejected(struct message *message)
 {
-    struct xmpp_session_arrival *arrival = (struct xmpp_session_arrival *)message;
+    struct xmpp_session_arrival *arrival =
+        CONTAINER_OF(message, struct xmpp_session_arrival, message);
     /* The user's worker is stopping. The connection is closed when its own worker stops. */
     free(arrival->xmpp->user);
     free(arrival->xmpp->lang);

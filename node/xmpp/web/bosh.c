@@ -10,6 +10,7 @@
 #include "base/net/bytestream.h"
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/hex.h"
@@ -78,7 +79,7 @@ static void bosh_call_free(struct bosh_call *call)
 
 static void bosh_call_returned(struct message *message, void *owner)
 {
-    struct bosh_call *call = (struct bosh_call *)message;
+    struct bosh_call *call = CONTAINER_OF(message, struct bosh_call, message);
     (void)owner;
     if (call->arg)
         call->answered(call, call->arg);
@@ -88,7 +89,7 @@ static void bosh_call_returned(struct message *message, void *owner)
 /* A loop stops only after its connections have closed, so no connection waits for this call. */
 static void bosh_call_lost(struct message *message)
 {
-    bosh_call_free((struct bosh_call *)message);
+    bosh_call_free(CONTAINER_OF(message, struct bosh_call, message));
 }
 
 static void bosh_call_return(struct bosh_call *call)
@@ -107,7 +108,7 @@ static void bosh_context_take(struct bosh_context *context, struct bosh_call *ca
 
 static void bosh_call_arrived(struct message *message, void *owner)
 {
-    struct bosh_call *call = (struct bosh_call *)message;
+    struct bosh_call *call = CONTAINER_OF(message, struct bosh_call, message);
     struct bosh_context *context = call->bosh_shared->places[call->index].context;
     (void)owner;
     if (context && !context->ended)

@@ -48,7 +48,7 @@ void bosh_context_close(struct bosh_context *context, void (*ended)(void *arg), 
 
 /* A request in flight. */
 struct bosh_call {
-    struct message message; /* must stay first */
+    struct message message;
     struct bosh_shared *bosh_shared;
     unsigned index; /* of the session's worker */
     struct bosh_body body;

@@ -11,6 +11,7 @@
 #include "base/net/bytestream.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -37,7 +38,7 @@
  * A file that is missing on this node is fetched from another, or else from a peer cluster, and
  * then opened again. */
 struct upload_get {
-    uv_work_t work; /* must stay first */
+    uv_work_t work;
     struct fileservice_ask ask;
     struct upload_peers_ask peers;
     struct c2s *c; /* NULL: the connection has closed */
@@ -84,7 +85,7 @@ static struct http_exchange *get_end(struct upload_get *g)
 
 static void get_read(uv_work_t *work)
 {
-    struct upload_get *g = (struct upload_get *)work;
+    struct upload_get *g = CONTAINER_OF(work, struct upload_get, work);
     const size_t size = g->left < UPLOAD_GET_PIECE_SIZE ? g->left : UPLOAD_GET_PIECE_SIZE;
     const long got = filestore_read(g->fd, g->from, strbuf_reserve(&g->piece, size), size);
     g->piece.size = got > 0 ? (size_t)got : 0;
@@ -93,7 +94,7 @@ static void get_read(uv_work_t *work)
 
 static void get_sent(uv_work_t *work, int status)
 {
-    struct upload_get *g = (struct upload_get *)work;
+    struct upload_get *g = CONTAINER_OF(work, struct upload_get, work);
     (void)status;
     g->is_working = false;
     if (!g->c) {
@@ -194,8 +195,7 @@ static void get_respond(struct upload_get *g)
 
 static void get_recorded(struct proposal *p, void *owner)
 {
-    struct upload_get *g =
-        (struct upload_get *)((char *)p - offsetof(struct upload_get, record));
+    struct upload_get *g = CONTAINER_OF(p, struct upload_get, record);
     (void)owner;
     if (!g->c)
         get_free(g);
@@ -255,7 +255,7 @@ static bool get_is_expired(const struct upload_get *g)
 
 static void get_open(uv_work_t *work)
 {
-    struct upload_get *g = (struct upload_get *)work;
+    struct upload_get *g = CONTAINER_OF(work, struct upload_get, work);
     g->rc =
         filestore_open(g->place->data_dir, span_of(g->id, sizeof(g->id)), &g->label, &g->fd);
 }
@@ -264,8 +264,7 @@ static void get_opened(uv_work_t *work, int status);
 
 static void get_fetched(struct fileservice_ask *ask, void *owner)
 {
-    struct upload_get *g =
-        (struct upload_get *)((char *)ask - offsetof(struct upload_get, ask));
+    struct upload_get *g = CONTAINER_OF(ask, struct upload_get, ask);
     (void)owner;
     g->is_unsure = ask->rc < 0 && ask->rc != ERR_NOT_FOUND;
     (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);
@@ -273,8 +272,7 @@ static void get_fetched(struct fileservice_ask *ask, void *owner)
 
 static void get_fetched_from_peers(struct upload_peers_ask *ask)
 {
-    struct upload_get *g =
-        (struct upload_get *)((char *)ask - offsetof(struct upload_get, peers));
+    struct upload_get *g = CONTAINER_OF(ask, struct upload_get, peers);
     g->is_unsure |= ask->rc < 0 && ask->rc != ERR_NOT_FOUND;
     (void)uv_queue_work(loop_uv(g->loop), &g->work, get_open, get_opened);
 }
@@ -302,7 +300,7 @@ static bool get_fetch(struct upload_get *g)
 
 static void get_opened(uv_work_t *work, int status)
 {
-    struct upload_get *g = (struct upload_get *)work;
+    struct upload_get *g = CONTAINER_OF(work, struct upload_get, work);
     (void)status;
     if (!g->c) {
         get_free(g);

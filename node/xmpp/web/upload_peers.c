@@ -3,6 +3,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "replication/replica.h"
 
@@ -28,7 +29,7 @@ bool upload_peers_find(const struct upload_config *place, struct upload_peers_as
 
 static void peers_returned(struct message *m, void *owner)
 {
-    struct upload_peers_ask *ask = (struct upload_peers_ask *)m;
+    struct upload_peers_ask *ask = CONTAINER_OF(m, struct upload_peers_ask, message);
     (void)owner;
     ask->answered(ask);
 }
@@ -47,7 +48,7 @@ void upload_peers_answer(struct upload_peers_ask *ask, int rc)
 
 static void peers_refused(struct message *m)
 {
-    upload_peers_answer((struct upload_peers_ask *)m, ERR_CLOSED);
+    upload_peers_answer(CONTAINER_OF(m, struct upload_peers_ask, message), ERR_CLOSED);
 }
 
 void upload_peers_ask(const struct upload_config *place, struct upload_peers_ask *ask)

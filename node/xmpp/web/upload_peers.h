@@ -20,7 +20,7 @@ enum upload_peers_op {
 
 /* A request. Embed it and fill in the first group of fields. */
 struct upload_peers_ask {
-    struct message message; /* must stay first; in use until answered() */
+    struct message message; /* in use until answered() */
     struct loop *home;
     enum upload_peers_op op;
     char id[FILESTORE_ID_SIZE];

@@ -11,6 +11,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/decimal.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -36,7 +37,7 @@
  * A peer cluster checks its own slot before the first write, and gets the file before the
  * share. After a failure or a disconnect, put_drop() deletes the file. */
 struct upload_put {
-    uv_work_t work; /* must stay first */
+    uv_work_t work;
     struct fileservice_ask ask;
     struct upload_peers_ask peers; /* count is 0 for a slot of this cluster */
     struct arena arena;
@@ -104,7 +105,7 @@ static void put_answer(struct upload_put *p)
 
 static void put_remove(uv_work_t *work)
 {
-    struct upload_put *p = (struct upload_put *)work;
+    struct upload_put *p = CONTAINER_OF(work, struct upload_put, work);
     filestore_drop(&p->draft);
     if (p->is_finished)
         filestore_remove(p->place->data_dir, span_of(p->id, sizeof(p->id)));
@@ -113,7 +114,7 @@ static void put_remove(uv_work_t *work)
 static void put_removed(uv_work_t *work, int status)
 {
     (void)status;
-    put_answer((struct upload_put *)work);
+    put_answer(CONTAINER_OF(work, struct upload_put, work));
 }
 
 static void put_drop(struct upload_put *p)
@@ -126,8 +127,7 @@ static void put_drop(struct upload_put *p)
 
 static void put_shared(struct fileservice_ask *ask, void *owner)
 {
-    struct upload_put *p =
-        (struct upload_put *)((char *)ask - offsetof(struct upload_put, ask));
+    struct upload_put *p = CONTAINER_OF(ask, struct upload_put, ask);
     (void)owner;
     if (ask->rc == ERR_EXISTS) { /* the slot was already used on another node */
         p->rc = ERR_EXISTS;
@@ -153,7 +153,7 @@ static void put_share(struct upload_put *p)
 
 static struct upload_put *put_of_peers(struct upload_peers_ask *ask)
 {
-    return (struct upload_put *)((char *)ask - offsetof(struct upload_put, peers));
+    return CONTAINER_OF(ask, struct upload_put, peers);
 }
 
 static void put_copied(struct upload_peers_ask *ask)
@@ -184,7 +184,7 @@ static void put_copy(struct upload_put *p)
 
 static void put_write(uv_work_t *work)
 {
-    struct upload_put *p = (struct upload_put *)work;
+    struct upload_put *p = CONTAINER_OF(work, struct upload_put, work);
     p->rc = p->draft.is_open
                 ? 0
                 : filestore_create(p->place->data_dir, span_of(p->id, sizeof(p->id)), &p->label,
@@ -201,7 +201,7 @@ static void put_next(struct upload_put *p);
 
 static void put_wrote(uv_work_t *work, int status)
 {
-    struct upload_put *p = (struct upload_put *)work;
+    struct upload_put *p = CONTAINER_OF(work, struct upload_put, work);
     (void)status;
     p->is_working = false;
     p->written += p->writing.size;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <sys/random.h>
 
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "tests/bench/load/load_negotiation.h"
@@ -14,7 +15,7 @@ enum { ASK_AFTER_US = 1000000, TEXT_MAX = 4096 };
 
 static struct load_client *client_of(struct load_line *line)
 {
-    return (struct load_client *)(void *)line; /* its first field */
+    return CONTAINER_OF(line, struct load_client, line); /* its first field */
 }
 
 static void client_connected(struct load_line *line)

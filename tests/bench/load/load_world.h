@@ -8,6 +8,7 @@
 
 #include <jansson.h>
 
+#include "base/util/container_of.h"
 #include "tests/bench/load/load_client.h"
 #include "tests/bench/load/load_gauge.h"
 #include "tests/bench/load/load_histogram.h"
@@ -115,7 +116,7 @@ int load_world_arrived(struct load_world *w, const struct load_message *message,
 
 static inline struct load_world *load_world_of(const struct load_client *client)
 {
-    return (struct load_world *)(void *)client->crowd;
+    return CONTAINER_OF(client->crowd, struct load_world, crowd);
 }
 
 /* "u17@domain", into the caller's buffer; returns it. */

@@ -3,6 +3,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "cluster/ha/nodereport.h"
 #include "replication/replica.h"
 #include "replication/replicator.h"
@@ -107,7 +108,8 @@ void service_cluster_link_changed(struct service_cluster *c, uint64_t peer, bool
 static void service_cluster_post_came(struct message *m, void *owner)
 {
     struct service_cluster *c = owner;
-    livemesh_post(livelink_mesh(&c->live), (struct cluster_post *)m, cluster_now_ms(c));
+    livemesh_post(livelink_mesh(&c->live), CONTAINER_OF(m, struct cluster_post, message),
+                  cluster_now_ms(c));
 }
 
 void service_cluster_post(struct service_cluster *c, struct cluster_post *post)

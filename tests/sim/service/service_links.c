@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
@@ -15,7 +16,7 @@ enum {
 
 /* A frame in flight, and then in the receiver's mailbox. */
 struct frame {
-    struct message message; /* first */
+    struct message message;
     struct frame *next;
     struct service_cluster *to;
     uint64_t from;
@@ -71,7 +72,7 @@ static void frame_discard(struct message *m)
 
 static void frame_came(struct message *m, void *owner)
 {
-    struct frame *f = (struct frame *)m;
+    struct frame *f = CONTAINER_OF(m, struct frame, message);
     (void)owner;
     service_cluster_received(f->to, f->from, f->channel, span_of(f->bytes, f->size));
     free(f);
@@ -155,7 +156,7 @@ bool links_is_called_by(const struct links *l, uint64_t peer)
 
 /* A link state change, posted to the dialing node's loop. */
 struct news {
-    struct message message; /* first */
+    struct message message;
     struct service_cluster *to;
     uint64_t node;
     bool is_up, is_refused;
@@ -163,7 +164,7 @@ struct news {
 
 static void news_came(struct message *m, void *owner)
 {
-    const struct news *n = (struct news *)m;
+    const struct news *n = CONTAINER_OF(m, struct news, message);
     (void)owner;
     service_cluster_link_changed(n->to, n->node, n->is_up, n->is_refused);
     free(m);

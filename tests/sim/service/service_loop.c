@@ -8,6 +8,7 @@
 #include "base/event/wakeup.h"
 #include "base/sys/monoclock.h"
 #include "base/sys/prng.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
@@ -336,7 +337,7 @@ void loop_drain(struct loop *loop)
  * ---------------------------------------------------------------------- */
 
 struct wakeup {
-    struct message message; /* first; queued while is_rung */
+    struct message message; /* queued while is_rung */
     struct loop *loop;
     void (*woken)(uint64_t value, void *arg);
     void *arg;
@@ -347,14 +348,14 @@ struct wakeup {
 
 static void wakeup_discard(struct message *m)
 {
-    struct wakeup *w = (struct wakeup *)m;
+    struct wakeup *w = CONTAINER_OF(m, struct wakeup, message);
     w->is_rung = false;
     wakeup_unref(w);
 }
 
 static void wakeup_deliver(struct message *m, void *owner)
 {
-    struct wakeup *w = (struct wakeup *)m;
+    struct wakeup *w = CONTAINER_OF(m, struct wakeup, message);
     const bool is_news = !w->is_closed && w->value > w->told;
     (void)owner;
     w->is_rung = false;

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/im_lifecycle.h"
@@ -63,7 +64,7 @@ static void node_read_ready(struct readindex_read *read, void *arg)
 
 /* A message that waits for a paused process. */
 struct late {
-    struct message message; /* first */
+    struct message message;
     struct service_node *node;
     size_t from;
     enum sim_net_connection connection;
@@ -78,7 +79,7 @@ static void late_discard(struct message *m)
 
 static void late_came(struct message *m, void *owner)
 {
-    const struct late *l = (struct late *)m;
+    const struct late *l = CONTAINER_OF(m, struct late, message);
     (void)owner;
     sim_node_received(l->node->node, l->from, l->connection, span_of(l->bytes, l->size));
     free(m);

@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/event/wakeup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
@@ -29,7 +30,7 @@ enum {
 /* A copy of a proposal. The replicator never sees the caller's own, which may be freed
  * first. */
 struct loop_call {
-    struct proposal proposal; /* first */
+    struct proposal proposal;
     struct proposal *asker;
     struct replica *replica;
     TAILQ_ENTRY(loop_call) entry; /* pending calls, oldest first */
@@ -39,7 +40,7 @@ struct loop_call {
 
 /* The same for a read. */
 struct inquiry {
-    struct readindex_read read; /* first */
+    struct readindex_read read;
     struct readindex_read *asker;
     struct replica *replica;
     struct inquiry *next;
@@ -83,7 +84,7 @@ static void pending_call_answer(struct loop_call *e, int rc)
 
 void service_replica_answered(struct proposal *p)
 {
-    struct loop_call *e = (struct loop_call *)p;
+    struct loop_call *e = CONTAINER_OF(p, struct loop_call, proposal);
     pending_call_answer(e, p->rc);
     pending_call_free(e);
 }
@@ -175,7 +176,7 @@ void replica_change(struct replica *r, enum consensus_event_type type, uint64_t 
 
 static void service_replica_read_end(struct message *m, void *owner)
 {
-    struct readindex_read *read = (struct readindex_read *)m;
+    struct readindex_read *read = CONTAINER_OF(m, struct readindex_read, message);
     read->ready(read, owner);
 }
 
@@ -200,7 +201,7 @@ static void inquiry_answer(struct inquiry *q, int rc)
 
 void service_replica_read_ready(struct readindex_read *read)
 {
-    inquiry_answer((struct inquiry *)read, read->rc);
+    inquiry_answer(CONTAINER_OF(read, struct inquiry, read), read->rc);
 }
 
 int replica_read(struct replica *r, struct readindex_read *read)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
@@ -38,7 +39,7 @@ struct service_stream {
 /* A stream event in flight: on the wire and then, if it goes to the node, in the worker's
  * mailbox. */
 struct stream_event {
-    struct message message; /* first */
+    struct message message;
     struct sim_clock_event event;
     LIST_ENTRY(stream_event) entry;
     struct service_stream *stream;
@@ -310,7 +311,7 @@ static void node_served(struct service_stream *s, const struct stream_event *w)
 
 static void node_received(struct message *m, void *owner)
 {
-    struct stream_event *w = (struct stream_event *)m;
+    struct stream_event *w = CONTAINER_OF(m, struct stream_event, message);
     struct service_stream *s = w->stream;
     struct im_worker *worker = im_worker_of(s->node->im, user_of(s->device));
     (void)owner;

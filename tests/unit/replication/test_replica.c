@@ -10,6 +10,7 @@
 #include "base/event/loop.h"
 #include "base/event/wakeup.h"
 #include "base/sys/faults.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/raft/peermessage.h"
@@ -58,7 +59,7 @@ static void propose_more(struct client *c);
 static void setting_answered(struct proposal *p, void *owner)
 {
     struct client *c = owner;
-    struct setting_proposal *s = (struct setting_proposal *)p;
+    struct setting_proposal *s = CONTAINER_OF(p, struct setting_proposal, proposal);
     c->open_count--;
     if (p->rc == 0) {
         assert_non_null(p->result);
@@ -499,7 +500,7 @@ struct holdup {
 
 static void holdup_happens(struct message *self, void *owner)
 {
-    struct holdup *h = (struct holdup *)self;
+    struct holdup *h = CONTAINER_OF(self, struct holdup, message);
     (void)owner;
     atomic_cell_set(&h->has_begun, true);
     while (!atomic_cell_get(&h->is_over))

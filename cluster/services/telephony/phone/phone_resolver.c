@@ -5,6 +5,7 @@
 #include "base/event/pool.h"
 #include "base/net/dns_lookup.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
@@ -69,7 +70,7 @@ struct phone_resolver_names phone_resolver_names(const struct statedb_view *view
 /* ---- One run ---------------------------------------------------------------------------- */
 
 struct hosts_run {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     struct services_context *services;
     bool is_for_all; /* otherwise only for names without an address */
     struct arena arena;
@@ -138,7 +139,7 @@ static bool hosts_resolve_one(struct hosts_run *run, const char *servers, char *
 /* Runs on the check thread. */
 static void hosts_work(struct pool_job *job)
 {
-    struct hosts_run *run = (struct hosts_run *)(void *)job;
+    struct hosts_run *run = CONTAINER_OF(job, struct hosts_run, job);
     const struct statedb_view *view = replica_view(run->services->replica);
     const struct phone_resolver_names names = phone_resolver_names(view, &run->arena);
     Presenced__Admin__V1__ResolvedHost **stored = NULL;
@@ -161,7 +162,7 @@ static void hosts_work(struct pool_job *job)
 
 static void hosts_free(struct message *message)
 {
-    struct hosts_run *run = (struct hosts_run *)(void *)message;
+    struct hosts_run *run = CONTAINER_OF(message, struct hosts_run, job.done);
     object_batch_done(&run->batch);
     arena_done(&run->arena);
     free(run);
@@ -180,7 +181,7 @@ static void hosts_stored(int rc, const Store__Result *result, void *arg)
 
 static void hosts_worked(struct message *message, void *owner)
 {
-    struct hosts_run *run = (struct hosts_run *)(void *)message;
+    struct hosts_run *run = CONTAINER_OF(message, struct hosts_run, job.done);
 
     (void)owner;
     if (run->batch.count > 0)

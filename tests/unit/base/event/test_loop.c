@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/sys/monoclock.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "tests/support/turnedclock.h"
@@ -42,7 +43,7 @@ static struct message *diary_note_new(struct diary *diary, int entry, int more)
 
 static void diary_note_delivered(struct message *self, void *owner)
 {
-    struct actor_msg *n = (struct actor_msg *)self;
+    struct actor_msg *n = CONTAINER_OF(self, struct actor_msg, message);
     struct diary *d = owner;
     assert_ptr_equal(d, n->diary);
     assert_ptr_equal(loop_current(), d->loop);
@@ -57,7 +58,7 @@ static void diary_note_delivered(struct message *self, void *owner)
 
 static void diary_note_discarded(struct message *self)
 {
-    ((struct actor_msg *)self)->diary->discarded_count++;
+    CONTAINER_OF(self, struct actor_msg, message)->diary->discarded_count++;
     free(self);
 }
 
@@ -135,7 +136,7 @@ struct endless {
 
 static void endless_delivered(struct message *self, void *owner)
 {
-    struct endless *e = (struct endless *)self;
+    struct endless *e = CONTAINER_OF(self, struct endless, message);
     (void)owner;
     if (--e->left > 0)
         loop_later(e->diary->loop, self);

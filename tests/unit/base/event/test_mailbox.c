@@ -2,6 +2,7 @@
 #include "tests/support/unit.h"
 
 #include "base/event/mailbox.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 
 struct owner {
@@ -19,7 +20,7 @@ struct letter {
 
 static void letter_delivered(struct message *self, void *owner)
 {
-    struct letter *l = (struct letter *)self;
+    struct letter *l = CONTAINER_OF(self, struct letter, message);
     struct owner *o = owner;
     assert_true(l->number > o->last);
     o->last = l->number;
@@ -29,7 +30,7 @@ static void letter_delivered(struct message *self, void *owner)
 
 static void letter_discarded(struct message *self)
 {
-    ((struct letter *)self)->owner->discarded_count++;
+    CONTAINER_OF(self, struct letter, message)->owner->discarded_count++;
 }
 
 static void letter_write(struct letter *l, struct owner *o, int number)

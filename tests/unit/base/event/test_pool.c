@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/event/pool.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 
@@ -28,7 +29,7 @@ struct sum_job {
 
 static void sum_done(struct message *self, void *owner)
 {
-    struct sum_job *j = (struct sum_job *)self;
+    struct sum_job *j = CONTAINER_OF(self, struct sum_job, job.done);
     struct office *o = owner;
     o->sum += j->square;
     free(j);
@@ -38,21 +39,21 @@ static void sum_done(struct message *self, void *owner)
 
 static void sum_discarded(struct message *self)
 {
-    struct sum_job *j = (struct sum_job *)self;
+    struct sum_job *j = CONTAINER_OF(self, struct sum_job, job.done);
     j->office->discarded_count++;
     free(j);
 }
 
 static void sum_work(struct pool_job *job)
 {
-    struct sum_job *j = (struct sum_job *)job;
+    struct sum_job *j = CONTAINER_OF(job, struct sum_job, job);
     assert_null(loop_current());
     j->square = j->number * j->number;
 }
 
 static void gated_work(struct pool_job *job)
 {
-    struct sum_job *j = (struct sum_job *)job;
+    struct sum_job *j = CONTAINER_OF(job, struct sum_job, job);
     (void)pthread_mutex_unlock(&j->office->entered);
     (void)pthread_mutex_lock(&j->office->gate);
     (void)pthread_mutex_unlock(&j->office->gate);
@@ -123,7 +124,7 @@ static void full_refuses_and_the_rest_is_discarded_at_the_end(void **state)
 static void order_done(struct message *self, void *owner)
 {
     struct office *o = owner;
-    o->sum = o->sum * 10 + ((struct sum_job *)self)->number;
+    o->sum = o->sum * 10 + CONTAINER_OF(self, struct sum_job, job.done)->number;
     free(self);
     if (++o->done_count == o->wanted)
         loop_stop(o->loop);

@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include "base/event/shared_ref.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 
 enum { READERS = 3, VALUES = 3000 };
@@ -36,7 +37,7 @@ static void *read_pairs(void *arg)
     int last = 0;
     while (last < VALUES) {
         struct shared_ref_value *v = shared_ref_get(&board);
-        const struct pair *p = (const struct pair *)v;
+        const struct pair *p = CONTAINER_OF(v, struct pair, value);
         assert_true(p->first == p->second && p->first >= last);
         last = p->first;
         shared_ref_unref(shared_ref_ref(v));
@@ -72,7 +73,7 @@ static void held_value_outlives_its_replacement(void **state)
     struct shared_ref_value *held = shared_ref_get(&board);
     shared_ref_set(&board, pair_new(2));
     assert_int_equal(atomic_load(&released_count), 0);
-    assert_int_equal(((struct pair *)held)->first, 1);
+    assert_int_equal(CONTAINER_OF(held, struct pair, value)->first, 1);
     shared_ref_unref(held);
     assert_int_equal(atomic_load(&released_count), 1);
     shared_ref_done(&board);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Transient messages over real links, which are cut and restored while messages are in
  * flight. */
+#include "base/util/container_of.h"
 #include "cluster/live/livelink.h"
 
 #include "base/event/atomic_cell.h"
@@ -46,7 +47,7 @@ struct talk_post {
 
 static void post_returned(struct cluster_post *p, bool is_taken, void *owner)
 {
-    struct talk_post *post = (struct talk_post *)p;
+    struct talk_post *post = CONTAINER_OF(p, struct talk_post, post);
     (void)owner;
     post->from->out_count--;
     post->from->taken_count += is_taken;
@@ -80,7 +81,7 @@ struct greeting {
 
 static void greeting_due(struct message *self, void *owner)
 {
-    struct greeting *g = (struct greeting *)self;
+    struct greeting *g = CONTAINER_OF(self, struct greeting, message);
     (void)owner;
     send_numbers(g->from, g->to, 1);
     free(g);
@@ -138,8 +139,7 @@ static void talker_received(uint64_t from, struct span message, void *arg)
 
 static struct talker *talker_of(const struct linkworld_node *n)
 {
-    struct talkers *all =
-        (struct talkers *)((char *)n->world - offsetof(struct talkers, links));
+    struct talkers *all = CONTAINER_OF(n->world, struct talkers, links);
     return &all->nodes[n->id - 1];
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/event/loop.h"
 #include "base/event/pool.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/auth/credentials.h"
@@ -35,7 +36,7 @@ static void write_answered(struct proposal *p, void *owner)
 
 static void write_begin(struct message *self, void *owner)
 {
-    struct writer *w = (struct writer *)self;
+    struct writer *w = CONTAINER_OF(self, struct writer, message);
     (void)owner;
     assert_int_equal(replica_propose(replica, &w->proposal), 0);
 }
@@ -202,7 +203,7 @@ static void asker_patience_ended(struct wheel_timer *timer, void *arg)
 
 static void asker_asks(struct message *self, void *owner)
 {
-    struct asker *a = (struct asker *)self;
+    struct asker *a = CONTAINER_OF(self, struct asker, message);
     (void)owner;
     a->asked_ms = loop_now_ms(a->loop);
     a->check = credentials_serve(a->context, &a->exchange, a->exchange.asked, a->delay_ms,
@@ -229,18 +230,18 @@ static void asker_init(struct asker *a)
 }
 
 struct fence {
-    struct pool_job job; /* must stay first */
+    struct pool_job job;
     uv_sem_t reached;
 };
 
 static void fence_reached(struct pool_job *job)
 {
-    uv_sem_post(&((struct fence *)job)->reached);
+    uv_sem_post(&CONTAINER_OF(job, struct fence, job)->reached);
 }
 
 static void fence_dropped(struct message *message)
 {
-    uv_sem_destroy(&((struct fence *)message)->reached);
+    uv_sem_destroy(&CONTAINER_OF(message, struct fence, job.done)->reached);
     free(message);
 }
 

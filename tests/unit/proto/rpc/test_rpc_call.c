@@ -5,12 +5,13 @@
 #include <grpc/health/v1/health.pb-c.h>
 #include <stdio.h>
 
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "proto/rpc/rpc_call.h"
 
 struct fake {
-    struct http_exchange x; /* must stay first */
+    struct http_exchange x;
     int status;
     struct strbuf body, trailers;
     bool is_over;
@@ -18,7 +19,7 @@ struct fake {
 
 static struct fake *fake_of(struct http_exchange *x)
 {
-    return (struct fake *)(void *)x;
+    return CONTAINER_OF(x, struct fake, x);
 }
 
 static void fake_head(struct http_exchange *x, int status, const struct httpmsg_field *fields,

@@ -6,6 +6,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/services/http/httpd.h"
 
@@ -15,7 +16,7 @@
 
 /* The server runs on a thread of its own; the test is a blocking client. */
 struct bench {
-    struct message close; /* must stay first */
+    struct message close;
     struct loop *loop;
     struct httpd *server;
     struct wheel_timer timer;
@@ -92,7 +93,7 @@ static void bench_closed(void *arg)
 
 static void bench_close(struct message *message, void *owner)
 {
-    struct bench *b = (struct bench *)message;
+    struct bench *b = CONTAINER_OF(message, struct bench, close);
     (void)owner;
     if (b->held)
         wheel_set(loop_wheel(b->loop), &b->timer, loop_now_ms(b->loop) + 50);

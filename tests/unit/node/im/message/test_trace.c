@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The message trace that a node keeps for a user until its workers stop. */
+#include "base/util/container_of.h"
 #include "node/im/message/trace.h"
 
 #include "admin/core/admin_hooks.h"
@@ -8,14 +9,14 @@
 #define ALICE "alice@" IMWORLD_DOMAIN
 
 struct tracer {
-    struct admin_hooks_trace ask; /* must stay first */
+    struct admin_hooks_trace ask;
     bool is_answered;
 };
 
 static void tracer_answered(struct admin_hooks_trace *ask, void *owner)
 {
     (void)owner;
-    ((struct tracer *)(void *)ask)->is_answered = true;
+    CONTAINER_OF(ask, struct tracer, ask)->is_answered = true;
 }
 
 /* Returns the number of recorded trace steps. */

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "base/util/container_of.h"
 #include "node/im/session/session_query.h"
 
 #include "admin/core/admin_hooks.h"
@@ -7,14 +8,14 @@
 #define BOB "bob@" IMWORLD_DOMAIN
 
 struct question {
-    struct admin_hooks_ask ask; /* first */
+    struct admin_hooks_ask ask;
     bool is_answered;
 };
 
 static void answered(struct admin_hooks_ask *ask, void *owner)
 {
     (void)owner;
-    ((struct question *)ask)->is_answered = true;
+    CONTAINER_OF(ask, struct question, ask)->is_answered = true;
 }
 
 static void put_question(struct imworld *w, struct question *q, enum admin_hooks_verb verb,

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Waiting for the change feed: session updates from other nodes, and feed_barrier. */
+#include "base/util/container_of.h"
 #include "node/im/sync/feed.h"
 
 #include "base/util/cleanup.h"
@@ -45,7 +46,7 @@ static void a_held_update_is_released_after_the_feed_was_followed(void **state)
 }
 
 struct barrier_end {
-    struct message message; /* first */
+    struct message message;
     struct im *im;
     unsigned count;
     uint64_t position; /* the lowest of the workers */
@@ -53,7 +54,7 @@ struct barrier_end {
 
 static void barrier_ended(struct message *m, void *owner)
 {
-    struct barrier_end *end = (struct barrier_end *)m;
+    struct barrier_end *end = CONTAINER_OF(m, struct barrier_end, message);
     (void)owner;
     end->count++;
     end->position = UINT64_MAX;

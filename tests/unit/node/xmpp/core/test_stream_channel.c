@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A stream channel between two loops on separate threads, and within one loop: ordering, a full
  * mailbox, and closing. */
+#include "base/util/container_of.h"
 #include "node/xmpp/core/stream_channel.h"
 
 #include "base/event/loop.h"
@@ -89,8 +90,7 @@ static const struct stream_channel_upper upper_end = {.bind = upper_bind,
 
 static void upper_joins(struct message *message, void *owner)
 {
-    struct lineworld *w =
-        (struct lineworld *)(void *)((char *)message - offsetof(struct lineworld, join));
+    struct lineworld *w = CONTAINER_OF(message, struct lineworld, join);
     (void)owner;
     stream_channel_join(w->channel, &upper_end, w);
 }
@@ -174,8 +174,7 @@ static const struct stream_channel_lower lower_end = {.answered = lower_answered
 
 static void lower_begins(struct message *message, void *owner)
 {
-    struct lineworld *w =
-        (struct lineworld *)(void *)((char *)message - offsetof(struct lineworld, begin));
+    struct lineworld *w = CONTAINER_OF(message, struct lineworld, begin);
     (void)owner;
     w->channel = stream_channel_new(w->lower_loop, &lower_end, w, w->upper_loop);
     assert_int_equal(loop_post(w->upper_loop, &w->join), 0);
