@@ -19,7 +19,7 @@ from compliance_traffic import CHAT_STATE, HELD, Site, expect_recorded, receive
 from peers import wait_drained
 from people import condition
 from provisioning import ctl_json
-from released import PREVIOUS, released_build
+from released import RELEASE_0_2_0, released_build
 from server import DOMAIN, Cluster, Server
 from sip_site import setting
 from wire import CLIENT, show, signed_in
@@ -236,7 +236,7 @@ def a_kept_file_expires_for_users():
 
 
 @case
-def holds_of_the_previous_release_begin_to_record():
+def holds_of_release_0_2_0_begin_to_record():
     def say(node, text):
         sender, recipient = signed_in(node, "free"), signed_in(node, "held")
         sender.message(recipient.jid, text, extra=NO_STORE)
@@ -247,7 +247,7 @@ def holds_of_the_previous_release_begin_to_record():
     with contextlib.closing(Cluster(0)) as cluster:
         for _ in range(3):
             node = cluster.fresh()
-            new, node.build = node.build, released_build(PREVIOUS)
+            new, node.build = node.build, released_build(RELEASE_0_2_0)
             node.join(cluster.nodes[0]) if node is not cluster.nodes[0] else node.start()
         cluster.nodes[0].add_users("held", "free")
         cluster.nodes[0].ctl("archive", "keep", "hold", "held")

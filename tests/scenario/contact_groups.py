@@ -15,7 +15,7 @@ from cases import case, expect, wait_for
 from clusterwork import OK, REFUSED, says
 from jobs import add_directory, contacts, document, ended
 from ldap_site import Unit, node, run, slapd, to_close
-from released import PREVIOUS, released_build
+from released import RELEASE_0_2_0, released_build
 from server import DOMAIN, PASSWORD, Cluster
 from sip import Agent, uri
 from sip_site import sip_users
@@ -280,11 +280,11 @@ def a_large_group_has_presence_on_request() -> None:
 
 @contextlib.contextmanager
 def released_cluster(size: int) -> Iterator[tuple[Any, Any]]:
-    """Nodes of the previous release, and this tree's build."""
+    """Nodes of release 0.2.0, and this tree's build."""
     with contextlib.closing(Cluster(0)) as cluster:
         for _ in range(size):
             fresh = cluster.fresh()
-            new, fresh.build = fresh.build, released_build(PREVIOUS)
+            new, fresh.build = fresh.build, released_build(RELEASE_0_2_0)
             fresh.join(cluster.nodes[0]) if fresh is not cluster.nodes[0] else fresh.start()
         cluster.wait_well()
         yield cluster, new

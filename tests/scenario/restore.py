@@ -21,7 +21,7 @@ from peers import peer, peers_of, wait_drained, wait_state
 from people import bare, bodies, condition, fence
 from provisioning import Telephony, add_app_user, ctl_json, findings
 from push_providers import KEY_ID, TEAM, TOPIC, Providers
-from released import FIRST, PREVIOUS, released_build
+from released import PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, released_build
 from server import DOMAIN, PASSWORD, Cluster, Server, free_address
 from sip_site import metric
 from upgrade_site import DEVICE, UpgradeSite, admin_call
@@ -256,8 +256,8 @@ def only_the_peer_reaches_the_original(site):
 
 
 @with_site
-def a_peer_of_the_previous_release_cannot_say(site):
-    n1, p1, copy, backup = unreachable_original(site, released_build(PREVIOUS))
+def a_peer_of_release_0_2_0_cannot_say(site):
+    n1, p1, copy, backup = unreachable_original(site, released_build(RELEASE_0_2_0))
     report = restore(copy, backup)
     expect(report["state"] == "standby" and "cannot say" in report["text"], report)
     expect_untouched(n1, p1, copy)
@@ -282,12 +282,11 @@ def log_in_during_a_drill(copy, backup):
     expect(can_sign_in(copy, "erin", "for the drill"), "a local password")
 
 
-@case
-def the_deployment_survives_two_restores():
-    """A backup of the previous release, at the same address: every feature still works."""
+def restore_deployment_twice(release):
+    """A backup of that release, at the same address: every feature still works."""
     with contextlib.closing(Cluster(0)) as cluster:
         n1 = cluster.fresh()
-        current, n1.build = n1.build, released_build(PREVIOUS)
+        current, n1.build = n1.build, released_build(release)
         n1.start()
         with UpgradeSite(cluster) as site:
             site.populate()
@@ -311,9 +310,15 @@ def the_deployment_survives_two_restores():
             log_in_during_a_drill(cluster.fresh("drill"), back_up(n1))
 
 
+@case
+def the_deployment_survives_two_restores():
+    for release in (PREVIOUS, RELEASE_0_2_0):
+        restore_deployment_twice(release)
+
+
 @with_site
 def a_backup_of_the_first_release(site):
-    old = site.node("n1", build=released_build(FIRST)).start()
+    old = site.node("n1", build=released_build(RELEASE_0_1_0)).start()
     old.ctl("group", "add", "solo", "n1")
     old.add_users("alice")
     copy = site.node("n1")

@@ -15,18 +15,19 @@ import epas
 import tokens
 import uploads
 from cases import case, expect, wait_for
-from clusterwork import OK, REFUSED, Writer, says
+from clusterwork import DEGRADED, OK, REFUSED, Writer, says
 from identity_provider import Login, OidcProvider, SamlProvider, encrypt_rsa_1_5, expect_refusal
 from jobs import document, ended
 from peers import peer, wait_state
 from provisioning import findings
-from released import FIRST, PREVIOUS, released_build
-from server import DOMAIN, PASSWORD, Cluster, Server
+from released import PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0, released_build
+from server import DOMAIN, PASSWORD, Cluster, Server, free_address
+from upgrade_data import UpgradeData
 from upgrade_site import UpgradeSite, admin_call
 from wire import CLIENT, Wire, show, signed_in
 
 MESSAGES = 150  # of each writer
-RELEASED_VERSION = "0.1.0"  # what the programs of both releases report
+SHARED_VERSION = "0.1.0"  # what the programs of 0.1.0 and of 0.2.0 report
 STORE_DAMAGED = 3  # exit status of presenced
 
 
@@ -86,7 +87,7 @@ def check_versions(cluster):
             n["name"]: n["version"] for n in cluster.status(node)["nodes"]}, 60)
         warning = findings(node, "node").get("node.versions", "")
         expect(bool(warning) == is_mixed, node.name, wanted, warning)
-        if is_mixed and wanted[node.name] != RELEASED_VERSION:  # a release may name one twice
+        if is_mixed and wanted[node.name] != SHARED_VERSION:  # a release may name one twice
             expect(all(version in warning for version in wanted.values()), warning)
         metrics = admin_call(node, "/metrics").text
         expect(f'presenced_build_info{{version="{wanted[node.name]}"}} 1' in metrics, node.name)
@@ -102,6 +103,34 @@ def check_clients_get_no_commit(node):
     expect(answer.get("cup-version") == release, show(answer))
 
 
+def change_in_mixed_cluster(node):
+    node.ctl("team", "join", "crew", "bob")
+    node.ctl("room", "add", "deck", "alice", "--members-only")
+    node.ctl("room", "update", "deck", "--name", "Deck")
+
+
+def check_new_setting(cluster, new_node, old_node):
+    """Release 0.3.0 ignores the setting, and always refuses a new destination without the secret."""
+    setting = ("setting", "set", "admin.new_destination_needs_secret")
+    test = ("ldap", "test", "corp", "--server", f"ldaps://{free_address()}")
+    for value in ("true", "false"):
+        new_node.ctl(*setting, value)
+        cluster.wait_well()
+        says(old_node.ctl(*test, may_fail=True), REFUSED, "needs bind_password again")
+        says(new_node.ctl(*test, may_fail=True), REFUSED if value == "true" else DEGRADED,
+             "bind_password")
+    new_node.ctl(*setting, "--default")
+
+
+def check_level_2_is_refused(node):
+    """While a node runs a release before 0.3.0."""
+    for arguments in (("user", "rename", "carol", "caro"),
+                      ("room", "update", "deck", "--team", "crew"),
+                      ("message", "send", "early", "--user", "bob"),
+                      ("setting", "set", "rooms.default_listed", "false")):
+        says(node.ctl(*arguments, may_fail=True), REFUSED, "new version")
+
+
 def upgrade(cluster, old, new, after_restart):
     """Upgrades the nodes under load. Returns a backup from before."""
     n1, n2, n3 = cluster.nodes
@@ -115,14 +144,6 @@ def upgrade(cluster, old, new, after_restart):
             says(n3.ctl("cluster", "verify", *backup(n1, "mixed.backup"), may_fail=True), OK)
             expect(json.loads(n1.ctl("enduser", "show", "bob", "-o", "json").stdout)["imEnabled"],
                    "an existing user is not enabled for IM")
-            says(n1.ctl("user", "rename", "carol", "caro", may_fail=True), REFUSED, "new version")
-            n1.ctl("team", "join", "crew", "bob")
-            n1.ctl("room", "add", "deck", "alice", "--members-only")
-            n1.ctl("room", "update", "deck", "--name", "Deck")
-            for arguments in (("room", "update", "deck", "--team", "crew"),
-                              ("message", "send", "early", "--user", "bob"),
-                              ("setting", "set", "rooms.default_listed", "false")):
-                says(n1.ctl(*arguments, may_fail=True), REFUSED, "new version")
         writer = Writer(other, user, MESSAGES, padding=f" step {number}")
         restart(cluster, node, build)
         writer.finish(120)
@@ -174,6 +195,14 @@ def check_rename(node):
     expect(f"caro@{DOMAIN}" in node.ctl("user", "roster", "alice").stdout, "the contact is gone")
 
 
+def check_downgrade(cluster, node, old, new_backup):
+    """The command level is the release's, so the release still reads the data and the backups."""
+    restart(cluster, node, old)
+    says(node.ctl("cluster", "verify", *new_backup, may_fail=True), OK)
+    expect(document(node, "enduser", "show", "alice")["title"] == "Engineer", node.tail())
+    signed_in(node, "alice").leave()
+
+
 def check_no_downgrade(cluster, node, old, new, new_backup, why):
     """Once every node is upgraded, the release refuses the data and says why."""
     node.stop()
@@ -190,7 +219,7 @@ def check_no_downgrade(cluster, node, old, new, new_backup, why):
 @case
 def shared_names_are_reported_and_can_be_repaired():
     with contextlib.closing(Server()) as node:
-        new, node.build = node.build, released_build(PREVIOUS)
+        new, node.build = node.build, released_build(RELEASE_0_2_0)
         node.start()
         node.add_users("alice", "bob")
         node.ctl("enduser", "add", f"alice@{DOMAIN}", "--address", f"temp@{DOMAIN}")
@@ -211,11 +240,11 @@ def shared_names_are_reported_and_can_be_repaired():
 
 
 @case
-def a_peer_of_the_previous_release_keeps_its_files():
+def a_peer_of_release_0_2_0_keeps_its_files():
     """Its links work at the other cluster as soon as it is upgraded."""
     with contextlib.closing(Server(name="east")) as east, \
             contextlib.closing(Server(name="west", pki=east.pki)) as west:
-        new, west.build = west.build, released_build(PREVIOUS)
+        new, west.build = west.build, released_build(RELEASE_0_2_0)
         for node, name in ((east, "alice"), (west, "grace")):
             node.start().add_users(name)
         peer(east, west)
@@ -234,7 +263,7 @@ def a_peer_of_the_previous_release_keeps_its_files():
 @case
 def stored_identity_providers_keep_their_rules_until_they_are_set():
     with contextlib.closing(Server()) as node, contextlib.closing(OidcProvider(node.pki)) as oidc:
-        new, node.build = node.build, released_build(PREVIOUS)
+        new, node.build = node.build, released_build(RELEASE_0_2_0)
         node.start()
         node.add_users("alice")
         tokens.enable(node)
@@ -277,27 +306,64 @@ def stored_identity_providers_keep_their_rules_until_they_are_set():
         expect(list(findings(node, "sso")) == ["sso.test"], findings(node, "sso"))
 
 
+def upgrade_site(site, old, new, after_restart):
+    """Upgrades all clusters of the site. Returns the central cluster's backup from before."""
+    cluster = site.cluster
+    site.check_central(site.n1)
+    site.check_telephony()
+    restart(cluster, site.t1, new)  # a new hub, with an old spoke and central cluster
+    site.check_telephony()
+
+    def check(node):
+        site.check_central(node)
+        after_restart(node)
+    old_backup = upgrade(cluster, old, new, check)
+    site.check_telephony()
+    for node in (site.p1, site.t2):
+        restart(cluster, node, new)
+    site.check_peer(site.n1)
+    site.check_telephony()
+    return old_backup
+
+
 @case
 def from_the_previous_release():
     with cluster_of(PREVIOUS) as (cluster, old, new):
-        n1, _, n3 = cluster.nodes
+        n1, n2, n3 = cluster.nodes
         with UpgradeSite(cluster) as site:
             site.populate()
-            site.check_central(n1)
-            site.check_telephony()
-            restart(cluster, site.t1, new)  # a new hub, with an old spoke and central cluster
-            site.check_telephony()
-            old_backup = upgrade(cluster, old, new, site.check_central)
-            site.check_telephony()
-            for node in (site.p1, site.t2):
-                restart(cluster, node, new)
-            site.check_peer(n1)
-            site.check_telephony()
-            site.add_backup_schedule()
-            site.add_syslog_server()
-            site.add_feed()
-            site.add_outbound_proxy()
-            site.add_jabber_config()
+            site.add_idle_objects()
+            data = UpgradeData(site)
+            site.record_contents()
+
+            def after_restart(node):
+                data.check(node)
+                if node is n2:
+                    change_in_mixed_cluster(n1)
+                    check_new_setting(cluster, n1, n3)
+            old_backup = upgrade_site(site, old, new, after_restart)
+            data.check_after_upgrade()
+            site.check_every_kind_has_a_sample()
+        check_rename(n1)
+        check_downgrade(cluster, n3, old, change_and_restore(cluster, old_backup))
+
+
+@case
+def from_release_0_2_0():
+    with cluster_of(RELEASE_0_2_0) as (cluster, old, new):
+        n1, n2, n3 = cluster.nodes
+        with UpgradeSite(cluster) as site:
+            site.populate()
+
+            def after_restart(node):
+                if node is n2:
+                    change_in_mixed_cluster(n1)
+                    check_level_2_is_refused(n1)
+            old_backup = upgrade_site(site, old, new, after_restart)
+            target, passphrase = site.add_backup_schedule()
+            n1.ctl("backup", "run")  # of the store that the release has written
+            n1.ctl("cluster", "verify", target, *passphrase)
+            site.add_idle_objects()
             site.check_every_kind_has_a_sample()
             ended(document(n1, "ldap", "sync", "corp"), unchanged=1)
             expect(not document(n1, "ldap", "show", "corp")["followRenames"], "it follows renames")
@@ -307,14 +373,16 @@ def from_the_previous_release():
 
 
 @case
-def from_the_first_release():
-    with cluster_of(FIRST) as (cluster, old, new):
+def from_release_0_1_0():
+    with cluster_of(RELEASE_0_1_0) as (cluster, old, new):
         n1, n2, n3 = cluster.nodes
 
         def after_restart(node):
             if node is n2:
                 says(n1.ctl("domain", "add", "corp.test", may_fail=True), REFUSED,
                      "not upgraded yet: n3")
+                change_in_mixed_cluster(n1)
+                check_level_2_is_refused(n1)
         new_backup = change_and_restore(cluster, upgrade(cluster, old, new, after_restart))
 
         check_no_downgrade(cluster, n3, old, new, new_backup, "later version")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The programs of earlier releases, built once from the repository's history.
 
-As a script, it builds the previous release ahead of the tests that need it.
+As a script, it builds the releases that `tests/run --ci` needs, ahead of their tests.
 """
 import fcntl
 import subprocess
@@ -10,9 +10,14 @@ from pathlib import Path
 from cases import Skip, expect
 from server import ROOT
 
-FIRST = "a33fadf"  # 0.1.0
-PREVIOUS = "346ed9f4"  # 0.2.0, whose programs also report 0.1.0
-RELEASES = (FIRST, PREVIOUS)
+RELEASE_0_1_0 = "a33fadf"
+RELEASE_0_2_0 = "346ed9f4"  # its programs report 0.1.0
+RELEASE_0_3_0 = "ec5906a7"
+RELEASES = (RELEASE_0_1_0, RELEASE_0_2_0, RELEASE_0_3_0)
+PREVIOUS = RELEASES[-1]  # the baseline of the benchmarks
+# Only 0.2.0 can write the data that three migrations start from: shared names, identity providers
+# without the later options, and shared groups as roster items.
+NEEDED_IN_CI = (PREVIOUS, RELEASE_0_2_0)
 
 
 def released_build(commit: str, is_optimized: bool = False) -> Path:
@@ -40,4 +45,5 @@ def released_build(commit: str, is_optimized: bool = False) -> Path:
 
 
 if __name__ == "__main__":
-    released_build(PREVIOUS)
+    for release in NEEDED_IN_CI:
+        released_build(release)

@@ -182,10 +182,13 @@ class UpgradeSite(contextlib.ExitStack):
         self.add_peer()
         self.add_admin_credentials()
         self.add_logins()
+        self.record_contents()
+
+    def record_contents(self):
+        """The check methods compare with this."""
         self.cluster.wait_well()
-        self.contents = {node: contents_of(node) for node in (n1, self.t1, self.t2)}
-        self.audit = ctl_json(n1, "audit", "--limit", 1000)["records"]
-        self.check_every_kind_has_a_sample()
+        self.contents = {node: contents_of(node) for node in (self.n1, self.t1, self.t2)}
+        self.audit = ctl_json(self.n1, "audit", "--limit", 1000)["records"]
 
     def start(self, node):
         self.callback(lambda: expect(node.close() == 0, node.name, "ended badly"))
@@ -195,7 +198,7 @@ class UpgradeSite(contextlib.ExitStack):
     def add_directory(self):
         n1 = self.n1
         slapd = self.enter_context(contextlib.closing(Slapd([person("erin")], pki=n1.pki)))
-        slapd.start()
+        self.slapd = slapd.start()
         n1.ctl("domain", "add", "branch.test", "--description", "A second domain")
         n1.ctl("template", "add", "staff", "--im-enabled")
         n1.ctl("ldapsystem", "update", "--server-type", "openldap")
@@ -306,30 +309,21 @@ class UpgradeSite(contextlib.ExitStack):
         self.saml_metadata = n1.ctl("sso", "metadata").stdout
 
     def add_backup_schedule(self):
-        """Release 0.2.0 has none. Takes a backup of the store that it has written."""
+        """Needs release 0.3.0. Returns the target, and the options with its passphrase."""
         target, secret = self.n1.folder / "backups", self.n1.folder / "schedule-passphrase"
         target.mkdir()
         secret.write_text("correct horse\n")
-        self.n1.ctl("backupschedule", "add", "nightly", "--target", target, "--passphrase-file",
-                    secret, "--enabled", "false")
-        self.n1.ctl("backup", "run")
-        self.n1.ctl("cluster", "verify", target, "--passphrase-file", secret)
+        passphrase = ("--passphrase-file", secret)
+        self.n1.ctl("backupschedule", "add", "nightly", "--target", target, *passphrase,
+                    "--enabled", "false")
+        return target, passphrase
 
-    def add_syslog_server(self):
-        """Release 0.2.0 has none. Without a host, nothing is sent."""
+    def add_idle_objects(self):
+        """Needs release 0.3.0. Without a host, the syslog server and the proxy are not used."""
         self.n1.ctl("syslog", "update", "--facility", "16")
-
-    def add_feed(self):
-        """Release 0.2.0 has none."""
-        self.n1.ctl("feed", "add", "archiver", "--host", free_address(), "--database", "im",
-                    "--user", "im", "--enabled", "false")
-
-    def add_outbound_proxy(self):
-        """Release 0.2.0 has none. Without a host, it is not used."""
         self.n1.ctl("proxy", "update", "--port", "8080")
-
-    def add_jabber_config(self):
-        """Release 0.2.0 has none."""
+        self.n1.ctl("feed", "add", "disabled", "--host", free_address(), "--database", "im",
+                    "--user", "im", "--enabled", "false")
         path = self.n1.folder / "jabber-config.xml"
         path.write_text('<config version="1.0"/>')
         self.n1.ctl("jabberconfig", "add", path.name, "--content", path)
