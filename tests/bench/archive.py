@@ -4,7 +4,7 @@
 
     size       disk and CPU for a message, and for its receipt and marker
     cluster    a join under load, a returning node, two backups, and retention
-    upgrade    three nodes of the last release are upgraded under load, and killed as they convert
+    upgrade    three nodes of release 0.2.0 are upgraded under load, and killed as they convert
     large      an archive page, a restart and memory, with ten times the messages
     search     one user searches 10,000 and 100,000 messages, while others chat
 """
@@ -22,12 +22,13 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
 import bystanders
 import machine
+import regression
 import sentences
 from archive_query import WORDS, query
 from archive_site import LIMIT_S, Site, store_size
 from cases import expect, wait_for
 from jobs import document
-from released import PREVIOUS, released_build
+from released import RELEASE_0_2_0
 from server import ROOT
 from sip_site import metric
 from wire import show
@@ -51,9 +52,7 @@ def ratio(name, value, other, unit, limit):
 def filled(options, side, times=1, limits=""):
     """One node with so many times --messages. Each store is written once. Beyond --messages,
     clients send in bursts and without stream management, which takes half the time."""
-    build = options.build
-    if side == PREVIOUS:
-        build = options.baseline or released_build(PREVIOUS, is_optimized=True)
+    build = options.build if side == CURRENT else regression.build_of(side, options)
     saved = (options.data or options.folder) / f"{side}-{options.users}-{times * options.messages}"
     if not (saved / "figures.json").exists() and times == 1:
         with contextlib.closing(Site(options, build)) as site:
@@ -67,17 +66,19 @@ def filled(options, side, times=1, limits=""):
 
 
 def part_size(options):
-    plain, answered = {}, {}
-    for side in (PREVIOUS, CURRENT):
+    plain, answered, release = {}, {}, options.release
+    for side in (release, CURRENT):
         with filled(options, side) as site:
             plain[side] = site.costs
             answered[side] = site.fill(options.messages // 10, receipts="on")
         each = {key: (answered[side][key] - plain[side][key]) / 2 for key in ("bytes", "cpu_us")}
         print(f"# {side}: a receipt or marker takes {each['bytes']:.0f} bytes and "
               f"{each['cpu_us']:.0f} µs of CPU", flush=True)
-    now, then = plain[CURRENT], plain[PREVIOUS]
-    ratio(f"disk for a message, against {PREVIOUS}", now["bytes"], then["bytes"], "bytes", 0.35)
-    ratio(f"CPU for a message, against {PREVIOUS}", now["cpu_us"], then["cpu_us"], "µs", 1)
+    now, then = plain[CURRENT], plain[release]
+    ratio(f"disk for a message, against {release}", now["bytes"], then["bytes"], "bytes",
+          regression.limit(release, 0.35))
+    ratio(f"CPU for a message, against {release}", now["cpu_us"], then["cpu_us"], "µs",
+          regression.limit(release, 1))
     ratio("disk for a receipt or marker, against a message", each["bytes"], now["bytes"], "bytes",
           0.2)
 
@@ -178,7 +179,7 @@ def part_cluster(options):
 
 
 def part_upgrade(options):
-    with filled(options, PREVIOUS) as site:
+    with filled(options, RELEASE_0_2_0) as site:
         before, size, kills = site.sample(site.nodes[0]), store_size(site.nodes[0]), 0
         for _ in range(2):
             site.add()
@@ -218,7 +219,7 @@ def at_rest(site):
 
 
 def part_large(options):
-    for side in options.sides:
+    for side in options.sides or (CURRENT, options.release):
         with filled(options, side, 10) as site:
             large = at_rest(site)
         with filled(options, side) as site:
@@ -270,10 +271,10 @@ def parse():
     parser.add_argument("part", nargs="*", choices=[*PARTS, []])
     parser.add_argument("--messages", type=int, default=2_000_000)
     parser.add_argument("--users", type=int, default=5000)
-    parser.add_argument("--sides", nargs="+", choices=[CURRENT, PREVIOUS],
-                        default=[CURRENT, PREVIOUS], help="for the part `large`")
+    parser.add_argument("--sides", nargs="+", choices=[CURRENT, *regression.WITH_TARGETS],
+                        help="for the part `large`; by default this tree and --release")
     parser.add_argument("--build", type=Path, default=ROOT / "build" / "release")
-    parser.add_argument("--baseline", type=Path, help=f"a release build of {PREVIOUS}")
+    regression.add_options(parser)
     parser.add_argument("--folder", type=Path, default="/var/tmp", help="for the nodes' data")
     parser.add_argument("--data", type=Path, help="keeps the filled stores for the next run")
     parser.add_argument("--list", action="store_true")

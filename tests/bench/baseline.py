@@ -11,14 +11,14 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import regression
 from bench_report import number
 from figures import Target
-from released import PREVIOUS
 from xmpp import OUT
 
 SIDES = ("baseline", "current", "tenth")
 GROWTH_MAX = 1.3
-# name, title, unit, part of a side, field, factor to the unit, highest ratio to PREVIOUS or None
+# name, title, unit, part of a side, field, factor to the unit, highest ratio to 0.2.0 or None
 ROWS = (
     ("presence", "CPU per presence delivery", "us", "presence", "cpu_us", 1, None),
     ("steady", "CPU per message at 200 a second", "us", "chat_open", "cpu_us", 1, None),
@@ -65,13 +65,19 @@ def not_resumed(sides, side):
     return None if killed is None else killed - value(sides, side, "crowd", "resumed")
 
 
+def rows(release):
+    """ROWS with the limits for that release."""
+    has_targets = release in regression.WITH_TARGETS
+    return [(*row, regression.limit(release, limit) if limit and has_targets else None)
+            for *row, limit in ROWS]
+
+
 def targets(sides, release):
-    """Only the previous release has targets for the ratios."""
     def target(name, text, unit, measured, limit):
         return Target(f"scale_{name}", text, unit, lambda _: measured, limit)
     return (*(target(name, f"{title}, against {release}", "x",
                      ratio(sides, "baseline", part, field), limit)
-              for name, title, _, part, field, _, limit in ROWS if limit and release == PREVIOUS),
+              for name, title, _, part, field, _, limit in rows(release) if limit),
             target("growth", "CPU per presence delivery, against a tenth of the clients", "x",
                    ratio(sides, "tenth", "presence", "cpu_us"), GROWTH_MAX),
             target("resumed", "clients that did not resume", "", not_resumed(sides, "current"), 0))
@@ -86,10 +92,9 @@ def markdown(sides, release):
         found = value(sides, side, part, field)
         return number(None) if found is None else f"{number(found * factor)} {unit}"
     lines = [("", release, "now", "ratio", "target", "met"), ("---",) * 6]
-    for _, title, unit, part, field, factor, limit in ROWS:
+    for _, title, unit, part, field, factor, limit in rows(release):
         measured = ratio(sides, "baseline", part, field)
-        goal = ((f"≤ {limit}", verdict(measured, limit)) if limit and release == PREVIOUS
-                else ("", ""))
+        goal = (f"≤ {limit}", verdict(measured, limit)) if limit else ("", "")
         lines.append((title, *(cell(side, unit, part, field, factor) for side in SIDES[:2]),
                       number(measured), *goal))
     lost = [not_resumed(sides, side) for side in SIDES[:2]]

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The CPU time of a UDS search in a directory and in a tenth of it, beside release 0.2.0.
+"""The CPU time of a UDS search in a directory and in a tenth of it, beside a release.
 
 Each search is for another user and finds that one. Both builds must give the same answers, also
 to broad searches with paging.
@@ -15,12 +15,13 @@ import time
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import regression
 from cases import expect
 from provisioning import get_xml, uds_url, web_session
-from released import PREVIOUS, released_build
+from released import RELEASE_0_2_0
 from server import ROOT, Server
 
-GROWTH_MAX, SHARE_MAX = 2, 0.01
+GROWTH_MAX, SHARE_OF_0_2_0 = 2, 0.01
 BROAD = ("", "name=first1", "name=last12&start=5&max=20", "email=u&start=70", "numberlast=07")
 
 
@@ -88,16 +89,14 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--users", type=int, default=75000)
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
-    parser.add_argument("--baseline", type=Path, help=f"a release build of {PREVIOUS}")
+    regression.add_options(parser)
     parser.add_argument("--list", action="store_true")
     arguments = parser.parse_args()
     if arguments.list:
         print("directory_search")
         return 0
-    builds = {
-        PREVIOUS: arguments.baseline or released_build(PREVIOUS, is_optimized=True),
-        "current": arguments.build,
-    }
+    release = arguments.release
+    builds = {release: regression.build_of(release, arguments), "current": arguments.build}
     small, large = arguments.users // 10, arguments.users
     cost = {}
     with contextlib.ExitStack() as stack:
@@ -110,14 +109,14 @@ def main() -> int:
             for side, node in nodes.items():
                 insert(node, first, users)
                 restart(side, node)
-            expect(answers(nodes[PREVIOUS]) == answers(nodes["current"]), "the answers differ")
+            expect(answers(nodes[release]) == answers(nodes["current"]), "the answers differ")
             for side, node in nodes.items():
-                cost[side, users] = search_us(node, users, 2 if side == PREVIOUS else 300)
+                cost[side, users] = search_us(node, users, 2 if side == RELEASE_0_2_0 else 300)
                 figures = ", ".join(f"{kind} {us:.0f}" for kind, us in cost[side, users].items())
                 print(f"# {side}, {users} users, µs of CPU: {figures}", flush=True)
-    failed = 0
+    failed, share_max = 0, regression.limit(release, SHARE_OF_0_2_0)
     for number, (other, limit) in enumerate(
-        ((("current", small), GROWTH_MAX), ((PREVIOUS, large), SHARE_MAX)), 1
+        ((("current", small), GROWTH_MAX), ((release, large), share_max)), 1
     ):
         ratio = max(us / cost[other][kind] for kind, us in cost["current", large].items())
         failed += ratio > limit

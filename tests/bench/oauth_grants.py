@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The CPU time of an OAuth code grant with an LDAP bind, beside release 0.2.0 in one run.
+"""The CPU time of an OAuth code grant with an LDAP bind, beside a release in one run.
 
 It is the grant step of deployment.py: a telephony node that has synced its users from slapd over
 TLS. The two builds take turns, and no user logs in twice, so no password is cached.
@@ -14,16 +14,16 @@ import sys
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+import regression
 import tokens
 import web_logins
 from accounts import DOMAIN, PASSWORD, names
 from jobs import add_directory, document, ended
 from provisioning import Telephony
-from released import PREVIOUS, released_build
 from server import ROOT
 from slapd import Slapd, person
 
-TARGET = 0.5
+SHARE_OF_0_2_0 = 0.5
 
 
 def prepare(node: Telephony, slapd: Slapd, users: int) -> None:
@@ -48,16 +48,14 @@ def main() -> int:
     parser.add_argument("--grants", type=int, default=3000, help="in each round")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--build", type=Path, default=ROOT / "build/release")
-    parser.add_argument("--baseline", type=Path, help=f"a release build of {PREVIOUS}")
+    regression.add_options(parser)
     parser.add_argument("--list", action="store_true")
     arguments = parser.parse_args()
     if arguments.list:
         print("oauth_grants")
         return 0
-    builds = {
-        PREVIOUS: arguments.baseline or released_build(PREVIOUS, is_optimized=True),
-        "current": arguments.build,
-    }
+    release = arguments.release
+    builds = {release: regression.build_of(release, arguments), "current": arguments.build}
     users = arguments.grants * arguments.rounds
     figures: dict[str, list[float]] = {side: [] for side in builds}
     with contextlib.ExitStack() as stack:
@@ -74,10 +72,11 @@ def main() -> int:
     for side, values in figures.items():
         rounds = ", ".join(f"{value:.2f}" for value in values)
         print(f"# {side}: {statistics.median(values):.2f} ms of CPU a grant (median of {rounds})")
-    ratio = statistics.median(figures["current"]) / statistics.median(figures[PREVIOUS])
-    result = "ok" if ratio <= TARGET else "not ok"
-    print(f"{result} 1 - a grant costs {ratio:.2f} of {PREVIOUS}'s CPU, at most {TARGET}\n1..1")
-    return int(ratio > TARGET)
+    ratio = statistics.median(figures["current"]) / statistics.median(figures[release])
+    limit = regression.limit(release, SHARE_OF_0_2_0)
+    result = "ok" if ratio <= limit else "not ok"
+    print(f"{result} 1 - a grant costs {ratio:.2f} of {release}'s CPU, at most {limit}\n1..1")
+    return int(ratio > limit)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,8 @@ from bench_report import number, spread
 from figures import Target, own, times_peer
 from matrix import DAILY
 from nodes import GROUP
-from released import FIRST, PREVIOUS
+from regression import TOLERANCE
+from released import PREVIOUS, RELEASE_0_1_0, RELEASE_0_2_0
 from versus import CHAT_RATE, PRESENCE_RATE
 
 KEY = "releases"  # of these rows among the figures
@@ -26,7 +27,7 @@ FIELDS = {
     "pss_per_session_kb": "KB a session",
     "steal_percent": "steal %",
 }
-NO_SLOWER = {(PREVIOUS, "p50_ms"): 1, (PREVIOUS, "p99_ms"): 1}
+NO_SLOWER = {(PREVIOUS, field): TOLERANCE for field in ("p50_ms", "p99_ms", "cpu_us")}
 AHEAD = {(EJABBERD, "p50_ms"): 1, (EJABBERD, "p99_ms"): 1, (EJABBERD, "cpu_us"): 1}
 
 
@@ -53,42 +54,42 @@ ROWS = {
         3,
         "signin",
         {"users": ACCOUNTS[3], "roster": "on"},
-        {(PREVIOUS, "cpu_us"): 0.75},
+        {(RELEASE_0_2_0, "cpu_us"): 0.75},
     ),
     "presence": Row(
         f"presence delivery, {PRESENCE_RATE} changes a second",
         3,
         "presence",
         {"users": 50 * GROUP, "group": GROUP, "rate": PRESENCE_RATE},
-        {(FIRST, "p50_ms"): 1.5, (PREVIOUS, "cpu_us"): 0.55, **AHEAD},
+        {(RELEASE_0_1_0, "p50_ms"): 1.5, (RELEASE_0_2_0, "cpu_us"): 0.55, **AHEAD},
     ),
     "chat": Row(
         f"message, {CHAT_RATE} a second, three nodes",
         3,
         "chat",
         {"users": 24 * GROUP, "rate": CHAT_RATE},
-        {(PREVIOUS, "p50_ms"): 0.4, (PREVIOUS, "cpu_us"): 1, **AHEAD},
+        {(RELEASE_0_2_0, "p50_ms"): 0.4, (RELEASE_0_2_0, "cpu_us"): 1, **AHEAD},
     ),
     "chat_six": Row(
         f"message, {CHAT_RATE} a second, six nodes",
         6,
         "chat",
         {"users": ACCOUNTS[6], "rate": CHAT_RATE},
-        {(PREVIOUS, "p50_ms"): 0.25, (PREVIOUS, "cpu_us"): 1},
+        {(RELEASE_0_2_0, "p50_ms"): 0.25, (RELEASE_0_2_0, "cpu_us"): 1},
     ),
     "presence_closed": Row(
         "presence delivery, 32 changes in flight",
         3,
         "presence",
         {"users": 29 * GROUP, "group": GROUP, "total": 32},
-        {(FIRST, "rate"): 1},
+        {(RELEASE_0_1_0, "rate"): 1},
     ),
     "chat_closed": Row(
         "message, closed loop",
         3,
         "chat",
         {"users": 200, "window": 4},
-        {(PREVIOUS, "cpu_us"): 0.65},
+        {(RELEASE_0_2_0, "cpu_us"): 0.65},
     ),
     "idle": Row("idle session, and a ping from it", 1, "idle", {"users": ACCOUNTS[1]}, {}),
 }
