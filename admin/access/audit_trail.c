@@ -353,7 +353,7 @@ void audit_trail_add_call(struct services_context *services, const struct rpc_ca
         status == RPC_STATUS_OK && audit_add_upload(services, call))
         return;
     audit_add(services, call->method, &call->caller, call->request, call->users, status,
-              call->failure);
+              status == RPC_STATUS_OK ? call->warning : call->failure);
 }
 
 /* ---- Searching -------------------------------------------------------------------------- */

@@ -7,6 +7,7 @@
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/kinds_telephony.h"
+#include "proto/rpc/rpc_status.h"
 
 static int cli_sync_telephony(struct cli_command *command)
 {
@@ -24,26 +25,47 @@ static int cli_sync_telephony(struct cli_command *command)
     return cluster->reason[0] ? CLI_EXIT_DEGRADED : CLI_EXIT_OK;
 }
 
-static int cli_readdress_telephony(struct cli_command *command)
+/* Prompts for the AXL password only if the cluster requires it, so that a script on a terminal
+ * does not wait. Returns an exit code; with CLI_EXIT_OK the reply is filled in. */
+static int cli_request_readdress(struct cli_command *command, char *password,
+                                 struct cli_reply *ret_reply)
 {
+    static const char path[] = "/presenced.admin.v1.PhonePresenceService/Readdress";
+    const ProtobufCMessageDescriptor *type =
+        &presenced__admin__v1__readdress_response__descriptor;
     Presenced__Admin__V1__ReaddressRequest request =
         PRESENCED__ADMIN__V1__READDRESS_REQUEST__INIT;
-    char password[CLI_PASSWORD_SIZE] = "";
-    int exit_code = CLI_EXIT_OK;
-    if (command->is_password_stdin || isatty(STDIN_FILENO))
-        exit_code = cli_command_password(command, "the AXL user", password);
-    if (exit_code != CLI_EXIT_OK)
-        return exit_code;
+
     request.axl_password = password;
     request.name = (char *)(uintptr_t)command->args[0];
     request.address = (char *)(uintptr_t)command->args[1];
-    CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ReaddressResponse *answer = cli_command_call(
-        command, "/presenced.admin.v1.PhonePresenceService/Readdress", &request.base,
-        &presenced__admin__v1__readdress_response__descriptor, &exit_code);
+    if (!command->is_password_stdin) {
+        cli_client_call(command->client, path, &request.base, type, ret_reply);
+        if (ret_reply->status != RPC_STATUS_FAILED_PRECONDITION || !isatty(STDIN_FILENO) ||
+            !span_is(strbuf_span(&ret_reply->hint), "--password-stdin"))
+            return CLI_EXIT_OK;
+        cli_client_reply_done(ret_reply);
+    }
+    const int exit_code = cli_command_password(command, "the AXL user", password);
+    if (exit_code == CLI_EXIT_OK)
+        cli_client_call(command->client, path, &request.base, type, ret_reply);
+    return exit_code;
+}
+
+static int cli_readdress_telephony(struct cli_command *command)
+{
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    char password[CLI_PASSWORD_SIZE] = "";
+
+    const int exit_code = cli_request_readdress(command, password, &reply);
     explicit_bzero(password, sizeof(password));
-    if (!answer || cli_command_print(command, answer))
+    if (exit_code != CLI_EXIT_OK)
         return exit_code;
+    if (reply.status != RPC_STATUS_OK)
+        return cli_command_fail(command, &reply);
+    const Presenced__Admin__V1__ReaddressResponse *answer = (const void *)reply.answer;
+    if (cli_command_print(command, answer))
+        return CLI_EXIT_OK;
     for (size_t i = 0; i < answer->n_steps; i++)
         (void)puts(answer->steps[i]);
     return CLI_EXIT_OK;

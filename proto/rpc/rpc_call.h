@@ -48,7 +48,7 @@ struct rpc_host {
     void *arg;
 };
 
-/* Handlers may read all fields, but write only arena, user and gone. */
+/* Handlers may read all fields, but write only arena, user, warning and gone. */
 struct rpc_call {
     const struct rpc_host *host;
     const struct rpc_method *method;
@@ -61,6 +61,7 @@ struct rpc_call {
     const ProtobufCMessage *request; /* in the arena; NULL for a client stream */
     void *user;                      /* the handler's */
     const char *users;               /* see rpc_call_note_user(); NULL: none */
+    const char *warning;             /* for the audit record; NULL: none */
     void *host_data;                 /* the host's */
     struct rpc_frame_reader reader;  /* for a client stream */
     bool is_reading, is_over;        /* ended while reading: freed afterwards */

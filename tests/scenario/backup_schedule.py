@@ -182,8 +182,8 @@ def sftp_checks_the_host_key():
         with schedule("remote", *key, "--keep-count", 1, target=url):
             fails(node, ("backup", "run"), "is unknown", server.fingerprint)
             trust = ("--host-key", server.fingerprint)
-            fails(node, ("backupschedule", "update", "remote", *trust), "needs passphrase again")
-            node.ctl("backupschedule", "update", "remote", *trust, *key, *PASSPHRASE)
+            says(node.ctl("backupschedule", "update", "remote", *trust), 0,
+                 "stored passphrase and private_key")
             take(node)
             second = take(node)
             expect(int(second["sentSize"]) < 300_000 and listed(node) == [second], listed(node))

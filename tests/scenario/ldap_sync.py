@@ -238,11 +238,8 @@ def tls_and_the_manager_account_are_verified():
 
 
 @case
-def a_new_server_needs_the_password_again():
+def a_new_server_gets_the_configuration_files_password():
     unit = Unit("secret", ["sue"])
-    for options in (("--server", slapd().uri), ("--plaintext",)):
-        says(run("ldap", "update", unit.name, *options), REFUSED, "needs bind_password again",
-             "--bind-password-stdin")
     folder = node().folder
     (folder / "manager.secret").write_text(MANAGER_PASSWORD)
 

@@ -123,7 +123,7 @@ def connections_are_tested_before_they_are_stored():
     url = "/v1/ldapDirectories/new:test"
     expect(admin_call(s.central, url, {"pageSize": 1}).json()["isPassed"], "no stored password")
     moved = admin_call(s.central, url, {"servers": [f"ldaps://{free_address()}"]})
-    expect(moved.status_code == 400 and "needs bind_password again" in moved.text, moved.text)
+    expect("stored bind_password" in moved.json()["notice"], moved.text)
     expect(admin_call(s.central, "/v1/ldapDirectories/none:test", {}).status_code == 404)
     trail = str(ctl_json(s.central, "audit", "--limit", 1000))
     expect("Test" in trail and MANAGER_PASSWORD not in trail, "the audit trail", trail)

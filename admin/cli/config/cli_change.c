@@ -280,6 +280,40 @@ static bool cli_change_has_secrets(struct cli_change *c, const struct cli_change
     return true;
 }
 
+/* Whether the cluster accepts a new destination without its secret. A release that lacks the
+ * setting may refuse that. */
+static bool cli_change_may_keep_secrets(struct cli_change *c)
+{
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    Presenced__Admin__V1__GetSettingRequest get =
+        PRESENCED__ADMIN__V1__GET_SETTING_REQUEST__INIT;
+    get.name = arena_text(c->arena, SPAN("admin.new_destination_needs_secret"));
+    const Presenced__Admin__V1__Setting *setting =
+        cli_config_call(c->command, "SettingService", "Get", &get,
+                        &presenced__admin__v1__setting__descriptor, c->arena, &reply);
+    return setting && strcmp(setting->value, "false") == 0;
+}
+
+/* A new destination gets the file's secrets. Where they cannot be read, it gets the stored ones
+ * if the cluster allows that. */
+static bool cli_change_add_secrets(struct cli_change *c, const struct config_file_item *item,
+                                   struct cli_change_object *o)
+{
+    const bool is_new =
+        !o->now || *object_value_version(o->now) == 0; /* a singleton's default */
+    const bool has_moved =
+        o->now && object_rules_new_destination(o->kind, o->now, o->wanted, c->arena);
+    const bool must_read = !o->now || c->sets_secrets || cli_change_starts_using_secret(o);
+
+    if (!must_read && !has_moved)
+        return true;
+    const bool is_read = cli_change_add_references(c, item, o, true);
+    if (is_read && (!(is_new || has_moved) || cli_change_has_secrets(c, o)))
+        return true;
+    const bool has_stored = !is_new && !cli_change_starts_using_secret(o);
+    return has_stored && (is_read || !must_read) && cli_change_may_keep_secrets(c);
+}
+
 static bool cli_change_build(struct cli_change *c, const struct config_file_item *item,
                              struct cli_change_object *o)
 {
@@ -299,16 +333,7 @@ static bool cli_change_build(struct cli_change *c, const struct config_file_item
         object_value_copy(o->wanted, item->object, o->fields[o->count++] = item->fields[i]);
     if (!cli_change_add_references(c, item, o, false))
         return false;
-    const bool is_new =
-        !o->now || *object_value_version(o->now) == 0; /* a singleton's default */
-    const bool must_have_secrets =
-        is_new || object_rules_new_destination(kind, o->now, o->wanted, c->arena);
-    const bool needs_secrets = !o->now || c->sets_secrets ||
-                               cli_change_starts_using_secret(o) ||
-                               object_rules_new_destination(kind, o->now, o->wanted, c->arena);
-    if (needs_secrets && !cli_change_add_references(c, item, o, true))
-        return false;
-    if (must_have_secrets && needs_secrets && !cli_change_has_secrets(c, o))
+    if (!cli_change_add_secrets(c, item, o))
         return false;
     return object_rules_check(kind, o->wanted, c->arena, &error) ||
            cli_change_refuse(c, error.text, "");

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/cli/core/cli_client.h"
 
+#include <stdio.h>
+
 #include "admin/cli/core/cli_transport.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "proto/http/h2_client.h"
 #include "proto/rpc/rpc_client.h"
+#include "proto/rpc/rpc_notice.h"
 
 enum {
     ANSWER_MAX = 64 << 20, /* bytes; list pages are far smaller */
@@ -80,8 +83,12 @@ static void client_ended(const struct rpc_client_outcome *outcome, void *arg)
     struct cli_reply *reply = c->reply;
     c->is_over = true;
     reply->status = (int)outcome->status;
-    if (reply->status == RPC_STATUS_OK && reply->answer)
+    if (reply->status == RPC_STATUS_OK && reply->answer) {
+        const struct span warning = rpc_notice_of(reply->answer).warning;
+        if (warning.size > 0)
+            (void)fprintf(stderr, "warning: %.*s\n", SPAN_ARG(warning));
         return;
+    }
     if (reply->status == RPC_STATUS_OK) {
         reply->status = RPC_STATUS_INTERNAL;
         strbuf_add_text(&reply->message, "cannot parse the node's response");

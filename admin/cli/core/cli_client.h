@@ -46,7 +46,7 @@ struct cli_reply {
 };
 
 /* Makes one unary call. Always fills in the reply; transport errors become UNAVAILABLE or
- * DEADLINE_EXCEEDED. */
+ * DEADLINE_EXCEEDED. A warning in the answer (rpc_notice.h) is printed on standard error. */
 void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMessage *request,
                      const ProtobufCMessageDescriptor *answer, struct cli_reply *ret_reply);
 void cli_client_reply_done(struct cli_reply *reply);

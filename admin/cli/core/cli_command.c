@@ -370,6 +370,15 @@ void cli_command_report(const struct cli_command *command, const struct cli_repl
     cli_output_error(hint, "%s", message);
 }
 
+int cli_command_fail(const struct cli_command *command, const struct cli_reply *reply)
+{
+    cli_command_report(command, reply);
+    return reply->status == RPC_STATUS_UNAVAILABLE ||
+                   reply->status == RPC_STATUS_DEADLINE_EXCEEDED
+               ? CLI_EXIT_UNREACHABLE
+               : CLI_EXIT_REFUSED;
+}
+
 void *cli_command_call(struct cli_command *command, const char *path,
                        const ProtobufCMessage *request,
                        const ProtobufCMessageDescriptor *answer, int *ret_exit)
@@ -379,11 +388,7 @@ void *cli_command_call(struct cli_command *command, const char *path,
     if (reply.status == RPC_STATUS_OK)
         return STEAL(reply.answer);
 
-    cli_command_report(command, &reply);
-    *ret_exit =
-        reply.status == RPC_STATUS_UNAVAILABLE || reply.status == RPC_STATUS_DEADLINE_EXCEEDED
-            ? CLI_EXIT_UNREACHABLE
-            : CLI_EXIT_REFUSED;
+    *ret_exit = cli_command_fail(command, &reply);
     cli_client_reply_done(&reply);
     return NULL;
 }

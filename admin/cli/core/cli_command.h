@@ -111,6 +111,9 @@ void *cli_command_call(struct cli_command *command, const char *path,
 /* Prints a failed reply, also as JSON or YAML if that is selected. */
 void cli_command_report(const struct cli_command *command, const struct cli_reply *reply);
 
+/* The same; returns the exit code for that error. */
+int cli_command_fail(const struct cli_command *command, const struct cli_reply *reply);
+
 /* CLEANUP() function for such a response. */
 void cli_command_release(void *answer);
 

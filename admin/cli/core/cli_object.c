@@ -11,6 +11,7 @@
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/kinds_directory.h"
 #include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_notice.h"
 
 enum { OBJECT_COLUMNS_MAX = 64, OBJECT_PATH_SIZE = 128 };
 
@@ -95,8 +96,9 @@ static int verb_call(struct cli_command *command, const char *method, const void
     if (kind == &kinds_directory_user)
         (void)printf(" (%s)", object_value_text(object, "address", 0, NULL));
     (void)printf("\n");
-    if (!object_value_is_empty(object, "notice"))
-        (void)printf("note: %s\n", object_value_text(object, "notice", 0, NULL));
+    const struct span remark = rpc_notice_of(object).remark;
+    if (remark.size > 0)
+        (void)printf("note: %.*s\n", SPAN_ARG(remark));
     return exit_code;
 }
 

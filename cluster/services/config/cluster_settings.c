@@ -312,6 +312,10 @@ static const struct settings_key keys[] = {
                   "1GiB", "Bytes per second that are read from one incoming stream."),
     SETTINGS_DURATION(struct cluster_settings, admin_session_ms, "admin.session_lifetime", "8h",
                       "1m", "7d", "How long a login to the console or the admin API lasts."),
+    SETTINGS_BOOL(struct cluster_settings, new_destination_needs_secret,
+                  "admin.new_destination_needs_secret", "false",
+                  "Whether a change or test that sends a stored secret to a new server is "
+                  "refused unless it gives the secret again; otherwise it gets a warning."),
     SETTINGS_DURATION(struct cluster_settings, audit_retention_ms, "audit.retention", "90d",
                       "1h", "3653d", "How long new audit records are kept."),
     SETTINGS_DURATION(struct cluster_settings, sip_phone_source_timeout_ms,

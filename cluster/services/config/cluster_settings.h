@@ -116,6 +116,7 @@ struct cluster_settings {
     uint32_t temporary_max;
     uint64_t temporary_lifetime_ms;
     uint64_t admin_session_ms, audit_retention_ms;
+    bool new_destination_needs_secret;
     uint32_t block_max;           /* blocked JIDs per user */
     uint32_t inbox_max;           /* waiting messages per user */
     uint64_t spool_size_max;      /* bytes per node */

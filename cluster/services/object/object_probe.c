@@ -7,6 +7,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_rpc.h"
+#include "cluster/services/object/object_secret.h"
 
 struct object_probe *object_probe_begin(struct rpc_call *call, const struct object_kind *kind)
 {
@@ -20,6 +21,7 @@ struct object_probe *object_probe_begin(struct rpc_call *call, const struct obje
                                    .server = "",
                                    .result = PRESENCED__ADMIN__V1__CONNECTION_TEST__INIT};
     probe->result.is_passed = true;
+    probe->result.notice = object_secret_notice(call, NULL);
     probe->result.node =
         arena_text(&call->arena, span_text(services_context_of(call)->node->name));
     probe->result.steps = arena_zeroed(&call->arena, OBJECT_PROBE_STEPS_MAX * sizeof(void *));

@@ -11,6 +11,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/object/object_edit.h"
+#include "cluster/services/object/object_secret.h"
 #include "presenced/admin/v1/object.pb-c.h"
 #include "proto/rpc/object/object_rules.h"
 #include "proto/rpc/rpc_message.h"
@@ -115,9 +116,8 @@ void object_rpc_reply(struct rpc_call *call, const struct object_edit *edit)
         object = stored;
     object_call_note(call, edit->kind, object);
     void *reply = object_rpc_public(call, edit->kind, object);
-    if (edit->notice)
-        (void)object_value_parse(reply, "notice", span_text(edit->notice), &call->arena,
-                                 &(struct object_error){0});
+    if (edit->notice || call->warning)
+        *(char **)object_value_at(reply, "notice") = object_secret_notice(call, edit->notice);
     rpc_call_finish(call, reply);
 }
 
@@ -309,13 +309,13 @@ static struct object_request object_request_of(struct rpc_call *call,
     return r;
 }
 
-static bool object_call_has_secrets(struct rpc_call *call, struct object_edit *edit)
+static bool object_call_check_secrets(struct rpc_call *call, struct object_edit *edit)
 {
     if (!edit->former || !edit->object)
         return true;
     const struct object_request r = object_request_of(call, edit->kind);
-    return object_rules_check_secrets(edit->kind, edit->former, edit->object, r.fields,
-                                      r.field_count, edit->arena, &edit->error);
+    call->warning = NULL; /* of an earlier attempt */
+    return object_secret_check(call, edit, r.fields, r.field_count);
 }
 
 static void object_call_attempt(struct rpc_call *call)
@@ -326,7 +326,7 @@ static void object_call_attempt(struct rpc_call *call)
     if (!c->prepare(call, &c->edit) || !object_call_has_password(call, c))
         return;
     const bool is_staged =
-        object_edit_stage(&c->edit) && object_call_has_secrets(call, &c->edit);
+        object_edit_stage(&c->edit) && object_call_check_secrets(call, &c->edit);
     if (is_staged && hooks->approve)
         hooks->approve(call, &c->edit);
     else
@@ -458,7 +458,7 @@ const void *object_rpc_try(struct rpc_call *call, const struct object_kind *kind
     } else if (!object_prepare_create(call, &edit)) {
         return NULL;
     }
-    if (object_edit_stage(&edit) && object_call_has_secrets(call, &edit))
+    if (object_edit_stage(&edit) && object_call_check_secrets(call, &edit))
         return edit.object;
     object_rpc_fail(call, &edit.error);
     return NULL;

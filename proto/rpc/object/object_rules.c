@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/util/cleanup.h"
+#include "base/util/strbuf.h"
 #include "base/util/utf8char.h"
 
 enum { RULES_NAME_MAX = 128, RULES_HOST_MAX = 253, RULES_LABEL_MAX = 63 };
@@ -119,14 +121,15 @@ const struct object_field *object_rules_new_destination(const struct object_kind
     return NULL;
 }
 
-bool object_rules_check_secrets(const struct object_kind *kind, const void *former,
+bool object_rules_reuses_secret(const struct object_kind *kind, const void *former,
                                 const void *object, char *const *fields, size_t count,
-                                struct arena *arena, struct object_error *ret_error)
+                                struct arena *arena, struct object_rules_reuse *ret_reuse)
 {
-    const struct object_field *changed =
-        object_rules_new_destination(kind, former, object, arena);
+    CLEANUP(strbuf_done) struct strbuf names = {0};
+    struct object_rules_reuse reuse = {
+        .destination = object_rules_new_destination(kind, former, object, arena)};
 
-    for (size_t i = 0; changed && i < kind->field_count; i++) {
+    for (size_t i = 0; reuse.destination && i < kind->field_count; i++) {
         const struct object_field *secret = &kind->fields[i];
         bool is_kept = (secret->flags & (OBJECT_SECRET | OBJECT_READ_ONLY)) == OBJECT_SECRET &&
                        !object_value_is_empty(object, secret->name);
@@ -134,16 +137,14 @@ bool object_rules_check_secrets(const struct object_kind *kind, const void *form
             is_kept = strcmp(fields[k], secret->name) != 0;
         if (!is_kept)
             continue;
-        char hint[sizeof(ret_error->hint)];
-        (void)snprintf(hint, sizeof(hint), "--%s-stdin or --%s-file", secret->name,
-                       secret->name);
-        for (char *c = hint; (c = strchr(c, '_'));)
-            *c = '-';
-        return object_value_fail(ret_error, RPC_STATUS_FAILED_PRECONDITION, hint,
-                                 "changing %s needs %s again: a stored secret is not sent to a "
-                                 "new destination",
-                                 changed->name, secret->name);
+        strbuf_printf(&names, "%s%s", reuse.secret ? " and " : "", secret->name);
+        if (!reuse.secret)
+            reuse.secret = secret;
     }
+    if (!reuse.secret)
+        return false;
+    reuse.secret_names = arena_text(arena, strbuf_span(&names));
+    *ret_reuse = reuse;
     return true;
 }
 

@@ -32,12 +32,16 @@ const struct object_field *object_rules_new_destination(const struct object_kind
                                                         const void *former, const void *object,
                                                         struct arena *arena);
 
-/* False if an update would send a stored secret to a new destination. `fields` are those that
- * the update sets. Otherwise an administrator could read the secret at a server of their own.
- */
-bool object_rules_check_secrets(const struct object_kind *kind, const void *former,
+struct object_rules_reuse {
+    const struct object_field *destination, *secret; /* the first of each */
+    const char *secret_names;                        /* all of them: "a and b" */
+};
+
+/* Whether an update uses a stored secret for a new destination. `fields` are those that the
+ * update sets. */
+bool object_rules_reuses_secret(const struct object_kind *kind, const void *former,
                                 const void *object, char *const *fields, size_t count,
-                                struct arena *arena, struct object_error *ret_error);
+                                struct arena *arena, struct object_rules_reuse *ret_reuse);
 
 /* Clears the fields that have one of these flags. */
 void object_rules_clear(const struct object_kind *kind, void *object, unsigned flags);

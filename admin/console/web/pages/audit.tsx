@@ -27,6 +27,7 @@ function Sentence(record: AuditRecord) {
     <div class="long">
       <strong>{caller && caller !== "anonymous" ? caller : t("Somebody")}</strong> {summary}
       {code !== "OK" && <small><Badge state="Refused" /> {message}</small>}
+      {code === "OK" && message && <small><Badge state="WARN" /> {message}</small>}
     </div>
   );
 }

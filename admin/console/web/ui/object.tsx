@@ -9,6 +9,7 @@ import { Badge } from "./widgets";
 interface ConnectionTest {
   isPassed: boolean;
   node: string;
+  notice: string;
   steps: { server: string; isPassed: boolean; text: string }[];
 }
 
@@ -35,10 +36,11 @@ export function writableFields(kind: Kind, isNew: boolean): Record<string, Schem
 
 /** Tests the stored object of that name, if there is one, with the changes of the form. */
 export async function testConnection(kind: Kind, name: string, edited: Values) {
-  const { isPassed, node, steps } = await call<ConnectionTest>(`${kind.service}_Test`, { name }, edited);
+  const { isPassed, node, notice, steps } = await call<ConnectionTest>(`${kind.service}_Test`, { name }, edited);
   return (
     <div class={`notice ${isPassed ? "good" : "bad"} tested`} aria-live="polite">
       <strong>{isPassed ? t("The connection from {0} works.", node) : t("The connection from {0} does not work.", node)}</strong>
+      {notice && <div>{capitalize(notice)}</div>}
       {steps.map((step, i) => (
         <>
           {step.server !== steps[i - 1]?.server && <code>{step.server}</code>}

@@ -8,6 +8,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/object/object_rpc.h"
+#include "cluster/services/object/object_secret.h"
 #include "cluster/services/telephony/phone/phone_resolver.h"
 #include "cluster/services/telephony/telephony_sync.h"
 #include "proto/rpc/object/kinds_phone.h"
@@ -220,6 +221,27 @@ static void readdress_note(struct readdress *r, const struct object_kind *kind,
     r->steps[r->step_count++] = arena_text(&r->call->arena, strbuf_span(&step));
 }
 
+/* The request can give the AXL password again, but not a gateway's password. */
+static bool readdress_check_secrets(struct readdress *r, const struct object_kind *kind,
+                                    const void *stored, void *object)
+{
+    struct object_edit edit = {.view = r->edit.view,
+                               .arena = r->edit.arena,
+                               .kind = kind,
+                               .former = stored,
+                               .object = object};
+
+    if (kind != &kinds_telephony_cluster) {
+        object_secret_warn(r->call, &edit);
+    } else if (r->password[0]) {
+        *(char **)object_value_at(object, "axl_password") = r->password;
+    } else if (!object_secret_check(r->call, &edit, NULL, 0)) {
+        return object_value_fail(&r->edit.error, edit.error.status, "--password-stdin", "%s",
+                                 edit.error.text);
+    }
+    return true;
+}
+
 /* Moves the object of a kind that has the former address, if there is one. */
 static bool readdress_move(struct readdress *r, const struct object_kind *kind)
 {
@@ -234,14 +256,8 @@ static bool readdress_move(struct readdress *r, const struct object_kind *kind)
         return true;
     void *object = object_value_clone(stored, r->edit.arena);
     *(char **)object_value_at(object, "address") = r->address;
-    if (kind == &kinds_telephony_cluster) {
-        if (!r->password[0])
-            return object_value_fail(&r->edit.error, RPC_STATUS_FAILED_PRECONDITION,
-                                     "--password-stdin",
-                                     "changing address needs axl_password again: a stored "
-                                     "secret is not sent to a new destination");
-        *(char **)object_value_at(object, "axl_password") = r->password;
-    }
+    if (!readdress_check_secrets(r, kind, stored, object))
+        return false;
     readdress_note(r, kind, *object_value_name(stored));
     return setup_put(&r->edit, kind, stored, taken ? NULL : object);
 }
@@ -273,6 +289,7 @@ static void readdress_synced(const struct object_error *error, void *arg)
         PRESENCED__ADMIN__V1__READDRESS_RESPONSE__INIT;
 
     (void)error; /* `telephony list` shows the status */
+    answer.notice = object_secret_notice(r->call, NULL);
     answer.steps = r->steps;
     answer.n_steps = r->step_count;
     rpc_call_finish(r->call, &answer.base);

@@ -102,7 +102,7 @@ static const struct object_kind *kind_with_noun(const char *noun)
     return object_kind_at(i);
 }
 
-static void a_new_destination_needs_the_secret_again(void **state)
+static void a_new_destination_reuses_the_stored_secret(void **state)
 {
     (void)state;
     static const struct {
@@ -143,13 +143,27 @@ static void a_new_destination_needs_the_secret_again(void **state)
             assert_true(
                 object_value_parse(object, fields[0], span_text(rows[i].after[k]), &arena, &e));
         /* Without a stored secret; with one; and with the same one given again. */
-        assert_true(object_rules_check_secrets(kind, former, object, fields, 1, &arena, &e));
+        struct object_rules_reuse r = {.secret_names = ""};
+        assert_false(object_rules_reuses_secret(kind, former, object, fields, 1, &arena, &r));
         assert_true(object_value_parse(former, fields[1], SPAN("secret"), &arena, &e));
         object_value_copy(object, former, fields[1]);
         assert_int_equal(
-            object_rules_check_secrets(kind, former, object, fields, 1, &arena, &e),
-            !rows[i].is_new);
-        assert_true(object_rules_check_secrets(kind, former, object, fields, 2, &arena, &e));
+            object_rules_reuses_secret(kind, former, object, fields, 1, &arena, &r),
+            rows[i].is_new);
+        assert_string_equal(r.secret_names, rows[i].is_new ? rows[i].secret : "");
+        assert_false(object_rules_reuses_secret(kind, former, object, fields, 2, &arena, &r));
+    }
+}
+
+static void only_admins_change_destinations(void **state)
+{
+    (void)state;
+    for (size_t n = 0; object_kind_at(n); n++) {
+        const struct object_kind *kind = object_kind_at(n);
+        for (size_t i = 0; i < kind->field_count; i++)
+            if ((kind->fields[i].flags & OBJECT_DESTINATION) &&
+                kind->write_role != RPC_ROLE_ADMIN)
+                fail_msg("%s of %s", kind->fields[i].name, kind->title);
     }
 }
 
@@ -157,7 +171,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(formats),
-        cmocka_unit_test(a_new_destination_needs_the_secret_again),
+        cmocka_unit_test(a_new_destination_reuses_the_stored_secret),
+        cmocka_unit_test(only_admins_change_destinations),
         cmocka_unit_test(choices_get_their_spelling_and_defaults_apply),
         cmocka_unit_test(a_mask_names_only_what_may_change),
     };

@@ -1,0 +1,280 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A new destination without its secret: a warning by default, a refusal with the setting, and in
+both modes only for the role admin."""
+
+import contextlib
+import functools
+import json
+import os
+import pathlib
+import shlex
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "support"))
+import cases
+from cases import case, expect, wait_for
+from clusterwork import DEGRADED, OK, REFUSED, says
+from jobs import add_directory, document, ended
+from provisioning import Axl, add_app_user, axl_envelope, ctl_json, expect_fault, xml_of
+from push_providers import KEY_ID, TEAM, TOPIC, Providers
+from server import ADMIN_PORT, Server, free_address
+from sip_site import setting
+from slapd import MANAGER_DN, MANAGER_PASSWORD, PEOPLE, TLS_PORT, Slapd, person
+from terminal import Terminal
+from upgrade_site import admin_call, admin_session, objects_of
+
+SETTING = "admin.new_destination_needs_secret"
+SECRET = "a stored secret"
+OTHER_ROLES = ("sender", "viewer", "auditor", "helpdesk", "operator")
+stack = contextlib.ExitStack()
+
+
+@functools.cache
+def slapd():
+    return stack.enter_context(contextlib.closing(Slapd([person("erin")], pki=node().pki))).start()
+
+
+@functools.cache
+def node():
+    return stack.enter_context(contextlib.closing(Server())).start()
+
+
+@functools.cache
+def site():
+    """The node, with one object of each kind that sends a secret to a destination."""
+    n, address = node(), free_address()
+    (n.folder / "apns.p8").write_text(Providers(n.pki).apns_key_file())
+    (n.folder / "backups").mkdir()
+    add_directory(n, "corp", slapd())
+    add_app_user(n, "axl", "axl")
+    add_app_user(n, "reader", "axl-read-only")
+    for line in (
+        f"ldapauth update --server ldaps://{address} --search-base {PEOPLE} --bind-dn {MANAGER_DN} "
+        "--bind-password-stdin",
+        f"telephony add t1 --address {address} --axl-user axl --axl-password-stdin",
+        f"gateway add pbx --address {free_address()} --username im --password-stdin",
+        f"calendar add mail --type ews --url https://{address}/ews --username im --password-stdin",
+        f"idp add cloud --issuer https://{address} --client-id im --client-secret-stdin",
+        f"push-app add ios --type apns --key-file {n.folder}/apns.p8 --key-id {KEY_ID} "
+        f"--team-id {TEAM} --topic {TOPIC} --url https://{address}",
+        f"feed add archiver --host {address} --database im --user im --password-stdin "
+        "--enabled false",
+        f"backupschedule add nightly --target {n.folder}/backups --passphrase-stdin "
+        "--enabled false",
+        f"proxy update --host {address} --username im --password-stdin",
+    ):
+        n.ctl(*line.split(), stdin=SECRET)
+    return n
+
+
+def changes():
+    """(arguments, the secret that they leave out), each with a destination that is new."""
+    address = free_address()
+    (node().folder / address).mkdir()
+    rows = (
+        (f"ldap update corp --server ldaps://{address}", "bind_password"),
+        (f"ldapauth update --server ldaps://{address}", "bind_password"),
+        (f"telephony update t1 --address {address}", "axl_password"),
+        (f"telephony readdress t1 {free_address()}", "axl_password"),
+        (f"gateway update pbx --address {free_address()}", "password"),
+        (f"calendar update mail --url https://{address}/ews", "password"),
+        (f"idp update cloud --issuer https://{address}", "client_secret"),
+        (f"push-app update ios --url https://{address}", "key"),
+        (f"feed update archiver --host {address}", "password"),
+        (f"backupschedule update nightly --target {node().folder / address}", "passphrase"),
+        (f"proxy update --host {address}", "password"),
+    )
+    return [(line.split(), secret) for line, secret in rows]
+
+
+def connection_tests():
+    address = free_address()
+    rows = (
+        (f"ldap test corp --server ldaps://{address}", "bind_password"),
+        (f"ldapauth test --server ldaps://{address}", "bind_password"),
+        (f"telephony test t1 --address {address}", "axl_password"),
+        (f"calendar test mail --url https://{address}/ews", "password"),
+        (f"feed test archiver --host {address}", "password"),
+    )
+    return [(line.split(), secret) for line, secret in rows]
+
+
+def strict():
+    return setting(site(), SETTING, "true")
+
+
+def audited_warnings():
+    records = ctl_json(site(), "audit", "--limit", 1000)["records"]
+    return [r for r in records if r["code"] == "OK" and "new destination" in r.get("message", "")]
+
+
+@contextlib.contextmanager
+def audited(secret):
+    """One call in the block leaves a warning in the audit trail."""
+    count = len(audited_warnings())
+    yield
+    wait_for("audit record", lambda: len(audited_warnings()) > count)
+    added = audited_warnings()[: -count or None]
+    expect(len(added) == 1 and f"stored {secret}" in added[0]["message"], added)
+
+
+def expect_warning(done, code, secret):
+    says(done, code)
+    expect(done.stderr.startswith("warning: ") and f"stored {secret}" in done.stderr, done)
+    expect(done.stderr.count("\n") == 1 and "warning" not in done.stdout, done)
+
+
+def point_at_slapd(*options, stdin=""):
+    return site().ctl("ldap", "update", "corp", "--server", slapd().tls_uri, *options, stdin=stdin)
+
+
+def apply_file(secret_reference=""):
+    path = site().folder / "ldap.yaml"
+    path.write_text(f"ldap: [{{name: corp, servers: ['ldaps://{free_address()}']{secret_reference}}}]")
+    return site().ctl("config", "apply", "--file", path, may_fail=True)
+
+
+UNUSABLE_REFERENCES = (
+    "",
+    ", bind_password: {env: UNSET_VARIABLE}",
+    ", bind_password: {file: absent.secret}",
+)
+
+
+def patch_directory(**credential):
+    with admin_session(site(), **credential) as session:
+        url = f"https://{site().address}:{ADMIN_PORT}/v1/ldapDirectories/corp"
+        return session.patch(url, json={"servers": [f"ldaps://{free_address()}"]}, timeout=60)
+
+
+def axl_servers():
+    server = {"hostName": free_address(), "ldapPortNumber": TLS_PORT, "sslEnabled": True}
+    return {"servers": {"server": server}}
+
+
+AXL_UPDATES = (("updateLdapDirectory", {"name": "corp"}), ("updateLdapAuthentication", {}))
+
+
+@case
+def every_kind_warns_and_is_audited():
+    n = site()
+    for rows, code in ((changes(), OK), (connection_tests(), DEGRADED)):
+        for arguments, secret in rows:
+            with audited(secret):
+                expect_warning(n.ctl(*arguments, may_fail=True), code, secret)
+    expect(SECRET not in json.dumps(ctl_json(n, "audit", "--limit", 1000)), "a secret is audited")
+
+
+@case
+def the_stored_secret_works_at_the_new_destination():
+    site().ctl("ldap", "update", "corp", "--server", f"ldaps://{free_address()}")
+    with audited("bind_password"):
+        expect_warning(point_at_slapd(), OK, "bind_password")
+    ended(document(site(), "ldap", "sync", "corp"), created=1)
+
+
+@case
+def a_warning_leaves_the_note_and_the_json_intact():
+    n = site()
+    done = n.ctl("ldap", "update", "corp", "--server", slapd().uri, "--plaintext")
+    expect_warning(done, OK, "bind_password")
+    expect("note: passwords travel unencrypted" in done.stdout, done)
+    done = point_at_slapd("--plaintext=false", "-o", "json")
+    expect(json.loads(done.stdout)["notice"] == done.stderr.strip() != "", done)
+    expect(point_at_slapd().stderr == "", "a warning without a new destination")
+    update = ("ldap", "update", "corp", "--server", slapd().uri, "--bind-password-stdin")
+    expect(n.ctl(*update, stdin=MANAGER_PASSWORD).stderr == "", "a warning despite the secret")
+
+
+@case
+def http_axl_and_the_configuration_file_warn():
+    with audited("bind_password"):
+        expect(patch_directory().json()["notice"].startswith("warning: "), "HTTP")
+    for reference in UNUSABLE_REFERENCES:
+        with audited("bind_password"):
+            expect_warning(apply_file(reference), OK, "bind_password")
+    axl = Axl(site())
+    for operation, key in AXL_UPDATES:
+        with audited("bind_password"):
+            body = axl_envelope(operation, xml_of({**key, **axl_servers()}))
+            answer = axl.session.post(axl.url, data=body, timeout=60)
+            expect(answer.status_code == 200, answer.text)
+            expect("stored bind_password" in answer.headers["presenced-warning"], answer.headers)
+
+
+@case
+def the_setting_refuses_on_every_route():
+    n = site()
+    with strict():
+        before = objects_of(n)
+        for arguments, secret in changes() + connection_tests():
+            says(n.ctl(*arguments, may_fail=True), REFUSED, f"needs {secret} again", "-stdin")
+        answer = patch_directory()
+        expect(answer.status_code == 400 and "needs bind_password again" in answer.text, answer.text)
+        for reference, cause in zip(
+            UNUSABLE_REFERENCES, ("is required", "is not set", "cannot read"), strict=True
+        ):
+            says(apply_file(reference), REFUSED, cause)
+        for operation, key in AXL_UPDATES:
+            update = getattr(Axl(n), operation)
+            expect_fault("needs bind_password again", update, **key, **axl_servers())
+        expect(objects_of(n) == before, "a refused change was stored")
+        expect(point_at_slapd("--bind-password-stdin", stdin=MANAGER_PASSWORD).stderr == "")
+
+
+def readdress_on_terminal(address):
+    n = site()
+    (n.folder / address).mkdir()
+    command = (n.build / "presencectl", "--socket", n.folder / "run/admin.sock", "telephony",
+               "readdress", "t1", address)  # fmt: skip
+    line = shlex.join(map(str, command)) + "; echo exit=$?; cat"
+    return contextlib.closing(Terminal(n.folder / address, line))
+
+
+@case
+def readdress_prompts_only_with_the_setting():
+    with readdress_on_terminal(free_address()) as terminal:
+        expect("warning: " in terminal.wait("exit=0"), terminal.screen())
+    address = free_address()
+    with strict(), readdress_on_terminal(address) as terminal:
+        for prompt in ("Password for the AXL user", "Repeat the password"):
+            terminal.wait(prompt)
+            terminal.type(SECRET)
+        expect("warning" not in terminal.wait("exit=0"), terminal.screen())
+    expect(document(site(), "telephony", "show", "t1")["address"] == address)
+
+
+def ctl_with_token(n, token, *arguments):
+    return subprocess.run(
+        [n.build / "presencectl", "--node", n.address, "--ca", n.pki / "ca.pem", *arguments],
+        env={**os.environ, "PRESENCECTL_TOKEN": token}, stdin=subprocess.DEVNULL, text=True,
+        capture_output=True, timeout=60, check=False,
+    )  # fmt: skip
+
+
+@case
+def other_roles_are_refused():
+    n = site()
+    before = objects_of(n)
+    for role in OTHER_ROLES:
+        token = ctl_json(n, "apitoken", "add", role, "--role", role)["token"]
+        expect(patch_directory(token=token).status_code == 403, role)
+        body = {"servers": [f"ldaps://{free_address()}"]}
+        answer = admin_call(n, "/v1/ldapDirectories/corp:test", body, token=token)
+        expect(answer.status_code == 403, role, answer.text)
+    # Roles are ordered, and the last token is that of the highest below admin.
+    remote = functools.partial(ctl_with_token, n, token)
+    for arguments, _ in changes() + connection_tests():
+        says(remote(*arguments), REFUSED, "role admin")
+    says(remote("setting", "set", SETTING, "false"), REFUSED, "role admin")
+    for operation, key in AXL_UPDATES:
+        fault = expect_fault("", getattr(Axl(n, "reader"), operation), **key, **axl_servers())
+        expect(fault.status == 403, fault.status, fault)
+    after = objects_of(n)
+    expect({**after, "apitoken": None} == {**before, "apitoken": None}, "a change was stored")
+
+
+if __name__ == "__main__":
+    sys.exit(cases.main(stack.close))
