@@ -51,6 +51,17 @@ enum {
 };
 
 static void node_stop(struct presence_node *node, enum presence_node_exit why);
+static void node_replica_failed(int rc, const char *why, void *arg);
+
+/* After this, a read error leaves cluster_settings_get() with these settings. */
+static int node_load_settings(const struct presence_node *node, struct strbuf *why)
+{
+    struct cluster_settings settings;
+    const int rc = cluster_settings_load(&settings, replica_view(node->replica));
+    if (rc < 0)
+        strbuf_add_text(why, "the cluster settings cannot be read from the store");
+    return rc;
+}
 
 /* ---- Serving ---------------------------------------------------------------------------- */
 
@@ -117,6 +128,10 @@ static void node_try_serving(void *arg)
         log_info("node: waiting for presencectl cluster init");
         return;
     }
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const int loaded = node_load_settings(node, &why); /* it may have joined since its start */
+    if (loaded < 0)
+        node_replica_failed(loaded, why.data, node);
     if (node->config->role == NODE_CONFIG_WITNESS) {
         store__cluster_row__free_unpacked(cluster, NULL);
         atomic_cell_set(&node->phase, NODE_VOTING);
@@ -129,7 +144,6 @@ static void node_try_serving(void *arg)
     if (!status.is_ready)
         log_warn("node: no quorum, serving from local state",
                  LOG_U64("applied", status.applied_index), LOG_U64("log", status.last_index));
-    CLEANUP(strbuf_done) struct strbuf why = {0};
     const int rc = worker_set_open(node->workers, cluster->domain, &why);
     store__cluster_row__free_unpacked(cluster, NULL);
     for (unsigned i = 0; i < worker_set_worker_count(node->workers); i++)
@@ -158,7 +172,7 @@ static void node_replica_changed(void *arg)
     loop_call_send(node->main, node_try_serving, node);
 }
 
-/* Runs on the replication thread. Exits at once: nothing may be acknowledged any more, and a
+/* Runs on any thread. Exits at once: nothing may be acknowledged any more, and a
  * graceful shutdown is not worth that risk. */
 static void node_replica_failed(int rc, const char *why, void *arg)
 {
@@ -386,7 +400,7 @@ static void node_read_limits(struct cluster_limits *ret_limits, void *arg)
 {
     const struct presence_node *node = arg;
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, replica_view(node->replica));
+    cluster_settings_get(&settings, replica_view(node->replica));
     *ret_limits = (struct cluster_limits){.copy_rate = settings.copy_rate,
                                           .log_retention_ms = settings.log_retention_ms};
 }
@@ -420,6 +434,8 @@ static int node_open_replica(struct presence_node *node, struct strbuf *why)
                                           .seed = (uint32_t)monoclock_us() | 1,
                                           .keep_entries = node->config->limits.log_entries};
     rc = replica_open(&config, &events, &node->replica, why);
+    if (rc == 0)
+        rc = node_load_settings(node, why);
     return rc < 0 || !node->cluster ? rc : cluster_open(node->cluster, node->replica, why);
 }
 

@@ -236,7 +236,7 @@ static void worker_refreshed(void *arg)
     if (!w->c2s || w->parts)
         return;
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, replica_view(w->config.replica));
+    cluster_settings_get(&settings, replica_view(w->config.replica));
     const struct c2s_limits limits = worker_limits(w, &settings);
     c2s_service_set_limits(w->c2s, &limits);
     component_service_refresh(w->components, &limits);
@@ -276,7 +276,7 @@ static void worker_opened(void *arg)
     char why[128] = "";
 
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, replica_view(w->config.replica));
+    cluster_settings_get(&settings, replica_view(w->config.replica));
     worker_trust(w, settings.auth_trusted_networks);
     w->level = cluster_settings_log_level(replica_view(w->config.replica),
                                           (enum log_level)node->log.level);

@@ -124,7 +124,7 @@ static void worker_set_load_settings(struct im_settings *ret_settings, void *arg
     const struct worker_set *workers = arg;
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, replica_view(workers->config.replica));
+    cluster_settings_get(&settings, replica_view(workers->config.replica));
     *ret_settings = (struct im_settings){
         .sessions_max = settings.resources_max,
         .resume_window_ms = (uint32_t)settings.resume_window_ms,

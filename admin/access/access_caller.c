@@ -224,7 +224,7 @@ static bool access_caller_is_granted(const struct statedb_view *view, struct spa
         grant.stamp.login_ms = strtoull(arena_text(arena, digits), NULL, 16);
     } else {
         struct cluster_settings settings;
-        (void)cluster_settings_load(&settings, view);
+        cluster_settings_get(&settings, view);
         grant.stamp.login_ms = expires_us / 1000 - settings.admin_session_ms;
     }
     return grant_check(view, &grant) == GRANT_VALID;

@@ -69,7 +69,7 @@ static void login_admit(struct admin_hooks_login *check, struct rpc_call *call,
     const enum rpc_role role = directory_user_role(view, span_text(user));
     CLEANUP(strbuf_wipe) struct strbuf token = {0};
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     if (check->is_sso) { /* for the audit trail: the request names no user */
         (void)snprintf(call->caller.name, sizeof(call->caller.name), "%s", user);
         utf8_repair(call->caller.name);

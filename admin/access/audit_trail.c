@@ -124,7 +124,7 @@ static void audit_flush(struct wheel_timer *timer, void *arg)
         audit_wake(t, AUDIT_RETRY_MS);
         return;
     }
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     const bool has_syslog = audit_syslog_is_enabled(view);
     for (const struct audit_entry *e = t->first; e && !object_batch_is_full(&batch);
          e = e->next) {

@@ -266,7 +266,7 @@ static void contacts_row(struct job_run *run, const Presenced__Admin__V1__JobChu
 static void contacts_run_step(struct job_run *run)
 {
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, run->view);
+    cluster_settings_get(&settings, run->view);
     struct contacts_step step = {.roster_max = settings.roster_max,
                                  .domain = directory_domain_default(run->view, &run->scratch)};
     bulk_rows_step(run, JOB_RUN_STEP_ROWS, contacts_row, &step);

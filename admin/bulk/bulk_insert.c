@@ -300,7 +300,7 @@ static void insert_submit(struct rpc_call *call, const struct job_type *type)
         return;
     bulk_credentials_hash(call, type == &bulk_insert_type);
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, job_api_view(call));
+    cluster_settings_get(&settings, job_api_view(call));
     struct insert_upload *upload = arena_zeroed(&call->arena, sizeof(*upload));
     upload->type = type;
     upload->column = bulk_rows_column(ask->columns, ask->n_columns, "password");

@@ -153,7 +153,7 @@ static void federation_check(struct check_report *c)
     const struct statedb_view *view = replica_view(services->replica);
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     if (!settings.federation.is_enabled || services->node->kind != NODE_CONFIG_CENTRAL)
         return;
     if (!read_node_has_level(view, 1)) {

@@ -21,7 +21,7 @@ static void pws_admin_report(const struct pws_admin_query *query)
     const Presenced__Admin__V1__PwsStatus *status = &query->status;
     struct cluster_settings settings;
     size_t failing_count = 0;
-    (void)cluster_settings_load(&settings, replica_view(c->services->replica));
+    cluster_settings_get(&settings, replica_view(c->services->replica));
     if (c->services->node->listeners.pws_http.is_enabled)
         check_report_add(c, "pws.plain_http", CHECK_REPORT_WARN,
                          "use the HTTPS port, and disable listeners.pws_http",

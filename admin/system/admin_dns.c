@@ -118,7 +118,7 @@ static void dns_add_federation(struct dns_list *list, const struct redirect *s,
     struct cluster_settings settings;
     struct redirect nodes = *s;
 
-    (void)cluster_settings_load(&settings, replica_view(services->replica));
+    cluster_settings_get(&settings, replica_view(services->replica));
     for (size_t i = 0; i < nodes.count; i++) {
         nodes.nodes[i].port = plain->is_enabled ? (uint16_t)plain->port : 0;
         nodes.nodes[i].tls_port = direct->is_enabled ? (uint16_t)direct->port : 0;
@@ -194,7 +194,7 @@ struct admin_dns_uds admin_dns_uds_hosts(const struct services_context *services
     struct cluster_settings settings;
     size_t profile_count = 0;
 
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     (void)object_store_all(view, &kinds_telephony_profile, arena, &profiles, &profile_count);
     (void)object_store_all(view, &kinds_telephony_cluster, arena, &clusters, &uds.count);
     uds.is_remote = uds.count > 0;
@@ -290,7 +290,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
     dns_add_federation(&list, &s, &domains);
     dns_add_hosts(&list, &s, NULL);
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, replica_view(services->replica));
+    cluster_settings_get(&settings, replica_view(services->replica));
     if (!settings.upload_url[0])
         dns_add_hosts(&list, &s, "upload"); /* any node serves uploaded files */
     dns_add_uds(&list, &uds, &domains, uds.is_remote || s.count == 0);

@@ -110,7 +110,7 @@ static const struct settings_key *setting_find(struct rpc_call *call, const char
 static void setting_answer(struct rpc_call *call, const struct settings_key *key)
 {
     struct cluster_settings values;
-    (void)cluster_settings_load(&values, replica_view(services_context_of(call)->replica));
+    cluster_settings_get(&values, replica_view(services_context_of(call)->replica));
     rpc_call_finish(call, &setting_make(call, key, &values)->base);
 }
 

@@ -32,7 +32,7 @@ static struct capacity *alarm_assess(const struct services_context *services,
     struct capacity *c = arena_zeroed(arena, sizeof(*c));
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, replica_view(services->replica));
+    cluster_settings_get(&settings, replica_view(services->replica));
     c->node_sessions = settings.node_sessions;
     c->alarm_percent = settings.alarm_percent;
     capacity_assess(c, all->nodes, all->count);

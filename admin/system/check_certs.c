@@ -144,7 +144,7 @@ static void check_certs_upload(struct check_report *c, const struct certs_served
     CLEANUP(strbuf_done) struct strbuf host = {0};
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, replica_view(services->replica));
+    cluster_settings_get(&settings, replica_view(services->replica));
     if (!services->node->listeners.web.is_enabled || settings.upload_url[0] ||
         settings.upload_max == 0 || settings.upload_day_max == 0)
         return;
@@ -165,7 +165,7 @@ static void check_certs_rooms(struct check_report *c, const struct certs_served 
     CLEANUP(strbuf_done) struct strbuf host = {0};
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, replica_view(services->replica));
+    cluster_settings_get(&settings, replica_view(services->replica));
     strbuf_printf(&host, READ_ROOM_SERVICE "%s", domain);
     if (settings.federation.is_enabled && !check_certs_covers(served, host.data))
         check_report_add(c, "certs.rooms", CHECK_REPORT_WARN,

@@ -79,7 +79,7 @@ void check_dns_run(struct check_report *c)
     struct redirect nodes = {0};
     int rc = 0;
 
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     (void)redirect_read(view, 0, &nodes);
     /* With a single node, XMPP clients need no SRV records. */
     const bool needs_xmpp = nodes.count > 1 && services->node->kind == NODE_CONFIG_CENTRAL;

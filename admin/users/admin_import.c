@@ -147,7 +147,7 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
     struct import *import = call->user;
     struct hashmap seen = {0};
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     for (size_t i = 0; i < import->ask->n_rows; i++) {
         const Presenced__Admin__V1__ImportRow *row = import->ask->rows[i];
         struct object_error error;
@@ -200,7 +200,7 @@ void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
     }
 
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, replica_view(services->replica));
+    cluster_settings_get(&settings, replica_view(services->replica));
     call->gone = import_gone;
     import->hashing =
         password_hash_derive(services->pool, services->loop, settings.auth_iterations,

@@ -219,7 +219,7 @@ static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
 
     if (!services_context_has_directory(call))
         return;
-    (void)cluster_settings_load(&settings, replica_view(services_context_of(call)->replica));
+    cluster_settings_get(&settings, replica_view(services_context_of(call)->replica));
     if (!message_validate(ask, &settings, &call->arena, &error)) {
         object_rpc_fail(call, &error);
         return;

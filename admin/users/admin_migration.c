@@ -175,7 +175,7 @@ static void migration_import(struct rpc_call *call, const ProtobufCMessage *requ
         return;
     }
     module->call_count++;
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     struct migration_call *m = arena_zeroed(&call->arena, sizeof(*m));
     *m = (struct migration_call){.call = call,
                                  .module = module,

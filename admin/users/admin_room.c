@@ -378,8 +378,7 @@ static bool room_take_options(struct rpc_call *call, Store__RoomChange *change,
     }
     if (change->subject) {
         struct cluster_settings settings;
-        (void)cluster_settings_load(&settings,
-                                    replica_view(services_context_of(call)->replica));
+        cluster_settings_get(&settings, replica_view(services_context_of(call)->replica));
         change->subject->is_unarchived = !settings.has_archive;
     }
     if (is_empty && !change->config->is_persistent) {

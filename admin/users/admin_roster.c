@@ -90,7 +90,7 @@ void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     }
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, replica_view(services_context_of(call)->replica));
+    cluster_settings_get(&settings, replica_view(services_context_of(call)->replica));
     struct roster_link *link = arena_zeroed(&call->arena, sizeof(*link));
     link->user = user;
     link->contact = contact;

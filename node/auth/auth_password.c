@@ -5,6 +5,7 @@
 #include "base/event/pool.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/auth/auth_penalty.h"
 #include "node/auth/auth_state.h"
 #include "node/auth/fake_verifier.h"
@@ -153,11 +154,9 @@ int auth_password_find_account(struct auth_check *check)
 static int password_throttle(struct auth_check *check, uint64_t *ret_delay_ms)
 {
     const struct credentials *shared = check->service->shared;
-    Store__SettingRow *row = NULL;
-    if (read_setting(replica_view(shared->replica), "auth.trusted_networks", &row) >= 0)
-        (void)auth_penalty_trust_list(shared->penalty, span_text(row ? row->value : ""));
-    if (row)
-        store__setting_row__free_unpacked(row, NULL);
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, replica_view(shared->replica));
+    (void)auth_penalty_trust_list(shared->penalty, span_text(settings.auth_trusted_networks));
     return auth_penalty_ask_within(shared->penalty, check->key, &check->peer,
                                    loop_now_ms(check->service->loop), PASSWORD_DELAY_MAX_MS,
                                    ret_delay_ms);

@@ -9,6 +9,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/oauth/oauth_keys.h"
@@ -163,21 +164,15 @@ void credentials_offer(const struct credentials_context *context,
                        struct sasl_exchange_offer *offer)
 {
     const struct statedb_view *view = replica_view(context->shared->replica);
-    Store__SettingRow *row = NULL;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
     offer->kinds = directory_domain_uses_ldap(view, offer->domain) ? 0 : SCRAM_VERIFIER_ALL;
-    if (read_setting(view, "auth.scram_mechanisms", &row) == 1) {
-        offer->kinds &= verifier_record_named(span_text(row->value));
-        store__setting_row__free_unpacked(row, NULL);
-    }
-    offer->has_plain = true;
-    offer->has_oauth = oauth_keys_is_enabled(view) || oauth_keys_has_sources(view);
+    offer->kinds &= verifier_record_named(span_text(settings.auth_scram_mechanisms));
+    offer->has_plain = settings.auth_plain;
+    offer->has_oauth = settings.oauth_enabled || oauth_keys_has_sources(view);
     offer->has_vtg = true;
     offer->resolve = credentials_resolve;
     offer->resolve_arg = context;
-    if (read_setting(view, "auth.plain", &row) == 1) {
-        offer->has_plain = strcmp(row->value, "false") != 0;
-        store__setting_row__free_unpacked(row, NULL);
-    }
 }
 
 static struct span check_key(const uint64_t *number)

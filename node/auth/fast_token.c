@@ -12,6 +12,7 @@
 #include "base/util/container_of.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "node/auth/auth_account.h"
 #include "proto/auth/user_agent.h"
 #include "replication/raft/proposal.h"
@@ -21,7 +22,6 @@
 
 #define TOKEN_DAY_US  (UINT64_C(86400) * 1000000)
 #define TOKEN_LDAP_US (UINT64_C(1000000) * FAST_TOKEN_LDAP_LIFETIME_S)
-#define TOKEN_DAYS    30 /* default of auth.token_days */
 #define TOKEN_CLIENTS 20 /* clients with a token, per user */
 
 /* The steps of a check. Issuing a token is just a proposal and its answer.
@@ -115,13 +115,9 @@ static ProtobufCBinaryData token_bytes(const uint8_t *bytes, size_t size)
 
 static uint64_t fast_token_days(const struct fast_token *tokens)
 {
-    Store__SettingRow *row = NULL;
-    uint64_t days = TOKEN_DAYS;
-    if (read_setting(replica_view(tokens->replica), "auth.token_days", &row) == 1) {
-        days = strtoull(row->value, NULL, 10);
-        store__setting_row__free_unpacked(row, NULL);
-    }
-    return days;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, replica_view(tokens->replica));
+    return settings.auth_token_days;
 }
 
 bool fast_token_is_open(const struct fast_token *tokens)

@@ -90,7 +90,7 @@ void verifier_upgrade_start(struct auth_service *s, const struct auth_account *a
     if (missing == 0 || account->is_disabled || account->verifier_kinds == 0 ||
         account->credentials_index == 0)
         return;
-    (void)cluster_settings_load(&settings, replica_view(s->shared->replica));
+    cluster_settings_get(&settings, replica_view(s->shared->replica));
     struct upgrade_job *job = mem_zeroed(1, sizeof(*job));
     job->job =
         (struct pool_job){.done = {.deliver = upgrade_propose, .discard = upgrade_job_free},

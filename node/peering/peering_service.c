@@ -193,7 +193,7 @@ static void service_load(struct peering_service *s, bool has_links, struct arena
     struct peering_context *c = &s->context;
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, c->view);
+    cluster_settings_get(&settings, c->view);
     c->outage_ms = settings.peering_outage_ms;
     c->expiry_ms = settings.peering_expiry_ms;
     c->queue_max = settings.peering_queue_max;

@@ -47,6 +47,8 @@ int statedb_open(const char *path, bool may_create, struct statedb **ret_db, str
         return rc;
     struct statedb *db = mem_zeroed(1, sizeof(*db));
     rwlock_init(&db->lock);
+    rwlock_init(&db->memo.lock);
+    db->settings_version = 1;
     db->base = base;
     db->view.db = db->batch.db = db->batch.view.db = db;
     db->batch.view.batch = &db->batch;
@@ -69,6 +71,8 @@ void statedb_close(struct statedb *db)
     rowtable_done(&db->sealed);
     rowcache_done(&db->cache);
     rwlock_done(&db->lock);
+    rwlock_done(&db->memo.lock);
+    free(db->memo.value);
     free(db);
 }
 
@@ -80,6 +84,7 @@ struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *b
     rwlock_write(&db->lock);
     db->base = base;
     db->rows = db->sealed = (struct rowtable){0};
+    db->settings_version++;
     atomic_cell_set(&db->index, base->applied.index);
     if (db->observer)
         db->observer->exchanged(db->observer);
@@ -356,6 +361,8 @@ int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
         rwlock_write(&db->lock);
         readcache_forget_rows(db->base->cache, &b->rows);
         batch_notify(b, db->observer);
+        if (b->rows.order[KEYSPACE_SETTINGS].count > 0)
+            db->settings_version++;
         rowtable_take(&db->rows, &b->rows);
         atomic_cell_set(&db->index, index);
         rwlock_leave(&db->lock);

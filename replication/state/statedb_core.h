@@ -16,6 +16,7 @@
 #include "replication/state/rowtable.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_disk.h"
+#include "replication/state/statedb_memo.h"
 
 struct statedb_view {
     struct statedb *db;
@@ -39,8 +40,9 @@ struct statedb {
     struct statedb_view view;
     struct statedb_batch batch;
     struct rowcache cache; /* of the database, for reads through the batch */
+    struct statedb_memo memo;
 
-    /* Guards the six fields below and the base's last keys. Only the owning thread changes
+    /* Guards the seven fields below and the base's last keys. Only the owning thread changes
      * them, except for the row order and the observer. The two cells are read without the lock.
      * A thread that reads the base after unlocking must be registered as its reader. */
     struct rwlock lock;
@@ -50,6 +52,7 @@ struct statedb {
     struct rowtable sealed; /* being flushed: older than rows, newer than the database */
     struct statedb_disk *base;
     struct statedb_observer *observer;
+    uint64_t settings_version; /* statedb_memo_version() */
 
     struct statedb_applied applied; /* rows and database together */
     struct statedb_applied flushed; /* the database alone */

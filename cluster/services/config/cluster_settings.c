@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/config/cluster_settings.h"
 
+#include "base/util/err.h"
+#include "base/util/mem.h"
 #include "replication/read/read.h"
+#include "replication/state/statedb_memo.h"
 
 static const char *const levels[] = {"debug", "info", "warn", "error", NULL};
 
@@ -427,8 +430,65 @@ enum log_level cluster_settings_log_level(const struct statedb_view *view,
     return level;
 }
 
+/* Returns whether the memo has the settings of that version or a later one. */
+static bool cluster_settings_recall(struct statedb_memo *memo, uint64_t version,
+                                    struct cluster_settings *ret_settings)
+{
+    rwlock_read(&memo->lock);
+    const bool is_known = memo->value && memo->version >= version;
+    if (is_known)
+        *ret_settings = *(const struct cluster_settings *)memo->value;
+    rwlock_leave(&memo->lock);
+    return is_known;
+}
+
+static void cluster_settings_remember(struct statedb_memo *memo, uint64_t version,
+                                      const struct cluster_settings *s)
+{
+    rwlock_write(&memo->lock);
+    if (version > memo->version) {
+        if (!memo->value)
+            memo->value = mem_zeroed(1, sizeof(*s));
+        *(struct cluster_settings *)memo->value = *s;
+        memo->version = version;
+    }
+    rwlock_leave(&memo->lock);
+}
+
+/* Logs once for each version. */
+static void cluster_settings_report(struct statedb_memo *memo, uint64_t version, int rc)
+{
+    rwlock_write(&memo->lock);
+    const bool is_first = version > memo->failed_version;
+    if (is_first)
+        memo->failed_version = version;
+    rwlock_leave(&memo->lock);
+    if (is_first)
+        log_error("store: cannot read the cluster settings", LOG_RC(rc));
+}
+
 int cluster_settings_load(struct cluster_settings *s, const struct statedb_view *view)
 {
-    cluster_settings_reset(s);
-    return read_settings(view, cluster_settings_row, s);
+    struct statedb_memo *memo = statedb_memo_of(view);
+    const uint64_t version = statedb_memo_version(view);
+    struct cluster_settings stored;
+
+    if (version > 0 && cluster_settings_recall(memo, version, s))
+        return 0;
+    cluster_settings_reset(&stored);
+    const int rc = read_settings(view, cluster_settings_row, &stored);
+    if (rc < 0) {
+        cluster_settings_report(memo, version, rc);
+        return rc;
+    }
+    cluster_settings_remember(memo, version, &stored);
+    *s = stored;
+    return 0;
+}
+
+void cluster_settings_get(struct cluster_settings *s, const struct statedb_view *view)
+{
+    if (cluster_settings_load(s, view) < 0 &&
+        !cluster_settings_recall(statedb_memo_of(view), 0, s))
+        abort();
 }

@@ -2,8 +2,8 @@
 /* Cluster settings: replicated, identical on every node, and changed at run time through the
  * admin API. One table defines their names, defaults, ranges and help texts.
  *
- * A node reloads them when it sees a SETTING row in the change feed. The struct is plain data
- * and can be copied by assignment. Threads: any. */
+ * The rows are parsed once after each change, and the result stays with the store
+ * (statedb_memo.h). The struct is plain data and can be copied by assignment. Threads: any. */
 #pragma once
 
 #include <stdbool.h>
@@ -52,6 +52,12 @@ enum cluster_settings_visibility {
     CLUSTER_SETTINGS_VISIBILITY_COLLEAGUES,
     CLUSTER_SETTINGS_VISIBILITY_CONTACTS,
     CLUSTER_SETTINGS_VISIBILITY_OFF,
+};
+
+/* What a new user's IM address is made from. */
+enum cluster_settings_scheme {
+    CLUSTER_SETTINGS_SCHEME_USER_ID,
+    CLUSTER_SETTINGS_SCHEME_DIRECTORY_URI
 };
 
 /* Who may watch a user's busy lamp. */
@@ -171,7 +177,7 @@ struct cluster_settings {
     char pws_callback_networks[CLUSTER_SETTINGS_NETWORKS_SIZE];
     char pws_callback_ca_file[CLUSTER_SETTINGS_URL_SIZE];
     uint32_t pws_request_rate, pws_contacts_max;
-    uint32_t im_address_scheme; /* 0: user-id, 1: directory-uri */
+    uint32_t im_address_scheme; /* enum cluster_settings_scheme */
     uint64_t rename_forward_ms;
     bool oauth_enabled;
     bool uds_requires_authentication;
@@ -204,9 +210,15 @@ const char *cluster_settings_current_name(const char *name);
 /* Sets all defaults. */
 void cluster_settings_reset(struct cluster_settings *s);
 
-/* Loads the stored values over the defaults. Unknown or invalid rows count as unset. Returns 0,
- * or ERR_STORAGE or ERR_CORRUPT with *s holding what could be read. */
-int cluster_settings_load(struct cluster_settings *s, const struct statedb_view *view);
+/* Copies the stored values over the defaults. Unknown or invalid rows count as unset. Returns
+ * 0, or ERR_STORAGE or ERR_CORRUPT with *s unchanged. For callers that must not act on outdated
+ * values, such as those that delete data. */
+__attribute__((warn_unused_result)) int cluster_settings_load(struct cluster_settings *s,
+                                                              const struct statedb_view *view);
+
+/* The same, but a read error gives the last settings that any thread has read from this store.
+ * The node loads them before it starts, so there are some; without any the process aborts. */
+void cluster_settings_get(struct cluster_settings *s, const struct statedb_view *view);
 
 /* This node's log level: the cluster's log.level if it is set, otherwise `standard`. */
 enum log_level cluster_settings_log_level(const struct statedb_view *view,

@@ -21,12 +21,9 @@ enum { RENAME_COMMAND_LEVEL = 2 };
 
 bool directory_address_uses_uri(const struct statedb_view *view)
 {
-    Store__SettingRow *row = NULL;
-    if (read_setting(view, DIRECTORY_ADDRESS_SCHEME, &row) != 1)
-        return false;
-    const bool is_uri = strcmp(row->value, "directory-uri") == 0;
-    store__setting_row__free_unpacked(row, NULL);
-    return is_uri;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    return settings.im_address_scheme == CLUSTER_SETTINGS_SCHEME_DIRECTORY_URI;
 }
 
 const char *directory_address_derive(const struct statedb_view *view,
@@ -225,7 +222,7 @@ void directory_address_finish(struct object_edit *edit)
 
     if (!former || strcmp(user->address, former->address) == 0)
         return;
-    (void)cluster_settings_load(&settings, edit->view);
+    cluster_settings_get(&settings, edit->view);
     edit->op->former_key = arena_text(&batch->arena, span_text(former->address));
     edit->op->rename = object_value_new(&store__user_rename__descriptor, &batch->arena);
     edit->op->rename->forward_s = settings.rename_forward_ms / 1000;

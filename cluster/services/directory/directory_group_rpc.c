@@ -180,7 +180,7 @@ void directory_group_rpc_assign(struct rpc_call *call, const ProtobufCMessage *r
     struct cluster_settings settings;
     if (!target)
         return;
-    (void)cluster_settings_load(&settings, group_store(call));
+    cluster_settings_get(&settings, group_store(call));
     set.user = remove.user = (char *)(uintptr_t)user;
     set.contact_group = remove.contact_group = target->id;
     set.items_max = settings.roster_max;

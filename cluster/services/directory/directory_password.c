@@ -20,7 +20,7 @@ void directory_password_settings(const struct statedb_view *view, const char *ad
     Store__UserRow *account = NULL;
     bool is_privileged = !address;
 
-    (void)cluster_settings_load(ret_settings, view); /* defaults on a read error */
+    cluster_settings_get(ret_settings, view);
     if (address && read_user(view, span_text(address), &account) == 1) {
         is_privileged = account->role[0];
         store__user_row__free_unpacked(account, NULL);

@@ -2,6 +2,7 @@
 #include "cluster/services/directory/directory_profile.h"
 
 #include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/directory/directory_user.h"
 #include "replication/read/read.h"
 #include "replication/read/read_item.h"
@@ -13,16 +14,9 @@
 
 enum cluster_settings_visibility directory_profile_visibility(const struct statedb_view *view)
 {
-    enum cluster_settings_visibility visibility = CLUSTER_SETTINGS_VISIBILITY_OFF;
-    Store__SettingRow *row = NULL;
-    const int rc = read_setting(view, CLUSTER_SETTINGS_VISIBILITY, &row);
-
-    if (rc == 0 || (rc == 1 && strcmp(row->value, "colleagues") == 0))
-        visibility = CLUSTER_SETTINGS_VISIBILITY_COLLEAGUES;
-    else if (rc == 1 && strcmp(row->value, "contacts") == 0)
-        visibility = CLUSTER_SETTINGS_VISIBILITY_CONTACTS;
-    store__setting_row__free_unpacked(row, NULL);
-    return visibility;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    return (enum cluster_settings_visibility)settings.visibility;
 }
 
 static bool profile_has_account(const struct statedb_view *view, struct span user,

@@ -26,7 +26,7 @@ const char *ils_setup_obstacle(const struct node_config *node, const struct stat
 
     if (node->kind != NODE_CONFIG_TELEPHONY)
         return "ILS runs only between telephony clusters, and this is a central cluster";
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     if (!peer_info_is_name(settings.cluster_id))
         return "for ILS, the setting cluster.id may have only letters, digits, '.', '_' and "
                "'-'";
@@ -123,7 +123,7 @@ static Peering__IlsCluster *ils_setup_own(const struct object_edit *edit,
     Peering__IlsMember first = PEERING__ILS_MEMBER__INIT;
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, edit->view);
+    cluster_settings_get(&settings, edit->view);
     first.cluster_id = arena_text(edit->arena, span_text(settings.cluster_id));
     first.endpoints = arena_zeroed(edit->arena, sizeof(void *));
     first.endpoints[first.n_endpoints++] = peer_info_endpoint(edit->node, edit->arena);

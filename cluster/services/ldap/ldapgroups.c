@@ -302,7 +302,7 @@ bool ldapgroups_apply(struct ldapsync *s)
     if (hashmap_count(&s->teams) == 0 || s->run->job->dry_run)
         return true;
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, s->run->view);
+    cluster_settings_get(&settings, s->run->view);
     struct groups_step step = {.sync = s,
                                .teams_max = s->has_level_2 ? APPLY_TEAM_TEAMS_MAX
                                                            : APPLY_TEAM_LEVEL_1_TEAMS_MAX,

@@ -162,7 +162,7 @@ void oauth_check_run(struct check_report *c)
     struct cluster_settings settings;
     void *clients = NULL;
     size_t client_count = 0;
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     if (services->node->kind == NODE_CONFIG_CENTRAL) {
         const unsigned offered =
             verifier_record_named(span_text(settings.auth_scram_mechanisms));

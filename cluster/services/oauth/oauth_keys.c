@@ -6,6 +6,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
+#include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/oauth/oauth_sharing.h"
 #include "cluster/services/object/object_batch.h"
 #include "cluster/services/object/object_store.h"
@@ -18,12 +19,9 @@
 
 bool oauth_keys_is_enabled(const struct statedb_view *view)
 {
-    Store__SettingRow *row = NULL;
-    if (read_setting(view, "oauth.enabled", &row) != 1)
-        return false;
-    const bool is_enabled = strcmp(row->value, "true") == 0;
-    store__setting_row__free_unpacked(row, NULL);
-    return is_enabled;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    return settings.oauth_enabled;
 }
 
 static bool keys_note_any(const void *object, void *arg)

@@ -263,7 +263,7 @@ static size_t rotation_stage_old(const struct rotation_job *job,
                                  const struct oauth_key_list *own, struct object_batch *batch)
 {
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, replica_view(job->services->replica));
+    cluster_settings_get(&settings, replica_view(job->services->replica));
     size_t count = 0;
     for (size_t i = 0; i < own->count; i++) {
         Presenced__Admin__V1__TokenKey *row = own->rows[i];

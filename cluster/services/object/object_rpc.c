@@ -259,7 +259,7 @@ static bool object_call_has_password(struct rpc_call *call, struct object_call *
         c->password.password =
             span_text(object_value_text(c->edit.object, field->name, 0, NULL));
         if (c->password.password.size > 0) {
-            (void)cluster_settings_load(&settings, c->edit.view);
+            cluster_settings_get(&settings, c->edit.view);
             (void)password_hash_derive(services->pool, services->loop, settings.auth_iterations,
                                        &c->password, 1, object_call_hashed, call);
             return false;

@@ -76,7 +76,7 @@ Peering__ClusterInfo *peer_info_own(const struct statedb_view *view, struct aren
     (void)info_add_domain(strbuf_span(&service), NULL, &b);
     store__cluster_row__free_unpacked(cluster, NULL);
     (void)read_object_list(view, READ_OBJECT_DOMAIN, SPAN(""), SPAN(""), info_add_domain, &b);
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     b.is_named = strcmp(settings.cluster_id, "StandAloneCluster") != 0;
     b.info->name = arena_text(arena, span_text(settings.cluster_id));
     (void)read_node_table(view, info_add_node, &b);

@@ -164,7 +164,7 @@ void peer_status_check(struct check_report *c)
     const struct read_peer_list all = read_peer_all(view, &arena);
     struct cluster_settings settings;
 
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     status_check_listeners(c, view, &arena);
     for (size_t i = 0; i < all.count; i++)
         status_check_peer(c, peer_status_of(view, all.rows[i], &arena),

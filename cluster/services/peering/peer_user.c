@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 
+#include "cluster/services/config/cluster_settings.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
 
@@ -44,12 +45,9 @@ static char *shared_key(struct span text, struct arena *arena)
 
 bool peer_user_allows_search(const struct statedb_view *view)
 {
-    Store__SettingRow *row = NULL;
-    if (read_setting(view, "search.allowed", &row) != 1)
-        return true;
-    const bool is_allowed = strcmp(row->value, "all") == 0;
-    store__setting_row__free_unpacked(row, NULL);
-    return is_allowed;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, view);
+    return settings.search_allowed == CLUSTER_SETTINGS_SEARCH_ALL;
 }
 
 bool peer_user_is_searchable(const Peering__DirectoryEntry *entry)

@@ -113,7 +113,7 @@ static void push_check(struct check_report *c)
     struct cluster_settings settings;
     size_t count = 0;
 
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     (void)object_store_all(view, &kinds_push_app, &arena, &apps, &count);
     if (!is_enabled && count)
         check_report_add(c, "push.enabled", CHECK_REPORT_WARN,

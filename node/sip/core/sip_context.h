@@ -39,7 +39,7 @@ struct sip_context {
     struct xml_document_parser *xml; /* for the parsers of bodies */
     struct phone_users *users;
 
-    uint64_t settings_index, settings_hash;
+    uint64_t settings_version;
     struct sip_random *random;
     struct sip_locator *locator;
     struct sip_transport *transport;

@@ -70,7 +70,7 @@ static void axl_ils_get_config(struct axl_call *call)
             axl_ils_finish_config(call, list->clusters[i]);
             return;
         }
-    (void)cluster_settings_load(&settings, axl_call_view(call));
+    cluster_settings_get(&settings, axl_call_view(call));
     own.cluster_id = settings.cluster_id;
     own.role = arena_text(call->arena, SPAN("standalone"));
     if (!id[0] || ils_store_is_same(own.cluster_id, id))

@@ -329,7 +329,7 @@ static void axl_list_services(struct axl_call *call)
     struct cluster_settings settings;
     if (!servers)
         return;
-    (void)cluster_settings_load(&settings, axl_call_view(call));
+    cluster_settings_get(&settings, axl_call_view(call));
     for (size_t i = 0; i < servers->topology.count; i++)
         for (size_t n = 0;
              (record = axl_service_record(call, &servers->topology.nodes[i], &settings, n));
@@ -353,7 +353,7 @@ static void axl_get_service(struct axl_call *call)
         if (!only)
             return;
     }
-    (void)cluster_settings_load(&settings, axl_call_view(call));
+    cluster_settings_get(&settings, axl_call_view(call));
     for (size_t i = 0; i < servers->topology.count; i++) {
         const struct topology_node *node = &servers->topology.nodes[i];
         for (size_t n = 0; (record = axl_service_record(call, node, &settings, n)); n++)

@@ -40,7 +40,7 @@ static void epas_serve_request(struct httpd_request *request)
     if (op->access != EPAS_ACCESS_PUBLIC &&
         !epas_session_verify(call, op->access == EPAS_ACCESS_ANY))
         return;
-    (void)cluster_settings_load(&call->settings, call->view);
+    cluster_settings_get(&call->settings, call->view);
     strbuf_printf(&text, "epas:%s-resp", op->name);
     soap_envelope_begin(&call->out, call->envelope.version);
     xml_builder_open(&call->out, arena_text(call->arena, strbuf_span(&text)));

@@ -45,7 +45,7 @@ static void pws_service_register_metrics(struct pws_service *s)
 void pws_service_refresh(struct pws_service *service)
 {
     const bool was_approved = service->settings.roster_auto_accept;
-    (void)cluster_settings_load(&service->settings, replica_view(service->web.replica));
+    cluster_settings_get(&service->settings, replica_view(service->web.replica));
     if (was_approved == service->settings.roster_auto_accept)
         return;
     struct pws_entry *e = NULL;
@@ -108,7 +108,7 @@ static void pws_service_ticked(struct wheel_timer *timer, void *arg)
 void pws_service_open(struct pws_service *service, struct im *im)
 {
     pws_service_register_metrics(service);
-    (void)cluster_settings_load(&service->settings, replica_view(service->web.replica));
+    cluster_settings_get(&service->settings, replica_view(service->web.replica));
     service->client = webclient_new(service->web.loop);
     service->hub = im_hub_open(im, service->web.loop);
     pws_store_open(service);

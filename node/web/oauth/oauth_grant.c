@@ -27,7 +27,7 @@ static void grant_issue(struct oauth_call *call, bool has_refresh_token, uint64_
     struct auth_keyring *keyring = auth_service_keyring(call->web->auth);
     struct jwt_claims claims = auth_token_new_claims(&call->token.account, call->arena);
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, call->view);
+    cluster_settings_get(&settings, call->view);
     const uint64_t lifetime_s = settings.oauth_access_token_ms / 1000;
     claims.id = call->token.claims.id;
     claims.login_ms = call->token.claims.login_ms;
@@ -191,7 +191,7 @@ static void grant_by_refresh_token(struct oauth_call *call)
     if (!grant_verify(call, "refresh_token", JWT_TOKEN_REFRESH))
         return;
     /* A shorter lifetime also applies to the tokens that were issued before the change. */
-    (void)cluster_settings_load(&settings, call->view);
+    cluster_settings_get(&settings, call->view);
     const struct jwt_claims *claims = &call->token.claims;
     const uint64_t first_s = claims->generation ? claims->login_ms / 1000 : claims->issued_s;
     if (first_s + settings.oauth_refresh_token_ms / 1000 <= monoclock_wall_us() / 1000000) {

@@ -45,7 +45,7 @@ struct xml_node *server_info(const struct statedb_view *view, struct arena *aren
     struct xml_node *form =
         dataform_new(arena, "result", "http://jabber.org/network/serverinfo");
 
-    (void)cluster_settings_load(&settings, view); /* defaults on a read error */
+    cluster_settings_get(&settings, view);
     if (settings.has_temporary_presence)
         xml_node_set(arena, xml_node_add_new(arena, query, "feature", XMPP_NS_DISCO_INFO),
                      "var", SPAN(XMPP_NS_TEMP_PRESENCE));

@@ -183,7 +183,7 @@ static bool account_is_own(const struct xmpp_session *f, struct span username)
 static void account_remove(struct xmpp_iq *iq)
 {
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, xmpp_iq_view(iq));
+    cluster_settings_get(&settings, xmpp_iq_view(iq));
     if (settings.has_removal && iq->xmpp->admin)
         iq_command_remove_account(iq);
     else

@@ -43,7 +43,7 @@ void iq_extdisco_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         xmpp_iq_fail(iq, STANZA_ERROR_BAD_REQUEST);
         return;
     }
-    (void)cluster_settings_load(&settings, xmpp_iq_view(iq)); /* defaults on a read error */
+    cluster_settings_get(&settings, xmpp_iq_view(iq));
     const bool is_all = request == EXTDISCO_SERVICES;
     struct xml_node *answer =
         services_answer(iq, &settings, &wanted, is_all ? "services" : "credentials");

@@ -176,7 +176,7 @@ void iq_search_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     struct search_stanza wanted;
     struct cluster_settings settings;
-    (void)cluster_settings_load(&settings, xmpp_iq_view(iq));
+    cluster_settings_get(&settings, xmpp_iq_view(iq));
     if (!search_is_allowed(iq, &settings)) {
         xmpp_iq_fail(iq, settings.search_allowed == CLUSTER_SETTINGS_SEARCH_ADMINS
                              ? STANZA_ERROR_FORBIDDEN

@@ -41,7 +41,7 @@ static uint64_t upload_max(const struct cluster_settings *settings)
 
 static void upload_settings(const struct xmpp_iq *iq, struct cluster_settings *ret_settings)
 {
-    (void)cluster_settings_load(ret_settings, xmpp_iq_view(iq));
+    cluster_settings_get(ret_settings, xmpp_iq_view(iq));
 }
 
 void iq_upload_list(const struct xmpp_iq *iq, struct xml_node *items)

@@ -247,7 +247,8 @@ static bool get_is_expired(const struct upload_get *g)
     const struct statedb_view *view = replica_view(g->place->replica);
     struct cluster_settings settings;
 
-    return cluster_settings_load(&settings, view) == 0 && settings.upload_keep_days > 0 &&
+    cluster_settings_get(&settings, view);
+    return settings.upload_keep_days > 0 &&
            g->label.created_us + settings.upload_keep_days * GET_DAY_US < monoclock_wall_us();
 }
 

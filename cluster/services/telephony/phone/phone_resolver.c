@@ -146,7 +146,7 @@ static void hosts_work(struct pool_job *job)
     struct cluster_settings settings;
     size_t stored_count = 0;
 
-    (void)cluster_settings_load(&settings, view);
+    cluster_settings_get(&settings, view);
     for (size_t i = 0; i < names.count; i++)
         if (!hosts_resolve_one(run, settings.dns_servers, names.at[i]))
             break;

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/state/statedb_memo.h"
+
+#include "replication/state/statedb_core.h"
+
+struct statedb_memo *statedb_memo_of(const struct statedb_view *view)
+{
+    return &view->db->memo;
+}
+
+uint64_t statedb_memo_version(const struct statedb_view *view)
+{
+    if (view->batch)
+        return 0;
+    rwlock_read(&view->db->lock);
+    const uint64_t version = view->db->settings_version;
+    rwlock_leave(&view->db->lock);
+    return version;
+}
