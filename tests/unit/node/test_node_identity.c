@@ -30,7 +30,7 @@ static void the_id_is_generated_once_and_persisted(void **state)
 
 struct identity_case {
     const char *name;
-    const char *text; /* of the file node-id */
+    const char *text; /* content of the file node-id */
     int expected;
     uint64_t id;
 };

@@ -19,7 +19,7 @@
 static const struct ports_case {
     const char *name;
     size_t offset;
-    bool is_witness_free; /* a witness does not listen there */
+    bool is_witness_free; /* a witness does not use this port */
 } cases[] = {
     {LISTENER(admin), false}, {LISTENER(link), false}, {LISTENER(xmpp), true},
     {LISTENER(xmpps), true},  {LISTENER(web), true},   {LISTENER(component), true},

@@ -32,7 +32,7 @@ struct client {
     uint64_t done_count;
     uint64_t stamp_us, index;
     int acked_fd;          /* acknowledged numbers are written here; -1: none */
-    int rc;                /* of the first refusal */
+    int rc;                /* error of the first refusal */
     struct wakeup *wakeup; /* closed at the end, if open */
     uint64_t heard;
     const Store__Command *command; /* if set, proposed instead of settings */
@@ -425,7 +425,7 @@ static void proposals_in_flight_are_limited(void **state)
     replica_free(r);
 
     config.in_flight_max = 0;
-    config.in_flight_size_max = 100; /* less than two entries */
+    config.in_flight_size_max = 100; /* too small for two entries */
     r = replica_of(&config);
     struct replica_status status;
     do /* wait: its startup entry counts too */
@@ -536,7 +536,7 @@ static void the_receive_queue_has_a_size_limit(void **state)
     free(bytes);
 }
 
-/* ---- Killed at any moment ------------------------------------------------------------- */
+/* ---- SIGKILL at a random point ----------------------------------------------------------- */
 
 /* The child process that is killed: proposes numbers from `from` on until then. */
 static int run_child(const char *dir, uint64_t from, int acked_fd)

@@ -17,7 +17,7 @@
 static struct tempdir store_dir;
 static struct replica *replica;
 static struct pool *pool;
-static struct loop *fence_loop; /* never runs */
+static struct loop *fence_loop; /* this loop never runs */
 static struct credentials *credentials;
 
 /* ---- Filling the store ---------------------------------------------------------------- */
@@ -151,7 +151,7 @@ struct asker {
     struct credentials_context *context;
     struct credentials_check *check;
     struct sasl_exchange exchange;
-    enum sasl_exchange_action next; /* the answer */
+    enum sasl_exchange_action next; /* the result */
     uint64_t delay_ms, asked_ms, answered_ms;
     unsigned answer_count;
     bool is_cancelled;
@@ -245,7 +245,7 @@ static void fence_dropped(struct message *message)
     free(message);
 }
 
-/* A login can leave a job behind that completes the account's verifiers. */
+/* Waits for pool jobs: a login can queue one that derives the account's missing verifiers. */
 static void wait_for_the_pool(void)
 {
     struct fence *fence = calloc(1, sizeof(*fence));

@@ -78,7 +78,7 @@ static void the_rate_adapts_to_event_loop_load(void **state)
         uint64_t turn_us;
         size_t job_count;
         bool has_crowd;
-        int want; /* sign of the change */
+        int want; /* expected sign of the rate change */
     } rows[] = {
         {"low load, logins waiting", 1, LOGIN_LIMIT_JOBS, true, 1},
         {"low load, no logins waiting", 1, 0, false, 0},

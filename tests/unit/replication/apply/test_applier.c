@@ -131,7 +131,8 @@ static void an_unparsable_command_is_malformed_and_uses_its_sequence(void **stat
     assert_int_equal(statedb_batch_commit(batch, s.index, 1), 0);
     const Store__Command nothing = STORE__COMMAND__INIT;
     assert_int_equal(store_apply(&s, &nothing).outcome, MALFORMED);
-    assert_int_equal(set_number(&s, 5, 1, 1, 1).outcome, MALFORMED); /* the same sequence */
+    /* a retry of the first proposal */
+    assert_int_equal(set_number(&s, 5, 1, 1, 1).outcome, MALFORMED);
     store_close(&s);
 }
 

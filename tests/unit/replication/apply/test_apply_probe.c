@@ -31,7 +31,7 @@ static void add_value(struct span value, void *arg)
     strbuf_printf(arg, "%.*s,", (int)value.size, value.ptr);
 }
 
-/* "register|1,2,3,|sum" of a key. */
+/* Formats a key's register, list and counter as "register|1,2,3,|sum". */
 static void describe(const struct store *s, const char *key, struct strbuf *out)
 {
     struct strbuf value = {0};

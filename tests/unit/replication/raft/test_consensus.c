@@ -76,8 +76,8 @@ static void three_voters_replicate_the_same_log(void **state)
     for (int i = 0; i < 50; i++) {
         world_propose(w, leader, "entry", 3, 0);
         world_settle(w);
-        /* Fence k (ADR 0007): followers learn the commit index without waiting for another
-         * entry or a heartbeat. */
+        /* Fence k (a libraft workaround): followers learn the commit index without waiting for
+         * another entry or a heartbeat. */
         for (size_t k = 0; k < 3; k++)
             assert_int_equal(w->nodes[k].applied, leader->last);
     }

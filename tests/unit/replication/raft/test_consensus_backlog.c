@@ -99,7 +99,8 @@ static void compaction_ends_a_backlog(void **state)
     world_free(w);
 }
 
-/* Fence o (ADR 0007). */
+/* Fence o (a libraft workaround): the leader's snapshot offer is answered even if the first
+ * acknowledgement is lost. */
 static void a_lost_acknowledgement_costs_no_second_snapshot(void **state)
 {
     (void)state;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The fences (guards) around libraft, each against a case that the library alone gets wrong.
- * ADR 0007 lists them by letter. */
+/* The libraft workarounds, each against a case that the library alone gets wrong. The sources
+ * in replication/raft label them "fence a" to "fence o". */
 #include "tests/support/consensusworld.h"
 
 static void fence_a_configuration_change_keeps_its_index(void **state)
@@ -44,7 +44,7 @@ static void fence_a_configuration_change_keeps_its_index(void **state)
                                         .entry_count = 1},
             0);
     assert_int_equal(w->nodes[0].last, 3);
-    assert_int_equal(w->nodes[0].truncated_from, 0); /* consumed by the durable step */
+    assert_int_equal(w->nodes[0].truncated_from, 0); /* reset by the durable step */
     assert_int_equal(consensus_membership(w->nodes[0].core)->count, 3);
     strbuf_done(&four);
     world_free(w);
@@ -89,7 +89,7 @@ static void fence_b_no_change_before_the_own_term_commits(void **state)
     w = world_new(1);
     w->nodes[1].is_slow = false;
     world_crash(&w->nodes[0]);
-    w->nodes[0].is_slow = true; /* its own barrier is not durable */
+    w->nodes[0].is_slow = true; /* its no-op entry is not durable */
     assert_int_equal(world_boot(w, &w->nodes[0]), 0);
     assert_false(consensus_is_settled(w->nodes[0].core));
     world_step(w, &w->nodes[0], member(CONSENSUS_MEMBER_SET, 2, MEMBERSHIP_STANDBY), ERR_FULL);

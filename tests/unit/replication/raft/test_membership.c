@@ -7,7 +7,7 @@
 struct parse_case {
     const char *name;
     struct span bytes;
-    int expected; /* rc, or the number of members */
+    int expected; /* the error, or the number of members */
 };
 
 #define COUNT_1 "\1\1\0\0\0\0\0\0\0"

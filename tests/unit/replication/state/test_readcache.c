@@ -5,7 +5,7 @@
 #include "base/util/err.h"
 #include "replication/state/readcache.h"
 
-/* The hash is given, so that a test decides which keys collide. */
+/* Takes the hash as an argument, so that a test decides which keys collide. */
 static struct readcache_lookup lookup_of(const char *key, uint64_t hash)
 {
     return (struct readcache_lookup){

@@ -78,7 +78,7 @@ static void published(void *arg, int rc, struct span etag)
         (void)snprintf(answer.etag, sizeof(answer.etag), "%.*s", SPAN_ARG(etag));
 }
 
-/* activities < 0: without state. */
+/* Publishes on a node and returns the result. activities < 0: no presence state. */
 static int publish(int node, struct publication_request request, int activities)
 {
     const struct presence_state_tuple tuple = {.id = SPAN("t"), .is_open = true};
@@ -124,7 +124,7 @@ static void a_publication_reaches_sessions_and_watchers_on_other_nodes(void **st
     UNTIL(imclient_times(&test->a2, "P " ALICE "/published available -1") > 0);
     assert_int_equal(publish_with(N2, answer.etag, PRESENCE_STATE_AWAY, 1), 0);
     await_event("active:away");
-    await_event("active:offline"); /* it expires */
+    await_event("active:offline"); /* the publication expires */
     imclient_await(&test->b, "P " ALICE "/published unavailable");
     watcher_stop(&w);
 }
@@ -164,7 +164,7 @@ static void a_request_is_repeated_after_its_node_failed(void **state)
     imcluster_kill(&test->c, N1);
     assert_int_equal(publish_with(N2, first, -1, 60), 0);
     memcpy(first, answer.etag, sizeof(first));
-    assert_int_equal(publish_with(N2, first, -1, 0), 0); /* and this one */
+    assert_int_equal(publish_with(N2, first, -1, 0), 0); /* this answer is lost too */
     imcluster_kill(&test->c, N2);
     assert_int_equal(publish_with(N3, first, -1, 0), 0);
 }

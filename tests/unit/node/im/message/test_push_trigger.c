@@ -81,7 +81,8 @@ static void an_acknowledged_message_is_not_counted(void **state)
 
 static void a_restarted_node_counts_pending_messages(void **state)
 {
-    /* A successor counts only recent messages, so a restart that took too long is repeated. */
+    /* A restarted node counts only recent messages, so the test retries if the restart took too
+     * long. */
     for (int attempt = 0; attempt < 10; attempt++) {
         const unsigned before = unreached_count();
         const uint64_t sent_ms = monoclock_ms();

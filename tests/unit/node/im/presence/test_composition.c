@@ -31,7 +31,8 @@ struct source {
 static const struct row {
     const char *name;
     struct source sources[4];
-    const char *wanted; /* summary, note, tuples, the publications' summary, flags */
+    /* expected: summary, note, tuple count, summary of the publications, flags */
+    const char *wanted;
     bool is_always_shown;
 } rows[] = {
     {"nothing", {{0}}, "offline '' 0 -", false},
@@ -90,7 +91,7 @@ static const struct row {
      {{PHONE, "p", OPEN, CALL, NULL}},
      "offline '' 0 -",
      false},
-    {"unless the setting shows it",
+    {"a setting shows a phone while signed out",
      {{PHONE, "p", OPEN, CALL, NULL}},
      "on-the-phone '' 1 on-the-phone",
      true},

@@ -221,7 +221,7 @@ static void a_group_without_presence_gives_no_access(void **state)
     xmppclient_wants(&carol, ">la<");
 }
 
-/* The newest session acknowledges nothing, so its pushes wait. */
+/* The newest session acknowledges nothing, so its roster pushes are queued. */
 static void a_stalled_session_delays_no_last_item_of_another(void **state)
 {
     enum { QUEUE_FULL = 1000 };
@@ -425,7 +425,7 @@ static void resumed_client_gets_no_event_twice(void **state)
     xmppclient_done(&again);
 }
 
-/* XEP-0398: the hash of the avatar is in every presence, and changes with it. */
+/* XEP-0398: every presence carries the avatar hash, and is resent when that changes. */
 static void presence_names_the_avatar(void **state)
 {
     (void)state;
@@ -464,7 +464,7 @@ static void newest_events_are_remembered(void **state)
     assert_false(live_session_has_event(&l, 1, UINT64_MAX)); /* the oldest was evicted */
     assert_true(live_session_has_event(&l, 2, 102));
     assert_false(live_session_has_event(&l, 2, 101)); /* h is below that stanza */
-    live_session_add_event(&l, 2, 200);               /* it was sent again */
+    live_session_add_event(&l, 2, 200);               /* resent as stanza 200 */
     assert_false(live_session_has_event(&l, 2, 102));
     live_session_add_event(&l, 50, 300);
     assert_true(live_session_has_event(&l, 50, 300));

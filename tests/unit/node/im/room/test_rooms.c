@@ -192,7 +192,7 @@ static size_t rooms_known(void)
 }
 
 /* A session that becomes unavailable or ends leaves its rooms. An empty room uses no memory. */
-static void sessions_leave_with_their_presence(void **state)
+static void unavailable_presence_leaves_all_rooms(void **state)
 {
     (void)state;
     open_room("");
@@ -291,7 +291,7 @@ static void an_occupant_with_two_sessions_is_listed_once(void **state)
 }
 
 /* Repeated leaves with large status texts use bounded memory. */
-static void departures_have_a_limit(void **state)
+static void the_departure_log_has_a_size_limit(void **state)
 {
     static char words[8 << 10];
     static struct im_worker worker;
@@ -349,12 +349,12 @@ int main(void)
         ROOMS_TEST(a_message_reaches_each_occupant_once),
         ROOMS_TEST(private_messages_obey_the_block_list),
         ROOMS_TEST(iqs_are_relayed_between_occupants),
-        ROOMS_TEST(sessions_leave_with_their_presence),
+        ROOMS_TEST(unavailable_presence_leaves_all_rooms),
         ROOMS_TEST(resumed_client_misses_nothing),
         ROOMS_TEST(occupants_catch_up_after_a_feed_trim),
         ROOMS_TEST(an_occupant_with_two_sessions_is_listed_once),
         ROOMS_TEST(addresses_of_the_service),
-        cmocka_unit_test(departures_have_a_limit),
+        cmocka_unit_test(the_departure_log_has_a_size_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

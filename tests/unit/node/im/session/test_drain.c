@@ -35,7 +35,7 @@ static void clients_resume_on_another_node(void **state)
     struct test *t = *state;
     imcluster_sign_in(&t->c, &t->a, N1, "alice", "x");
     imcluster_sign_in(&t->c, &t->b, N2, "bob", "y");
-    imclient_bind(&t->carol, &t->c.nodes[N2], "carol", "z"); /* cannot resume */
+    imclient_bind(&t->carol, &t->c.nodes[N2], "carol", "z"); /* has no stream management */
     imclient_await(&t->a, "P " BOB "/y available 0");
 
     second_becomes(t, STORE__NODE_CONDITION__CONDITION_FAILING_OVER);

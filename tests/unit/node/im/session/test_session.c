@@ -74,7 +74,7 @@ static void h_counts_stanzas_that_have_taken_effect(void **state)
     imclient_show(&t->a, PRESENCE_AVAILABLE, 0, NULL);
     assert_int_equal(session_info_safe(t->a.session), 1);
     imclient_say(&t->a, BOB, "m");
-    assert_int_equal(session_info_safe(t->a.session), 1); /* not before it is committed */
+    assert_int_equal(session_info_safe(t->a.session), 1); /* counted only after the commit */
     imclient_hint(&t->a, CAROL, "h"); /* sent at once, but counted after the message */
     IMWORLD_UNTIL(&t->w, t->a.safe == 3);
     const uint64_t n = session_count(t->a.session);
@@ -94,7 +94,7 @@ static void acknowledged_rows_leave_the_inbox(void **state)
     imclient_say(&t->a, BOB, "1");
     imclient_say(&t->a, BOB, "2");
     imclient_await(&t->b, "M " ALICE "/x 2");
-    assert_int_equal(t->b.seqs[t->b.count - 1], 3); /* presence, two messages */
+    assert_int_equal(t->b.seqs[t->b.count - 1], 3); /* one presence and two messages */
     assert_int_equal(session_acked(t->b.session, 2), 0);
     IMWORLD_UNTIL(&t->w, inbox_count(&t->w, BOB) == 1);
     assert_int_equal(session_acked(t->b.session, 4), ERR_PROTOCOL);
@@ -137,7 +137,8 @@ static void a_stream_is_resumed_without_loss_or_repetition(void **state)
     imclient_say(&t->a, BOB, "end");
     imclient_await(&t->b2, "M " ALICE "/x end");
     assert_int_equal(imclient_times(&t->b2, "M " ALICE "/x 1"), 0);
-    assert_int_equal(imclient_times(&t->b2, "P " ALICE "/x available 1"), 0); /* merged */
+    /* replaced by the newer presence */
+    assert_int_equal(imclient_times(&t->b2, "P " ALICE "/x available 1"), 0);
     assert_int_equal(imclient_times(&t->a, "P " BOB "/y unavailable"), 0);
     for (size_t i = 0; i < t->b2.count; i++)
         assert_int_equal(t->b2.seqs[i], h + 1 + i);
@@ -413,7 +414,7 @@ static int live(int fd)
     return 0;
 }
 
-static void after_a_kill_the_count_is_exact_and_nothing_comes_twice(void **state)
+static void after_a_kill_the_count_is_exact_and_nothing_is_repeated(void **state)
 {
     (void)state;
     int ends[2];
@@ -523,7 +524,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup_teardown(an_archive_query_suppresses_offline_delivery, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(after_a_clean_stop_the_count_is_exact, setup, teardown),
-        cmocka_unit_test(after_a_kill_the_count_is_exact_and_nothing_comes_twice),
+        cmocka_unit_test(after_a_kill_the_count_is_exact_and_nothing_is_repeated),
         cmocka_unit_test_setup_teardown(orphaned_sessions_end_after_the_resume_window, setup,
                                         teardown),
     };

@@ -11,7 +11,7 @@
 struct test {
     struct tempdir dir;
     struct spool_file file;
-    struct strbuf seen; /* "M:one M:two " */
+    struct strbuf seen; /* the records read, as "M:one M:two " */
     uint64_t damaged_size, second_offset;
 };
 

@@ -85,7 +85,7 @@ static void a_proposal_carries_the_safe_count_after_apply(void **state)
     assert_ptr_equal(inbound_seq_next(&in, &o), &work);
     assert_int_equal(o.n, 2);
     assert_int_equal(o.prev, 0);
-    assert_int_equal(o.safe, 2); /* once it is applied */
+    assert_int_equal(o.safe, 2); /* includes this stanza */
     inbound_seq_proposed(&in, 2);
     inbound_seq_wait(&in, 3, &work);
     inbound_seq_next(&in, &o);

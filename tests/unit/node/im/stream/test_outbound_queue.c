@@ -319,7 +319,7 @@ static void a_candidate_can_be_discarded_or_loaded(void **state)
 
 /* A client that records what it receives, disconnects, resumes and acknowledges late. */
 struct client_model {
-    uint64_t got[2048]; /* messages, in order */
+    uint64_t got[2048]; /* message indexes, in order */
     size_t count;
     uint64_t h; /* stanzas received */
     bool is_cut;

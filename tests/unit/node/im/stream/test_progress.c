@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Safe counts that need no log entry, on three nodes. */
+/* Safe counts that are acknowledged from the session mirrors, without a log entry, on three
+ * nodes. */
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
 #include "node/im/stream/progress.h"
@@ -88,8 +89,8 @@ static void an_older_node_needs_the_log(void **state)
     assert_int_equal(stored_h(t, &t->b), 2);
 }
 
-/* Bob has an acknowledgement that only the mirrors hold. His node fails, and a new login on the
- * third node replaces the session. */
+/* Bob has received an ack whose count is stored only in the session mirrors. His node fails,
+ * and a new login on the third node replaces the session. */
 static void an_ended_session_keeps_its_acknowledged_count(void **state)
 {
     struct test *t = *state;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Send marks that a message's own entry carries, on three nodes. */
+/* Send marks that are stored in the message's own log entry, on three nodes. */
 #include "base/util/cleanup.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/session_state.h"
@@ -38,7 +38,7 @@ static void sign_in(struct test *t, int node_of_bob)
     IMWORLD_UNTIL(&t->c.nodes[N1], is_stored(&t->a) && is_stored(&t->b));
 }
 
-/* The number of log entries until Bob has a message. */
+/* Returns the number of log entries needed to deliver one message to Bob. */
 static uint64_t entries_for_a_message(struct test *t, int node_of_bob)
 {
     sign_in(t, node_of_bob);
@@ -159,7 +159,7 @@ static void without_a_quorum_or_the_message_the_stream_ends(void **state)
     struct session *s = t->b.session;
     assert_true(sendmarks_degrade(s));
     s->reservation.degraded_ms -= SENDMARKS_SPOOL_WAIT_MS;
-    assert_true(sendmarks_degrade(s)); /* no stanza waits */
+    assert_true(sendmarks_degrade(s)); /* no stanza is queued yet */
     session_write(s, SPAN("other"));
     degraded_send_session(s);
     assert_null(s->frontend);

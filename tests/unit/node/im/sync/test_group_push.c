@@ -11,9 +11,10 @@
 enum { QUEUE_FULL = 1000 }; /* unconfirmed stanzas at which a session gets no more pushes */
 
 static struct frontend front;
-static uint64_t pushed_version; /* of the last push to any client */
+static uint64_t pushed_version; /* roster version of the last push to any client */
 
-/* Pushes of a group have no version until the last one. */
+/* Renders a roster push. Of the pushes for a group change, only the last has a roster
+ * version. */
 static void render_push(void *arg, struct span contact, const Store__RosterRow *row,
                         uint64_t version, struct strbuf *out)
 {
@@ -69,15 +70,15 @@ static bool is_idle(struct imworld *w)
     return true;
 }
 
-/* A setting wakes all workers. */
+/* Waits until all pushes are sent. Committing a setting wakes all workers. */
 static void await_pushes(struct imworld *w)
 {
     imworld_set(w, "fence", "");
     IMWORLD_UNTIL(w, is_idle(w));
 }
 
-/* Afterwards, a takeover at this node no longer replays the changes made so far by their time.
- */
+/* Advances the clock, so that a takeover on this node no longer replays the earlier changes as
+ * recent ones. */
 static void let_time_pass(struct imworld *w)
 {
     for (int i = 0; i < 2; i++) {
@@ -143,7 +144,7 @@ static void takeover_sends_old_pushes_that_were_unconfirmed(void **state)
     check_old_pushes(*state, 0);
 }
 
-/* Commits commands without effect until the change feed has lost the row at this index. */
+/* Commits no-op commands until the change feed is trimmed past this index. */
 static void trim_feed_past(struct imworld *w, uint64_t index)
 {
     Store__ContactGroupChange malformed = STORE__CONTACT_GROUP_CHANGE__INIT;
@@ -202,7 +203,7 @@ static void takeover_withdraws_the_presence_of_a_former_contact(void **state)
     imclient_await(&t->b2, "P " ALICE "/x unavailable");
 }
 
-/* The client's interests are known only after the pushes. */
+/* The client's +notify interests become known only after the roster pushes. */
 static void takeover_sends_the_last_items_of_a_new_member(void **state)
 {
     struct test *t = *state;

@@ -248,7 +248,7 @@ static void closing_the_service_sends_system_shutdown(void **state)
     c2s_test_reopen();
 }
 
-/* This node is the first of two. */
+/* Configures redirects for two nodes, of which this one is the first. */
 static void two_nodes(enum failover_state one, enum failover_state two)
 {
     redirect = (struct redirect){

@@ -33,7 +33,7 @@ static void caller_authenticate(struct caller *c, const char *token, const char 
     caller_send(c, text.data);
 }
 
-/* The text between here and the next `end`; the caller frees it. */
+/* Returns the input from the read position up to `end`; the caller frees it. */
 static char *caller_read_to(struct caller *c, const char *end)
 {
     const size_t start = c->read;
@@ -226,7 +226,7 @@ static void scram_by_sasl2(void **state)
     base64_encode(&text, strbuf_span(&final));
     strbuf_add_text(&text, "</response>");
     caller_send(&c, text.data);
-    caller_wants(&c, "<success " SASL2 "><additional-data>dj"); /* "v=…" */
+    caller_wants(&c, "<success " SASL2 "><additional-data>dj"); /* "v=": the server signature */
     caller_leave(&c);
     free(sent);
 }

@@ -17,18 +17,18 @@ enum { LINE_STANZAS = 500, LINE_MAILBOX = 32 };
 struct lineworld {
     struct loop *lower_loop, *upper_loop;
     struct stream_channel *channel;
-    struct message join;      /* lower to upper */
+    struct message join;      /* posted from the lower to the upper loop */
     struct message begin;     /* starts the lower end on its loop */
     struct wheel_timer again; /* retries after a full mailbox */
 
-    /* lower */
+    /* State of the lower end */
     struct arena arena;
     struct xml_node *node;
     int sent, full_count;
     int written; /* writes received from the upper end */
     bool is_answered, is_paused, is_shut, is_released;
 
-    /* upper */
+    /* State of the upper end */
     int arrived, drained;
     bool is_gone, is_order_broken;
 };

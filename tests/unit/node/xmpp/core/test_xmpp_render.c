@@ -292,7 +292,7 @@ static void renders_a_roster_item(void **state)
 
 struct block_case {
     const char *name;
-    size_t added, removed; /* how many of two addresses */
+    size_t added, removed; /* numbers of JIDs, at most two */
     const char *want;
 };
 

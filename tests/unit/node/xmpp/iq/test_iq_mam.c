@@ -91,7 +91,7 @@ static void ask(const char *inner)
 
 struct archive_case {
     const char *name, *query;
-    const char *shown; /* bodies in the order of arrival, "024": m0 m2 m4 */
+    const char *shown; /* expected bodies in arrival order; "024" means m0, m2, m4 */
     const char *has;   /* expected in the response */
     bool is_complete;
 };

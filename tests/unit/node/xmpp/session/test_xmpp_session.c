@@ -135,7 +135,7 @@ static void a_stream_resumes(void **state)
     stream_channel_resume(c.channel, span_text(id), 1); /* h covers the ping result */
     IMWORLD_UNTIL(&world, c.answer_count == 1);
     assert_int_equal(c.answer, STREAM_CHANNEL_RESUMED);
-    assert_int_equal(c.h, 2); /* ping and message */
+    assert_int_equal(c.h, 2); /* a ping and a message */
     assert_string_equal(c.address, "alice@" IMWORLD_DOMAIN "/x");
     xmppclient_wants(&c, "<body>away</body>");
     xmppclient_send(&c, "<message to='" BOB "'><body>after</body></message>");

@@ -169,7 +169,7 @@ static void a_message_is_one_row_for_all(void **state)
     roomcase_begin(&s, all, COUNT_OF(all) - 1);
     const size_t before = store_count_keys(&s, "");
     roomcase_run(&s, &all[COUNT_OF(all) - 1], 1);
-    assert_int_equal(store_count_keys(&s, "") - before, 2); /* message and archive */
+    assert_int_equal(store_count_keys(&s, "") - before, 2); /* message and archive rows */
     store_close(&s);
 }
 

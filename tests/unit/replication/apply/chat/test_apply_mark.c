@@ -15,7 +15,7 @@ static bool mark_word(uint64_t seq, uint64_t message, void *arg)
     return true;
 }
 
-/* The marks of session 'b': "1:7 2:8". */
+/* Formats the marks of session 'b' as "seq:message", such as "1:7 2:8". */
 static const char *marks_of(struct store *s)
 {
     struct strbuf out = {0};

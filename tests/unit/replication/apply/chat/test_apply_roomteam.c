@@ -128,7 +128,8 @@ static void a_hold_outlasts_retention_and_the_last_occupant(void **state)
     temporary.config = roomcase_config(&s, "");
     assert_string_equal(change_room(&s, &temporary), "held");
 
-    /* The general trim has passed the message, so retention visits the room by name. */
+    /* The trim of all archives is already past the message, so retention visits the room by
+     * name. */
     set_policy(&s, STORE__ARCHIVE_POLICY__KIND__STANDARD);
     assert_int_equal(read_account_policies(store_view(&s), SPAN_NONE, is_tea, &is_visited), 0);
     assert_true(is_visited);

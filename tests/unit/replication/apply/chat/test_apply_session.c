@@ -145,7 +145,7 @@ static void resume_settles_the_marks(void **state)
     const uint64_t m1 = session_message(&s, 1, 0), m2 = session_message(&s, 2, 1);
     const uint64_t m3 = session_message(&s, 3, 2);
     (void)store_mark(&s, 'b', 1, 1, m1);
-    (void)store_mark(&s, 'b', 1, 4, m2); /* 2 and 3 were presence */
+    (void)store_mark(&s, 'b', 1, 4, m2); /* stanzas 2 and 3 were presence */
     (void)store_mark(&s, 'b', 1, 5, m3);
     const Store__Result r = store_resume(&s, 'b', STORE_BOB, 1, 4);
     assert_int_equal(r.session->client_h, 4);

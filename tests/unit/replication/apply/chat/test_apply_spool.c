@@ -28,7 +28,8 @@ static int teardown(void **state)
     return 0;
 }
 
-/* From alice, with the origin id "id". Zero fields get their defaults. */
+/* Applies a spooled message from alice with the origin ID "id". Zero fields get their
+ * defaults. */
 static Store__Result put_spooled(struct store *s, char session, const char *to,
                                  Store__Spooled fields)
 {
@@ -212,7 +213,7 @@ static Store__Result remove_contact(struct store *s, uint64_t epoch)
     Store__RosterRemove c = STORE__ROSTER_REMOVE__INIT;
     origin.session_id = store_bytes(store_id(s, 'a'));
     origin.epoch = epoch;
-    origin.n = 2; /* the safe count is still below it */
+    origin.n = 2; /* above the safe count */
     c.origin = &origin;
     c.user = store_text(s, STORE_ALICE);
     c.contact = store_text(s, "nobody@example.org");

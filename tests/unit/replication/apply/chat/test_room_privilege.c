@@ -45,7 +45,7 @@ static struct room_privilege right_of(const char *letters)
 static const struct entry_case {
     const char *name;
     unsigned config;
-    const char *roles; /* of none, outcast, member, admin, owner */
+    const char *roles; /* the role for each affiliation: none, outcast, member, admin, owner */
 } entries[] = {
     {"open", PLAIN, "p-pMM"},
     {"moderated", MODERATED, "v-pMM"},

@@ -199,7 +199,8 @@ static void a_user_moves_with_waiting_messages(void **state)
     assert_int_equal(waiting(&west, STORE_BOB), 1);
 }
 
-/* East is a restored cluster, and west has used its positions for the original's items. */
+/* East is a restored copy of a cluster. West has meanwhile received items from the original
+ * cluster, at queue positions that east has also used. */
 static void items_queued_on_standby_arrive_after_a_takeover(void **state)
 {
     Store__PeerChange move = STORE_PEER_STEP(MOVE, PEER), sync = STORE_PEER_STEP(SYNC, PEER),

@@ -256,7 +256,7 @@ static size_t row_count(enum keyspace_cf cf)
     return count;
 }
 
-static void archives_belong_to_people(void **state)
+static void archives_follow_users_across_renames(void **state)
 {
     (void)state;
     static const enum keyspace_cf families[] = {KEYSPACE_MESSAGES, KEYSPACE_ARCHIVE,
@@ -293,6 +293,6 @@ static void archives_belong_to_people(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(archives_belong_to_people)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(archives_follow_users_across_renames)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

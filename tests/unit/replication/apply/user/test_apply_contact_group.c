@@ -88,7 +88,7 @@ static int drop(struct store *s, const char *user, const char *contact, uint64_t
     return (int)store_apply(s, STORE_COMMAND(ROSTER_REMOVE, roster_remove, &c)).outcome;
 }
 
-/* The client names the group Red, and a second one unless `group` is NULL. */
+/* Sets a roster item in the group Red, and in a second group unless `group` is NULL. */
 static int edit(struct store *s, const char *user, const char *contact, const char *name,
                 const char *group, uint32_t items_max)
 {
@@ -103,7 +103,7 @@ static int edit(struct store *s, const char *user, const char *contact, const ch
     return (int)store_apply(s, STORE_COMMAND(ROSTER_SET, roster_set, &c)).outcome;
 }
 
-/* "bob=Name:both[Red,Own]", in parentheses if it is hidden. */
+/* Formats an item as "bob=Name:both[Red,Own]", in parentheses if it is not listed. */
 static bool add_item(struct span contact, const Store__RosterRow *row, void *arg)
 {
     static const char *const states[] = {"none", "to", "from", "both"};
@@ -216,7 +216,7 @@ static void a_user_adds_a_group(void **state)
     assert_int_equal(add(&s, ALICE, BLUE, 2), REFUSED);
     assert_int_equal(add(&s, ALICE, BLUE, 3), DONE);
 
-    /* Without presence, a member approves a viewer's request. */
+    /* In a group without presence, a member automatically approves a viewer's request. */
     ROSTER(ALICE, "bob:to[Red] carol:to[Red] dave:none[Blue]");
     assert_string_equal(text_of(&s, read_roster_subscriptions, ALICE, add_item),
                         "bob:to[Red] carol:to[Red]");
@@ -234,7 +234,7 @@ static void a_user_adds_a_group(void **state)
     store_close(&s);
 }
 
-/* A row as an earlier release stored it for the group Red. */
+/* Writes a roster row for the group Red, as an earlier release stored it. */
 static void put_former(struct store *s, const char *user, const char *contact)
 {
     Store__RosterPut c = STORE__ROSTER_PUT__INIT;
@@ -313,8 +313,8 @@ static void random_step(struct store *s, uint64_t *seed)
         (void)store_user(s, users[u]);
 }
 
-/* Single items agree with the whole roster, and subscriptions with the other side. Returns the
- * roster's version. */
+/* Checks that single items match the whole roster, and subscriptions the contact's side.
+ * Returns the roster's version. */
 static uint64_t check_roster(struct store *s, const char *user)
 {
     const struct statedb_view *view = store_view(s);
@@ -410,7 +410,7 @@ static void add_watchers(struct store *s, char **names)
     }
 }
 
-/* The watchers whose own row was written after an index. */
+/* Counts the watchers whose user row was written after a log index. */
 static size_t count_written(struct store *s, char **names, uint64_t index)
 {
     size_t count = 0;

@@ -165,7 +165,8 @@ static void a_new_user_of_the_name_has_only_new_messages(void **state)
     assert_int_equal(purge_apply(&s, STORE_ALICE, 5, true).outcome,
                      STORE__RESULT__OUTCOME__NOT_FOUND);
 
-    /* The new conversation kept its mentions, by which the next removal finds it. */
+    /* The new conversation still has its mention rows, through which the next removal finds
+     * it. */
     purge_set_policy(&s, STORE_ALICE, STORE__ARCHIVE_POLICY__KIND__STANDARD);
     assert_false(purge_apply(&s, STORE_ALICE, 100, false).has_more);
     assert_int_equal(store_count_keys(&s, STORE_ALICE), 0);

@@ -99,7 +99,8 @@ static void subscribe_and_subscribed_notify_both_users(void **state)
     assert_true(roster_row(&s, STORE_ALICE, STORE_BOB).is_listed);
     assert_false(roster_row(&s, STORE_BOB, STORE_ALICE).is_listed); /* rule M17: not listed */
     (void)store_subscribe(&s, STORE_ALICE, STORE_BOB, ASK);
-    assert_string_equal(store_feed(&s, s.index - 1), ""); /* one pending per sender */
+    /* a repeated request is not delivered */
+    assert_string_equal(store_feed(&s, s.index - 1), "");
     (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, GRANT);
     assert_string_equal(store_feed(&s, s.index - 1),
                         "show:alice roster:bob granted:bob roster:alice");
@@ -284,7 +285,7 @@ static void removal_ends_both_directions(void **state)
     assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), ROSTERTABLE_NONE);
     assert_true(roster_row(&s, STORE_BOB, STORE_ALICE).is_listed); /* bob's item stays */
     assert_false(roster_row(&s, STORE_ALICE, STORE_BOB).is_listed);
-    /* A hidden request is not in the roster, so it cannot be removed from it. */
+    /* An incoming request is not listed in the roster, so it cannot be removed from it. */
     (void)store_subscribe(&s, STORE_CAROL, STORE_ALICE, ASK);
     assert_int_equal(roster_remove(&s, STORE_ALICE, STORE_CAROL).outcome,
                      STORE__RESULT__OUTCOME__NOT_FOUND);
@@ -324,7 +325,7 @@ static void pending_requests_are_limited(void **state)
 static const struct abroad_case {
     const char *name, *from, *to;
     int kind;
-    enum rostertable_state before, after; /* of Alice */
+    enum rostertable_state before, after; /* Alice's subscription state */
     const char *feed;
 } abroad_cases[] = {
     {"alice subscribes", STORE_ALICE, CONTACT, ASK, ROSTERTABLE_NONE, ROSTERTABLE_NONE_OUT,

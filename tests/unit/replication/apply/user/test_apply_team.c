@@ -11,7 +11,7 @@ enum {
     NOT_FOUND = STORE__RESULT__OUTCOME__NOT_FOUND,
     REFUSED = STORE__RESULT__OUTCOME__REFUSED,
     MALFORMED = STORE__RESULT__OUTCOME__MALFORMED,
-    TEAMS_MAX = 16, /* of one user */
+    TEAMS_MAX = 16, /* teams per user */
 };
 
 static int join(struct store *s, const char *team, const char *user)
