@@ -49,7 +49,7 @@ struct barrier_end {
     struct message message;
     struct im *im;
     unsigned count;
-    uint64_t position; /* the lowest of the workers */
+    uint64_t position; /* the lowest feed position of all workers */
 };
 
 static void barrier_ended(struct message *m, void *owner)
