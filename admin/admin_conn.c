@@ -14,14 +14,14 @@
 #include "base/net/bytestream.h"
 #include "base/net/cidr.h"
 #include "base/net/listener.h"
-#include "base/net/tlspem.h"
+#include "base/net/tls_pem.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
-#include "cluster/link/httpio.h"
+#include "cluster/link/http_io.h"
 #include "cluster/services/core/services_context.h"
 #include "proto/http/http_conn.h"
 #include "proto/rpc/rpc_call.h"
@@ -41,7 +41,7 @@ struct admin_conn {
     struct admin_conn_home *home;
     LIST_ENTRY(admin_conn) entry;
     struct listener *listener;
-    struct httpio endpoint; /* couples the byte stream to `http` */
+    struct http_io endpoint; /* couples the byte stream to `http` */
     struct http_conn *http;
     struct rpc_caller caller;
     uint8_t customer[CIDR_ADDRESS_SIZE]; /* the IPv4 address or IPv6 network */
@@ -57,39 +57,39 @@ static void conn_answer_health(struct admin_conn *conn, struct http_exchange *x,
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     const bool is_ready = admin_health_ready(conn->home->services, only, &text);
-    const bool is_verbose = httpmsg_has_query(&x->request, "verbose") || !is_ready;
+    const bool is_verbose = http_msg_has_query(&x->request, "verbose") || !is_ready;
     if (!is_verbose)
         strbuf_clear(&text);
     strbuf_add_text(&text, is_ready ? "ok\n" : "not ready\n");
-    httpmsg_answer(x, is_ready ? 200 : 503, "text/plain; charset=utf-8", strbuf_span(&text));
+    http_msg_answer(x, is_ready ? 200 : 503, "text/plain; charset=utf-8", strbuf_span(&text));
 }
 
 static void conn_answer_metrics(struct admin_conn *conn, struct http_exchange *x)
 {
     const bool is_open = conn->is_local || conn->home->is_loopback;
     if (!is_open && conn->caller.role < RPC_ROLE_VIEWER) {
-        httpmsg_answer(
+        http_msg_answer(
             x, 401, "text/plain",
             SPAN("a client certificate or API token with the viewer role is required\n"));
         return;
     }
-    const struct span accept = httpmsg_find(&x->request, "accept");
+    const struct span accept = http_msg_find(&x->request, "accept");
     const bool is_openmetrics =
         accept.size > 0 && memmem(accept.ptr, accept.size, "application/openmetrics-text", 28);
     CLEANUP(strbuf_done) struct strbuf text = {0};
     metric_render(&text, is_openmetrics);
-    httpmsg_answer(x, 200, is_openmetrics ? METRIC_TYPE_OPENMETRICS : METRIC_TYPE_TEXT,
-                   strbuf_span(&text));
+    http_msg_answer(x, 200, is_openmetrics ? METRIC_TYPE_OPENMETRICS : METRIC_TYPE_TEXT,
+                    strbuf_span(&text));
 }
 
 static void conn_answer_plain(struct admin_conn *conn, struct http_exchange *x)
 {
-    const struct httpmsg *m = &x->request;
+    const struct http_msg *m = &x->request;
     if (!span_is(m->method, "GET") && !span_is(m->method, "HEAD"))
-        httpmsg_answer(x, 405, "text/plain",
-                       SPAN("this path takes only GET; the API is under /v1/\n"));
+        http_msg_answer(x, 405, "text/plain",
+                        SPAN("this path takes only GET; the API is under /v1/\n"));
     else if (span_is(m->path, "/livez"))
-        httpmsg_answer(x, 200, "text/plain", SPAN("ok\n"));
+        http_msg_answer(x, 200, "text/plain", SPAN("ok\n"));
     else if (span_is(m->path, "/readyz") || span_is(m->path, "/healthz"))
         conn_answer_health(conn, x, SPAN_NONE);
     else if (span_has_prefix(m->path, SPAN("/readyz/")))
@@ -102,10 +102,10 @@ static void conn_answer_plain(struct admin_conn *conn, struct http_exchange *x)
         console_assets_answer(x);
 }
 
-static bool conn_is_grpc(const struct httpmsg *m)
+static bool conn_is_grpc(const struct http_msg *m)
 {
     return !rest_call_has_path(m) &&
-           span_has_prefix(httpmsg_find(m, "content-type"), SPAN("application/grpc"));
+           span_has_prefix(http_msg_find(m, "content-type"), SPAN("application/grpc"));
 }
 
 static void conn_identify(struct admin_conn *conn, const struct http_exchange *x)
@@ -163,19 +163,19 @@ static void conn_cancelled(struct http_exchange *x, void *arg)
 static void conn_wrote(void *arg)
 {
     struct admin_conn *conn = arg;
-    httpio_flush(&conn->endpoint);
+    http_io_flush(&conn->endpoint);
 }
 
 static void conn_start_http(struct admin_conn *conn, struct span alpn)
 {
-    const struct httpmsg_events events = {.requested = conn_requested,
-                                          .opened = conn_request_opened,
-                                          .received = conn_request_received,
-                                          .cancelled = conn_cancelled,
-                                          .wrote = conn_wrote,
-                                          .arg = conn};
+    const struct http_msg_events events = {.requested = conn_requested,
+                                           .opened = conn_request_opened,
+                                           .received = conn_request_received,
+                                           .cancelled = conn_cancelled,
+                                           .wrote = conn_wrote,
+                                           .arg = conn};
     conn->http = http_conn_new(BODY_MAX, alpn, &events);
-    conn->endpoint.type = &httpio_server;
+    conn->endpoint.type = &http_io_server;
     conn->endpoint.machine = conn->http;
 }
 
@@ -184,13 +184,13 @@ static void conn_received(struct span bytes, void *arg)
     struct admin_conn *conn = arg;
     if (!conn->http)
         conn_start_http(conn, SPAN_NONE);
-    httpio_received(&conn->endpoint, bytes);
+    http_io_received(&conn->endpoint, bytes);
 }
 
 static void conn_drained(void *arg)
 {
     struct admin_conn *conn = arg;
-    httpio_drained(&conn->endpoint);
+    http_io_drained(&conn->endpoint);
 }
 
 static void conn_closed(int rc, void *arg)
@@ -326,7 +326,7 @@ void admin_conn_accepted_tcp(int fd, const struct sockaddr_storage *peer, void *
     (void)uv_ip_name((const struct sockaddr *)peer, conn->caller.address,
                      sizeof(conn->caller.address));
     if (bytestream_start_tls(conn->endpoint.stream, home->tls) == 0)
-        tlspem_ask_any_certificate(bytestream_tls(conn->endpoint.stream));
+        tls_pem_ask_any_certificate(bytestream_tls(conn->endpoint.stream));
 }
 
 void admin_conn_accepted_local(int fd, const struct sockaddr_storage *peer, void *arg)

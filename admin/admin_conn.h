@@ -19,14 +19,14 @@ struct admin_conn;
 struct listener;
 struct loop;
 struct rpc_host;
-struct tlsctx;
+struct tls_context;
 
 /* Context shared by all connections; owned by the server. */
 struct admin_conn_home {
     struct loop *loop;
     struct services_context *services;
     const struct rpc_host *host;
-    struct tlsctx *tls;
+    struct tls_context *tls;
     struct access_trust trust;
     struct listener *tcp, *local;
     gid_t group;      /* its members are admins on the socket; (gid_t)-1: none */

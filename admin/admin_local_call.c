@@ -20,7 +20,7 @@ static struct admin_local_call *local_call_of(struct http_exchange *x)
 }
 
 static void local_call_head(struct http_exchange *x, int status,
-                            const struct httpmsg_field *fields, size_t count)
+                            const struct http_msg_field *fields, size_t count)
 {
     (void)x, (void)status, (void)fields, (void)count;
 }
@@ -44,13 +44,13 @@ static void local_call_discard(struct message *message)
 
 static void local_call_return(struct admin_local_call *q)
 {
-    httpmsg_done(&q->exchange.request);
+    http_msg_done(&q->exchange.request);
     q->message.deliver = local_call_deliver;
     q->message.discard = local_call_discard;
     loop_reply(q->home, &q->message);
 }
 
-static void local_call_end(struct http_exchange *x, const struct httpmsg_field *trailers,
+static void local_call_end(struct http_exchange *x, const struct http_msg_field *trailers,
                            size_t count)
 {
     struct admin_local_call *q = local_call_of(x);
@@ -80,13 +80,13 @@ static void local_call_prepare(struct admin_local_call *q, const char *path)
 {
     q->path = path;
     q->exchange = (struct http_exchange){.ops = &local_call_ops, .version = 20};
-    struct httpmsg *m = &q->exchange.request;
+    struct http_msg *m = &q->exchange.request;
     m->method = SPAN("POST");
-    (void)httpmsg_set_target(m, span_text(path));
-    (void)httpmsg_add(m, SPAN("te"), SPAN("trailers"));
-    (void)httpmsg_add(m, SPAN("content-type"), SPAN("application/grpc"));
+    (void)http_msg_set_target(m, span_text(path));
+    (void)http_msg_add(m, SPAN("te"), SPAN("trailers"));
+    (void)http_msg_add(m, SPAN("content-type"), SPAN("application/grpc"));
     /* A forwarded call outlasts the deadline of the node that asks. */
-    (void)httpmsg_add(m, SPAN("grpc-timeout"), q->caller.node_id ? SPAN("60S") : SPAN("30S"));
+    (void)http_msg_add(m, SPAN("grpc-timeout"), q->caller.node_id ? SPAN("60S") : SPAN("30S"));
     strbuf_clear(&q->text);
     strbuf_clear(&q->frame);
 }
@@ -141,7 +141,7 @@ const void *admin_local_call_take(const struct admin_local_call *q,
 
 void admin_local_call_done(struct admin_local_call *q)
 {
-    httpmsg_done(&q->exchange.request);
+    http_msg_done(&q->exchange.request);
     strbuf_done(&q->text);
     strbuf_done(&q->frame);
 }

@@ -58,7 +58,7 @@
 #include "cluster/services/edge/edge_module.h"
 #include "cluster/services/ils/ils_module.h"
 #include "cluster/services/jobs/job_module.h"
-#include "cluster/services/ldap/ldapsync_module.h"
+#include "cluster/services/ldap/ldap_sync_module.h"
 #include "cluster/services/oauth/oauth_module.h"
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/peering/peer_module.h"
@@ -230,7 +230,7 @@ static const struct services_module *const modules[] = {
     &search_module,
     &job_module,
     &bulk_module,
-    &ldapsync_module,
+    &ldap_sync_module,
     &oauth_module,
     &telephony_module,
     &telephony_token_module,

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "admin/core/admin_hooks.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
@@ -18,7 +18,7 @@ enum { METRICS_MAX = 24 };
 
 struct admin_metrics {
     struct services_context *services;
-    struct tlsctx *tls;
+    struct tls_context *tls;
     struct metric *metrics[METRICS_MAX];
     size_t count;
 };
@@ -87,7 +87,7 @@ static double metrics_one(void *arg)
 static double metrics_not_after(void *arg)
 {
     const struct admin_metrics *m = arg;
-    return (double)tlsctx_not_after(m->tls);
+    return (double)tls_context_not_after(m->tls);
 }
 
 static double metrics_files(void *arg)
@@ -139,7 +139,8 @@ static void metrics_add(struct admin_metrics *m, struct metric *metric)
     m->metrics[m->count++] = metric;
 }
 
-struct admin_metrics *admin_metrics_new(struct services_context *services, struct tlsctx *tls)
+struct admin_metrics *admin_metrics_new(struct services_context *services,
+                                        struct tls_context *tls)
 {
     static const struct {
         const char *name, *help;

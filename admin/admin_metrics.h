@@ -5,8 +5,9 @@
 
 struct services_context;
 struct admin_metrics;
-struct tlsctx;
+struct tls_context;
 
 /* tls may be NULL. Both borrowed until admin_metrics_free(). */
-struct admin_metrics *admin_metrics_new(struct services_context *services, struct tlsctx *tls);
+struct admin_metrics *admin_metrics_new(struct services_context *services,
+                                        struct tls_context *tls);
 void admin_metrics_free(struct admin_metrics *m);

@@ -14,7 +14,7 @@
 #include "base/event/loop.h"
 #include "base/event/pool.h"
 #include "base/net/listener.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
@@ -26,7 +26,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_module.h"
 #include "cluster/services/core/services_propose.h"
-#include "replication/raft/readindex.h"
+#include "replication/raft/read_index.h"
 #include "replication/replica.h"
 
 enum {
@@ -45,7 +45,7 @@ struct admin_server {
     struct rpc_table table;
     struct rpc_host host;
     struct loop *loop;
-    struct tlsctx *tls;
+    struct tls_context *tls;
     struct admin_metrics *metrics;
     struct listener *tcp, *local;
     struct admin_conn_home home;
@@ -57,7 +57,7 @@ struct admin_server {
 /* ---- Calls ---------------------------------------------------------------------------- */
 
 struct server_call {
-    struct readindex_read read;
+    struct read_index_read read;
     struct rpc_call *call;
     struct wheel_timer deadline;
     uint64_t began_us;
@@ -99,7 +99,7 @@ static void server_call_current(void *arg)
     server_continue(arg, 0);
 }
 
-static void server_call_read(struct readindex_read *read, void *owner)
+static void server_call_read(struct read_index_read *read, void *owner)
 {
     struct rpc_call *call = CONTAINER_OF(read, struct server_call, read)->call;
     (void)owner;
@@ -116,7 +116,7 @@ static bool server_call_holds(struct rpc_call *call, void *arg)
     struct admin_server *s = arg;
     struct server_call *state = call->host_data;
     if (!call->method->is_consistent &&
-        !span_is(httpmsg_find(&call->exchange->request, "presenced-consistent"), "1"))
+        !span_is(http_msg_find(&call->exchange->request, "presenced-consistent"), "1"))
         return false;
     state->read.home = s->loop;
     state->read.ready = server_call_read;
@@ -172,13 +172,13 @@ static bool is_loopback(const char *address)
 static int server_open_tls(struct admin_server *s, struct strbuf *why)
 {
     const struct node_config *node = s->config.node;
-    const struct tlsctx_config config = {
+    const struct tls_context_config config = {
         .cert_file = node->tls.cert,
         .key_file = node->tls.key,
         .alpn = {"h2", "http/1.1"},
         .session_id_context = "presenced-admin",
     };
-    int rc = tlsctx_new(&config, &s->tls, why);
+    int rc = tls_context_new(&config, &s->tls, why);
     if (rc == 0)
         rc = access_trust_open(&s->home.trust, node->tls.admin_ca, why);
     if (rc < 0)
@@ -304,7 +304,7 @@ int admin_server_open(const struct admin_server_config *config,
 
 int admin_server_reload(struct admin_server *s, struct strbuf *why)
 {
-    return s->tls ? tlsctx_reload(s->tls, why) : 0;
+    return s->tls ? tls_context_reload(s->tls, why) : 0;
 }
 
 struct loop *admin_server_loop(struct admin_server *s)
@@ -405,7 +405,7 @@ void admin_server_free(struct admin_server *s)
     pool_free(s->services.check_pool);
     services_module_free_all(&s->services);
     admin_metrics_free(s->metrics);
-    tlsctx_free(s->tls);
+    tls_context_free(s->tls);
     loop_free(s->loop);
     strbuf_done(&s->home.openapi);
     access_trust_done(&s->home.trust);

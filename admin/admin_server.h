@@ -26,7 +26,7 @@ struct node_config;
 struct pool;
 struct replica;
 struct rpc_caller;
-struct tlsctx;
+struct tls_context;
 
 struct admin_server_config {
     const struct node_config *node;  /* borrowed; outlives the server */

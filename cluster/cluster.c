@@ -10,10 +10,10 @@
 #include "base/util/mem.h"
 #include "cluster/ha/divergence.h"
 #include "cluster/ha/failover_driver.h"
+#include "cluster/ha/health_report.h"
 #include "cluster/ha/leases.h"
 #include "cluster/ha/member_cache.h"
-#include "cluster/ha/nodereport.h"
-#include "cluster/ha/nodeview.h"
+#include "cluster/ha/node_view.h"
 #include "cluster/ha/observed_state.h"
 #include "cluster/ha/voters.h"
 #include "cluster/join/cert_renewal.h"
@@ -22,9 +22,9 @@
 #include "cluster/link/link_forward.h"
 #include "cluster/link/links.h"
 #include "cluster/link_methods.h"
-#include "cluster/live/livelink.h"
-#include "cluster/transfer/checkpointpull.h"
-#include "cluster/transfer/fileservice.h"
+#include "cluster/live/live_link.h"
+#include "cluster/transfer/checkpoint_pull.h"
+#include "cluster/transfer/file_service.h"
 #include "cluster/transfer/log_retention.h"
 #include "replication/replica.h"
 
@@ -52,12 +52,12 @@ struct cluster {
     struct replica *replica;
     struct links *links;
     struct link_context service;
-    struct fileservice files;
+    struct file_service files;
     struct cert_renewal identity;
-    struct nodeview view;
+    struct node_view view;
     struct member_cache book;
     struct cluster_report own; /* this node's last report */
-    struct livelink live;
+    struct live_link live;
     struct voters voters;
     struct leases leases;
     struct failover_driver standings;
@@ -65,7 +65,7 @@ struct cluster {
     struct replica_group group;  /* its last result */
     uint64_t commit_index;       /* as of the last check */
     struct join_client *joining; /* NULL: no join in progress */
-    struct checkpointpull pull;
+    struct checkpoint_pull pull;
     struct log_retention retention;
     struct wheel_timer look, leave_end;
     uint64_t judged_index; /* of the last divergence logged */
@@ -120,7 +120,7 @@ static void cluster_want_arrived(struct message *self, void *owner)
     const struct cluster_want *want = CONTAINER_OF(self, struct cluster_want, message);
     struct cluster *c = owner;
     if (!c->is_closing)
-        checkpointpull_want(&c->pull, want->index, want->from);
+        checkpoint_pull_want(&c->pull, want->index, want->from);
     free(self);
 }
 
@@ -141,16 +141,16 @@ static void cluster_look_at_self(const struct cluster *c, struct cluster_report 
 {
     struct replica_status status;
     replica_status(c->replica, &status);
-    nodereport_fill(&status, c->config.version, ret);
+    health_report_fill(&status, c->config.version, ret);
     c->config.look(ret, c->config.arg);
-    checkpointpull_report(&c->pull, ret);
+    checkpoint_pull_report(&c->pull, ret);
 }
 
 static void cluster_notify_others(struct cluster *c)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    c->own.reached_count = nodeview_reached(&c->view, c->own.reached);
-    nodereport_pack(&c->own, monoclock_wall_us(), &bytes);
+    c->own.reached_count = node_view_reached(&c->view, c->own.reached);
+    health_report_pack(&c->own, monoclock_wall_us(), &bytes);
     /* To every linked node: a new node has no node table until its snapshot has arrived. */
     for (size_t i = 0; i < c->own.reached_count; i++)
         (void)links_send(c->links, c->own.reached[i], LINK_ORDINARY, LINK_BATCH_LIVE,
@@ -168,15 +168,15 @@ static void cluster_message_received(struct cluster *c, uint64_t from, struct sp
 {
     struct cluster_report report;
     uint64_t now_us = 0;
-    if (nodereport_unpack(message, &report, &now_us) < 0)
+    if (health_report_unpack(message, &report, &now_us) < 0)
         return;
     if (c->commit_index > report.applied_index)
         report.behind = c->commit_index - report.applied_index;
-    nodeview_report(&c->view, from, &report,
-                    ((int64_t)now_us - (int64_t)monoclock_wall_us()) / 1000,
-                    loop_now_ms(c->loop));
-    livemesh_heard_reached(livelink_mesh(&c->live), from, report.reached, report.reached_count,
-                           loop_now_ms(c->loop));
+    node_view_report(&c->view, from, &report,
+                     ((int64_t)now_us - (int64_t)monoclock_wall_us()) / 1000,
+                     loop_now_ms(c->loop));
+    live_mesh_heard_reached(live_link_mesh(&c->live), from, report.reached,
+                            report.reached_count, loop_now_ms(c->loop));
     if (leases_received(&c->leases, from, &report, c->commit_index, loop_now_ms(c->loop)))
         cluster_hurry(c);
 }
@@ -185,19 +185,19 @@ static void cluster_message_received(struct cluster *c, uint64_t from, struct sp
 
 static void cluster_set_live_nodes(struct cluster *c)
 {
-    struct livemesh_node nodes[CLUSTER_NODES_MAX];
-    const size_t count = nodeview_live(&c->view, nodes);
-    const Store__NodeRow *self = nodeview_find(&c->view, c->config.node_id);
+    struct live_mesh_node nodes[CLUSTER_NODES_MAX];
+    const size_t count = node_view_live(&c->view, nodes);
+    const Store__NodeRow *self = node_view_find(&c->view, c->config.node_id);
     const uint64_t life =
-        livelink_incarnation(&c->live, c->own.epoch, c->own.leader_id, self ? self->epoch : 0);
-    livemesh_set_nodes(livelink_mesh(&c->live), life, nodes, count, loop_now_ms(c->loop));
+        live_link_incarnation(&c->live, c->own.epoch, c->own.leader_id, self ? self->epoch : 0);
+    live_mesh_set_nodes(live_link_mesh(&c->live), life, nodes, count, loop_now_ms(c->loop));
 }
 
 static void cluster_leave(struct cluster *c);
 
 static void cluster_publish(struct cluster *c)
 {
-    struct cluster_nodes *nodes = nodeview_picture(&c->view, &c->group, loop_now_ms(c->loop));
+    struct cluster_nodes *nodes = node_view_picture(&c->view, &c->group, loop_now_ms(c->loop));
     nodes->is_joined = cert_renewal_is_known(&c->identity);
     leases_show(&c->leases, nodes, loop_now_ms(c->loop));
     observed_state_await(nodes, monoclock_ms() - c->opened_ms);
@@ -219,13 +219,13 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
         return;
     }
     cluster_look_at_self(c, report); /* first, so the view covers its applied index */
-    nodeview_read(&c->view, replica_view(c->replica), &c->group);
+    node_view_read(&c->view, replica_view(c->replica), &c->group);
     c->commit_index = report->commit_index;
     leases_report(&c->leases, &c->view, c->links, &c->group, report, loop_now_ms(c->loop));
-    nodeview_report(&c->view, c->config.node_id, report, 0, loop_now_ms(c->loop));
+    node_view_report(&c->view, c->config.node_id, report, 0, loop_now_ms(c->loop));
     links_set_epoch(c->links, report->epoch);
-    cert_renewal_look(&c->identity, nodeview_find(&c->view, c->config.node_id),
-                      nodeview_known_index(&c->view), c->group.is_leader, c->links);
+    cert_renewal_look(&c->identity, node_view_find(&c->view, c->config.node_id),
+                      node_view_known_index(&c->view), c->group.is_leader, c->links);
     member_cache_apply_view(&c->book, &c->view, report->applied_index, c->links);
     cluster_set_live_nodes(c);
     voters_look(&c->voters, &c->view, &c->group, c->replica, loop_now_ms(c->loop));
@@ -261,7 +261,7 @@ static void cluster_received(uint64_t from, enum link_batch_channel channel,
     if (channel == LINK_BATCH_STORE)
         (void)replica_receive(c->replica, from, message);
     else if (channel == LINK_BATCH_STREAM)
-        livemesh_received(livelink_mesh(&c->live), from, message, loop_now_ms(c->loop));
+        live_mesh_received(live_link_mesh(&c->live), from, message, loop_now_ms(c->loop));
     else
         cluster_message_received(c, from, message);
 }
@@ -269,17 +269,17 @@ static void cluster_received(uint64_t from, enum link_batch_channel channel,
 static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *why, void *arg)
 {
     struct cluster *c = arg;
-    const Store__NodeRow *row = nodeview_find(&c->view, peer);
+    const Store__NodeRow *row = node_view_find(&c->view, peer);
     const char *name = row ? row->name : "unknown";
-    const bool is_news = nodeview_link(&c->view, peer, is_up, why);
+    const bool is_news = node_view_link(&c->view, peer, is_up, why);
     if (rc == ERR_FOREIGN)
         replica_exclude(c->replica);
     if (is_up)
         log_info("cluster: link is up", LOG_STR("peer", name));
     else if (is_news)
         log_warn("cluster: no link", LOG_STR("peer", name), LOG_STR("why", why), LOG_RC(rc));
-    livemesh_link_changed(livelink_mesh(&c->live), peer, is_up, rc == UV_ECONNREFUSED,
-                          loop_now_ms(c->loop));
+    live_mesh_link_changed(live_link_mesh(&c->live), peer, is_up, rc == UV_ECONNREFUSED,
+                           loop_now_ms(c->loop));
     if (is_news && !c->is_closing) /* other nodes choose relays from our list of links */
         cluster_notify_others(c);
     if (leases_link(&c->leases, peer, rc))
@@ -289,13 +289,13 @@ static void cluster_link_changed(uint64_t peer, bool is_up, int rc, const char *
 static bool cluster_is_removed(uint64_t node_id, void *arg)
 {
     const struct cluster *c = arg;
-    return nodeview_has_left(&c->view, replica_view(c->replica), node_id);
+    return node_view_has_left(&c->view, replica_view(c->replica), node_id);
 }
 
 static bool cluster_is_lost(uint64_t node_id, void *arg)
 {
     const struct cluster *c = arg;
-    return nodeview_is_lost(replica_view(c->replica), node_id);
+    return node_view_is_lost(replica_view(c->replica), node_id);
 }
 
 static void cluster_links_closed(void *arg)
@@ -317,20 +317,20 @@ static const struct links_events cluster_links_events = {.received = cluster_rec
 void cluster_set_live(struct cluster *c, const struct cluster_live *live)
 {
     if (!c->config.is_witness)
-        livelink_set_live(&c->live, c->loop, live);
+        live_link_set_live(&c->live, c->loop, live);
 }
 
 static void cluster_post_arrived(struct message *self, void *owner)
 {
     struct cluster *c = owner;
-    livemesh_post(livelink_mesh(&c->live), CONTAINER_OF(self, struct cluster_post, message),
-                  loop_now_ms(c->loop));
+    live_mesh_post(live_link_mesh(&c->live), CONTAINER_OF(self, struct cluster_post, message),
+                   loop_now_ms(c->loop));
 }
 
 void cluster_post(struct cluster *c, struct cluster_post *p)
 {
     p->message.deliver = cluster_post_arrived;
-    p->message.discard = livelink_refuse;
+    p->message.discard = live_link_refuse;
     loop_reply(c->loop, &p->message);
 }
 
@@ -341,7 +341,7 @@ static void join_discarded(struct message *self)
     cluster_join_done(CONTAINER_OF(self, struct cluster_join, message));
 }
 
-static void cluster_joined(struct cluster_join *join, struct nodecert *cert, void *arg)
+static void cluster_joined(struct cluster_join *join, struct node_cert *cert, void *arg)
 {
     struct cluster *c = arg;
     c->joining = NULL;
@@ -429,10 +429,11 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     c->replica = replica;
     replica_status(replica, &status);
     member_cache_open(&c->book, config->data_dir, status.last_index);
-    c->files = (struct fileservice){
-        .pulls = {.loop = c->loop, .read = fileservice_read_node, .data_dir = config->data_dir},
-        .links = &c->links,
-        .view = &c->view};
+    c->files = (struct file_service){.pulls = {.loop = c->loop,
+                                               .read = file_service_read_node,
+                                               .data_dir = config->data_dir},
+                                     .links = &c->links,
+                                     .view = &c->view};
     c->service = (struct link_context){.loop = c->loop,
                                        .replica = replica,
                                        .files = &c->files,
@@ -469,11 +470,11 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
                                         .kind = config->kind,
                                         .version = config->version};
     c->view.self = config->node_id;
-    c->pull = (struct checkpointpull){
+    c->pull = (struct checkpoint_pull){
         .loop = c->loop, .links = &c->links, .replica = replica, .group = &c->group};
     c->pull.is_witness = config->is_witness;
-    checkpointpull_init(&c->pull);
-    livelink_open(&c->live, c->loop, &c->links, config->node_id);
+    checkpoint_pull_init(&c->pull);
+    live_link_open(&c->live, c->loop, &c->links, config->node_id);
     rc = cert_renewal_open(&c->identity, &c->self, replica, c->links, why);
     c->look = (struct wheel_timer){.expired = cluster_look_due, .arg = c};
     c->asked.home = c->loop;
@@ -535,8 +536,8 @@ static void cluster_close_arrived(struct message *self, void *owner)
     struct cluster *c = owner;
     free(self);
     c->is_closing = true;
-    checkpointpull_close(&c->pull);
-    livelink_close(&c->live);
+    checkpoint_pull_close(&c->pull);
+    live_link_close(&c->live);
     c->leave_end = (struct wheel_timer){.expired = cluster_leave_overdue, .arg = c};
     wheel_set(loop_wheel(c->loop), &c->leave_end,
               loop_now_ms(c->loop) + CLUSTER_HANDOVER_MS + CLUSTER_LOOK_MS);
@@ -568,7 +569,7 @@ void cluster_free(struct cluster *c)
     loop_free(c->loop);
     shared_ref_done(&c->nodes);
     cert_renewal_done(&c->identity);
-    nodeview_done(&c->view);
+    node_view_done(&c->view);
     member_cache_done(&c->book);
     for (size_t i = 0; i < sizeof(c->texts) / sizeof(c->texts[0]); i++)
         free(c->texts[i]);
@@ -580,7 +581,7 @@ struct loop *cluster_loop(const struct cluster *c)
     return c->loop;
 }
 
-struct fileservice *cluster_files(struct cluster *c)
+struct file_service *cluster_files(struct cluster *c)
 {
     return &c->files;
 }

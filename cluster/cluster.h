@@ -13,7 +13,7 @@
 #include "cluster/ha/cluster_status.h"
 
 struct cluster;
-struct fileservice;
+struct file_service;
 struct link_forward;
 struct loop;
 struct replica;
@@ -39,7 +39,7 @@ void cluster_free(struct cluster *c);
 
 struct loop *cluster_loop(const struct cluster *c);
 uint16_t cluster_port(const struct cluster *c);
-struct fileservice *cluster_files(struct cluster *c);    /* uploaded files */
+struct file_service *cluster_files(struct cluster *c);   /* uploaded files */
 struct link_forward *cluster_forward(struct cluster *c); /* admin calls between nodes */
 
 /* ---- Node status ----------------------------------------------------------------------- */
@@ -79,7 +79,7 @@ void cluster_post(struct cluster *c, struct cluster_post *p);
 void cluster_join(struct cluster *c, struct cluster_join *join);
 static inline void cluster_join_done(struct cluster_join *join)
 {
-    jointoken_done(&join->token);
+    join_token_done(&join->token);
     strbuf_done(&join->domain);
     strbuf_done(&join->why);
     strbuf_done(&join->hint);

@@ -3,9 +3,9 @@
 
 #include "cluster/join/join_server.h"
 #include "cluster/link/link_forward.h"
-#include "cluster/link/linkserver.h"
-#include "cluster/transfer/checkpointservice.h"
-#include "cluster/transfer/fileservice.h"
+#include "cluster/link/link_server.h"
+#include "cluster/transfer/checkpoint_service.h"
+#include "cluster/transfer/file_service.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
@@ -14,43 +14,43 @@ static const struct rpc_method methods[] = {
      .in = &link__join_request__descriptor,
      .out = &link__join_response__descriptor,
      .kind = RPC_KIND_UNARY,
-     .role = (enum rpc_role)LINKSERVER_ROLE_JOINER,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_JOINER,
      .handle = join_server_join},
-    {.path = CHECKPOINTSERVICE_OPEN,
+    {.path = CHECKPOINT_SERVICE_OPEN,
      .in = &link__checkpoint_request__descriptor,
      .out = &link__checkpoint_offer__descriptor,
      .kind = RPC_KIND_UNARY,
-     .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
-     .handle = checkpointservice_open},
-    {.path = CHECKPOINTSERVICE_READ,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_NODE,
+     .handle = checkpoint_service_open},
+    {.path = CHECKPOINT_SERVICE_READ,
      .in = &link__chunk_request__descriptor,
      .out = &link__chunk__descriptor,
      .kind = RPC_KIND_UNARY,
-     .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
-     .handle = checkpointservice_read},
-    {.path = FILESERVICE_READ,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_NODE,
+     .handle = checkpoint_service_read},
+    {.path = FILE_SERVICE_READ,
      .in = &link__file_request__descriptor,
      .out = &link__file_piece__descriptor,
      .kind = RPC_KIND_UNARY,
-     .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
-     .handle = fileservice_read},
-    {.path = FILESERVICE_COPY,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_NODE,
+     .handle = file_service_read},
+    {.path = FILE_SERVICE_COPY,
      .in = &link__file_label__descriptor,
      .out = &link__file_copied__descriptor,
      .kind = RPC_KIND_UNARY,
-     .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
-     .handle = fileservice_copy},
-    {.path = FILESERVICE_LIST,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_NODE,
+     .handle = file_service_copy},
+    {.path = FILE_SERVICE_LIST,
      .in = &link__file_folder__descriptor,
      .out = &link__file_list__descriptor,
      .kind = RPC_KIND_UNARY,
-     .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
-     .handle = fileservice_list},
+     .role = (enum rpc_role)LINK_SERVER_ROLE_NODE,
+     .handle = file_service_list},
     {.path = LINK_FORWARD_PATH,
      .in = &link__forwarded_call__descriptor,
      .out = &link__forwarded_answer__descriptor,
      .kind = RPC_KIND_UNARY,
-     .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_NODE,
      .handle = link_forward_handle},
 };
 

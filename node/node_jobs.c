@@ -7,7 +7,7 @@
 #include "base/util/mem.h"
 #include "node/node_monitor.h"
 #include "node/retention.h"
-#include "node/ticketkeys.h"
+#include "node/ticket_keys.h"
 #include "node/upload_expiry.h"
 
 enum { JOBS_RETENTION_MS = 60000 }; /* delay before the first retention run */
@@ -15,14 +15,14 @@ enum { JOBS_RETENTION_MS = 60000 }; /* delay before the first retention run */
 struct node_jobs {
     struct node_monitor *watch;
     struct retention *retention;
-    struct ticketkeys *tickets;
+    struct ticket_keys *tickets;
     struct upload_expiry *files;
     void (*closed)(void *arg);
     void *arg;
 };
 
-static void jobs_tickets_changed(const struct tlsctx_ticket_key *current,
-                                 const struct tlsctx_ticket_key *previous, void *arg)
+static void jobs_tickets_changed(const struct tls_context_ticket_key *current,
+                                 const struct tls_context_ticket_key *previous, void *arg)
 {
     const struct node_jobs *jobs = arg;
     node_monitor_set_tickets(jobs->watch, current, previous);
@@ -36,11 +36,11 @@ struct node_jobs *node_jobs_open(struct loop *loop, struct replica *replica,
                                                .replica = replica,
                                                .first_ms = JOBS_RETENTION_MS,
                                                .now_us = monoclock_wall_us};
-    const struct ticketkeys_config tickets = {.loop = loop,
-                                              .replica = replica,
-                                              .now_us = monoclock_wall_us,
-                                              .changed = jobs_tickets_changed,
-                                              .arg = jobs};
+    const struct ticket_keys_config tickets = {.loop = loop,
+                                               .replica = replica,
+                                               .now_us = monoclock_wall_us,
+                                               .changed = jobs_tickets_changed,
+                                               .arg = jobs};
     const struct upload_expiry_config files = {.loop = loop,
                                                .replica = replica,
                                                .data_dir = data_dir,
@@ -48,7 +48,7 @@ struct node_jobs *node_jobs_open(struct loop *loop, struct replica *replica,
                                                .now_us = monoclock_wall_us};
     jobs->watch = watch;
     jobs->retention = retention_open(&retention);
-    jobs->tickets = ticketkeys_open(&tickets);
+    jobs->tickets = ticket_keys_open(&tickets);
     jobs->files = upload_expiry_open(&files);
     return jobs;
 }
@@ -69,7 +69,7 @@ static void jobs_tickets_closed(void *arg)
 static void jobs_retention_closed(void *arg)
 {
     struct node_jobs *jobs = arg;
-    ticketkeys_close(jobs->tickets, jobs_tickets_closed, jobs);
+    ticket_keys_close(jobs->tickets, jobs_tickets_closed, jobs);
 }
 
 void node_jobs_close(struct node_jobs *jobs, void (*closed)(void *arg), void *arg)

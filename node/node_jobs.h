@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Periodic jobs of a serving node. Cluster-wide: archive retention (retention.h) and TLS ticket
- * key rotation (ticketkeys.h). Local: upload expiry (upload_expiry.h).
+ * key rotation (ticket_keys.h). Local: upload expiry (upload_expiry.h).
  *
  * Threads: the main loop. */
 #pragma once

@@ -7,7 +7,7 @@
 
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/util/mem.h"
@@ -44,9 +44,9 @@ struct node_monitor {
     uint64_t turn;
     struct watched_loop loops[NODE_MONITOR_LOOPS_MAX];
     size_t loop_count;
-    struct tlsctx *contexts[NODE_MONITOR_CONTEXTS_MAX];
+    struct tls_context *contexts[NODE_MONITOR_CONTEXTS_MAX];
     size_t context_count;
-    struct tlsctx_ticket_key current, previous;
+    struct tls_context_ticket_key current, previous;
     bool has_shared_tickets; /* the keys come from the cluster: do not rotate them here */
     bool is_watched;         /* systemd expects watchdog pings */
 };
@@ -80,7 +80,7 @@ static bool watch_loops_turn(struct node_monitor *watch)
 static void watch_hand_out_tickets(struct node_monitor *watch)
 {
     for (size_t i = 0; i < watch->context_count; i++)
-        tlsctx_tickets_set(watch->contexts[i], &watch->current, &watch->previous);
+        tls_context_tickets_set(watch->contexts[i], &watch->current, &watch->previous);
 }
 
 static void watch_renew_tickets(struct node_monitor *watch)
@@ -93,8 +93,8 @@ static void watch_renew_tickets(struct node_monitor *watch)
 }
 
 void node_monitor_set_tickets(struct node_monitor *watch,
-                              const struct tlsctx_ticket_key *current,
-                              const struct tlsctx_ticket_key *previous)
+                              const struct tls_context_ticket_key *current,
+                              const struct tls_context_ticket_key *previous)
 {
     /* If the cluster has no previous key, the tickets that this process has issued stay
      * valid. */
@@ -116,7 +116,7 @@ static void watch_turn(struct wheel_timer *timer, void *arg)
     if (watch->turn % WATCH_CERTIFICATE_TURNS == 0) {
         bool has_changed = false;
         for (size_t i = 0; i < watch->context_count; i++)
-            has_changed |= tlsctx_files_changed(watch->contexts[i]);
+            has_changed |= tls_context_files_changed(watch->contexts[i]);
         if (has_changed)
             watch->events.certificates_changed(watch->events.arg);
     }
@@ -163,11 +163,11 @@ void node_monitor_add_loop(struct node_monitor *watch, struct loop *loop)
     watch->loops[watch->loop_count++] = (struct watched_loop){.loop = loop};
 }
 
-void node_monitor_add_context(struct node_monitor *watch, struct tlsctx *ctx)
+void node_monitor_add_context(struct node_monitor *watch, struct tls_context *ctx)
 {
     assert(watch->context_count < NODE_MONITOR_CONTEXTS_MAX);
     watch->contexts[watch->context_count++] = ctx;
-    tlsctx_tickets_set(ctx, &watch->current, &watch->previous);
+    tls_context_tickets_set(ctx, &watch->current, &watch->previous);
 }
 
 void node_monitor_close(struct node_monitor *watch)

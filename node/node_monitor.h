@@ -11,8 +11,8 @@
 struct atomic_cell;
 struct loop;
 struct node_monitor;
-struct tlsctx;
-struct tlsctx_ticket_key;
+struct tls_context;
+struct tls_context_ticket_key;
 
 enum node_monitor_signal {
     NODE_MONITOR_STOP,   /* TERM, INT */
@@ -38,13 +38,13 @@ int node_monitor_open(struct loop *loop, const struct node_monitor_events *event
 void node_monitor_add_loop(struct node_monitor *watch, struct loop *loop);
 
 /* Adds a TLS context, to watch its files and rotate its ticket keys. */
-void node_monitor_add_context(struct node_monitor *watch, struct tlsctx *ctx);
+void node_monitor_add_context(struct node_monitor *watch, struct tls_context *ctx);
 
 /* Installs the cluster's ticket keys in all contexts, permanently replacing the process's own
  * keys. previous may be NULL. */
 void node_monitor_set_tickets(struct node_monitor *watch,
-                              const struct tlsctx_ticket_key *current,
-                              const struct tlsctx_ticket_key *previous);
+                              const struct tls_context_ticket_key *current,
+                              const struct tls_context_ticket_key *previous);
 
 /* Closes the handles and frees the monitor in a later loop iteration. Accepts NULL. */
 void node_monitor_close(struct node_monitor *watch);

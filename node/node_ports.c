@@ -2,7 +2,7 @@
 #include "node/node_ports.h"
 
 #include "base/net/listener.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/util/err.h"
 #include "cluster/services/config/node_config.h"
 #include "node/xmpp/c2s/c2s.h"
@@ -25,25 +25,25 @@ int node_ports_probe(const struct node_config *config, struct strbuf *why)
     return 0;
 }
 
-int node_ports_open_tls(const struct node_config *node, struct tlsctx **contexts,
+int node_ports_open_tls(const struct node_config *node, struct tls_context **contexts,
                         struct strbuf *why)
 {
-    struct tlsctx_config config = {.cert_file = node->tls.cert,
-                                   .key_file = node->tls.key,
-                                   .sni_directory = node->tls.sni_dir,
-                                   .client_ca_file =
-                                       node->tls.client_ca[0] ? node->tls.client_ca : NULL,
-                                   .alpn = {"xmpp-client"},
-                                   .session_id_context = "xmpp-client"};
-    int rc = tlsctx_new(&config, &contexts[C2S_LISTENER_STARTTLS], why);
+    struct tls_context_config config = {.cert_file = node->tls.cert,
+                                        .key_file = node->tls.key,
+                                        .sni_directory = node->tls.sni_dir,
+                                        .client_ca_file =
+                                            node->tls.client_ca[0] ? node->tls.client_ca : NULL,
+                                        .alpn = {"xmpp-client"},
+                                        .session_id_context = "xmpp-client"};
+    int rc = tls_context_new(&config, &contexts[C2S_LISTENER_STARTTLS], why);
     config.session_id_context = "xmpps-client";
     config.is_alpn_required = true;
     if (rc == 0)
-        rc = tlsctx_new(&config, &contexts[C2S_LISTENER_TLS], why);
+        rc = tls_context_new(&config, &contexts[C2S_LISTENER_TLS], why);
     config.session_id_context = "web-client";
     config.alpn[0] = "http/1.1";
     config.client_ca_file = NULL; /* a browser would ask its user for a certificate */
     if (rc == 0)
-        rc = tlsctx_new(&config, &contexts[C2S_LISTENER_WEB], why);
+        rc = tls_context_new(&config, &contexts[C2S_LISTENER_WEB], why);
     return rc;
 }

@@ -8,7 +8,7 @@
 
 #include "admin/access/access_trust.h"
 #include "base/net/listener.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/config/node_config.h"
@@ -19,12 +19,12 @@ bool node_preflight_files(const struct node_config *config, struct strbuf *out)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     CLEANUP(access_trust_done) struct access_trust trust = {0};
-    struct tlsctx *contexts[C2S_LISTENER_COUNT] = {0};
+    struct tls_context *contexts[C2S_LISTENER_COUNT] = {0};
     int rc = node_ports_open_tls(config, contexts, &why);
-    if (rc == 0 && tlsctx_not_after(contexts[0]) < (int64_t)(wallclock_us() / 1000000))
+    if (rc == 0 && tls_context_not_after(contexts[0]) < (int64_t)(wallclock_us() / 1000000))
         strbuf_printf(out, "%s: warning: the certificate has expired\n", config->tls.cert);
     for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
-        tlsctx_free(contexts[i]);
+        tls_context_free(contexts[i]);
     if (rc == 0)
         rc = access_trust_open(&trust, config->tls.admin_ca, &why);
     if (rc < 0)

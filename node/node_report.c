@@ -5,7 +5,7 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -66,9 +66,9 @@ void node_report_dump(struct replica *replica, const struct worker_set *workers,
              LOG_U64("in_flight", status.in_flight_count));
 }
 
-void node_report_expiry(const struct node_config *config, struct tlsctx *tls)
+void node_report_expiry(const struct node_config *config, struct tls_context *tls)
 {
-    const int64_t not_after_s = tlsctx_not_after(tls);
+    const int64_t not_after_s = tls_context_not_after(tls);
     if (not_after_s <= (int64_t)(wallclock_us() / 1000000))
         log_warn("tls: the certificate has expired, so clients will refuse it",
                  LOG_STR("file", config->tls.cert), LOG_U64("not_after_seconds", not_after_s));

@@ -10,7 +10,7 @@
 
 struct worker_set;
 struct replica;
-struct tlsctx;
+struct tls_context;
 
 /* The status last sent to systemd. A zeroed struct is valid. */
 struct node_report {
@@ -30,4 +30,4 @@ void node_report_configure_log(const struct node_config *config, struct replica 
 void node_report_dump(struct replica *replica, const struct worker_set *workers, int phase);
 
 /* Logs a warning if the certificate that a context serves has expired. */
-void node_report_expiry(const struct node_config *config, struct tlsctx *tls);
+void node_report_expiry(const struct node_config *config, struct tls_context *tls);

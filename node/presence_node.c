@@ -10,7 +10,7 @@
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
 #include "base/event/pool.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -198,7 +198,7 @@ static void node_reload_certificates(void *arg)
     bool is_refused = false;
 
     for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
-        is_refused |= tlsctx_reload(node->tls[i], is_refused ? &repeated : &why) < 0;
+        is_refused |= tls_context_reload(node->tls[i], is_refused ? &repeated : &why) < 0;
     is_refused |= web_server_reload(node->web, is_refused ? &repeated : &why) < 0;
     is_refused |= sip_server_reload(node->sip, is_refused ? &repeated : &why) < 0;
     is_refused |= pws_server_reload(node->pws, is_refused ? &repeated : &why) < 0;
@@ -208,7 +208,7 @@ static void node_reload_certificates(void *arg)
                   LOG_STR("why", strbuf_span(&why).ptr));
     else
         log_info("tls: certificate loaded",
-                 LOG_U64("not_after_seconds", tlsctx_not_after(node->tls[0])));
+                 LOG_U64("not_after_seconds", tls_context_not_after(node->tls[0])));
     node_report_expiry(node->config, node->tls[0]);
 }
 
@@ -572,7 +572,7 @@ static void node_done(struct presence_node *node)
     auth_service_free(node->admin_auth);
     credentials_free(node->credentials);
     for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
-        tlsctx_free(node->tls[i]);
+        tls_context_free(node->tls[i]);
     loop_free(node->main);
     stop_watchdog_free(node->watchdog);
 }

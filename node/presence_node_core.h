@@ -32,7 +32,7 @@ struct presence_node {
     struct wheel_timer session_teardown_end, debug_end, quorum_wait;
     bool is_cluster_closed, is_replica_closed;
     struct pool *pool;
-    struct tlsctx *tls[C2S_LISTENER_COUNT];
+    struct tls_context *tls[C2S_LISTENER_COUNT];
     struct cluster *cluster;
     struct replica *replica;
     struct admin_hooks hooks;

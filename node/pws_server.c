@@ -3,7 +3,7 @@
 
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -19,7 +19,7 @@ enum { PWS_SERVER_MAILBOX_MAX = 65536, PWS_SERVER_PORTS = 2 };
 
 struct pws_server {
     struct pws_service service; /* without a loop if this node has no such service */
-    struct tlsctx *tls;
+    struct tls_context *tls;
     struct httpd *ports[PWS_SERVER_PORTS]; /* NULL: not listening */
     size_t closing_count;
     struct im *im;
@@ -155,7 +155,7 @@ void pws_server_watch(struct pws_server *server, struct node_monitor *watch)
 
 int pws_server_reload(struct pws_server *server, struct strbuf *why)
 {
-    return server->tls ? tlsctx_reload(server->tls, why) : 0;
+    return server->tls ? tls_context_reload(server->tls, why) : 0;
 }
 
 int pws_server_ask(struct pws_server *server, struct pws_admin_query *query)
@@ -199,6 +199,6 @@ void pws_server_free(struct pws_server *server)
         return;
     loop_free(server->service.web.loop);
     auth_service_free(server->service.web.auth);
-    tlsctx_free(server->tls);
+    tls_context_free(server->tls);
     free(server);
 }

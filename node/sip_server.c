@@ -206,8 +206,8 @@ void sip_server_watch(struct sip_server *server, struct node_monitor *watch)
 int sip_server_reload(struct sip_server *server, struct strbuf *why)
 {
     const struct sip_transport *transport = server->context.transport;
-    const int rc = transport ? tlsctx_reload(transport->server_tls, why) : 0;
-    return transport && rc == 0 ? tlsctx_reload(transport->client_tls, why) : rc;
+    const int rc = transport ? tls_context_reload(transport->server_tls, why) : 0;
+    return transport && rc == 0 ? tls_context_reload(transport->client_tls, why) : rc;
 }
 
 const char *sip_server_warning(const struct sip_server *server)

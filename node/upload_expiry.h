@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Upload expiry job: deletes files older than upload.keep_days, and the remains of interrupted
  * uploads. It spares the files of the compliance record and of archives on hold. Each node
- * cleans its own file store (cluster/transfer/filestore.h).
+ * cleans its own file store (cluster/transfer/file_store.h).
  *
  * Threads: the loop it is opened on; disk access runs on a file thread. */
 #pragma once

@@ -2,7 +2,7 @@
 #include "node/web_listener.h"
 
 #include "base/net/listener.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/log.h"
 #include "base/util/err.h"
 #include "cluster/services/config/node_config.h"
@@ -10,19 +10,19 @@
 
 enum { WEB_LISTENER_IDLE_MS = 120000 };
 
-int web_listener_new_tls(const struct node_config *node, struct tlsctx **ret_tls,
+int web_listener_new_tls(const struct node_config *node, struct tls_context **ret_tls,
                          struct strbuf *why)
 {
-    const struct tlsctx_config tls = {.cert_file = node->tls.cert,
-                                      .sni_directory = node->tls.sni_dir,
-                                      .key_file = node->tls.key,
-                                      .alpn = {"http/1.1"},
-                                      .session_id_context = "web-services"};
-    return tlsctx_new(&tls, ret_tls, why);
+    const struct tls_context_config tls = {.cert_file = node->tls.cert,
+                                           .sni_directory = node->tls.sni_dir,
+                                           .key_file = node->tls.key,
+                                           .alpn = {"http/1.1"},
+                                           .session_id_context = "web-services"};
+    return tls_context_new(&tls, ret_tls, why);
 }
 
 int web_listener_open(const struct web_listener *shared, const char *key,
-                      const struct node_config_listener *listener, struct tlsctx *tls,
+                      const struct node_config_listener *listener, struct tls_context *tls,
                       struct httpd **ret_port)
 {
     const struct node_config *node = shared->context->node;

@@ -17,11 +17,11 @@ struct web_listener {
     struct strbuf *why;     /* gets a message on failure */
 };
 
-int web_listener_new_tls(const struct node_config *node, struct tlsctx **ret_tls,
+int web_listener_new_tls(const struct node_config *node, struct tls_context **ret_tls,
                          struct strbuf *why);
 
 /* key: the listener's name in the node file. tls NULL: plain HTTP. Returns 0 and leaves
  * *ret_port alone if the listener is disabled, or optional and its port is taken. */
 int web_listener_open(const struct web_listener *shared, const char *key,
-                      const struct node_config_listener *listener, struct tlsctx *tls,
+                      const struct node_config_listener *listener, struct tls_context *tls,
                       struct httpd **ret_port);

@@ -4,7 +4,7 @@
 #include "admin/admin_server.h"
 #include "base/event/atomic_cell.h"
 #include "base/event/loop.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/monoclock.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
@@ -58,7 +58,7 @@ struct web_thread {
 };
 
 struct web_server {
-    struct tlsctx *tls;
+    struct tls_context *tls;
     struct web_thread threads[WEB_THREADS];
     size_t thread_count, closing_count;
     struct strbuf warning;
@@ -117,7 +117,7 @@ static const char *web_unavailable(void *arg)
 }
 
 static int web_listen(struct web_thread *thread, const char *key,
-                      const struct node_config_listener *listener, struct tlsctx *tls,
+                      const struct node_config_listener *listener, struct tls_context *tls,
                       struct strbuf *why)
 {
     const struct web_listener shared = {.context = &thread->context,
@@ -176,7 +176,7 @@ void web_server_watch(struct web_server *server, struct node_monitor *watch)
 
 int web_server_reload(struct web_server *server, struct strbuf *why)
 {
-    return server->tls ? tlsctx_reload(server->tls, why) : 0;
+    return server->tls ? tls_context_reload(server->tls, why) : 0;
 }
 
 const char *web_server_warning(const struct web_server *server)
@@ -259,7 +259,7 @@ void web_server_free(struct web_server *server)
         loop_free(server->threads[i].context.loop);
         auth_service_free(server->threads[i].context.auth);
     }
-    tlsctx_free(server->tls);
+    tls_context_free(server->tls);
     strbuf_done(&server->warning);
     free(server);
 }

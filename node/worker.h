@@ -22,7 +22,7 @@ struct loop;
 struct node_config;
 struct pool;
 struct replica;
-struct tlsctx;
+struct tls_context;
 struct upload_config;
 struct worker;
 struct xmpp_metrics;
@@ -33,7 +33,7 @@ struct worker_config {     /* all borrowed for the worker's lifetime */
     struct im *im;
     const struct node_config *node;
     const char *domain;
-    struct tlsctx *const *tls; /* enum c2s_listener_kind */
+    struct tls_context *const *tls; /* enum c2s_listener_kind */
     struct bosh_shared *bosh_shared;
     struct credentials *credentials;
     const struct xmpp_metrics *metrics;

@@ -241,7 +241,8 @@ static void worker_set_listen(const struct worker_set *workers)
         cluster_set_live(workers->config.cluster, &live);
 }
 
-/* The epoch that the node will propose once there is a quorum, as in livelink_incarnation(). */
+/* The epoch that the node will propose once there is a quorum, as in live_link_incarnation().
+ */
 static uint64_t worker_set_next_epoch(const struct worker_set *workers, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
@@ -281,7 +282,8 @@ int worker_set_open(struct worker_set *workers, const char *domain, struct strbu
         .web_port = web->is_enabled ? (uint16_t)web->port : 0,
         .node_id = status.node_id,
         .replica = workers->config.replica,
-        .fileservice = workers->config.cluster ? cluster_files(workers->config.cluster) : NULL};
+        .file_service =
+            workers->config.cluster ? cluster_files(workers->config.cluster) : NULL};
     workers->bosh_shared = bosh_shared_new(workers->loops, workers->count);
     rc = im_new(&im, &workers->im);
     for (unsigned i = 0; i < workers->count && rc == 0; i++)

@@ -20,14 +20,14 @@ struct node_config;
 struct pool;
 struct replica;
 struct strbuf;
-struct tlsctx;
+struct tls_context;
 
 enum { WORKER_SET_WORKERS_MAX = 64 };
 
 struct worker_set_config { /* borrowed for the lifetime of the worker set */
     struct loop *main;
     const struct node_config *node;
-    struct tlsctx *const *tls; /* enum c2s_listener_kind */
+    struct tls_context *const *tls; /* enum c2s_listener_kind */
     struct credentials *credentials;
     struct pool *pool;
     struct admin_server *admin; /* runs ad-hoc admin commands from clients */

@@ -2,7 +2,7 @@
 #include "replication/checkpoint_source.h"
 
 #include "base/event/loop.h"
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -11,9 +11,9 @@
 #include "replication/replicator.h"
 #include "replication/snapshot/checkpoint.h"
 #include "replication/snapshot/checkpoint_reader.h"
+#include "replication/state/state_writer.h"
 #include "replication/state/statedb_dir.h"
 #include "replication/state/statedb_disk.h"
-#include "replication/state/statewriter.h"
 
 enum {
     WRITER_BUSY_MS = 20,      /* retry interval while the state writer is busy */
@@ -127,7 +127,7 @@ static void remove_files(struct pool_job *job)
     const struct checkpoint_source_files *f =
         CONTAINER_OF(job, struct checkpoint_source_files, job);
     if (!f->is_private)
-        (void)dirtree_remove(f->path.data); /* best effort: the next start removes leftovers */
+        (void)dir_tree_remove(f->path.data); /* best effort: the next start removes leftovers */
 }
 
 static void files_removed(struct message *self, void *owner)
@@ -254,7 +254,7 @@ static void copy_state(struct checkpoint_source_files *f)
     const struct checkpoint_source *d = f->source;
     Store__Checkpoint about;
     replicator_describe_state(d->config.replicator, &about);
-    if (!statewriter_copy(d->config.writer, f->path.data, state_copied, f)) {
+    if (!state_writer_copy(d->config.writer, f->path.data, state_copied, f)) {
         replicator_log_expect_flush(d->config.replicator);
         look_later(f, WRITER_BUSY_MS);
         return;

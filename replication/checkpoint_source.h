@@ -20,7 +20,7 @@
 
 struct checkpoint_source;
 struct replicator;
-struct statewriter;
+struct state_writer;
 
 enum {
     CHECKPOINT_SOURCE_KEPT_MS = 60000, /* without a request */
@@ -72,7 +72,7 @@ struct checkpoint_source_config {
     uint64_t node_id;
     struct loop *loop;
     struct pool *pool;
-    struct statewriter *writer;
+    struct state_writer *writer;
     struct replicator *replicator;
 };
 

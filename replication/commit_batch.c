@@ -9,7 +9,7 @@
 
 /* Reads ahead when entries are asked for in order, but only committed ones: those never
  * change. */
-static int read_record(struct commit_batch *a, uint64_t index, struct logrecord *ret_record)
+static int read_record(struct commit_batch *a, uint64_t index, struct log_record *ret_record)
 {
     const bool is_next = index == a->fetched_index + 1;
     a->fetched_index = index;
@@ -29,7 +29,7 @@ static int read_record(struct commit_batch *a, uint64_t index, struct logrecord 
 
 int commit_batch_read_back(uint64_t index, struct consensus_entry *ret_entry, void *arg)
 {
-    struct logrecord record;
+    struct log_record record;
     const int rc = read_record(arg, index, &record);
     if (rc < 0)
         return rc;
@@ -40,7 +40,7 @@ int commit_batch_read_back(uint64_t index, struct consensus_entry *ret_entry, vo
 }
 
 static int apply_command(struct commit_batch *a, struct statedb_batch *batch, uint64_t index,
-                         const struct consensus_entry *e, struct proposalqueue *done)
+                         const struct consensus_entry *e, struct proposal_queue *done)
 {
     struct command_header header = {0};
     Store__Command *command = NULL;
@@ -56,15 +56,15 @@ static int apply_command(struct commit_batch *a, struct statedb_batch *batch, ui
     if (rc < 0)
         return rc;
     if (command && command->body_case == STORE__COMMAND__BODY_STATE_VERDICT &&
-        statecheck_compare(&a->check, command->state_verdict->index,
-                           command->state_verdict->hash) < 0) {
+        state_check_compare(&a->check, command->state_verdict->index,
+                            command->state_verdict->hash) < 0) {
         a->diverged_index = command->state_verdict->index;
         return ERR_CORRUPT;
     }
     struct proposal *p = proposer_applied(a->own, &header);
     if (p) {
         proposal_set_result(p, &result);
-        proposalqueue_push(done, p);
+        proposal_queue_push(done, p);
     }
     return 0;
 }
@@ -76,7 +76,7 @@ void commit_batch_note(struct commit_batch *a, uint64_t index, struct span confi
     a->configuration_index = index;
 }
 
-int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposalqueue *done)
+int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal_queue *done)
 {
     struct statedb_batch *batch = statedb_batch_begin(a->statedb);
     uint64_t index = a->applied;
@@ -103,7 +103,7 @@ int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal
             statedb_batch_configuration(batch, index);
             has_change = true;
         }
-        statecheck_note(&a->check, index, statedb_batch_hash(batch));
+        state_check_note(&a->check, index, statedb_batch_hash(batch));
     }
     if (rc < 0)
         statedb_batch_abandon(batch);

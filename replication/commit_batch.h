@@ -13,7 +13,7 @@
 #include "replication/log/raftdb.h"
 #include "replication/raft/consensus.h"
 #include "replication/raft/proposer.h"
-#include "replication/state/statecheck.h"
+#include "replication/state/state_check.h"
 
 struct statedb;
 
@@ -31,7 +31,7 @@ struct commit_batch {
 
     uint64_t applied;
     struct commit_news news; /* users affected by the last batch */
-    struct statecheck check;
+    struct state_check check;
     uint64_t diverged_index;     /* index at which the state diverged; 0: none */
     uint64_t stamp_us;           /* highest timestamp in the log */
     struct strbuf configuration; /* of the last CHANGE applied */
@@ -55,4 +55,4 @@ int commit_batch_read_back(uint64_t index, struct consensus_entry *ret_entry, vo
  * caller answers them. Returns 0; 1 if the last entry applied is a CHANGE; or ERR_STORAGE,
  * ERR_CORRUPT (also: the state diverged) or ERR_FOREIGN (an entry needs a newer version). On
  * error nothing was applied and the outcome of the proposals in done is unknown. */
-int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposalqueue *done);
+int commit_batch_step(struct commit_batch *a, uint64_t apply_to, struct proposal_queue *done);

@@ -15,7 +15,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
-#include "replication/replicaboot.h"
+#include "replication/startup_image.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_dir.h"
 
@@ -27,7 +27,7 @@ struct recovery {
     uint64_t node_id;
     struct raftdb *raftdb;
     struct statedb *statedb;
-    struct replicaboot image;
+    struct startup_image image;
     struct arena arena;
     struct recovery_report report;
     const char *lost[MEMBERSHIP_MAX];
@@ -39,7 +39,7 @@ static int recovery_apply(struct recovery *r, struct statedb_batch *batch, uint6
                           struct strbuf *buffer, uint64_t *ret_term)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct logrecord record;
+    struct log_record record;
     struct command_header header = {0};
     Store__Command *command = NULL;
     Store__Result result;
@@ -150,7 +150,7 @@ static int recovery_open_databases(struct recovery *r, const struct replica_conf
     /* Creates the state database if it is missing, as a normal start does. */
     if (rc == 0)
         rc = statedb_open(state_path.data, true, &r->statedb, why);
-    return rc == 0 ? replicaboot_load(r->raftdb, r->statedb, &r->image, why) : rc;
+    return rc == 0 ? startup_image_load(r->raftdb, r->statedb, &r->image, why) : rc;
 }
 
 static void free_recovery(struct recovery **r)
@@ -180,7 +180,7 @@ void recovery_close(struct recovery *r)
 {
     if (!r)
         return;
-    replicaboot_done(&r->image);
+    startup_image_done(&r->image);
     statedb_close(r->statedb);
     raftdb_close(r->raftdb);
     arena_done(&r->arena);
@@ -217,15 +217,15 @@ int recovery_commit(struct recovery *r, uint64_t now_us, struct strbuf *why)
     (void)membership_set(&self, r->node_id, MEMBERSHIP_VOTER);
     membership_format(&self, &members);
 
-    int rc = raftdb_write_vote(r->raftdb, &(struct logrecord_vote){.term = term});
+    int rc = raftdb_write_vote(r->raftdb, &(struct log_record_vote){.term = term});
     raftdb_batch_put(r->raftdb, r->report.last_index + 1,
-                     &(struct logrecord){.term = term,
-                                         .type = CONSENSUS_COMMAND,
-                                         .payload = strbuf_span(&entry)});
+                     &(struct log_record){.term = term,
+                                          .type = CONSENSUS_COMMAND,
+                                          .payload = strbuf_span(&entry)});
     raftdb_batch_put(r->raftdb, r->report.last_index + 2,
-                     &(struct logrecord){.term = term,
-                                         .type = CONSENSUS_CHANGE,
-                                         .payload = strbuf_span(&members)});
+                     &(struct log_record){.term = term,
+                                          .type = CONSENSUS_CHANGE,
+                                          .payload = strbuf_span(&members)});
     if (rc == 0)
         rc = raftdb_batch_commit(r->raftdb);
     if (rc < 0)

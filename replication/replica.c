@@ -17,19 +17,19 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/checkpoint_source.h"
-#include "replication/log/freespace.h"
-#include "replication/log/logwriter.h"
+#include "replication/log/free_space.h"
+#include "replication/log/log_writer.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
-#include "replication/raft/peermessage.h"
-#include "replication/raft/proposalqueue.h"
-#include "replication/raft/readindex.h"
+#include "replication/raft/proposal_queue.h"
+#include "replication/raft/raft_rpc.h"
+#include "replication/raft/read_index.h"
 #include "replication/read/read.h"
 #include "replication/replica_core.h"
 #include "replication/snapshot/checkpoint_install.h"
+#include "replication/state/state_writer.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_dir.h"
-#include "replication/state/statewriter.h"
 
 enum { FILES_QUEUE_MAX = 256 }; /* jobs queued for the file thread */
 
@@ -141,7 +141,7 @@ static int open_replicator(struct replica *r, struct strbuf *why)
     const struct replicator_io io = replica_io_callbacks(r);
     while (boot_id == 0)
         entropy_fill(&boot_id, sizeof(boot_id));
-    storemetrics_init(&r->metrics);
+    store_metrics_init(&r->metrics);
     r->received_bytes = metric_counter(
         "raft_received_bytes_total",
         "Bytes of Raft messages from other nodes, which are mostly log entries.");
@@ -159,9 +159,9 @@ static int open_replicator(struct replica *r, struct strbuf *why)
                                             .pool = r->files,
                                             .fetched = state_fetched,
                                             .restored = state_restored});
-    rc = logwriter_open(r->raftdb, r->loop, log_written, &r->writer);
+    rc = log_writer_open(r->raftdb, r->loop, log_written, &r->writer);
     if (rc == 0)
-        rc = statewriter_open(r->statedb, r->raftdb, r->loop, state_written, &r->flusher);
+        rc = state_writer_open(r->statedb, r->raftdb, r->loop, state_written, &r->flusher);
     if (rc == 0)
         rc = replicator_new(&r->config, &io, boot_id, r->raftdb, r->statedb, &r->shared,
                             &r->replicator, why);
@@ -331,8 +331,8 @@ void replica_free(struct replica *r)
         replica_close(r);
         loop_join(r->loop);
     }
-    logwriter_close(r->writer);
-    statewriter_close(r->flusher);
+    log_writer_close(r->writer);
+    state_writer_close(r->flusher);
     pool_free(r->files);
     loop_free(r->loop);
     replicator_free(r->replicator);
@@ -465,7 +465,7 @@ static void mail_arrived(struct message *self, void *owner)
 
 int replica_receive(struct replica *r, uint64_t from, struct span message)
 {
-    if (message.size > PEERMESSAGE_SIZE_MAX)
+    if (message.size > RAFT_RPC_SIZE_MAX)
         return ERR_TOO_BIG;
     if (atomic_cell_raise(&r->mail_size, message.size) > REPLICA_MAIL_SIZE_MAX) {
         atomic_cell_lower(&r->mail_size, message.size);
@@ -528,13 +528,13 @@ int replica_propose(struct replica *r, struct proposal *p)
     if (atomic_cell_get(&r->shared.is_closing) || atomic_cell_get(&r->shared.is_failed))
         return ERR_CLOSED;
     p->message.deliver = proposal_arrived;
-    p->message.discard = proposalqueue_rejected;
+    p->message.discard = proposal_queue_rejected;
     return loop_post(r->loop, &p->message);
 }
 
 static void read_rejected(struct message *self)
 {
-    struct readindex_read *read = CONTAINER_OF(self, struct readindex_read, message);
+    struct read_index_read *read = CONTAINER_OF(self, struct read_index_read, message);
     read->rc = ERR_CLOSED;
     replica_io_answer_read(read, NULL);
 }
@@ -542,10 +542,10 @@ static void read_rejected(struct message *self)
 static void read_arrived(struct message *self, void *owner)
 {
     replicator_read(((struct replica *)owner)->replicator,
-                    CONTAINER_OF(self, struct readindex_read, message));
+                    CONTAINER_OF(self, struct read_index_read, message));
 }
 
-int replica_read(struct replica *r, struct readindex_read *read)
+int replica_read(struct replica *r, struct read_index_read *read)
 {
     if (atomic_cell_get(&r->shared.is_closing) || atomic_cell_get(&r->shared.is_failed))
         return ERR_CLOSED;
@@ -574,9 +574,9 @@ uint64_t replica_applied(const struct replica *r)
 void replica_status(struct replica *r, struct replica_status *ret_status)
 {
     const struct replicator_shared *s = &r->shared;
-    struct freespace space = {.free = atomic_cell_get(&s->disk_free),
-                              .size = atomic_cell_get(&s->disk_size)};
-    (void)freespace_read(r->data_dir, &space);
+    struct free_space space = {.free = atomic_cell_get(&s->disk_free),
+                               .size = atomic_cell_get(&s->disk_size)};
+    (void)free_space_read(r->data_dir, &space);
     *ret_status = (struct replica_status){
         .is_leader = atomic_cell_get(&s->is_leader),
         .is_ready = atomic_cell_get(&s->is_ready),
@@ -597,7 +597,7 @@ void replica_status(struct replica *r, struct replica_status *ret_status)
         .disk_free = space.free,
         .disk_size = space.size,
         .free_space_min = r->config.free_space_min ? r->config.free_space_min
-                                                   : freespace_default_min(space.size),
+                                                   : free_space_default_min(space.size),
         .store_size = statedb_size(r->statedb) + raftdb_size(r->raftdb),
     };
 }

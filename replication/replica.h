@@ -22,7 +22,7 @@
 #include "replication/raft/proposal.h"
 
 struct checkpoint_source_request;
-struct readindex_read;
+struct read_index_read;
 struct replica;
 struct statedb_view;
 struct checkpoint_install_piece;
@@ -137,9 +137,9 @@ void replica_append(struct replica *r, const Store__Command *command);
 /* The view for ordinary local reads; valid until the replica is freed. */
 const struct statedb_view *replica_view(struct replica *r);
 
-/* Linearizable reads: see readindex.h. Returns 0, and read->ready() follows; or ERR_FULL,
+/* Linearizable reads: see read_index.h. Returns 0, and read->ready() follows; or ERR_FULL,
  * ERR_CLOSED. */
-int replica_read(struct replica *r, struct readindex_read *read);
+int replica_read(struct replica *r, struct read_index_read *read);
 
 /* Sends the applied index to w, now and after each batch of entries. The replica holds a
  * reference until replica_unlisten() or replica_free(), so w may be closed at any time. */
@@ -193,7 +193,7 @@ struct replica_status {
     uint64_t first_index, last_index; /* of the log */
     uint64_t commit_index, applied_index;
     uint64_t in_flight_count, in_flight_size;
-    uint64_t check_index, check_hash;              /* latest statecheck.h hash; 0: none yet */
+    uint64_t check_index, check_hash;              /* latest state_check.h hash; 0: none yet */
     uint64_t disk_free, disk_size, free_space_min; /* bytes */
     uint64_t store_size;                           /* bytes, state database */
 };

@@ -6,7 +6,7 @@
 #include "base/event/mailbox.h"
 #include "base/event/wheel.h"
 #include "replication/commit_watch.h"
-#include "replication/log/storemetrics.h"
+#include "replication/log/store_metrics.h"
 #include "replication/replica.h"
 #include "replication/replicator.h"
 
@@ -27,12 +27,12 @@ struct replica {
 
     /* Owned by the replication thread. */
     struct replicator *replicator;
-    struct logwriter *writer;
-    struct statewriter *flusher;
+    struct log_writer *writer;
+    struct state_writer *flusher;
     struct checkpoint_source *checkpoint_source;
     struct commit_watch listeners;
     struct wheel_timer notify_all; /* notifies the listeners that were skipped */
-    struct storemetrics metrics;
+    struct store_metrics metrics;
     struct message turn, tick_due;
     struct wheel_timer tick;
     bool is_tick_queued;
@@ -43,4 +43,4 @@ struct replica {
 struct replicator_io replica_io_callbacks(struct replica *r);
 
 /* Returns a read to its originating loop with its rc. Any thread. */
-void replica_io_answer_read(struct readindex_read *read, void *arg);
+void replica_io_answer_read(struct read_index_read *read, void *arg);

@@ -7,15 +7,15 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "replication/checkpoint_source.h"
-#include "replication/log/freespace.h"
-#include "replication/log/logwriter.h"
-#include "replication/raft/proposalqueue.h"
-#include "replication/raft/readindex.h"
+#include "replication/log/free_space.h"
+#include "replication/log/log_writer.h"
+#include "replication/raft/proposal_queue.h"
+#include "replication/raft/read_index.h"
 #include "replication/replica_core.h"
 #include "replication/snapshot/checkpoint_install.h"
+#include "replication/state/state_writer.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_flush.h"
-#include "replication/state/statewriter.h"
 
 static uint64_t replica_io_now_ms(void *arg)
 {
@@ -73,14 +73,14 @@ static void replica_io_wake(uint64_t at_ms, void *arg)
         wheel_set(loop_wheel(r->loop), &r->tick, at_ms);
 }
 
-static void replica_io_append(struct logwriter_request *request, void *arg)
+static void replica_io_append(struct log_writer_request *request, void *arg)
 {
-    logwriter_append(((struct replica *)arg)->writer, request);
+    log_writer_append(((struct replica *)arg)->writer, request);
 }
 
 static void replica_io_flush(void *arg)
 {
-    statewriter_flush(((struct replica *)arg)->flusher);
+    state_writer_flush(((struct replica *)arg)->flusher);
 }
 
 static void replica_io_send(uint64_t to, struct span message, void *arg)
@@ -105,30 +105,30 @@ static void replica_io_retire(struct statedb_disk *base, void *arg)
 static int replica_io_check_space(void *arg)
 {
     struct replica *r = arg;
-    return freespace_check(r->data_dir, r->config.free_space_min, &r->shared.disk_free,
-                           &r->shared.disk_size);
+    return free_space_check(r->data_dir, r->config.free_space_min, &r->shared.disk_free,
+                            &r->shared.disk_size);
 }
 
 static void replica_io_answer(struct proposal *p, void *arg)
 {
     const struct replica *r = arg;
     if (p->rc == 0)
-        storemetrics_took(r->metrics.commit_seconds, p->since_us, monoclock_us());
-    storemetrics_note(&r->metrics,
-                      p->rc == 0             ? STOREMETRICS_COMMITTED
-                      : p->rc == ERR_UNKNOWN ? STOREMETRICS_UNKNOWN
-                                             : STOREMETRICS_REFUSED,
-                      1);
-    proposalqueue_answer(p, p->rc);
+        store_metrics_took(r->metrics.commit_seconds, p->since_us, monoclock_us());
+    store_metrics_note(&r->metrics,
+                       p->rc == 0             ? STORE_METRICS_COMMITTED
+                       : p->rc == ERR_UNKNOWN ? STORE_METRICS_UNKNOWN
+                                              : STORE_METRICS_REFUSED,
+                       1);
+    proposal_queue_answer(p, p->rc);
 }
 
 static void read_returned(struct message *self, void *owner)
 {
-    struct readindex_read *read = CONTAINER_OF(self, struct readindex_read, message);
+    struct read_index_read *read = CONTAINER_OF(self, struct read_index_read, message);
     read->ready(read, owner);
 }
 
-void replica_io_answer_read(struct readindex_read *read, void *arg)
+void replica_io_answer_read(struct read_index_read *read, void *arg)
 {
     (void)arg;
     read->message.deliver = read_returned;
@@ -175,7 +175,7 @@ static void replica_io_closed(void *arg)
     wheel_cancel(loop_wheel(r->loop), &r->tick);
     wheel_cancel(loop_wheel(r->loop), &r->notify_all);
     checkpoint_source_close(r->checkpoint_source);
-    statewriter_close(STEAL(r->flusher)); /* also completes a running flush */
+    state_writer_close(STEAL(r->flusher)); /* also completes a running flush */
     if (!atomic_cell_get(&r->shared.is_failed))
         (void)statedb_flush_all(r->statedb); /* only saves a replay at the next start */
     if (r->events.closed)

@@ -5,7 +5,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/apply/applier.h"
-#include "replication/log/logwriter.h"
+#include "replication/log/log_writer.h"
 #include "replication/log/raftdb.h"
 #include "replication/replicator_core.h"
 #include "replication/snapshot/checkpoint.h"
@@ -26,10 +26,10 @@ static void answer_one(struct replicator *r, struct proposal *p, int rc)
     r->io.answer(p, r->io.arg);
 }
 
-void replicator_answer_all(struct replicator *r, struct proposalqueue *q, int rc)
+void replicator_answer_all(struct replicator *r, struct proposal_queue *q, int rc)
 {
     while (q->head)
-        answer_one(r, proposalqueue_pop(q), rc);
+        answer_one(r, proposal_queue_pop(q), rc);
 }
 
 /* Fails this node's open proposals. Waiting ones never entered the log (ERR_CLOSED); those in
@@ -88,7 +88,7 @@ static void share(struct replicator *r)
 void replicator_carry_out(struct replicator *r, const struct consensus_update *u)
 {
     if (u->has_vote) {
-        const struct logrecord_vote vote = {.term = u->term, .voted_for = u->voted_for};
+        const struct log_record_vote vote = {.term = u->term, .voted_for = u->voted_for};
         const int rc = raftdb_write_vote(r->raftdb, &vote);
         if (rc < 0) {
             replicator_fail(r, rc, "cannot write term and vote to the log database");
@@ -123,7 +123,7 @@ int replicator_step(struct replicator *r, const struct consensus_event *event)
 
 /* ---- Applying --------------------------------------------------------------------------- */
 
-static void finish_run(struct replicator *r, struct proposalqueue *done)
+static void finish_run(struct replicator *r, struct proposal_queue *done)
 {
     if (done->head)
         replicator_submit_moved(r);
@@ -171,7 +171,7 @@ static void apply_failed(struct replicator *r, int rc)
 static void apply_ready(struct replicator *r)
 {
     for (int runs = 0; runs < RUNS_MAX && can_apply(r); runs++) {
-        struct proposalqueue done = {0};
+        struct proposal_queue done = {0};
         const int rc = commit_batch_step(&r->run, replicator_log_apply_to(r), &done);
         if (rc < 0) {
             replicator_answer_all(r, &done, ERR_UNKNOWN);
@@ -355,11 +355,11 @@ void replicator_propose(struct replicator *r, struct proposal *p)
         r->submit_by_ms = 0;
     else if (!own->waiting.head)
         r->submit_by_ms = r->io.now_ms(r->io.arg) + PROPOSAL_WAIT_MS;
-    proposalqueue_push(&r->own.waiting, p);
+    proposal_queue_push(&r->own.waiting, p);
     replicator_ask_turn(r);
 }
 
-void replicator_read(struct replicator *r, struct readindex_read *read)
+void replicator_read(struct replicator *r, struct read_index_read *read)
 {
     replicator_peer_read(r, read);
 }
@@ -521,7 +521,7 @@ void replicator_free(struct replicator *r)
     if (!r)
         return;
     if (r->unwritten.request)
-        logwriter_request_free(r->unwritten.request);
+        log_writer_request_free(r->unwritten.request);
     replicator_group_done(r);
     consensus_free(r->consensus);
     statedb_disk_close(r->install.base);

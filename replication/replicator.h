@@ -22,10 +22,10 @@
 #include "replication/replica.h"
 
 struct commit_news;
-struct logwriter_request;
+struct log_writer_request;
 struct statedb_disk;
 struct raftdb;
-struct readindex_read;
+struct read_index_read;
 struct replicator;
 struct statedb;
 
@@ -45,7 +45,7 @@ struct replicator_io {
     /* Schedules replicator_tick() for this time, replacing the previous deadline. */
     void (*wake)(uint64_t at_ms, void *arg);
     /* Writes and syncs the requests in order, then calls replicator_written(). */
-    void (*append)(struct logwriter_request *request, void *arg);
+    void (*append)(struct log_writer_request *request, void *arg);
     /* Flushes the state unless a flush is running, then calls replicator_flushed(). */
     void (*flush)(void *arg);
     /* The entries we need were compacted: fetch a snapshot at this index or later, from this
@@ -60,7 +60,7 @@ struct replicator_io {
     int (*check_space)(void *arg);
     /* Returns the proposal to the caller; p->rc is the outcome. */
     void (*answer)(struct proposal *p, void *arg);
-    void (*answer_read)(struct readindex_read *read, void *arg);
+    void (*answer_read)(struct read_index_read *read, void *arg);
     void (*applied)(uint64_t index, void *arg);
     void (*changed)(void *arg); /* role, term, leader, readiness */
     void (*failed)(int rc, const char *why, void *arg);
@@ -129,7 +129,7 @@ void replicator_pin(struct replicator *r, uint64_t index);
 /* ---- Requests -------------------------------------------------------------------------- */
 
 void replicator_propose(struct replicator *r, struct proposal *p);
-void replicator_read(struct replicator *r, struct readindex_read *read);
+void replicator_read(struct replicator *r, struct read_index_read *read);
 /* Appends an entry without a proposer if this node is the leader: see replica_append(). */
 void replicator_append_unowned(struct replicator *r, struct span entry);
 /* Leader only, one change at a time; the caller retries a refused change. */

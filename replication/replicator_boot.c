@@ -4,16 +4,16 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/log/raftdb.h"
-#include "replication/replicaboot.h"
 #include "replication/replicator_core.h"
+#include "replication/startup_image.h"
 #include "replication/state/statedb.h"
 
 enum { IN_FLIGHT_ENTRIES_MAX = 8192 }; /* unacknowledged entries per follower */
 
 static int boot_start(struct replicator *r, struct strbuf *why)
 {
-    CLEANUP(replicaboot_done) struct replicaboot image = {0};
-    int rc = replicaboot_load(r->raftdb, r->statedb, &image, why);
+    CLEANUP(startup_image_done) struct startup_image image = {0};
+    int rc = startup_image_load(r->raftdb, r->statedb, &image, why);
     if (rc < 0)
         return rc;
     r->run.stamp_us = image.stamp_us;
@@ -80,7 +80,7 @@ int replicator_boot(struct replicator *r, struct strbuf *why)
 int replicator_boot_behind(struct replicator *r, const Store__Checkpoint *about,
                            struct statedb_disk *base, struct strbuf *why)
 {
-    const struct logrecord_snapshot snapshot = replicator_install_record(about);
+    const struct log_record_snapshot snapshot = replicator_install_record(about);
     const int rc =
         raftdb_bootstrap_restored(r->raftdb, consensus_term(r->consensus), &snapshot);
     struct statedb_disk *const former = rc < 0 ? base : statedb_exchange(r->statedb, base);

@@ -69,13 +69,13 @@ void replicator_compact_compact(struct replicator *r)
                      .configuration = strbuf_span(&r->run.configuration)},
         .trailing = (uint32_t)(flushed->index + 1 - first),
     };
-    const struct logrecord_snapshot snapshot = {.index = event.snapshot.index,
-                                                .term = event.snapshot.term,
-                                                .configuration_index =
-                                                    r->run.configuration_index,
-                                                .first_index = first,
-                                                .stamp_us = r->run.stamp_us,
-                                                .configuration = event.snapshot.configuration};
+    const struct log_record_snapshot snapshot = {.index = event.snapshot.index,
+                                                 .term = event.snapshot.term,
+                                                 .configuration_index =
+                                                     r->run.configuration_index,
+                                                 .first_index = first,
+                                                 .stamp_us = r->run.stamp_us,
+                                                 .configuration = event.snapshot.configuration};
     int rc = statedb_flush_sync(r->statedb);
     if (rc == 0)
         rc = raftdb_compact(r->raftdb, &snapshot);

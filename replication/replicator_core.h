@@ -5,7 +5,7 @@
 #include "replication/commit_batch.h"
 #include "replication/raft/proposal_dedupe.h"
 #include "replication/raft/proposer.h"
-#include "replication/raft/readindex.h"
+#include "replication/raft/read_index.h"
 #include "replication/replicator.h"
 
 /* replicator_install.c */
@@ -20,7 +20,7 @@ struct replicator_install {
 
 /* replicator_log.c */
 struct replicator_unwritten {
-    struct logwriter_request *request; /* deferred entries; NULL: none */
+    struct log_writer_request *request; /* deferred entries; NULL: none */
     size_t count, size;
     uint64_t due_ms, eager_until_ms;
     bool is_flush_wanted;
@@ -52,7 +52,7 @@ struct replicator {
     struct proposer own;
     struct proposal_dedupe filter;
     struct replicator_group group;
-    struct readindex reads;
+    struct read_index reads;
     uint64_t boot_id;     /* of this incarnation; NodeUp stores it in the state */
     bool is_up;           /* the state has this boot_id */
     uint64_t up_asked_ms; /* when NodeUp was last proposed */
@@ -83,7 +83,7 @@ int replicator_step(struct replicator *r, const struct consensus_event *event);
 void replicator_carry_out(struct replicator *r, const struct consensus_update *u);
 /* Schedules replicator_turn() after a change. */
 void replicator_ask_turn(struct replicator *r);
-void replicator_answer_all(struct replicator *r, struct proposalqueue *q, int rc);
+void replicator_answer_all(struct replicator *r, struct proposal_queue *q, int rc);
 
 /* ---- replicator_boot.c: starting the core ------------------------------------------------ */
 
@@ -135,7 +135,7 @@ void replicator_group_done(struct replicator *r);
 /* ---- replicator_peer.c: messages, reads ------------------------------------------------- */
 
 void replicator_peer_received(struct replicator *r, uint64_t from, struct span message);
-void replicator_peer_read(struct replicator *r, struct readindex_read *read);
+void replicator_peer_read(struct replicator *r, struct read_index_read *read);
 void replicator_peer_send(struct replicator *r, const struct consensus_update *u);
 /* Requests read indexes, confirms the term if this node is the leader, and answers ready
  * reads. */
@@ -149,7 +149,7 @@ void replicator_peer_refuse_reads(struct replicator *r, int rc);
 /* The core accepted the snapshot: restarts the log after it. */
 void replicator_install_log(struct replicator *r, const struct consensus_update *u);
 /* The log's snapshot record for a staged state; borrows about. */
-struct logrecord_snapshot replicator_install_record(const Store__Checkpoint *about);
+struct log_record_snapshot replicator_install_record(const Store__Checkpoint *about);
 void replicator_install_logged(struct replicator *r, uint64_t generation);
 void replicator_install_turn(struct replicator *r);
 /* While true, the current log has nothing to apply. */

@@ -10,7 +10,7 @@
  * log that starts after the new state, which the next start moves into place
  * (statedb_dir.h). */
 #include "base/util/err.h"
-#include "replication/log/logwriter.h"
+#include "replication/log/log_writer.h"
 #include "replication/replicator_core.h"
 #include "replication/snapshot/checkpoint.h"
 #include "replication/state/keyspace.h"
@@ -55,23 +55,23 @@ static void install_offer(struct replicator *r)
         install_end(r, r->install.base); /* obsolete: the log has caught up */
 }
 
-struct logrecord_snapshot replicator_install_record(const Store__Checkpoint *about)
+struct log_record_snapshot replicator_install_record(const Store__Checkpoint *about)
 {
-    return (struct logrecord_snapshot){.index = about->index,
-                                       .term = about->term,
-                                       .configuration_index = about->configuration_index,
-                                       .first_index = about->index + 1,
-                                       .stamp_us = about->stamp_us,
-                                       .configuration = install_configuration(about)};
+    return (struct log_record_snapshot){.index = about->index,
+                                        .term = about->term,
+                                        .configuration_index = about->configuration_index,
+                                        .first_index = about->index + 1,
+                                        .stamp_us = about->stamp_us,
+                                        .configuration = install_configuration(about)};
 }
 
 void replicator_install_log(struct replicator *r, const struct consensus_update *u)
 {
-    const struct logrecord_snapshot snapshot = replicator_install_record(r->install.about);
+    const struct log_record_snapshot snapshot = replicator_install_record(r->install.about);
     /* Goes through the log writer, so that it is ordered after all earlier writes. */
-    struct logwriter_request *request =
-        logwriter_request_new(u->generation, 0, snapshot.first_index);
-    logwriter_request_install(request, &snapshot);
+    struct log_writer_request *request =
+        log_writer_request_new(u->generation, 0, snapshot.first_index);
+    log_writer_request_install(request, &snapshot);
     r->install.stage = INSTALL_LOGGING;
     r->install.generation = u->generation;
     r->io.append(request, r->io.arg);
@@ -124,7 +124,7 @@ static void install_exchange(struct replicator *r)
     struct statedb_disk *const former = statedb_exchange(r->statedb, r->install.base);
     r->install.base = NULL;
     r->run.applied = r->apply_to = about->index;
-    r->run.check = (struct statecheck){0}; /* the recorded hashes belong to the old state */
+    r->run.check = (struct state_check){0}; /* the recorded hashes belong to the old state */
     r->first_index = about->index + 1;
     if (about->stamp_us > r->run.stamp_us)
         r->run.stamp_us = about->stamp_us;

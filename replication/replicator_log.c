@@ -5,7 +5,7 @@
 #include <assert.h>
 
 #include "base/util/cleanup.h"
-#include "replication/log/logwriter.h"
+#include "replication/log/log_writer.h"
 #include "replication/replicator_core.h"
 #include "replication/state/statedb_flush.h"
 
@@ -28,7 +28,7 @@ static void log_add_entries(struct replicator *r, const struct consensus_update 
     if (u->truncate_from)
         replicator_log_write(r);
     if (!w->request) {
-        w->request = logwriter_request_new(u->generation, u->truncate_from, u->append_from);
+        w->request = log_writer_request_new(u->generation, u->truncate_from, u->append_from);
         w->due_ms = r->io.now_ms(r->io.arg) + LOG_DEFERRED_MS;
         w->count = w->size = 0;
     }
@@ -36,9 +36,9 @@ static void log_add_entries(struct replicator *r, const struct consensus_update 
         struct consensus_entry e;
         const bool is_there = consensus_entry(r->consensus, u->append_from + i, &e);
         assert(is_there); /* this step added it */
-        logwriter_request_add(
-            w->request,
-            &(struct logrecord){.term = e.term, .type = (uint8_t)e.type, .payload = e.payload});
+        log_writer_request_add(w->request, &(struct log_record){.term = e.term,
+                                                                .type = (uint8_t)e.type,
+                                                                .payload = e.payload});
         w->count++;
         w->size += e.payload.size;
     }

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "base/util/err.h"
-#include "replication/raft/peermessage.h"
+#include "replication/raft/raft_rpc.h"
 #include "replication/replicator_core.h"
 
 enum { PEER_TIMEOUT_MS = 500 }; /* retry timeout of ReadIndex and term requests */
 
-static void peer_send(struct replicator *r, uint64_t to, const struct peermessage *m)
+static void peer_send(struct replicator *r, uint64_t to, const struct raft_rpc *m)
 {
     strbuf_clear(&r->wire);
-    peermessage_format(m, &r->wire);
+    raft_rpc_format(m, &r->wire);
     r->io.send(to, strbuf_span(&r->wire), r->io.arg);
 }
 
@@ -30,8 +30,8 @@ void replicator_peer_send(struct replicator *r, const struct consensus_update *u
             r->io.send(m->to, strbuf_span(&r->wire), r->io.arg);
             continue;
         }
-        const struct peermessage message = {
-            .kind = PEERMESSAGE_CONSENSUS, .group = r->config->group, .consensus = *m};
+        const struct raft_rpc message = {
+            .kind = RAFT_RPC_CONSENSUS, .group = r->config->group, .consensus = *m};
         peer_send(r, m->to, &message);
         former = m;
     }
@@ -39,7 +39,7 @@ void replicator_peer_send(struct replicator *r, const struct consensus_update *u
 
 /* ---- Reads ------------------------------------------------------------------------------ */
 
-static void peer_answer_read(struct replicator *r, struct readindex_read *read, int rc)
+static void peer_answer_read(struct replicator *r, struct read_index_read *read, int rc)
 {
     read->rc = rc;
     r->io.answer_read(read, r->io.arg);
@@ -47,18 +47,18 @@ static void peer_answer_read(struct replicator *r, struct readindex_read *read, 
 
 void replicator_peer_refuse_reads(struct replicator *r, int rc)
 {
-    struct readindex_read *read;
-    while ((read = readindex_drop(&r->reads)) != NULL)
+    struct read_index_read *read;
+    while ((read = read_index_drop(&r->reads)) != NULL)
         peer_answer_read(r, read, rc);
 }
 
-void replicator_peer_read(struct replicator *r, struct readindex_read *read)
+void replicator_peer_read(struct replicator *r, struct read_index_read *read)
 {
     if (r->is_closing || r->is_failed) {
         peer_answer_read(r, read, ERR_CLOSED);
         return;
     }
-    const int rc = readindex_add(&r->reads, read);
+    const int rc = read_index_add(&r->reads, read);
     if (rc < 0)
         peer_answer_read(r, read, rc);
     else
@@ -70,34 +70,34 @@ void replicator_peer_read(struct replicator *r, struct readindex_read *read)
 static void peer_send_index(struct replicator *r)
 {
     for (size_t i = 0; i < r->reads.asking_count; i++) {
-        const struct readindex_asker *asker = &r->reads.asking[i];
-        const struct peermessage answer = {.kind = PEERMESSAGE_READ_ANSWER,
-                                           .group = r->config->group,
-                                           .round = asker->round,
-                                           .index = r->reads.index};
+        const struct read_index_asker *asker = &r->reads.asking[i];
+        const struct raft_rpc answer = {.kind = RAFT_RPC_READ_ANSWER,
+                                        .group = r->config->group,
+                                        .round = asker->round,
+                                        .index = r->reads.index};
         if (asker->node == r->config->node_id)
-            readindex_answered(&r->reads, asker->round, r->reads.index);
+            read_index_answered(&r->reads, asker->round, r->reads.index);
         else
             peer_send(r, asker->node, &answer);
     }
-    readindex_end(&r->reads);
+    read_index_end(&r->reads);
 }
 
 static void peer_agreed(struct replicator *r, uint64_t node, uint64_t round, uint64_t term)
 {
     if (consensus_role(r->consensus) == CONSENSUS_LEADER &&
-        readindex_agreed(&r->reads, node, round, term, consensus_membership(r->consensus),
-                         r->config->node_id))
+        read_index_agreed(&r->reads, node, round, term, consensus_membership(r->consensus),
+                          r->config->node_id))
         peer_send_index(r);
 }
 
 static void peer_ask_terms(struct replicator *r)
 {
     const struct membership members = *consensus_membership(r->consensus);
-    const struct peermessage ask = {.kind = PEERMESSAGE_TERM_ASK,
-                                    .group = r->config->group,
-                                    .term = consensus_term(r->consensus),
-                                    .round = r->reads.term_round};
+    const struct raft_rpc ask = {.kind = RAFT_RPC_TERM_ASK,
+                                 .group = r->config->group,
+                                 .term = consensus_term(r->consensus),
+                                 .round = r->reads.term_round};
     r->asked_ms = r->io.now_ms(r->io.arg);
     for (size_t i = 0; i < members.count; i++)
         if (members.members[i].id != r->config->node_id &&
@@ -108,11 +108,11 @@ static void peer_ask_terms(struct replicator *r)
 
 static void peer_ask_index(struct replicator *r, uint64_t leader)
 {
-    const struct peermessage ask = {
-        .kind = PEERMESSAGE_READ_ASK, .group = r->config->group, .round = r->reads.round};
+    const struct raft_rpc ask = {
+        .kind = RAFT_RPC_READ_ASK, .group = r->config->group, .round = r->reads.round};
     r->asked_ms = r->io.now_ms(r->io.arg);
     if (leader == r->config->node_id)
-        (void)readindex_asked(&r->reads, leader, ask.round);
+        (void)read_index_asked(&r->reads, leader, ask.round);
     else
         peer_send(r, leader, &ask);
 }
@@ -124,7 +124,7 @@ static void peer_ask_again(struct replicator *r, uint64_t leader, bool is_settle
     if (leader == r->asked_leader && r->io.now_ms(r->io.arg) - r->asked_ms < PEER_TIMEOUT_MS)
         return;
     r->asked_leader = leader;
-    readindex_again(&r->reads);
+    read_index_again(&r->reads);
     if (is_settled && r->reads.asking_count > 0)
         peer_ask_terms(r);
 }
@@ -134,13 +134,13 @@ void replicator_peer_turn(struct replicator *r)
     const uint64_t leader = consensus_leader(r->consensus);
     const bool is_settled = consensus_is_settled(r->consensus);
     peer_ask_again(r, leader, is_settled);
-    if (leader && readindex_ask(&r->reads))
+    if (leader && read_index_ask(&r->reads))
         peer_ask_index(r, leader);
-    if (is_settled && readindex_begin(&r->reads, consensus_term(r->consensus),
-                                      consensus_commit(r->consensus)))
+    if (is_settled && read_index_begin(&r->reads, consensus_term(r->consensus),
+                                       consensus_commit(r->consensus)))
         peer_ask_terms(r);
-    struct readindex_read *read;
-    while ((read = readindex_pop(&r->reads, r->run.applied)) != NULL)
+    struct read_index_read *read;
+    while ((read = read_index_pop(&r->reads, r->run.applied)) != NULL)
         peer_answer_read(r, read, 0);
 }
 
@@ -168,34 +168,34 @@ static void peer_consensus(struct replicator *r, uint64_t from, struct consensus
 
 void replicator_peer_received(struct replicator *r, uint64_t from, struct span message)
 {
-    struct peermessage m;
+    struct raft_rpc m;
     arena_reset(&r->arena);
-    if (r->is_failed || peermessage_parse(message, &r->arena, &m) < 0 ||
+    if (r->is_failed || raft_rpc_parse(message, &r->arena, &m) < 0 ||
         m.group != r->config->group)
         return;
     switch (m.kind) {
-    case PEERMESSAGE_CONSENSUS:
+    case RAFT_RPC_CONSENSUS:
         peer_consensus(r, from, &m.consensus);
         break;
-    case PEERMESSAGE_PROPOSE:
+    case RAFT_RPC_PROPOSE:
         replicator_submit_take(r, from, m.entries, m.entry_count);
         break;
-    case PEERMESSAGE_READ_ASK:
-        (void)readindex_asked(&r->reads, from, m.round);
+    case RAFT_RPC_READ_ASK:
+        (void)read_index_asked(&r->reads, from, m.round);
         break;
-    case PEERMESSAGE_READ_ANSWER:
+    case RAFT_RPC_READ_ANSWER:
         if (from == consensus_leader(r->consensus)) /* ignore a former leader */
-            readindex_answered(&r->reads, m.round, m.index);
+            read_index_answered(&r->reads, m.round, m.index);
         break;
-    case PEERMESSAGE_TERM_ASK: {
-        const struct peermessage answer = {.kind = PEERMESSAGE_TERM_ANSWER,
-                                           .group = r->config->group,
-                                           .term = consensus_term(r->consensus),
-                                           .round = m.round};
+    case RAFT_RPC_TERM_ASK: {
+        const struct raft_rpc answer = {.kind = RAFT_RPC_TERM_ANSWER,
+                                        .group = r->config->group,
+                                        .term = consensus_term(r->consensus),
+                                        .round = m.round};
         peer_send(r, from, &answer);
         break;
     }
-    case PEERMESSAGE_TERM_ANSWER:
+    case RAFT_RPC_TERM_ANSWER:
         peer_agreed(r, from, m.round, m.term);
         break;
     }

@@ -2,7 +2,7 @@
 #include "base/util/backoff.h"
 #include "base/util/err.h"
 #include "replication/raft/command.h"
-#include "replication/raft/peermessage.h"
+#include "replication/raft/raft_rpc.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replicator_core.h"
@@ -70,12 +70,12 @@ static void submit_send(struct replicator *r, uint64_t leader, const struct span
         replicator_submit_take(r, leader, entries, count);
         return;
     }
-    const struct peermessage m = {.kind = PEERMESSAGE_PROPOSE,
-                                  .group = r->config->group,
-                                  .entries = entries,
-                                  .entry_count = count};
+    const struct raft_rpc m = {.kind = RAFT_RPC_PROPOSE,
+                               .group = r->config->group,
+                               .entries = entries,
+                               .entry_count = count};
     strbuf_clear(&r->wire);
-    peermessage_format(&m, &r->wire);
+    raft_rpc_format(&m, &r->wire);
     r->io.send(leader, strbuf_span(&r->wire), r->io.arg);
 }
 
@@ -192,8 +192,8 @@ void replicator_submit_turn(struct replicator *r)
     }
     struct span run[SUBMIT_RUN_MAX];
     size_t count = 0;
-    while (!r->is_failed && (count = proposer_next_run(&r->own, PEERMESSAGE_PROPOSE_SIZE_MAX,
-                                                       run, SUBMIT_RUN_MAX)) > 0)
+    while (!r->is_failed && (count = proposer_next_run(&r->own, RAFT_RPC_PROPOSE_SIZE_MAX, run,
+                                                       SUBMIT_RUN_MAX)) > 0)
         submit_send(r, leader, run, count);
 }
 

@@ -38,12 +38,12 @@ endif()
 # Nodes that speak other versions of the link protocol (tests/scenario/cluster_care.py). Their own
 # objects replace those of the library.
 function(add_link_variant name oldest newest)
-    add_program(${name} node node/presenced_main.c cluster/link/linkhello.c cluster/join/join_client.c
+    add_program(${name} node node/presenced_main.c cluster/link/link_hello.c cluster/join/join_client.c
                 cluster/join/join_server.c)
     target_link_libraries(${name} PRIVATE build_version)
     set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
-    target_compile_definitions(${name} PRIVATE LINKHELLO_OLDEST=${oldest}
-                               LINKHELLO_NEWEST=${newest})
+    target_compile_definitions(${name} PRIVATE LINK_HELLO_OLDEST=${oldest}
+                               LINK_HELLO_NEWEST=${newest})
 endfunction()
 add_link_variant(presenced_tomorrow 1 2)
 add_link_variant(presenced_later 2 2)

@@ -256,7 +256,7 @@ static void access_caller_session(const struct statedb_view *view, struct span t
 }
 
 /* HTTP/2 may split the cookies over several fields. */
-static struct span access_caller_cookie(const struct httpmsg *m)
+static struct span access_caller_cookie(const struct http_msg *m)
 {
     for (size_t i = 0; i < m->field_count; i++) {
         const struct span value =
@@ -270,12 +270,12 @@ static struct span access_caller_cookie(const struct httpmsg *m)
 }
 
 void access_caller_identify(const struct statedb_view *view, struct access_trust *trust,
-                            const SSL *ssl, const struct httpmsg *request,
+                            const SSL *ssl, const struct http_msg *request,
                             struct rpc_caller *caller)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct http_params_authorization header =
-        http_params_authorization_parse(httpmsg_find(request, "authorization"), &arena);
+        http_params_authorization_parse(http_msg_find(request, "authorization"), &arena);
     const bool is_bearer = header.scheme == HTTP_PARAMS_BEARER;
     const struct span token = is_bearer ? header.secret : access_caller_cookie(request);
     access_caller_accept(caller, RPC_ROLE_ANYONE, "anonymous", "");

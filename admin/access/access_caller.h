@@ -29,7 +29,7 @@ enum {
 
 /* Sets the caller's role, name and refusal. Does not change its address. */
 void access_caller_identify(const struct statedb_view *view, struct access_trust *trust,
-                            const SSL *ssl, const struct httpmsg *request,
+                            const SSL *ssl, const struct http_msg *request,
                             struct rpc_caller *caller);
 
 /* The caller's IP address; 127.0.0.1 for the admin socket. */

@@ -6,7 +6,7 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
 #include "base/util/utc_time.h"
@@ -41,9 +41,9 @@ static struct span client_pem(const char *text)
 
 SSL *syslog_client_new(const Presenced__Admin__V1__AuditSyslog *config, struct strbuf *why)
 {
-    const struct tlspem pem = {.cert = client_pem(config->client_certificate),
-                               .key = span_text(config->client_key),
-                               .ca = client_pem(config->ca_certificate)};
+    const struct tls_pem pem = {.cert = client_pem(config->client_certificate),
+                                .key = span_text(config->client_key),
+                                .ca = client_pem(config->ca_certificate)};
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
     SSL *ssl = NULL;
 
@@ -54,7 +54,7 @@ SSL *syslog_client_new(const Presenced__Admin__V1__AuditSyslog *config, struct s
     (void)SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF);
     if (!config->ca_certificate[0])
         (void)SSL_CTX_set_default_verify_paths(ctx);
-    if (tlspem_load(&pem, true, ctx, why) == 0)
+    if (tls_pem_load(&pem, true, ctx, why) == 0)
         ssl = SSL_new(ctx);
     SSL_CTX_free(ctx);
     if (ssl && config->host[0] &&
@@ -77,7 +77,7 @@ static bool client_fail(const SSL *ssl, const char *step, struct strbuf *why)
         strbuf_printf(why, "the server's certificate is refused: %s",
                       X509_verify_cert_error_string(verdict));
     else if (ERR_peek_error())
-        tlsctx_errors(why);
+        tls_context_errors(why);
     else
         strbuf_add_text(why, error ? strerror(error) : "the server closed the connection");
     ERR_clear_error();

@@ -12,7 +12,7 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "base/util/mem.h"
-#include "cluster/transfer/filestore.h"
+#include "cluster/transfer/file_store.h"
 #include "proto/archive/transcript.h"
 #include "proto/archive/zip_writer.h"
 
@@ -29,7 +29,7 @@ FILE *export_file_temporary(struct export_file *f)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
 
-    if (!export_file_check(f, filestore_has_room(f->folder, 0) ? 0 : ERR_NO_SPACE))
+    if (!export_file_check(f, file_store_has_room(f->folder, 0) ? 0 : ERR_NO_SPACE))
         return NULL;
     strbuf_printf(&path, "%s/export-XXXXXX", f->folder);
     const int fd = mkostemp(path.data, O_CLOEXEC);

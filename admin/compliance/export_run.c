@@ -53,7 +53,7 @@ static struct export_groups_entry export_upload_entry(const char *id, uint64_t p
 {
     struct export_groups_entry entry = {.position = position};
 
-    for (size_t i = 0; i < FILESTORE_ID_SIZE && id[i]; i++)
+    for (size_t i = 0; i < FILE_STORE_ID_SIZE && id[i]; i++)
         entry.key[i / 2] =
             (uint8_t)(entry.key[i / 2] << 4 | (id[i] <= '9' ? id[i] - '0' : id[i] - 'a' + 10));
     return entry;
@@ -120,7 +120,7 @@ static int export_write_upload(const struct export_groups_entry *entries, size_t
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct export_state *s = arg;
-    char id[FILESTORE_ID_SIZE + 1] = "";
+    char id[FILE_STORE_ID_SIZE + 1] = "";
     recorded_message *m = NULL;
     const char *name = "file";
 

@@ -8,7 +8,7 @@
 #include "cluster/cluster.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/transfer/fileremote.h"
+#include "cluster/transfer/file_remote.h"
 #include "proto/archive/transcript.h"
 
 enum { UPLOAD_READ_SIZE = 256 << 10 };
@@ -18,7 +18,7 @@ struct upload_source {
     const char *id;
     size_t node;
     uint64_t offset;
-    struct filestore_label label; /* of the copy that was read first */
+    struct file_store_label label; /* of the copy that was read first */
     struct strbuf bytes;
     struct strbuf reason; /* why a node that may have the file gave none */
 };
@@ -29,16 +29,16 @@ static void upload_source_done(struct upload_source *s)
     strbuf_done(&s->reason);
 }
 
-static int upload_source_read_local(struct upload_source *s, struct filestore_label *ret_label)
+static int upload_source_read_local(struct upload_source *s, struct file_store_label *ret_label)
 {
     int fd = -1;
     const int rc =
-        filestore_open(s->nodes->services->node->data_dir, span_text(s->id), ret_label, &fd);
+        file_store_open(s->nodes->services->node->data_dir, span_text(s->id), ret_label, &fd);
 
     if (rc < 0)
         return rc;
-    const long size = filestore_read(fd, s->offset, strbuf_reserve(&s->bytes, UPLOAD_READ_SIZE),
-                                     UPLOAD_READ_SIZE);
+    const long size = file_store_read(
+        fd, s->offset, strbuf_reserve(&s->bytes, UPLOAD_READ_SIZE), UPLOAD_READ_SIZE);
     (void)close(fd);
     s->bytes.size = size > 0 ? (size_t)size : 0;
     return size > 0 || (size == 0 && ret_label->size == 0) ? 0 : ERR_CORRUPT;
@@ -49,14 +49,14 @@ static bool upload_source_read(struct upload_source *s)
 {
     for (; s->node < s->nodes->node_count; s->node++) {
         struct upload_census_node *node = &s->nodes->nodes[s->node];
-        struct filestore_label label = {0};
+        struct file_store_label label = {0};
         strbuf_clear(&s->bytes);
         const int rc = node->is_missing ? ERR_CLOSED
                        : s->node == 0
                            ? upload_source_read_local(s, &label)
-                           : fileremote_read(cluster_files(s->nodes->services->cluster),
-                                             node->id, s->id, s->offset, &label, &s->bytes);
-        if (rc == 0 && (s->offset == 0 || filestore_is_same(&label, &s->label))) {
+                           : file_remote_read(cluster_files(s->nodes->services->cluster),
+                                              node->id, s->id, s->offset, &label, &s->bytes);
+        if (rc == 0 && (s->offset == 0 || file_store_is_same(&label, &s->label))) {
             s->label = label;
             s->offset += s->bytes.size;
             return true;

@@ -9,11 +9,11 @@ void console_assets_answer(struct http_exchange *x)
              "require-trusted-types-for 'script'");
     const struct static_file *file = static_file_find(console_assets_files, x->request.path);
     if (file) {
-        httpmsg_body(x, static_file_begin(x, file, policy));
-        httpmsg_end(x, NULL, 0);
+        http_msg_body(x, static_file_begin(x, file, policy));
+        http_msg_end(x, NULL, 0);
     } else if (span_is(x->request.path, "/")) {
-        httpmsg_answer(x, 404, "text/plain", SPAN("this build has no web console\n"));
+        http_msg_answer(x, 404, "text/plain", SPAN("this build has no web console\n"));
     } else {
-        httpmsg_answer(x, 404, "text/plain", SPAN("not found\n"));
+        http_msg_answer(x, 404, "text/plain", SPAN("not found\n"));
     }
 }

@@ -149,7 +149,7 @@ static void event_tick(struct wheel_timer *timer, void *arg)
     event_take_sample(s, status);
     event_find_changes(s);
     for (struct event_watcher *w = s->watchers; w < s->watchers + EVENT_WATCHERS_MAX; w++) {
-        if (w->call && httpmsg_queued(w->call->exchange) <= EVENT_QUEUED_MAX)
+        if (w->call && http_msg_queued(w->call->exchange) <= EVENT_QUEUED_MAX)
             event_send(s, w, w->tick, status);
         if (w->call && s->tick >= w->last_tick)
             event_end(w->call);
@@ -167,7 +167,7 @@ static void event_watch(struct rpc_call *call, const ProtobufCMessage *request)
         rpc_call_finish(call, NULL);
         return;
     }
-    const struct span last_id = httpmsg_find(&call->exchange->request, "last-event-id");
+    const struct span last_id = http_msg_find(&call->exchange->request, "last-event-id");
     uint64_t after = ask->after, first = s->tick;
     if (last_id.size && decimal_u64(last_id, &after) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "Last-Event-ID is not a number");

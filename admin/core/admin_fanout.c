@@ -8,7 +8,7 @@
 #include "base/util/utf8.h"
 #include "cluster/cluster.h"
 #include "cluster/link/link_forward.h"
-#include "cluster/link/nodecall.h"
+#include "cluster/link/node_call.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "proto/rpc/rpc_message.h"
@@ -32,11 +32,11 @@ static void *fanout_unpack(struct rpc_call *call, struct span bytes)
 {
     ProtobufCMessage *outer = NULL, *response = NULL;
     if (rpc_message_unpack_large(&link__forwarded_answer__descriptor, bytes,
-                                 NODECALL_ANSWER_MAX, &call->arena, &outer) < 0)
+                                 NODE_CALL_ANSWER_MAX, &call->arena, &outer) < 0)
         return NULL;
     const ProtobufCBinaryData inner = ((Link__ForwardedAnswer *)(void *)outer)->response;
     const int rc = rpc_message_unpack_large(call->method->out, span_of(inner.data, inner.len),
-                                            NODECALL_ANSWER_MAX, &call->arena, &response);
+                                            NODE_CALL_ANSWER_MAX, &call->arena, &response);
     return rc < 0 ? NULL : response;
 }
 

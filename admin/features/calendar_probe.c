@@ -7,7 +7,7 @@
 #include "base/sys/monoclock.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_user.h"
-#include "cluster/services/http/webclient.h"
+#include "cluster/services/http/http_client.h"
 #include "cluster/services/object/object_probe.h"
 #include "cluster/services/telephony/telephony_sync.h"
 #include "proto/calendar/freebusy.h"
@@ -90,13 +90,13 @@ static void calendar_probe_report(struct calendar_probe *t)
 
 static void calendar_probe_continue(struct calendar_probe *t);
 
-static void calendar_probe_answered(const struct webclient_response *response, void *arg)
+static void calendar_probe_answered(const struct http_client_response *response, void *arg)
 {
     struct calendar_probe *t = arg;
 
-    if (response->outcome != WEBCLIENT_ANSWERED) {
+    if (response->outcome != HTTP_CLIENT_ANSWERED) {
         (void)object_probe_step(t->probe,
-                                response->outcome == WEBCLIENT_UNTRUSTED ? "tls" : "connect",
+                                response->outcome == HTTP_CLIENT_UNTRUSTED ? "tls" : "connect",
                                 false, "%s", response->error);
         calendar_probe_finish(t);
         return;
@@ -112,7 +112,7 @@ static void calendar_probe_answered(const struct webclient_response *response, v
 static void calendar_probe_continue(struct calendar_probe *t)
 {
     /* That client keeps no connections, so it can serve requests with any CA. */
-    struct webclient *client = telephony_sync_client(services_context_of(t->probe->call));
+    struct http_client *client = telephony_sync_client(services_context_of(t->probe->call));
     const uint64_t now_ms = monoclock_ms();
 
     if (t->poll.state != FREEBUSY_SEND) {
@@ -126,11 +126,11 @@ static void calendar_probe_continue(struct calendar_probe *t)
         calendar_probe_finish(t);
         return;
     }
-    struct webclient_request request = calendar_request_of(
+    struct http_client_request request = calendar_request_of(
         &t->poll, replica_view(services_context_of(t->probe->call)->replica));
     request.timeout_ms = (uint32_t)(t->deadline_ms - now_ms);
     t->probe->server = arena_text(&t->probe->call->arena, freebusy_origin(request.url));
-    webclient_send(client, &request, calendar_probe_answered, t);
+    http_client_send(client, &request, calendar_probe_answered, t);
 }
 
 void calendar_probe_test(struct rpc_call *call, const ProtobufCMessage *request)

@@ -4,26 +4,27 @@
 #include "cluster/services/object/outbound_proxy.h"
 #include "proto/calendar/freebusy.h"
 
-static enum webclient_scheme calendar_request_scheme(const char *authentication)
+static enum http_client_scheme calendar_request_scheme(const char *authentication)
 {
     if (strcmp(authentication, "negotiate") == 0)
-        return WEBCLIENT_NEGOTIATE;
-    return strcmp(authentication, "ntlm") == 0 ? WEBCLIENT_NTLM : WEBCLIENT_BASIC;
+        return HTTP_CLIENT_NEGOTIATE;
+    return strcmp(authentication, "ntlm") == 0 ? HTTP_CLIENT_NTLM : HTTP_CLIENT_BASIC;
 }
 
-struct webclient_request calendar_request_of(struct freebusy *poll,
-                                             const struct statedb_view *view)
+struct http_client_request calendar_request_of(struct freebusy *poll,
+                                               const struct statedb_view *view)
 {
     const Presenced__Admin__V1__CalendarServer *server = poll->server;
 
-    return (struct webclient_request){.url = poll->request.url,
-                                      .method = poll->request.method,
-                                      .headers = poll->request.headers,
-                                      .body = poll->request.body,
-                                      .user = poll->protocol->uses_token ? NULL : server->user,
-                                      .password = server->password,
-                                      .scheme = calendar_request_scheme(server->authentication),
-                                      .proxy = outbound_proxy_read(view, &poll->arena),
-                                      .ca = span_text(server->ca_certificate),
-                                      .response_max = FREEBUSY_RESPONSE_MAX};
+    return (struct http_client_request){
+        .url = poll->request.url,
+        .method = poll->request.method,
+        .headers = poll->request.headers,
+        .body = poll->request.body,
+        .user = poll->protocol->uses_token ? NULL : server->user,
+        .password = server->password,
+        .scheme = calendar_request_scheme(server->authentication),
+        .proxy = outbound_proxy_read(view, &poll->arena),
+        .ca = span_text(server->ca_certificate),
+        .response_max = FREEBUSY_RESPONSE_MAX};
 }

@@ -27,7 +27,7 @@ struct rest_call {
 
 static void rest_call_free(struct rest_call *c)
 {
-    httpmsg_done(&c->inner.request);
+    http_msg_done(&c->inner.request);
     rest_request_done(&c->request);
     json_decref(c->answer);
     free(c);
@@ -90,23 +90,23 @@ static void rest_call_stream(struct rest_call *c, const json_t *document, const 
     CLEANUP(mem_release) char *text = json_dumps(document, JSON_COMPACT);
     CLEANUP(strbuf_done) struct strbuf line = {0};
     const char *id = json_string_value(json_object_get(document, "eventId"));
-    const struct httpmsg_field fields[] = {
+    const struct http_msg_field fields[] = {
         {SPAN("content-type"),
          span_text(c->is_events ? "text/event-stream" : "application/x-ndjson")},
         {SPAN("cache-control"), SPAN("no-store")},
         {SPAN("transfer-encoding"), SPAN("chunked")}};
     if (!c->outer->is_head_sent)
-        httpmsg_head(c->outer, 200, fields, c->outer->version == 11 ? 3 : 2);
+        http_msg_head(c->outer, 200, fields, c->outer->version == 11 ? 3 : 2);
     if (c->is_events && event)
         strbuf_printf(&line, "event: %s\n", event);
     if (c->is_events && id && id[0] && !strpbrk(id, "\r\n"))
         strbuf_printf(&line, "id: %s\n", id);
     strbuf_printf(&line, c->is_events ? "data: %s\n\n" : "%s\n", text);
-    httpmsg_body(c->outer, strbuf_span(&line));
+    http_msg_body(c->outer, strbuf_span(&line));
 }
 
 static void rest_call_head(struct http_exchange *x, int status,
-                           const struct httpmsg_field *fields, size_t count)
+                           const struct http_msg_field *fields, size_t count)
 {
     (void)x, (void)status, (void)fields, (void)count;
 }
@@ -133,8 +133,9 @@ static void rest_call_set_cookie(struct rest_call *c)
                   ACCESS_CALLER_COOKIE "=%s; Path=/; HttpOnly; Secure; SameSite=Strict%s",
                   token, token[0] ? "" : "; Max-Age=0");
     (void)json_object_del(c->answer, "sessionToken");
-    rest_problem_answer_json(c->outer, c->answer,
-                             &(struct httpmsg_field){SPAN("set-cookie"), strbuf_span(&cookie)});
+    rest_problem_answer_json(
+        c->outer, c->answer,
+        &(struct http_msg_field){SPAN("set-cookie"), strbuf_span(&cookie)});
 }
 
 static void rest_call_succeed(struct rest_call *c)
@@ -145,11 +146,11 @@ static void rest_call_succeed(struct rest_call *c)
     if (c->request.route->is_sliced)
         rest_call_slice(&c->request, c->answer);
     strbuf_printf(&version, "\"%s\"", has_version ? text : "");
-    const struct httpmsg_field etag = {SPAN("etag"), strbuf_span(&version)};
+    const struct http_msg_field etag = {SPAN("etag"), strbuf_span(&version)};
     rest_problem_answer_json(c->outer, c->answer, has_version ? &etag : NULL);
 }
 
-static void rest_call_end(struct http_exchange *x, const struct httpmsg_field *trailers,
+static void rest_call_end(struct http_exchange *x, const struct http_msg_field *trailers,
                           size_t count)
 {
     struct rest_call *c = CONTAINER_OF(x, struct rest_call, inner);
@@ -170,7 +171,7 @@ static void rest_call_end(struct http_exchange *x, const struct httpmsg_field *t
         if (code != RPC_STATUS_OK)
             rest_call_stream(c, error, "problem");
         json_decref(error);
-        httpmsg_end(c->outer, NULL, 0);
+        http_msg_end(c->outer, NULL, 0);
     } else if (code != RPC_STATUS_OK) {
         rest_problem_answer(c->outer, &problem);
     } else if (strstr(c->method->path, ".AuthService/Log")) {
@@ -178,7 +179,7 @@ static void rest_call_end(struct http_exchange *x, const struct httpmsg_field *t
     } else if (c->answer) {
         rest_call_succeed(c);
     } else { /* a stream without messages */
-        httpmsg_answer(c->outer, 200, "application/x-ndjson", SPAN(""));
+        http_msg_answer(c->outer, 200, "application/x-ndjson", SPAN(""));
     }
     rest_call_free(c);
 }
@@ -190,33 +191,33 @@ static void rest_call_reset(struct http_exchange *x)
 
 static size_t rest_call_queued(struct http_exchange *x)
 {
-    return httpmsg_queued(CONTAINER_OF(x, struct rest_call, inner)->outer);
+    return http_msg_queued(CONTAINER_OF(x, struct rest_call, inner)->outer);
 }
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
-bool rest_call_has_path(const struct httpmsg *m)
+bool rest_call_has_path(const struct http_msg *m)
 {
     return span_has_prefix(m->path, SPAN("/v1/"));
 }
 
 /* Guards against cross-site request forgery: a browser also attaches its certificate or cookie
  * to requests made by other sites. */
-static bool rest_call_is_cross_site(const struct httpmsg *m)
+static bool rest_call_is_cross_site(const struct http_msg *m)
 {
-    const struct span origin = httpmsg_find(m, "origin"),
-                      site = httpmsg_find(m, "sec-fetch-site");
-    struct span host = httpmsg_find(m, ":authority");
+    const struct span origin = http_msg_find(m, "origin"),
+                      site = http_msg_find(m, "sec-fetch-site");
+    struct span host = http_msg_find(m, ":authority");
     if (site.size)
         return !span_is(site, "same-origin") && !span_is(site, "none");
-    host = host.size ? host : httpmsg_find(m, "host");
+    host = host.size ? host : http_msg_find(m, "host");
     return origin.size && !span_equal(span_from(origin, span_index(origin, ':') + 3), host);
 }
 
 static bool rest_call_prepare(struct rest_call *c, const struct rpc_host *host,
                               const struct rpc_caller *caller)
 {
-    const struct httpmsg *m = &c->outer->request;
+    const struct http_msg *m = &c->outer->request;
     struct rest_request *r = &c->request;
     if (rest_call_is_cross_site(m)) {
         r->problem = (struct rest_problem){.code = RPC_STATUS_PERMISSION_DENIED,
@@ -248,9 +249,9 @@ void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *calle
                                                  .queued = rest_call_queued};
     static const char *const passed[] = {"presenced-consistent", "last-event-id",
                                          "grpc-timeout"};
-    const struct span accept = httpmsg_find(&x->request, "accept");
+    const struct span accept = http_msg_find(&x->request, "accept");
     struct rest_call *c = mem_zeroed(1, sizeof(*c));
-    struct httpmsg *m = &c->inner.request;
+    struct http_msg *m = &c->inner.request;
     c->inner = (struct http_exchange){.ops = &ops, .version = 20};
     c->outer = x;
     c->is_events = accept.size && memmem(accept.ptr, accept.size, "text/event-stream", 17);
@@ -260,14 +261,14 @@ void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *calle
         return;
     }
     m->method = SPAN("POST");
-    (void)httpmsg_set_target(m, span_text(c->method->path));
-    (void)httpmsg_add(m, SPAN("te"), SPAN("trailers"));
-    (void)httpmsg_add(m, SPAN("content-type"), SPAN("application/grpc"));
+    (void)http_msg_set_target(m, span_text(c->method->path));
+    (void)http_msg_add(m, SPAN("te"), SPAN("trailers"));
+    (void)http_msg_add(m, SPAN("content-type"), SPAN("application/grpc"));
     if (c->request.is_consistent)
-        (void)httpmsg_add(m, SPAN("presenced-consistent"), SPAN("1"));
+        (void)http_msg_add(m, SPAN("presenced-consistent"), SPAN("1"));
     for (size_t i = 0; i < sizeof(passed) / sizeof(passed[0]); i++)
-        if (httpmsg_find(&x->request, passed[i]).size)
-            (void)httpmsg_add(m, span_text(passed[i]), httpmsg_find(&x->request, passed[i]));
+        if (http_msg_find(&x->request, passed[i]).size)
+            (void)http_msg_add(m, span_text(passed[i]), http_msg_find(&x->request, passed[i]));
     strbuf_add_byte(&m->body, 0);
     strbuf_add_u32be(&m->body, (uint32_t)c->request.message.size);
     strbuf_add(&m->body, strbuf_span(&c->request.message));

@@ -12,11 +12,11 @@
 
 #include "proto/rpc/rpc_call.h"
 
-bool rest_call_has_path(const struct httpmsg *m);
+bool rest_call_has_path(const struct http_msg *m);
 
 /* The response may be complete before this returns. */
 void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *caller,
                      struct http_exchange *x);
 
-/* Call from httpmsg_events.cancelled. */
+/* Call from http_msg_events.cancelled. */
 void rest_call_cancelled(struct http_exchange *x);

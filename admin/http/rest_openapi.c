@@ -166,5 +166,5 @@ void rest_openapi_answer(struct http_exchange *x, const struct rpc_table *table,
         strbuf_printf(cache, "%s\n", text);
         json_decref(document);
     }
-    httpmsg_answer(x, 200, "application/json", strbuf_span(cache));
+    http_msg_answer(x, 200, "application/json", strbuf_span(cache));
 }

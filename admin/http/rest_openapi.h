@@ -10,7 +10,7 @@
 #pragma once
 
 #include "base/util/strbuf.h"
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 #include "proto/rpc/rpc_table.h"
 
 /* cache: empty at first; the caller frees it. */

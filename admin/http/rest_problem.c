@@ -22,7 +22,7 @@ json_t *rest_problem_document(const struct rest_problem *problem)
 {
     const int status = rest_problem_status(problem);
     json_t *document =
-        json_pack("{ss ss si so ss}", "type", "about:blank", "title", httpmsg_reason(status),
+        json_pack("{ss ss si so ss}", "type", "about:blank", "title", http_msg_reason(status),
                   "status", status, "detail", rest_problem_text(problem->detail), "code",
                   rpc_status_name((int)problem->code));
     if (problem->hint && problem->hint[0])
@@ -31,38 +31,38 @@ json_t *rest_problem_document(const struct rest_problem *problem)
 }
 
 static void rest_problem_send(struct http_exchange *x, int status, const json_t *document,
-                              const struct httpmsg_field *extra)
+                              const struct http_msg_field *extra)
 {
     CLEANUP(mem_release) char *text = json_dumps(document, JSON_COMPACT);
     char digits[DECIMAL_SIZE];
-    const struct httpmsg_field fields[] = {
+    const struct http_msg_field fields[] = {
         {SPAN("content-type"),
          span_text(status == 200 ? "application/json" : "application/problem+json")},
         {SPAN("content-length"), decimal_write(strlen(text) + 1, digits)},
         {SPAN("cache-control"), SPAN("no-store")},
         {SPAN("x-content-type-options"), SPAN("nosniff")},
-        extra ? *extra : (struct httpmsg_field){SPAN_NONE, SPAN_NONE}};
-    httpmsg_head(x, status, fields, sizeof(fields) / sizeof(fields[0]) - !extra);
+        extra ? *extra : (struct http_msg_field){SPAN_NONE, SPAN_NONE}};
+    http_msg_head(x, status, fields, sizeof(fields) / sizeof(fields[0]) - !extra);
     if (!span_is(x->request.method, "HEAD")) {
-        httpmsg_body(x, span_text(text));
-        httpmsg_body(x, SPAN("\n"));
+        http_msg_body(x, span_text(text));
+        http_msg_body(x, SPAN("\n"));
     }
-    httpmsg_end(x, NULL, 0);
+    http_msg_end(x, NULL, 0);
 }
 
 void rest_problem_answer(struct http_exchange *x, const struct rest_problem *problem)
 {
     const int status = rest_problem_status(problem);
-    const struct httpmsg_field allow = {SPAN("allow"), span_text(problem->allowed)},
-                               challenge = {SPAN("www-authenticate"), SPAN("Bearer")};
-    const struct httpmsg_field *extra = problem->allowed ? &allow : NULL;
+    const struct http_msg_field allow = {SPAN("allow"), span_text(problem->allowed)},
+                                challenge = {SPAN("www-authenticate"), SPAN("Bearer")};
+    const struct http_msg_field *extra = problem->allowed ? &allow : NULL;
     json_t *document = rest_problem_document(problem);
     rest_problem_send(x, status, document, status == 401 ? &challenge : extra);
     json_decref(document);
 }
 
 void rest_problem_answer_json(struct http_exchange *x, const json_t *document,
-                              const struct httpmsg_field *extra)
+                              const struct http_msg_field *extra)
 {
     rest_problem_send(x, 200, document, extra);
 }

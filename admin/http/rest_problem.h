@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 #include "proto/rpc/rpc_status.h"
 
 struct rest_problem {
@@ -22,4 +22,4 @@ json_t *rest_problem_document(const struct rest_problem *problem);
 void rest_problem_answer(struct http_exchange *x, const struct rest_problem *problem);
 /* extra: one more header field, or NULL. */
 void rest_problem_answer_json(struct http_exchange *x, const json_t *document,
-                              const struct httpmsg_field *extra);
+                              const struct http_msg_field *extra);

@@ -46,7 +46,7 @@ static size_t rest_request_match(const char *pattern, struct span path, struct s
     return span_index(*ret_key, '/') == ret_key->size ? fixed : 0;
 }
 
-bool rest_request_route(struct rest_request *r, const struct httpmsg *m)
+bool rest_request_route(struct rest_request *r, const struct http_msg *m)
 {
     const struct span verb = span_is(m->method, "HEAD") ? SPAN("GET") : m->method;
     struct span key;
@@ -86,9 +86,9 @@ static json_t *rest_request_member(json_t *object, const ProtobufCMessageDescrip
     return NULL;
 }
 
-static json_t *rest_request_body(struct rest_request *r, const struct httpmsg *m)
+static json_t *rest_request_body(struct rest_request *r, const struct http_msg *m)
 {
-    const struct span header = httpmsg_find(m, "content-type");
+    const struct span header = http_msg_find(m, "content-type");
     const char *type = arena_text(&r->arena, span_first(header, span_index(header, ';')));
     json_error_t error;
     if (m->body.size == 0)
@@ -124,12 +124,12 @@ static json_t *rest_request_body(struct rest_request *r, const struct httpmsg *m
 
 /* Wraps a configuration object in its request. Server-set fields are ignored, so that a client
  * can send back an object that it has read. */
-static json_t *rest_request_wrap(struct rest_request *r, const struct httpmsg *m,
+static json_t *rest_request_wrap(struct rest_request *r, const struct http_msg *m,
                                  const ProtobufCMessageDescriptor *type, json_t *object)
 {
     const struct object_kind *kind = object_kind_by_type(type);
     const bool is_update = strcmp(r->route->verb, "PATCH") == 0;
-    struct span version = httpmsg_find(m, "if-match");
+    struct span version = http_msg_find(m, "if-match");
     json_t *fields = json_array();
     if (version.size > 2 && version.ptr[0] == '"')
         version = span_of(version.ptr + 1, version.size - 2);
@@ -225,7 +225,7 @@ static bool rest_request_parameter(struct rest_request *r, json_t *request,
            rest_request_refuse(r, 400, "%s is not valid", name.ptr);
 }
 
-static bool rest_request_fill(struct rest_request *r, const struct httpmsg *m,
+static bool rest_request_fill(struct rest_request *r, const struct http_msg *m,
                               const ProtobufCMessageDescriptor *type, json_t *request)
 {
     const char *open = strchr(r->route->path, '{');
@@ -251,7 +251,7 @@ static bool rest_request_fill(struct rest_request *r, const struct httpmsg *m,
            rest_request_refuse(r, 400, "%s", r->detail.data);
 }
 
-bool rest_request_read(struct rest_request *r, const struct httpmsg *m,
+bool rest_request_read(struct rest_request *r, const struct http_msg *m,
                        const struct rpc_method *method)
 {
     json_t *request = rest_request_body(r, m);

@@ -28,8 +28,8 @@ struct rest_request {
 };
 
 /* Each returns false and sets `problem` on failure. */
-bool rest_request_route(struct rest_request *r, const struct httpmsg *m);
-bool rest_request_read(struct rest_request *r, const struct httpmsg *m,
+bool rest_request_route(struct rest_request *r, const struct http_msg *m);
+bool rest_request_read(struct rest_request *r, const struct http_msg *m,
                        const struct rpc_method *method);
 
 void rest_request_done(struct rest_request *r);

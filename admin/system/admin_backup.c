@@ -14,7 +14,7 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/checkpoint_source.h"
 #include "replication/raft/command.h"
-#include "replication/raft/readindex.h"
+#include "replication/raft/read_index.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 #include "replication/snapshot/checkpoint.h"
@@ -23,7 +23,7 @@
 struct backup_ask {
     struct checkpoint_source_request question;
     /* Runs first, so that the checkpoint contains every write acknowledged so far. */
-    struct readindex_read read;
+    struct read_index_read read;
     struct rpc_call *call;
     void (*answered)(struct backup_ask *ask);
     struct wheel_timer retry;
@@ -168,7 +168,7 @@ static void backup_describe(struct backup_ask *ask)
 
 /* The linearizable read has ended. Continue even if it failed for lack of a leader, when a
  * backup may be needed most; the reply then has is_alone set. */
-static void backup_is_up_to_date(struct readindex_read *read, void *owner)
+static void backup_is_up_to_date(struct read_index_read *read, void *owner)
 {
     struct backup_ask *ask = CONTAINER_OF(read, struct backup_ask, read);
     struct replica *replica = services_context_of(ask->call)->replica;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "admin/system/admin_group.h"
 
-#include "admin/system/clusterhealth.h"
+#include "admin/system/cluster_health.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -80,7 +80,7 @@ static Presenced__Admin__V1__Group *group_describe(struct rpc_call *call,
     size_t node_count = 0;
     (void)read_node_table(group_view(call), group_count_node, &node_count);
     if (node_count == 2 && group->n_nodes == 2 && row->is_ha)
-        group->warning = group_copy(call, CLUSTERHEALTH_PAIR_TEXT);
+        group->warning = group_copy(call, CLUSTER_HEALTH_PAIR_TEXT);
     return group;
 }
 

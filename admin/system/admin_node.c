@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "admin/system/admin_status.h"
-#include "admin/system/clusterhealth.h"
+#include "admin/system/cluster_health.h"
 #include "base/event/loop.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
@@ -18,7 +18,7 @@
 #include "base/util/utf8.h"
 #include "cluster/cluster.h"
 #include "cluster/ha/observed_state.h"
-#include "cluster/pki/jointoken.h"
+#include "cluster/pki/join_token.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
@@ -61,7 +61,7 @@ static bool node_is_in_cluster(struct rpc_call *call)
 struct token_maker {
     struct services_wait wait; /* until a new cluster has its CA */
     uint64_t valid_us, expires_us;
-    struct jointoken token;
+    struct join_token token;
 };
 
 static void token_stored(struct rpc_call *call, const Store__Result *result)
@@ -69,7 +69,7 @@ static void token_stored(struct rpc_call *call, const Store__Result *result)
     const struct services_context *services = services_context_of(call);
     struct token_maker *maker = call->user;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
-        jointoken_done(&maker->token);
+        join_token_done(&maker->token);
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED,
                       "use an existing token, or wait until one expires",
                       "too many unused join tokens");
@@ -78,8 +78,8 @@ static void token_stored(struct rpc_call *call, const Store__Result *result)
     CLEANUP(strbuf_wipe) struct strbuf word = {0};
     const char *addresses[NODE_CONFIG_ADDRESSES_MAX];
     Presenced__Admin__V1__NodeToken answer = PRESENCED__ADMIN__V1__NODE_TOKEN__INIT;
-    jointoken_format(&maker->token, &word);
-    jointoken_done(&maker->token);
+    join_token_format(&maker->token, &word);
+    join_token_done(&maker->token);
     answer.token = word.data;
     answer.expires_us = maker->expires_us;
     answer.n_addresses = node_config_link_addresses(services->node, addresses);
@@ -106,14 +106,14 @@ static bool token_propose(struct rpc_call *call)
     CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
     if (read_node_authority(replica_view(services_context_of(call)->replica), &authority) !=
             1 ||
-        authority->fingerprint.len != JOINTOKEN_FINGERPRINT_SIZE)
+        authority->fingerprint.len != JOIN_TOKEN_FINGERPRINT_SIZE)
         return false;
 
-    uint8_t hash[JOINTOKEN_HASH_SIZE];
+    uint8_t hash[JOIN_TOKEN_HASH_SIZE];
     char caller[64];
-    memcpy(maker->token.fingerprint, authority->fingerprint.data, JOINTOKEN_FINGERPRINT_SIZE);
+    memcpy(maker->token.fingerprint, authority->fingerprint.data, JOIN_TOKEN_FINGERPRINT_SIZE);
     entropy_fill(maker->token.secret, sizeof(maker->token.secret));
-    jointoken_hash(maker->token.secret, hash);
+    join_token_hash(maker->token.secret, hash);
     (void)snprintf(caller, sizeof(caller), "%.63s", call->caller.name);
     utf8_repair(caller);
     maker->expires_us = wallclock_us() + maker->valid_us;
@@ -216,7 +216,7 @@ void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     struct node_joining *joining = mem_zeroed(1, sizeof(*joining));
     struct cluster_join *join = &joining->join;
-    if (jointoken_parse(span_text(ask->token), &join->token, &why) < 0) {
+    if (join_token_parse(span_text(ask->token), &join->token, &why) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "copy the whole token that `presencectl node token` printed", "%s",
                       why.data);
@@ -231,7 +231,7 @@ void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request)
         cluster_join(services->cluster, join);
         return;
     }
-    jointoken_done(&join->token);
+    join_token_done(&join->token);
     free(joining);
 }
 
@@ -375,7 +375,7 @@ void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
     admin_status_collect(call, &all);
     if (all.leader_id == 0 && !services_propose_has_quorum(call))
         return;
-    if (all.count > 1 && !clusterhealth_can_spare(all.nodes, all.count, ask->name)) {
+    if (all.count > 1 && !cluster_health_can_spare(all.nodes, all.count, ask->name)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "start the nodes that are down, or remove them first",
                       "removing %.64s would lose the quorum: too many nodes are down",

@@ -15,7 +15,7 @@
 #include "cluster/services/ils/ils_store.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/auth/address.h"
-#include "proto/auth/turnserver.h"
+#include "proto/auth/turn_server.h"
 #include "proto/auth/verifier_record.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
@@ -171,8 +171,8 @@ static bool setting_is_uri(struct span word)
 
 static bool setting_is_service(struct span word)
 {
-    struct turnserver service;
-    return turnserver_parse(word, &service) == 0;
+    struct turn_server service;
+    return turn_server_parse(word, &service) == 0;
 }
 
 /* XEP-0363, section 5: upload URLs must use HTTPS. */

@@ -6,7 +6,7 @@
 
 #include "admin/core/admin_hooks.h"
 #include "admin/system/capacity_alarm.h"
-#include "admin/system/clusterhealth.h"
+#include "admin/system/cluster_health.h"
 #include "admin/system/restore_module.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
@@ -198,7 +198,7 @@ static Presenced__Admin__V1__SnapshotProgress *status_snapshot(struct arena *are
                                                                const struct cluster_node *node)
 {
     const struct cluster_snapshot *from = &node->report.snapshot;
-    if (!from->is_active || node->silent_ms > CLUSTERHEALTH_SILENT_MS)
+    if (!from->is_active || node->silent_ms > CLUSTER_HEALTH_SILENT_MS)
         return NULL;
     Presenced__Admin__V1__SnapshotProgress *progress = arena_zeroed(arena, sizeof(*progress));
     presenced__admin__v1__snapshot_progress__init(progress);
@@ -209,7 +209,7 @@ static Presenced__Admin__V1__SnapshotProgress *status_snapshot(struct arena *are
 }
 
 static void status_fill_node(const struct cluster_node *from,
-                             const struct clusterhealth_node *health, uint64_t leader_id,
+                             const struct cluster_health_node *health, uint64_t leader_id,
                              uint64_t now_us, Presenced__Admin__V1__NodeStatus *node)
 {
     const struct cluster_report *report = &from->report;
@@ -218,7 +218,7 @@ static void status_fill_node(const struct cluster_node *from,
     node->reason = status_text(health->why.text);
     node->hint = status_text(health->why.hint);
     node->role = status_text(from->is_witness ? "witness" : "full");
-    node->vote = status_text(clusterhealth_vote(from));
+    node->vote = status_text(cluster_health_vote(from));
     node->group = status_text(from->group);
     node->is_leader = from->id == leader_id;
     node->term = report->term;
@@ -246,7 +246,7 @@ static void status_fill_node(const struct cluster_node *from,
     node->clock_ahead_ms = from->clock_ahead_ms;
 }
 
-static void status_fill_words(struct arena *arena, const struct clusterhealth *health,
+static void status_fill_words(struct arena *arena, const struct cluster_health *health,
                               Presenced__Admin__V1__ClusterStatus *answer)
 {
     answer->is_degraded = health->is_degraded;
@@ -271,12 +271,12 @@ admin_status_describe(const struct services_context *services, struct arena *are
 {
     CLEANUP(cluster_row_free) Store__ClusterRow *row = NULL;
     struct admin_status_nodes all;
-    struct clusterhealth *health = arena_zeroed(arena, sizeof(*health));
+    struct cluster_health *health = arena_zeroed(arena, sizeof(*health));
     admin_status_collect_nodes(services, arena, &all);
     /* A node without data cannot know a leader yet. Its own report states that, so do not also
      * report "no leader". */
-    clusterhealth_judge(all.nodes, all.count, all.leader_id != 0 || !all.is_initialised,
-                        health);
+    cluster_health_judge(all.nodes, all.count, all.leader_id != 0 || !all.is_initialised,
+                         health);
 
     Presenced__Admin__V1__ClusterStatus answer = PRESENCED__ADMIN__V1__CLUSTER_STATUS__INIT;
     answer.node_name = status_text(services->node->name);

@@ -53,7 +53,7 @@ static size_t capacity_partner(const struct capacity *c, const struct cluster_no
 static void capacity_assess_failover(struct capacity *c, const struct cluster_node *nodes,
                                      size_t count, struct capacity_usage cluster)
 {
-    char subject[CLUSTERHEALTH_TEXT_SIZE];
+    char subject[CLUSTER_HEALTH_TEXT_SIZE];
     bool has_single = false;
 
     for (size_t i = 0; i < count; i++) {
@@ -79,7 +79,7 @@ static void capacity_assess_failover(struct capacity *c, const struct cluster_no
 void capacity_assess(struct capacity *c, const struct cluster_node *nodes, size_t count)
 {
     struct capacity_usage cluster = {0};
-    char subject[CLUSTERHEALTH_TEXT_SIZE];
+    char subject[CLUSTER_HEALTH_TEXT_SIZE];
 
     for (size_t i = 0; i < count; i++) {
         const struct cluster_node *node = &nodes[i];

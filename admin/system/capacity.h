@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "admin/system/clusterhealth.h"
+#include "admin/system/cluster_health.h"
 
 enum capacity_scope {
     CAPACITY_NODE,
@@ -22,7 +22,7 @@ struct capacity_usage {
 
 struct capacity_alarm {
     enum capacity_scope scope;
-    struct clusterhealth_word word;
+    struct cluster_health_word word;
 };
 
 struct capacity {

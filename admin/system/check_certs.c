@@ -5,8 +5,8 @@
 #include <openssl/x509v3.h>
 
 #include "admin/system/expiry_list.h"
-#include "base/net/tlspem.h"
-#include "base/net/tlssni.h"
+#include "base/net/tls_pem.h"
+#include "base/net/tls_sni.h"
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
 #include "cluster/ha/redirect.h"
@@ -69,7 +69,7 @@ static void check_certs_chain(struct check_report *c, SSL_CTX *context, X509 *le
 
 /* The certificates that this node serves: tls.cert first, then those of tls.sni_dir. */
 struct certs_served {
-    X509 *leaves[1 + TLSSNI_CERTIFICATES_MAX];
+    X509 *leaves[1 + TLS_SNI_CERTIFICATES_MAX];
     size_t count;
 };
 
@@ -204,7 +204,7 @@ void check_certs_run(struct check_report *c)
     CLEANUP(certs_free_context) SSL_CTX *context = SSL_CTX_new(TLS_server_method());
     if (!context)
         abort(); /* out of memory */
-    if (tlspem_load_files(node->tls.cert, node->tls.key, context, &why) < 0) {
+    if (tls_pem_load_files(node->tls.cert, node->tls.key, context, &why) < 0) {
         check_report_add(c, strstr(why.data, "does not match") ? "certs.key" : "certs.files",
                          CHECK_REPORT_FAIL, "see tls.cert and tls.key in node.yaml", "%s",
                          why.data);
@@ -221,7 +221,7 @@ void check_certs_run(struct check_report *c)
     expiry_list_check_node(c);
     certs_add_served(node->tls.cert, certificate, &served);
     if (node->tls.sni_dir[0] &&
-        tlssni_walk(node->tls.sni_dir, certs_add_served, &served, &why) < 0)
+        tls_sni_walk(node->tls.sni_dir, certs_add_served, &served, &why) < 0)
         check_report_add(c, "certs.files", CHECK_REPORT_FAIL, "see tls.sni_dir in node.yaml",
                          "%s", why.data);
     if (node->role != NODE_CONFIG_FULL)

@@ -17,7 +17,7 @@
 #include "admin/system/admin_status.h"
 #include "admin/system/check_certs.h"
 #include "admin/system/check_dns.h"
-#include "admin/system/clusterhealth.h"
+#include "admin/system/cluster_health.h"
 #include "admin/system/expiry_list.h"
 #include "base/event/pool.h"
 #include "base/sys/metric.h"
@@ -58,7 +58,7 @@ struct check_run {
     void *arg;
     char *domain; /* NULL: not initialised */
     struct admin_status_nodes all;
-    struct clusterhealth health;
+    struct cluster_health health;
 };
 
 static struct check_run *check_run_of(struct check_report *report)
@@ -303,7 +303,7 @@ static void check_quorum(struct check_report *c)
     if (run->all.count == 2 && up >= needed)
         check_report_add(c, "raft.failover", WARN,
                          "add a third node, or a witness: presencectl node token",
-                         CLUSTERHEALTH_PAIR_TEXT);
+                         CLUSTER_HEALTH_PAIR_TEXT);
 }
 
 static void check_spool(struct check_report *c)
@@ -343,12 +343,12 @@ static void check_others(struct check_report *c)
     size_t healthy = 0;
     for (size_t i = 0; i < run->all.count; i++) {
         const struct cluster_node *node = &run->all.nodes[i];
-        const struct clusterhealth_node *health = &run->health.nodes[i];
-        if (health->state == CLUSTERHEALTH_OK)
+        const struct cluster_health_node *health = &run->health.nodes[i];
+        if (health->state == CLUSTER_HEALTH_OK)
             healthy++;
         else if (!node->is_self)
             check_report_add(c, "node.others",
-                             health->state == CLUSTERHEALTH_DOWN ? FAIL : WARN,
+                             health->state == CLUSTER_HEALTH_DOWN ? FAIL : WARN,
                              health->why.hint, "%s: %s", node->name, health->why.text);
         if (node->report.version[0] && strcmp(node->report.version, c->services->version) != 0)
             version = node->report.version;
@@ -504,7 +504,7 @@ void check_run_start(struct services_context *services, check_run_set wanted, ch
         run->domain = arena_text(&run->report.arena, span_text(cluster->domain));
     store__cluster_row__free_unpacked(cluster, NULL);
     admin_status_collect_nodes(services, &run->report.arena, &run->all);
-    clusterhealth_judge(run->all.nodes, run->all.count, run->all.leader_id != 0, &run->health);
+    cluster_health_judge(run->all.nodes, run->all.count, run->all.leader_id != 0, &run->health);
     services_context_hold(services);
     check_report_hold(&run->report);
     check_run_those(run, true);

@@ -6,14 +6,14 @@
 #include <openssl/pem.h>
 #include <time.h>
 
-#include "base/net/tlspem.h"
-#include "base/net/tlssni.h"
+#include "base/net/tls_pem.h"
+#include "base/net/tls_sni.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
 #include "base/util/utf8.h"
-#include "cluster/pki/nodecert.h"
+#include "cluster/pki/node_cert.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/object/object_store.h"
@@ -175,22 +175,22 @@ void expiry_list_add_node(struct expiry_list *list, const struct services_contex
     const struct node_config *node = services->node;
     const size_t first = list->count;
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    CLEANUP(nodecert_done) struct nodecert link = {0};
+    CLEANUP(node_cert_done) struct node_cert link = {0};
     SSL_CTX *context = SSL_CTX_new(TLS_server_method());
 
-    if (context && tlspem_load_files(node->tls.cert, node->tls.key, context, &why) == 0)
+    if (context && tls_pem_load_files(node->tls.cert, node->tls.key, context, &why) == 0)
         expiry_add_certificate(list, EXPIRY_SERVER, node->tls.cert,
                                SSL_CTX_get0_certificate(context));
     SSL_CTX_free(context);
     if (node->tls.sni_dir[0])
-        (void)tlssni_walk(node->tls.sni_dir, expiry_add_sni, list, &why);
+        (void)tls_sni_walk(node->tls.sni_dir, expiry_add_sni, list, &why);
     if (node->tls.client_ca[0])
         expiry_add_bundle(list, EXPIRY_CLIENT_CA, node->tls.client_ca,
                           BIO_new_file(node->tls.client_ca, "r"));
     if (node->tls.admin_ca[0])
         expiry_add_bundle(list, EXPIRY_ADMIN_CA, node->tls.admin_ca,
                           BIO_new_file(node->tls.admin_ca, "r"));
-    if (nodecert_load(node->data_dir, &link, &why) == 1) {
+    if (node_cert_load(node->data_dir, &link, &why) == 1) {
         BIO *pem = BIO_new_mem_buf(link.certificate.data, (int)link.certificate.size);
         X509 *leaf = pem ? PEM_read_bio_X509(pem, NULL, NULL, NULL) : NULL;
         expiry_add_certificate(list, EXPIRY_LINK, node->name, leaf);

@@ -10,8 +10,8 @@
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
-#include "cluster/services/ldap/ldapauth.h"
-#include "cluster/services/ldap/ldapsync.h"
+#include "cluster/services/ldap/ldap_auth.h"
+#include "cluster/services/ldap/ldap_sync.h"
 #include "cluster/services/login/login_reason.h"
 #include "cluster/services/object/object_rpc.h"
 #include "cluster/services/telephony/phone/phone_line.h"
@@ -152,10 +152,10 @@ static void person_add_ldap(struct rpc_call *call, person_details *p)
         return;
     p->ldap = object_value_new(&presenced__admin__v1__person_ldap__descriptor, &call->arena);
     p->ldap->directory = p->entry->ldap_directory;
-    p->ldap->checks_password = ldapauth_is_enabled(view, p->ldap->directory);
+    p->ldap->checks_password = ldap_auth_is_enabled(view, p->ldap->directory);
     if (object_store_read(view, &kinds_ldap_directory, span_text(p->ldap->directory),
                           &call->arena, &directory) == 1)
-        p->ldap->synced_us = ldapsync_state(view, directory, &call->arena)->last_success_us;
+        p->ldap->synced_us = ldap_sync_state(view, directory, &call->arena)->last_success_us;
 }
 
 static void person_add_lines(struct rpc_call *call, person_details *p)

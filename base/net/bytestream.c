@@ -9,8 +9,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/net/scratchbio.h"
-#include "base/net/tlsctx.h"
+#include "base/net/scratch_bio.h"
+#include "base/net/tls_context.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/err.h"
@@ -171,18 +171,18 @@ static void stream_send_wire(struct bytestream *b)
 /* Sends or queues what OpenSSL wrote to the shared buffer. */
 static void stream_take_output(struct bytestream *b)
 {
-    struct scratchbio *scratch = scratchbio_of(b->loop);
+    struct scratch_bio *scratch = scratch_bio_of(b->loop);
     if (scratch->output.size > 0)
         stream_add_wire(b, strbuf_span(&scratch->output));
-    scratchbio_clear(scratch);
+    scratch_bio_clear(scratch);
 }
 
 static void stream_renew_ticket(struct bytestream *b)
 {
     const uint64_t now_ms = loop_now_ms(b->loop);
-    const bool is_due = b->ticket_ms && now_ms - b->ticket_ms >= TLSCTX_TICKET_RENEW_MS;
+    const bool is_due = b->ticket_ms && now_ms - b->ticket_ms >= TLS_CONTEXT_TICKET_RENEW_MS;
     if (is_due)
-        tlsctx_renew_ticket(b->ssl);
+        tls_context_renew_ticket(b->ssl);
     b->ticket_ms = is_due || !b->ticket_ms ? now_ms : b->ticket_ms;
 }
 
@@ -201,7 +201,7 @@ static void stream_send_pending(struct bytestream *b)
         if (SSL_write(b->ssl, slice.ptr, (int)slice.size) <= 0)
             b->broken_rc = ERR_TLS;
         left = span_from(left, slice.size);
-        if (left.size == 0 || scratchbio_of(b->loop)->output.size > SCRATCHBIO_WIRE_SIZE)
+        if (left.size == 0 || scratch_bio_of(b->loop)->output.size > SCRATCH_BIO_WIRE_SIZE)
             stream_take_output(b);
     }
     if (b->ssl)
@@ -254,7 +254,7 @@ static bool stream_takes_input(const struct bytestream *b)
     return !b->is_paused && !b->is_ending && !b->is_finished;
 }
 
-static void stream_decrypt(struct bytestream *b, struct scratchbio *scratch)
+static void stream_decrypt(struct bytestream *b, struct scratch_bio *scratch)
 {
     /* A read that finds nothing would still allocate and free a record buffer. */
     while (stream_takes_input(b) && (scratch->input.size > 0 || SSL_has_pending(b->ssl))) {
@@ -286,7 +286,7 @@ static void stream_feed(struct bytestream *b, struct span bytes)
         strbuf_add(&b->held, bytes);
         return;
     }
-    struct scratchbio *scratch = scratchbio_of(b->loop);
+    struct scratch_bio *scratch = scratch_bio_of(b->loop);
     assert(scratch->input.size == 0); /* the shared buffer is not re-entrant */
     scratch->input = bytes;
     if (!b->is_open && stream_takes_input(b))
@@ -301,7 +301,7 @@ static void stream_feed(struct bytestream *b, struct span bytes)
 /* Reads once. False when there is nothing more to read for now. */
 static bool stream_read(struct bytestream *b)
 {
-    struct scratchbio *scratch = scratchbio_of(b->loop);
+    struct scratch_bio *scratch = scratch_bio_of(b->loop);
     ssize_t size = 0;
     do
         size = recv(b->fd, scratch->wire, sizeof(scratch->wire), 0);
@@ -478,17 +478,17 @@ int bytestream_open(struct loop *loop, int fd, const struct bytestream_events *e
     return 0;
 }
 
-int bytestream_start_tls(struct bytestream *b, struct tlsctx *ctx)
+int bytestream_start_tls(struct bytestream *b, struct tls_context *ctx)
 {
     if (b->ssl)
         return ERR_INVALID;
     if (b->is_ending || b->is_finished)
         return ERR_CLOSED;
     stream_send_pending(b);
-    b->ssl = tlsctx_ssl(ctx);
+    b->ssl = tls_context_ssl(ctx);
     if (!b->ssl)
         abort(); /* out of memory */
-    BIO *bio = scratchbio_new(scratchbio_of(b->loop));
+    BIO *bio = scratch_bio_new(scratch_bio_of(b->loop));
     SSL_set_bio(b->ssl, bio, bio);
     stream_set_deadline(b, BYTESTREAM_HANDSHAKE_MS);
     stream_call_turn_end(b);
@@ -582,7 +582,7 @@ int bytestream_exporter(const struct bytestream *b, const char *label, void *out
 
 int bytestream_endpoint_hash(const struct bytestream *b, uint8_t *out)
 {
-    return b->is_open ? tlsctx_endpoint_hash(b->ssl, out) : ERR_TLS;
+    return b->is_open ? tls_context_endpoint_hash(b->ssl, out) : ERR_TLS;
 }
 
 X509 *bytestream_peer_certificate(const struct bytestream *b)

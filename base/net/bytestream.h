@@ -20,7 +20,7 @@
 #include <stddef.h>
 
 #include "base/event/loop.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/util/span.h"
 
 struct bytestream; /* opaque */
@@ -54,7 +54,7 @@ int bytestream_open(struct loop *loop, int fd, const struct bytestream_events *e
 /* Starts TLS as client or server, according to the context. Output already queued is sent in
  * plain text first; unread plain input is never delivered as TLS data. Later writes wait for
  * the handshake. */
-int bytestream_start_tls(struct bytestream *b, struct tlsctx *ctx);
+int bytestream_start_tls(struct bytestream *b, struct tls_context *ctx);
 
 /* Never fails: closed() reports errors. Ignored after close or abort. */
 void bytestream_write(struct bytestream *b, struct span bytes);
@@ -92,8 +92,8 @@ struct span bytestream_alpn(const struct bytestream *b);
  * where RFC 9266 forbids it). */
 int bytestream_exporter(const struct bytestream *b, const char *label, void *out, size_t size);
 
-/* tls-server-end-point (RFC 5929, 4.1): see tlsctx_endpoint_hash(). Returns its size in bytes,
- * or ERR_TLS. out has room for TLSCTX_ENDPOINT_HASH_MAX. */
+/* tls-server-end-point (RFC 5929, 4.1): see tls_context_endpoint_hash(). Returns its size in
+ * bytes, or ERR_TLS. out has room for TLS_CONTEXT_ENDPOINT_HASH_MAX. */
 int bytestream_endpoint_hash(const struct bytestream *b, uint8_t *out);
 
 /* The peer's certificate, verified against the context's CA; NULL if it is missing or invalid.

@@ -2,7 +2,7 @@
 /* The process-wide gate for traffic to systems outside the cluster. A cluster that was restored
  * from a backup has the original's credentials, and must not always use them (ADR 18).
  *
- * The code that opens connections asks the gate: dial, dns_lookup, webclient, ldapconn and
+ * The code that opens connections asks the gate: dial, dns_lookup, http_client, ldap_conn and
  * sip_client. A feature asks it only to end connections that are already open, to refuse
  * inbound ones, or to write to shared storage. The answer can change at any time. */
 #pragma once

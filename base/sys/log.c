@@ -12,7 +12,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/utc_time.h"
-#include "base/util/utf8char.h"
+#include "base/util/utf8_char.h"
 
 enum { LOG_NODE_MAX = 63 };
 
@@ -65,7 +65,7 @@ static void line_add_quoted(struct strbuf *out, enum log_format format, struct s
     strbuf_add_byte(out, '"');
     while (left.size > 0) {
         uint32_t character = 0;
-        size_t size = utf8char_size(left, &character);
+        size_t size = utf8_char_size(left, &character);
         const bool is_plain = size > 0 && !log_is_unsafe(character);
         size = size ? size : 1;
         if (is_plain) {

@@ -6,7 +6,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "base/util/utf8char.h"
+#include "base/util/utf8_char.h"
 
 enum { SETTINGS_WORD_MAX = 64, SETTINGS_DIGITS_MAX = 15, SETTINGS_SHOWN_MAX = 100 };
 
@@ -240,7 +240,7 @@ static int setting_check_text(const struct settings_key *key, struct span text,
     }
     while (text.size > 0) {
         uint32_t character = 0;
-        const size_t size = utf8char_size(text, &character);
+        const size_t size = utf8_char_size(text, &character);
         if (size == 0 || character < ' ' || (character >= 0x7f && character < 0xa0)) {
             strbuf_add_text(why, "the text has control characters or is not UTF-8");
             return ERR_INVALID;

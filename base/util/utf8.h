@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 #include "base/util/span.h"
-#include "base/util/utf8char.h"
+#include "base/util/utf8_char.h"
 
 struct arena;
 
@@ -45,7 +45,7 @@ static inline void utf8_repair(char *text)
 {
     for (struct span rest = span_text(text); rest.size > 0;) {
         uint32_t character = 0;
-        const size_t size = utf8char_size(rest, &character);
+        const size_t size = utf8_char_size(rest, &character);
         if (size == 0)
             text[rest.ptr - text] = '?';
         rest = span_from(rest, size ? size : 1);

@@ -28,7 +28,7 @@ struct cluster_report {
     uint64_t store_size, disk_free, disk_size, up_seconds;
     uint64_t reached[CLUSTER_NODES_MAX]; /* ids of the nodes that it has a link to */
     size_t reached_count;
-    uint64_t check_index, check_hash; /* replication/state/statecheck.h */
+    uint64_t check_index, check_hash; /* replication/state/state_check.h */
     uint64_t stall_ms;                /* longest stall of a critical thread */
     uint64_t gone[LIVENESS_GONE_MAX]; /* nodes that it considers dead */
     size_t gone_count;

@@ -2,7 +2,7 @@
 #include "cluster/ha/divergence.h"
 
 #include "base/sys/log.h"
-#include "cluster/ha/nodeview.h"
+#include "cluster/ha/node_view.h"
 #include "replication/replica.h"
 
 bool divergence_find(const struct divergence_report *reports, size_t count, size_t voters,
@@ -25,7 +25,7 @@ bool divergence_find(const struct divergence_report *reports, size_t count, size
     return false;
 }
 
-void divergence_look(uint64_t *judged_index, const struct nodeview *view,
+void divergence_look(uint64_t *judged_index, const struct node_view *view,
                      const struct replica_group *group, struct replica *replica)
 {
     struct divergence_report reports[CLUSTER_NODES_MAX];
@@ -36,7 +36,7 @@ void divergence_look(uint64_t *judged_index, const struct nodeview *view,
     for (size_t i = 0; i < group->member_count; i++)
         voters += group->members[i].role == MEMBERSHIP_VOTER;
     if (!group->is_leader ||
-        !divergence_find(reports, nodeview_checks(view, group, reports), voters, &index,
+        !divergence_find(reports, node_view_checks(view, group, reports), voters, &index,
                          &hash) ||
         index <= *judged_index)
         return;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds a node whose state has diverged, by comparing the hashes that nodes report for the same
- * log entry (replication/state/statecheck.h). */
+ * log entry (replication/state/state_check.h). */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-struct nodeview;
+struct node_view;
 struct replica;
 struct replica_group;
 
@@ -24,5 +24,5 @@ bool divergence_find(const struct divergence_report *reports, size_t count, size
 
 /* On the leader: logs a detected divergence. judged_index is the state kept between calls,
  * initially 0. If the entry is lost, later reports trigger another. */
-void divergence_look(uint64_t *judged_index, const struct nodeview *view,
+void divergence_look(uint64_t *judged_index, const struct node_view *view,
                      const struct replica_group *group, struct replica *replica);

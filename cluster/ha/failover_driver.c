@@ -4,7 +4,7 @@
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
 #include "cluster/ha/cluster_status.h"
-#include "cluster/ha/nodeview.h"
+#include "cluster/ha/node_view.h"
 #include "replication/replica.h"
 
 enum {
@@ -19,11 +19,11 @@ _Static_assert((int)FAILOVER_ORDER_DRAIN == STORE__ORDER_KIND__ORDER_DRAIN, "the
 /* ---- Node health ------------------------------------------------------------------------- */
 
 /* Returns false if the node has just recovered, but its NodeUp is not in the log yet. */
-static bool failover_driver_health(const struct nodeview *view, const struct liveness *liveness,
-                                   const Store__NodeRow *row, uint64_t now_ms,
-                                   enum failover_health *ret_health)
+static bool failover_driver_health(const struct node_view *view,
+                                   const struct liveness *liveness, const Store__NodeRow *row,
+                                   uint64_t now_ms, enum failover_health *ret_health)
 {
-    const struct nodeview_sighting *seen = nodeview_sighting(view, row->node_id);
+    const struct node_view_sighting *seen = node_view_sighting(view, row->node_id);
     const bool is_silent =
         !seen || seen->heard_ms == 0 || now_ms - seen->heard_ms > FAILOVER_DRIVER_SILENT_MS;
     if (!row->is_down)
@@ -43,11 +43,11 @@ static bool failover_driver_health(const struct nodeview *view, const struct liv
     return true;
 }
 
-static bool failover_driver_find(const struct nodeview *view, const struct liveness *liveness,
+static bool failover_driver_find(const struct node_view *view, const struct liveness *liveness,
                                  const Store__NodeRow *row, uint64_t now_ms,
                                  struct failover_node *ret_node)
 {
-    const struct nodeview_sighting *seen = nodeview_sighting(view, row->node_id);
+    const struct node_view_sighting *seen = node_view_sighting(view, row->node_id);
     *ret_node = (struct failover_node){.state = (enum failover_state)row->condition,
                                        .reason = (enum failover_reason)row->reason,
                                        .since_us = row->condition_us,
@@ -91,23 +91,23 @@ static void failover_driver_add(struct failover_driver_news *news, const Store__
 
 /* The node's partner in a group with high availability; NULL if it has none, or that was
  * removed or never started. */
-static const Store__NodeRow *failover_driver_partner(const struct nodeview *view,
+static const Store__NodeRow *failover_driver_partner(const struct node_view *view,
                                                      const Store__GroupRow *group,
                                                      uint64_t node_id)
 {
     for (size_t i = 0; group && group->is_ha && i < group->n_node_ids; i++) {
-        const Store__NodeRow *row = nodeview_find(view, group->node_ids[i]);
+        const Store__NodeRow *row = node_view_find(view, group->node_ids[i]);
         if (row && row->node_id != node_id && !row->is_removed && row->epoch > 0)
             return row;
     }
     return NULL;
 }
 
-static void failover_driver_step(const struct nodeview *view, const struct liveness *liveness,
+static void failover_driver_step(const struct node_view *view, const struct liveness *liveness,
                                  const Store__NodeRow *row, uint64_t now_ms, uint64_t now_us,
                                  struct failover_driver_news *news)
 {
-    const Store__GroupRow *group = nodeview_group(view, row->node_id);
+    const Store__GroupRow *group = node_view_group(view, row->node_id);
     const Store__NodeRow *partner = failover_driver_partner(view, group, row->node_id);
     struct failover_node node, other;
     if (row->is_removed || row->epoch == 0 || (partner && partner->node_id < row->node_id) ||
@@ -125,7 +125,7 @@ static void failover_driver_step(const struct nodeview *view, const struct liven
     failover_driver_add(news, row, &node);
 }
 
-void failover_driver_look(const struct nodeview *view, const struct liveness *liveness,
+void failover_driver_look(const struct node_view *view, const struct liveness *liveness,
                           const struct replica_group *group, struct replica *replica,
                           uint64_t now_ms, uint64_t now_us)
 {

@@ -13,7 +13,7 @@
 struct cluster_nodes;
 struct liveness;
 struct metric;
-struct nodeview;
+struct node_view;
 struct replica;
 struct replica_group;
 
@@ -28,7 +28,7 @@ struct failover_driver {
     size_t count;
 };
 
-void failover_driver_look(const struct nodeview *view, const struct liveness *liveness,
+void failover_driver_look(const struct node_view *view, const struct liveness *liveness,
                           const struct replica_group *group, struct replica *replica,
                           uint64_t now_ms, uint64_t now_us);
 

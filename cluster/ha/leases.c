@@ -3,7 +3,7 @@
 
 #include "base/sys/log.h"
 #include "cluster/ha/cluster_status.h"
-#include "cluster/ha/nodeview.h"
+#include "cluster/ha/node_view.h"
 #include "cluster/link/links.h"
 #include "replication/replica.h"
 
@@ -11,7 +11,7 @@ enum { LEASES_YIELD_MS = 5000 }; /* between attempts to transfer leadership */
 
 /* ---- Reports and link events ------------------------------------------------------------- */
 
-static size_t leases_rows(const struct nodeview *view, const struct links *links,
+static size_t leases_rows(const struct node_view *view, const struct links *links,
                           struct liveness_node ret_nodes[LIVENESS_NODES_MAX])
 {
     for (size_t i = 0; i < view->row_count; i++) {
@@ -38,14 +38,14 @@ static bool leases_take(struct leases *l, uint64_t id, const struct cluster_repo
     return liveness_report(&l->liveness, id, &told, commit_index, now_ms);
 }
 
-void leases_report(struct leases *l, const struct nodeview *view, const struct links *links,
+void leases_report(struct leases *l, const struct node_view *view, const struct links *links,
                    const struct replica_group *group, struct cluster_report *report,
                    uint64_t now_ms)
 {
     struct liveness_node nodes[LIVENESS_NODES_MAX];
-    const Store__NodeRow *self = nodeview_find(view, view->self);
+    const Store__NodeRow *self = node_view_find(view, view->self);
     const size_t count = leases_rows(view, links, nodes);
-    const uint64_t commit_index = nodeview_commit_index(view, group->leader);
+    const uint64_t commit_index = node_view_commit_index(view, group->leader);
     report->gone_count = liveness_gone(&l->liveness, nodes, count, report->gone);
     (void)leases_take(l, view->self, report,
                       commit_index > report->commit_index ? commit_index : report->commit_index,
@@ -95,11 +95,11 @@ static void leases_send(struct replica *replica, const struct liveness_verdict *
 }
 
 /* Only the leader marks nodes down, so an unhealthy leader must transfer leadership. */
-static void leases_yield(struct leases *l, const struct nodeview *view,
+static void leases_yield(struct leases *l, const struct node_view *view,
                          const struct replica_group *group, struct replica *replica,
                          uint64_t now_ms)
 {
-    const Store__NodeRow *self = nodeview_find(view, view->self);
+    const Store__NodeRow *self = node_view_find(view, view->self);
     if (!group->is_leader || group->member_count < 2 || !self || self->epoch == 0 ||
         liveness_is_healthy(&l->liveness, view->self, now_ms) ||
         (l->yielded_ms > 0 && now_ms - l->yielded_ms < LEASES_YIELD_MS))
@@ -109,7 +109,7 @@ static void leases_yield(struct leases *l, const struct nodeview *view,
     replica_change(replica, CONSENSUS_TRANSFER, 0, MEMBERSHIP_VOTER);
 }
 
-void leases_look(struct leases *l, const struct nodeview *view, const struct links *links,
+void leases_look(struct leases *l, const struct node_view *view, const struct links *links,
                  const struct replica_group *group, struct replica *replica, uint64_t now_ms)
 {
     struct liveness_node nodes[LIVENESS_NODES_MAX];
@@ -118,7 +118,7 @@ void leases_look(struct leases *l, const struct nodeview *view, const struct lin
     const size_t said = liveness_judge(&l->liveness, nodes, count, view->self,
                                        group->is_leader ? group->term : 0, now_ms, verdicts);
     for (size_t i = 0; i < said; i++)
-        leases_send(replica, &verdicts[i], nodeview_find(view, verdicts[i].id));
+        leases_send(replica, &verdicts[i], node_view_find(view, verdicts[i].id));
     leases_yield(l, view, group, replica, now_ms);
 }
 

@@ -13,7 +13,7 @@
 struct cluster_nodes;
 struct cluster_report;
 struct links;
-struct nodeview;
+struct node_view;
 struct replica;
 struct replica_group;
 
@@ -24,7 +24,7 @@ struct leases {
 
 /* Adds the nodes found dead to this node's report, and marks it not ready while this node is
  * considered down or lags in applying. Then records the report. */
-void leases_report(struct leases *l, const struct nodeview *view, const struct links *links,
+void leases_report(struct leases *l, const struct node_view *view, const struct links *links,
                    const struct replica_group *group, struct cluster_report *report,
                    uint64_t now_ms);
 
@@ -36,7 +36,7 @@ bool leases_received(struct leases *l, uint64_t from, const struct cluster_repor
 bool leases_link(struct leases *l, uint64_t peer, int rc);
 
 /* On the leader: logs changes of node liveness. */
-void leases_look(struct leases *l, const struct nodeview *view, const struct links *links,
+void leases_look(struct leases *l, const struct node_view *view, const struct links *links,
                  const struct replica_group *group, struct replica *replica, uint64_t now_ms);
 
 /* Fills in each node's apply lag. */

@@ -7,7 +7,7 @@
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/decimal.h"
-#include "cluster/pki/nodefile.h"
+#include "cluster/pki/node_file.h"
 
 static struct span member_cache_take(struct span *text, char end)
 {
@@ -58,7 +58,7 @@ void member_cache_open(struct member_cache *b, const char *data_dir, uint64_t la
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     *b = (struct member_cache){.data_dir = data_dir, .until = last_index};
-    if (nodefile_read(data_dir, "peers", &b->text, &why) < 0)
+    if (node_file_read(data_dir, "peers", &b->text, &why) < 0)
         log_warn("cluster: cannot read the cached node addresses", LOG_STR("why", why.data));
     b->count = member_cache_parse(strbuf_span(&b->text), &b->arena, b->peers);
 }
@@ -79,7 +79,7 @@ static void member_cache_write(struct member_cache *b, const struct links_peer *
         return;
     strbuf_clear(&b->text);
     strbuf_add(&b->text, strbuf_span(&text));
-    if (nodefile_write(b->data_dir, "peers", strbuf_span(&text), &why) < 0)
+    if (node_file_write(b->data_dir, "peers", strbuf_span(&text), &why) < 0)
         log_warn("cluster: cannot save the node addresses", LOG_STR("why", why.data));
 }
 
@@ -101,11 +101,11 @@ size_t member_cache_look(struct member_cache *b, uint64_t applied_index,
     return count;
 }
 
-void member_cache_apply_view(struct member_cache *b, const struct nodeview *table,
+void member_cache_apply_view(struct member_cache *b, const struct node_view *table,
                              uint64_t applied_index, struct links *links)
 {
     struct links_peer peers[LINKS_PEERS_MAX];
-    const size_t named = nodeview_peers(table, peers);
+    const size_t named = node_view_peers(table, peers);
     const size_t count = member_cache_look(b, applied_index, peers, named);
     if (table->row_count > 0 || count > 0) /* otherwise keep dialing the nodes that called us */
         links_set_peers(links, peers, count);

@@ -11,7 +11,7 @@
 
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
-#include "cluster/ha/nodeview.h"
+#include "cluster/ha/node_view.h"
 #include "cluster/link/links.h"
 
 struct member_cache {
@@ -34,7 +34,7 @@ size_t member_cache_look(struct member_cache *b, uint64_t applied_index,
                          struct links_peer peers[LINKS_PEERS_MAX], size_t count);
 
 /* The same for a node view; passes the result to the links. */
-void member_cache_apply_view(struct member_cache *b, const struct nodeview *table,
+void member_cache_apply_view(struct member_cache *b, const struct node_view *table,
                              uint64_t applied_index, struct links *links);
 
 /* Format and parse the file; parsed addresses live in the arena. */

@@ -2,7 +2,7 @@
 #include "cluster/ha/voters.h"
 
 #include "base/sys/log.h"
-#include "cluster/ha/nodeview.h"
+#include "cluster/ha/node_view.h"
 #include "replication/replica.h"
 
 /* Drops nodes that have left the table, which would otherwise accumulate. */
@@ -47,44 +47,44 @@ static const struct replica_member *voters_member(const struct replica_group *gr
     return NULL;
 }
 
-struct voterplan_step voters_next(struct voters *v, const struct voters_node *nodes,
-                                  size_t count, const struct replica_group *group,
-                                  uint64_t self, uint64_t now_ms)
+struct voter_plan_step voters_next(struct voters *v, const struct voters_node *nodes,
+                                   size_t count, const struct replica_group *group,
+                                   uint64_t self, uint64_t now_ms)
 {
-    struct voterplan_node rows[VOTERPLAN_NODES_MAX];
+    struct voter_plan_node rows[VOTER_PLAN_NODES_MAX];
     struct membership members = {.count = 0};
-    if (count > VOTERPLAN_NODES_MAX)
-        count = VOTERPLAN_NODES_MAX;
+    if (count > VOTER_PLAN_NODES_MAX)
+        count = VOTER_PLAN_NODES_MAX;
     voters_forget(v, nodes, count);
     for (size_t i = 0; i < count; i++) {
         const struct replica_member *m = voters_member(group, nodes[i].id);
         const struct voters_sighting *seen =
             voters_see(v, nodes[i].id, nodes[i].is_alive, now_ms);
-        rows[i] = (struct voterplan_node){.id = nodes[i].id,
-                                          .group = nodes[i].group,
-                                          .is_witness = nodes[i].is_witness,
-                                          .is_removed = nodes[i].is_removed,
-                                          .is_alive = nodes[i].is_alive,
-                                          .since_ms = seen->since_ms,
-                                          .is_caught_up = m && m->is_caught_up};
+        rows[i] = (struct voter_plan_node){.id = nodes[i].id,
+                                           .group = nodes[i].group,
+                                           .is_witness = nodes[i].is_witness,
+                                           .is_removed = nodes[i].is_removed,
+                                           .is_alive = nodes[i].is_alive,
+                                           .since_ms = seen->since_ms,
+                                           .is_caught_up = m && m->is_caught_up};
     }
     for (size_t i = 0; i < group->member_count; i++)
         (void)membership_set(&members, group->members[i].id, group->members[i].role);
-    const struct voterplan plan = {.nodes = rows,
-                                   .node_count = count,
-                                   .members = &members,
-                                   .leader = self,
-                                   .is_changing = group->is_changing,
-                                   .now_ms = now_ms,
-                                   .grace_ms = VOTERS_GRACE_MS,
-                                   .settle_ms = VOTERS_SETTLE_MS};
+    const struct voter_plan plan = {.nodes = rows,
+                                    .node_count = count,
+                                    .members = &members,
+                                    .leader = self,
+                                    .is_changing = group->is_changing,
+                                    .now_ms = now_ms,
+                                    .grace_ms = VOTERS_GRACE_MS,
+                                    .settle_ms = VOTERS_SETTLE_MS};
     if (!group->is_leader)
-        return (struct voterplan_step){.action = VOTERPLAN_NOTHING};
-    return voterplan_next(&plan);
+        return (struct voter_plan_step){.action = VOTER_PLAN_NOTHING};
+    return voter_plan_next(&plan);
 }
 
 /* name: the node's name, for the log message. */
-static void voters_do(struct replica *replica, const struct voterplan_step *step,
+static void voters_do(struct replica *replica, const struct voter_plan_step *step,
                       const char *name)
 {
     static const struct {
@@ -92,27 +92,27 @@ static void voters_do(struct replica *replica, const struct voterplan_step *step
         enum membership_role role;
         const char *says;
     } doings[] = {
-        [VOTERPLAN_ADD] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "becomes a standby"},
-        [VOTERPLAN_CATCH_UP] = {CONSENSUS_CATCH_UP, MEMBERSHIP_STANDBY, "is catching up"},
-        [VOTERPLAN_PROMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_VOTER, "votes"},
-        [VOTERPLAN_DEMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "stops voting"},
-        [VOTERPLAN_REMOVE] = {CONSENSUS_MEMBER_REMOVED, MEMBERSHIP_STANDBY,
-                              "leaves the Raft group"},
-        [VOTERPLAN_TRANSFER] = {CONSENSUS_TRANSFER, MEMBERSHIP_VOTER, "takes over as leader"},
+        [VOTER_PLAN_ADD] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "becomes a standby"},
+        [VOTER_PLAN_CATCH_UP] = {CONSENSUS_CATCH_UP, MEMBERSHIP_STANDBY, "is catching up"},
+        [VOTER_PLAN_PROMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_VOTER, "votes"},
+        [VOTER_PLAN_DEMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "stops voting"},
+        [VOTER_PLAN_REMOVE] = {CONSENSUS_MEMBER_REMOVED, MEMBERSHIP_STANDBY,
+                               "leaves the Raft group"},
+        [VOTER_PLAN_TRANSFER] = {CONSENSUS_TRANSFER, MEMBERSHIP_VOTER, "takes over as leader"},
     };
-    if (step->action == VOTERPLAN_NOTHING)
+    if (step->action == VOTER_PLAN_NOTHING)
         return;
     log_info("cluster: changing a node's Raft role", LOG_STR("peer", name),
              LOG_STR("now", doings[step->action].says));
     replica_change(replica, doings[step->action].type, step->node, doings[step->action].role);
 }
 
-void voters_look(struct voters *v, const struct nodeview *view,
+void voters_look(struct voters *v, const struct node_view *view,
                  const struct replica_group *group, struct replica *replica, uint64_t now_ms)
 {
     struct voters_node nodes[CLUSTER_NODES_MAX];
-    const size_t count = nodeview_voters(view, nodes);
-    const struct voterplan_step step = voters_next(v, nodes, count, group, view->self, now_ms);
-    const Store__NodeRow *row = nodeview_find(view, step.node);
+    const size_t count = node_view_voters(view, nodes);
+    const struct voter_plan_step step = voters_next(v, nodes, count, group, view->self, now_ms);
+    const Store__NodeRow *row = node_view_find(view, step.node);
     voters_do(replica, &step, row ? row->name : "");
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* On the leader, executes the voter plan (voterplan.h) one step at a time. At each periodic
+/* On the leader, executes the voter plan (voter_plan.h) one step at a time. At each periodic
  * check it reads the node table, the Raft group and node liveness.
  *
  * Plain data of the cluster thread; zeroed is ready. */
@@ -9,9 +9,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "cluster/ha/voterplan.h"
+#include "cluster/ha/voter_plan.h"
 
-struct nodeview;
+struct node_view;
 struct replica;
 struct replica_group;
 
@@ -28,7 +28,7 @@ struct voters_sighting {
 };
 
 struct voters {
-    struct voters_sighting sightings[VOTERPLAN_NODES_MAX];
+    struct voters_sighting sightings[VOTER_PLAN_NODES_MAX];
     size_t count;
 };
 
@@ -39,11 +39,11 @@ struct voters_node {
     bool is_witness, is_removed, is_alive;
 };
 
-/* The next step, if any. Nodes beyond VOTERPLAN_NODES_MAX are ignored. */
-struct voterplan_step voters_next(struct voters *v, const struct voters_node *nodes,
-                                  size_t count, const struct replica_group *group,
-                                  uint64_t self, uint64_t now_ms);
+/* The next step, if any. Nodes beyond VOTER_PLAN_NODES_MAX are ignored. */
+struct voter_plan_step voters_next(struct voters *v, const struct voters_node *nodes,
+                                   size_t count, const struct replica_group *group,
+                                   uint64_t self, uint64_t now_ms);
 
 /* On the leader: asks the replica to take the next step. */
-void voters_look(struct voters *v, const struct nodeview *view,
+void voters_look(struct voters *v, const struct node_view *view,
                  const struct replica_group *group, struct replica *replica, uint64_t now_ms);

@@ -40,7 +40,7 @@ static int cert_renewal_check_owner(const struct cert_renewal *i, struct strbuf 
 
 static int cert_renewal_use(struct cert_renewal *i, struct links *links, struct strbuf *why)
 {
-    const struct tlspem pem = nodecert_pem(&i->cert);
+    const struct tls_pem pem = node_cert_pem(&i->cert);
     int rc = cert_renewal_check_owner(i, why);
     if (rc == 0)
         rc = cluster_ca_renewal(pem.cert, &i->from_s, &i->renewal_s);
@@ -56,19 +56,19 @@ int cert_renewal_open(struct cert_renewal *i, const struct join_client_self *sel
     CLEANUP(strbuf_done) struct strbuf trouble = {0};
     i->self = self;
     i->replica = replica;
-    const int rc = nodecert_load(self->data_dir, &i->cert, why);
+    const int rc = node_cert_load(self->data_dir, &i->cert, why);
     if (rc != 1 || cert_renewal_use(i, links, &trouble) == 0)
         return rc < 0 ? rc : 0;
     /* This happens after a power loss between writing two of the files. */
     log_warn("cluster: the node certificate on disk is unusable, a new one is needed",
              LOG_STR("why", strbuf_span(&trouble).ptr));
-    nodecert_done(&i->cert);
+    node_cert_done(&i->cert);
     return 0;
 }
 
 void cert_renewal_done(struct cert_renewal *i)
 {
-    nodecert_done(&i->cert);
+    node_cert_done(&i->cert);
 }
 
 bool cert_renewal_is_known(const struct cert_renewal *i)
@@ -76,12 +76,12 @@ bool cert_renewal_is_known(const struct cert_renewal *i)
     return i->is_there;
 }
 
-int cert_renewal_take(struct cert_renewal *i, struct nodecert *cert, struct links *links,
+int cert_renewal_take(struct cert_renewal *i, struct node_cert *cert, struct links *links,
                       struct strbuf *why)
 {
-    nodecert_done(&i->cert);
+    node_cert_done(&i->cert);
     i->cert = *cert;
-    *cert = (struct nodecert){0};
+    *cert = (struct node_cert){0};
     return cert_renewal_use(i, links, why);
 }
 
@@ -108,7 +108,7 @@ static void cert_renewal_add_trusted(const Store__AuthorityRow *row, bool is_by_
 }
 
 int cert_renewal_certify(const Store__AuthorityRow *row, const struct cluster_ca_node *node,
-                         struct span request, struct nodecert *ret_cert, struct strbuf *why)
+                         struct span request, struct node_cert *ret_cert, struct strbuf *why)
 {
     CLEANUP(cert_renewal_free_authority) struct cluster_ca *authority = NULL;
     int rc = cluster_ca_open(span_text(row->certificate), span_text(row->key), &authority);
@@ -124,11 +124,11 @@ int cert_renewal_certify(const Store__AuthorityRow *row, const struct cluster_ca
 }
 
 /* Saves and installs new credentials. rc < 0: creating them failed, so only log the error. */
-static void cert_renewal_renew(struct cert_renewal *i, int rc, struct nodecert *fresh,
+static void cert_renewal_renew(struct cert_renewal *i, int rc, struct node_cert *fresh,
                                struct links *links, struct strbuf *why)
 {
     if (rc == 0)
-        rc = nodecert_save(i->self->data_dir, fresh, why);
+        rc = node_cert_save(i->self->data_dir, fresh, why);
     if (rc == 0)
         rc = cert_renewal_take(i, fresh, links, why);
     i->failed_s = rc < 0 ? cert_renewal_now_s() : 0;
@@ -144,7 +144,7 @@ static void cert_renewal_renew(struct cert_renewal *i, int rc, struct nodecert *
 static void cert_renewal_sign(struct cert_renewal *i, const Store__AuthorityRow *row,
                               struct links *links)
 {
-    CLEANUP(nodecert_done) struct nodecert fresh = {0};
+    CLEANUP(node_cert_done) struct node_cert fresh = {0};
     CLEANUP(strbuf_done) struct strbuf request = {0}, why = {0};
     const struct cluster_ca_node node = {.id = i->self->node_id,
                                          .name = i->self->node_name,
@@ -159,7 +159,7 @@ static void cert_renewal_sign(struct cert_renewal *i, const Store__AuthorityRow 
 static void cert_renewal_trust(struct cert_renewal *i, const Store__AuthorityRow *row,
                                bool is_by_former, struct links *links)
 {
-    CLEANUP(nodecert_done) struct nodecert fresh = {0};
+    CLEANUP(node_cert_done) struct node_cert fresh = {0};
     CLEANUP(strbuf_done) struct strbuf why = {0};
     cert_renewal_add_trusted(row, is_by_former, &fresh.authority);
     if (span_equal(strbuf_span(&fresh.authority), strbuf_span(&i->cert.authority)))

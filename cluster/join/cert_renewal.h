@@ -19,7 +19,7 @@
 
 #include "base/util/strbuf.h"
 #include "cluster/join/join_client.h"
-#include "cluster/pki/nodecert.h"
+#include "cluster/pki/node_cert.h"
 #include "presenced/store/v1/store.pb-c.h"
 #include "replication/raft/proposal.h"
 
@@ -30,7 +30,7 @@ struct replica;
 struct cert_renewal {
     const struct join_client_self *self;
     struct replica *replica;
-    struct nodecert cert;
+    struct node_cert cert;
     bool is_there;             /* cert is set */
     int64_t from_s, renewal_s; /* valid from, and due for renewal */
     int64_t failed_s;          /* time of a failed renewal; 0: none was needed */
@@ -52,11 +52,11 @@ void cert_renewal_look(struct cert_renewal *i, const Store__NodeRow *row, uint64
                        bool is_leader, struct links *links);
 
 /* Adopts the credentials from a join, which are already on disk. */
-int cert_renewal_take(struct cert_renewal *i, struct nodecert *cert, struct links *links,
+int cert_renewal_take(struct cert_renewal *i, struct node_cert *cert, struct links *links,
                       struct strbuf *why);
 
 /* Signs a node's key with the store's CA and fills in ret_cert except for the key. Returns 0;
  * ERR_INVALID: the request cannot be signed; ERR_TLS: the CA is damaged. why gets an error
  * message. */
 int cert_renewal_certify(const Store__AuthorityRow *row, const struct cluster_ca_node *node,
-                         struct span request, struct nodecert *ret_cert, struct strbuf *why);
+                         struct span request, struct node_cert *ret_cert, struct strbuf *why);

@@ -8,9 +8,9 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "cluster/join/join_call.h"
 #include "cluster/join/join_server.h"
-#include "cluster/join/joincall.h"
-#include "cluster/link/linkhello.h"
+#include "cluster/link/link_hello.h"
 #include "cluster/pki/cluster_ca.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_message.h"
@@ -18,11 +18,11 @@
 enum { JOIN_CLIENT_ANSWER_MS = 20000 };
 
 struct join_client {
-    struct joincall *call;
+    struct join_call *call;
     const struct join_client_self *self;
     struct cluster_join *join;
-    struct nodecert cert;
-    void (*done)(struct cluster_join *join, struct nodecert *cert, void *arg);
+    struct node_cert cert;
+    void (*done)(struct cluster_join *join, struct node_cert *cert, void *arg);
     void *arg;
 };
 
@@ -30,7 +30,7 @@ static void join_client_end(struct join_client *j, int rc)
 {
     j->join->rc = rc;
     j->done(j->join, rc < 0 ? NULL : &j->cert, j->arg);
-    nodecert_done(&j->cert);
+    node_cert_done(&j->cert);
     free(j);
 }
 
@@ -39,10 +39,10 @@ static int join_client_keep(struct join_client *j, const Link__JoinResponse *ans
     strbuf_add_text(&j->cert.authority, answer->authority);
     strbuf_add_text(&j->cert.certificate, answer->certificate);
     strbuf_add_text(&j->join->domain, answer->domain);
-    return nodecert_save(j->self->data_dir, &j->cert, &j->join->why);
+    return node_cert_save(j->self->data_dir, &j->cert, &j->join->why);
 }
 
-static void join_client_answered(const struct nodecall_answer *answer, void *arg)
+static void join_client_answered(const struct node_call_answer *answer, void *arg)
 {
     struct join_client *j = arg;
     CLEANUP(arena_done) struct arena arena = {0};
@@ -73,7 +73,7 @@ static void join_client_answered(const struct nodecall_answer *answer, void *arg
 }
 
 void join_client_start(const struct join_client_self *self, struct cluster_join *join,
-                       void (*done)(struct cluster_join *join, struct nodecert *cert,
+                       void (*done)(struct cluster_join *join, struct node_cert *cert,
                                     void *arg),
                        void *arg, struct join_client **ret_joining)
 {
@@ -88,7 +88,7 @@ void join_client_start(const struct join_client_self *self, struct cluster_join 
 
     Link__JoinRequest ask = LINK__JOIN_REQUEST__INIT;
     ask.secret =
-        (ProtobufCBinaryData){.len = JOINTOKEN_SECRET_SIZE, .data = join->token.secret};
+        (ProtobufCBinaryData){.len = JOIN_TOKEN_SECRET_SIZE, .data = join->token.secret};
     ask.node_id = self->node_id;
     ask.node_name = (char *)(uintptr_t)self->node_name;
     ask.is_witness = self->is_witness;
@@ -100,19 +100,19 @@ void join_client_start(const struct join_client_self *self, struct cluster_join 
         ask.kind = (char *)(uintptr_t)self->kind;
     ask.request = request.data;
     ask.now_us = monoclock_wall_us();
-    ask.version_min = LINKHELLO_VERSION_MIN;
-    ask.version_max = LINKHELLO_VERSION_MAX;
+    ask.version_min = LINK_HELLO_VERSION_MIN;
+    ask.version_max = LINK_HELLO_VERSION_MAX;
     for (size_t i = 0; i < join->address_count; i++)
         addresses[i] = join->addresses[i];
-    struct joincall_config config = {.loop = self->loop,
-                                     .addresses = addresses,
-                                     .address_count = join->address_count,
-                                     .port = join->port,
-                                     .path = JOIN_SERVER_PATH,
-                                     .request = &ask.base,
-                                     .deadline_ms = JOIN_CLIENT_ANSWER_MS};
+    struct join_call_config config = {.loop = self->loop,
+                                      .addresses = addresses,
+                                      .address_count = join->address_count,
+                                      .port = join->port,
+                                      .path = JOIN_SERVER_PATH,
+                                      .request = &ask.base,
+                                      .deadline_ms = JOIN_CLIENT_ANSWER_MS};
     memcpy(config.fingerprint, join->token.fingerprint, sizeof(config.fingerprint));
-    const int rc = joincall_start(&config, join_client_answered, j, &j->call);
+    const int rc = join_call_start(&config, join_client_answered, j, &j->call);
     assert(rc == 0); /* the caller has validated the address count */
     (void)rc;
     *ret_joining = j;
@@ -120,7 +120,7 @@ void join_client_start(const struct join_client_self *self, struct cluster_join 
 
 void join_client_cancel(struct join_client *j)
 {
-    joincall_cancel(j->call);
+    join_call_cancel(j->call);
 }
 
 static void join_returned(struct message *self, void *owner)

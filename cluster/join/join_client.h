@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Client side of a join: generates a key, presents the token to any cluster node
- * (join_server.h) and saves the credentials it receives (nodecert.h).
+ * (join_server.h) and saves the credentials it receives (node_cert.h).
  *
  * Threads: the cluster thread. */
 #pragma once
 
 #include "cluster/link/cluster_types.h"
-#include "cluster/pki/nodecert.h"
+#include "cluster/pki/node_cert.h"
 
 /* The joining node; borrowed until done. */
 struct join_client_self {
@@ -29,7 +29,7 @@ struct join_client; /* opaque */
  * synchronously. cert is the saved credentials, which the callee may move out, or NULL on
  * failure. *ret_joining is valid until then. */
 void join_client_start(const struct join_client_self *self, struct cluster_join *join,
-                       void (*done)(struct cluster_join *join, struct nodecert *cert,
+                       void (*done)(struct cluster_join *join, struct node_cert *cert,
                                     void *arg),
                        void *arg, struct join_client **ret_joining);
 

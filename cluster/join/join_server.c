@@ -11,9 +11,9 @@
 #include "base/util/mem.h"
 #include "cluster/join/cert_renewal.h"
 #include "cluster/link/link_context.h"
-#include "cluster/link/linkhello.h"
+#include "cluster/link/link_hello.h"
 #include "cluster/pki/cluster_ca.h"
-#include "cluster/pki/jointoken.h"
+#include "cluster/pki/join_token.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 #include "replication/raft/proposal.h"
@@ -81,7 +81,7 @@ static void join_server_welcome(struct rpc_call *call, const Link__JoinRequest *
     const struct statedb_view *view = replica_view(link_context_of(call)->replica);
     CLEANUP(read_node_authority_done) Store__AuthorityRow *authority = NULL;
     CLEANUP(join_server_free_cluster) Store__ClusterRow *cluster = NULL;
-    CLEANUP(nodecert_done) struct nodecert cert = {0};
+    CLEANUP(node_cert_done) struct node_cert cert = {0};
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const struct cluster_ca_node node = join_server_node(request);
     if (read_node_authority(view, &authority) != 1 || read_cluster(view, &cluster) != 1) {
@@ -130,14 +130,14 @@ static void join_server_answered(struct proposal *p, void *owner)
  * used token never becomes valid again. */
 static const char *join_server_token_fault(const struct rpc_call *call,
                                            const Link__JoinRequest *request,
-                                           uint8_t hash[JOINTOKEN_HASH_SIZE])
+                                           uint8_t hash[JOIN_TOKEN_HASH_SIZE])
 {
     const struct statedb_view *view = replica_view(link_context_of(call)->replica);
     Store__JoinTokenRow *token = NULL;
-    if (request->secret.len != JOINTOKEN_SECRET_SIZE)
+    if (request->secret.len != JOIN_TOKEN_SECRET_SIZE)
         return "token-unknown";
-    jointoken_hash(request->secret.data, hash);
-    if (read_node_token(view, span_of(hash, JOINTOKEN_HASH_SIZE), &token) != 1)
+    join_token_hash(request->secret.data, hash);
+    if (read_node_token(view, span_of(hash, JOIN_TOKEN_HASH_SIZE), &token) != 1)
         return "token-unknown";
     const bool is_used = token->node_id != 0 && token->node_id != request->node_id;
     store__join_token_row__free_unpacked(token, NULL);
@@ -147,7 +147,7 @@ static const char *join_server_token_fault(const struct rpc_call *call,
 /* Runs every check that needs no log entry, so that unauthenticated clients cannot fill the
  * log, and no node enters the node table only to be refused a certificate. */
 static bool join_server_check(struct rpc_call *call, const Link__JoinRequest *request,
-                              uint8_t hash[JOINTOKEN_HASH_SIZE])
+                              uint8_t hash[JOIN_TOKEN_HASH_SIZE])
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const struct cluster_ca_node node = join_server_node(request);
@@ -158,15 +158,15 @@ static bool join_server_check(struct rpc_call *call, const Link__JoinRequest *re
         join_server_refuse(call, fault);
         return false;
     }
-    if (!linkhello_kinds_match(link_context_of(call)->kind, request->kind)) {
+    if (!link_hello_kinds_match(link_context_of(call)->kind, request->kind)) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "give all nodes of a cluster the same `kind` in node.yaml",
                       "a %.16s node cannot join a %s cluster", request->kind,
                       link_context_of(call)->kind);
         return false;
     }
-    if (request->version_max < LINKHELLO_VERSION_MIN ||
-        request->version_min > LINKHELLO_VERSION_MAX) {
+    if (request->version_max < LINK_HELLO_VERSION_MIN ||
+        request->version_min > LINK_HELLO_VERSION_MAX) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "install the same version on all nodes",
                       "the node (%s) and the cluster have no protocol version in common",
@@ -192,7 +192,7 @@ static bool join_server_check(struct rpc_call *call, const Link__JoinRequest *re
 void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
 {
     const Link__JoinRequest *request = (const Link__JoinRequest *)message;
-    uint8_t hash[JOINTOKEN_HASH_SIZE];
+    uint8_t hash[JOIN_TOKEN_HASH_SIZE];
     if (!join_server_check(call, request, hash))
         return;
 

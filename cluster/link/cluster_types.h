@@ -10,7 +10,7 @@
 #include "base/util/span.h"
 #include "base/util/strbuf.h"
 #include "cluster/link/link_batch.h"
-#include "cluster/pki/jointoken.h"
+#include "cluster/pki/join_token.h"
 #include "replication/raft/membership.h"
 
 struct cluster_report;
@@ -97,7 +97,7 @@ struct cluster_join {
     char addresses[CLUSTER_ADDRESSES_MAX][CLUSTER_ADDRESS_SIZE]; /* of any member */
     size_t address_count;
     uint16_t port;
-    struct jointoken token;
+    struct join_token token;
     /* Called on home: rc 0 and the domain; or an error with a human-readable why and hint. */
     void (*joined)(struct cluster_join *join, void *owner);
 

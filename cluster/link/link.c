@@ -10,7 +10,7 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/link/nodeclient.h"
+#include "cluster/link/node_client.h"
 #include "proto/rpc/rpc_frame.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -42,8 +42,8 @@ struct link {
     size_t address_count;
     uint16_t port;
 
-    struct nodeclient *client; /* NULL during backoff */
-    struct rpc_client *carry;  /* set while the link is up */
+    struct node_client *client; /* NULL during backoff */
+    struct rpc_client *carry;   /* set while the link is up */
     struct lane lanes[LINK_CLASSES];
     size_t queued; /* bytes in the lanes */
     bool is_turn_end_set, is_closing;
@@ -189,29 +189,29 @@ static void link_carry_ended(const struct rpc_client_outcome *outcome, void *arg
     l->carry = NULL;
     (void)snprintf(why, sizeof(why), "the node refused the message stream: %.*s",
                    SPAN_ARG(outcome->message));
-    nodeclient_close(l->client, ERR_CLOSED, why);
+    node_client_close(l->client, ERR_CLOSED, why);
 }
 
 static bool link_begin_carry(struct link *l)
 {
     static const struct rpc_client_events events = {.received = link_carry_received,
                                                     .ended = link_carry_ended};
-    l->carry = nodeclient_call(l->client, "/presenced.link.v1.LinkService/Carry", 0,
-                               RPC_MESSAGE_SIZE_MAX, &events, l);
+    l->carry = node_client_call(l->client, "/presenced.link.v1.LinkService/Carry", 0,
+                                RPC_MESSAGE_SIZE_MAX, &events, l);
     return l->carry != NULL;
 }
 
 static void link_go_up(struct link *l)
 {
     if (!link_begin_carry(l)) {
-        nodeclient_close(l->client, ERR_CLOSED, "the node accepts no more calls");
+        node_client_close(l->client, ERR_CLOSED, "the node accepts no more calls");
         return;
     }
     l->up_since_ms = loop_now_ms(l->home->loop);
     link_notify(l, true, 0, "");
 }
 
-static void link_greeted(const struct nodecall_answer *answer, void *arg)
+static void link_greeted(const struct node_call_answer *answer, void *arg)
 {
     struct link *l = arg;
     char why[WHY_SIZE];
@@ -229,10 +229,10 @@ static void link_greeted(const struct nodecall_answer *answer, void *arg)
     const bool is_refused = answer->status == RPC_STATUS_FAILED_PRECONDITION ||
                             answer->status == RPC_STATUS_PERMISSION_DENIED ||
                             answer->status == RPC_STATUS_UNAUTHENTICATED;
-    const int rc = answer->status == RPC_STATUS_ABORTED ? ERR_FOREIGN /* linkserver.h */
+    const int rc = answer->status == RPC_STATUS_ABORTED ? ERR_FOREIGN /* link_server.h */
                    : is_refused                         ? ERR_DENIED
                                                         : ERR_CLOSED;
-    nodeclient_close(l->client, rc, why);
+    node_client_close(l->client, rc, why);
 }
 
 static void link_opened(const struct node_subject *name, void *arg)
@@ -244,14 +244,14 @@ static void link_opened(const struct node_subject *name, void *arg)
         memcmp(name->cluster_id, own->cluster_id, sizeof(own->cluster_id)) != 0) {
         (void)snprintf(why, sizeof(why), "another node answers at that address: %s",
                        name ? name->name : "an unnamed node");
-        nodeclient_close(l->client, ERR_DENIED, why);
+        node_client_close(l->client, ERR_DENIED, why);
         return;
     }
     Link__Hello hello;
-    linkhello_fill(l->home->self, &hello);
-    nodecall_start(nodecall_new(l->home->loop, "/presenced.link.v1.LinkService/Greet",
-                                &hello.base, LINK_GREET_MS, link_greeted, l),
-                   l->client);
+    link_hello_fill(l->home->self, &hello);
+    node_call_start(node_call_new(l->home->loop, "/presenced.link.v1.LinkService/Greet",
+                                  &hello.base, LINK_GREET_MS, link_greeted, l),
+                    l->client);
 }
 
 static void link_drained(void *arg)
@@ -259,7 +259,7 @@ static void link_drained(void *arg)
     link_pump(arg);
 }
 
-static const struct nodeclient_events link_events = {
+static const struct node_client_events link_events = {
     .opened = link_opened, .drained = link_drained, .closed = link_closed};
 
 static void link_pause_ended(struct wheel_timer *timer, void *arg)
@@ -270,7 +270,7 @@ static void link_pause_ended(struct wheel_timer *timer, void *arg)
         link_set_pause(l, 0);
         return;
     }
-    const struct nodeclient_config config = {
+    const struct node_client_config config = {
         .loop = l->home->loop,
         .tls = l->home->tls,
         .addresses = (const char *const *)l->addresses,
@@ -282,7 +282,7 @@ static void link_pause_ended(struct wheel_timer *timer, void *arg)
         .events = &link_events,
         .arg = l,
     };
-    const int rc = nodeclient_open(&config, &l->client);
+    const int rc = node_client_open(&config, &l->client);
     assert(rc == 0); /* link_open() has checked the address count */
     (void)rc;
 }
@@ -339,7 +339,7 @@ void link_close(struct link *l)
     l->carry = NULL;
     wheel_cancel(loop_wheel(l->home->loop), &l->pause);
     if (l->client)
-        nodeclient_close(l->client, UV_ECANCELED, "closed by this node");
+        node_client_close(l->client, UV_ECANCELED, "closed by this node");
     link_free_closed(l);
 }
 
@@ -379,9 +379,9 @@ int link_send(struct link *l, enum link_class class, enum link_batch_channel cha
     return 0;
 }
 
-void link_ask(struct link *l, struct nodecall *question)
+void link_ask(struct link *l, struct node_call *question)
 {
-    nodecall_start(question, link_is_up(l) ? l->client : NULL);
+    node_call_start(question, link_is_up(l) ? l->client : NULL);
 }
 
 void link_hurry(struct link *l)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A persistent outgoing connection to one other node.
  *
- * It connects, sends Hello (linkhello.h) and is then up. When the connection ends it reconnects
- * with a backoff of up to LINK_PAUSE_MAX_MS, randomized so that returning nodes do not all
- * connect at once.
+ * It connects, sends Hello (link_hello.h) and is then up. When the connection ends it
+ * reconnects with a backoff of up to LINK_PAUSE_MAX_MS, randomized so that returning nodes do
+ * not all connect at once.
  *
  * Messages of one loop iteration are batched. Urgent messages overtake queued ordinary ones;
  * each class keeps its order. When the link goes down, any sent message may be lost, and users
@@ -21,11 +21,11 @@
 #include "base/event/loop.h"
 #include "base/sys/prng.h"
 #include "cluster/link/link_batch.h"
-#include "cluster/link/linkhello.h"
-#include "cluster/link/nodecall.h"
+#include "cluster/link/link_hello.h"
+#include "cluster/link/node_call.h"
 
 struct link; /* opaque */
-struct tlsctx;
+struct tls_context;
 
 enum {
     LINK_QUEUE_MAX = 8 * 1024 * 1024, /* bytes */
@@ -39,10 +39,10 @@ enum link_class { LINK_URGENT, LINK_ORDINARY, LINK_CLASSES };
 /* Shared by all links of a node; borrowed as long as any link is open. */
 struct link_home {
     struct loop *loop;
-    struct tlsctx *tls; /* NULL: no credentials yet, so links do not dial */
-    const struct linkhello_self *self;
+    struct tls_context *tls; /* NULL: no credentials yet, so links do not dial */
+    const struct link_hello_self *self;
     struct prng *prng;
-    uint32_t ping_ms, silent_ms; /* 0: the defaults of nodeclient.h */
+    uint32_t ping_ms, silent_ms; /* 0: the defaults of node_client.h */
     /* rc and why are set when the link is down; why is a human-readable phrase. A link that was
      * never up also reports each failure. Never called from inside link_*(). */
     void (*changed)(struct link *link, bool is_up, int rc, const char *why, void *arg);
@@ -69,7 +69,7 @@ int link_send(struct link *l, enum link_class class, enum link_batch_channel cha
               struct span message);
 
 /* Starts an RPC to the node. */
-void link_ask(struct link *l, struct nodecall *question);
+void link_ask(struct link *l, struct node_call *question);
 
 /* Ends the current backoff, because the node seems to be back. */
 void link_hurry(struct link *l);

@@ -10,7 +10,7 @@
 enum link_batch_channel {
     LINK_BATCH_STORE = 1,  /* replication */
     LINK_BATCH_LIVE = 2,   /* presence and other transient data */
-    LINK_BATCH_STREAM = 3, /* frames of streams of live messages (liveframe.h) */
+    LINK_BATCH_STREAM = 3, /* frames of streams of live messages (live_frame.h) */
 };
 
 enum {

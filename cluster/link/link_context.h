@@ -7,7 +7,7 @@
 #include "cluster/link/cluster_types.h"
 #include "proto/rpc/rpc_call.h"
 
-struct fileservice;
+struct file_service;
 struct link_forward;
 struct loop;
 struct replica;
@@ -16,7 +16,7 @@ struct replica;
 struct link_context {
     struct loop *loop;
     struct replica *replica;
-    struct fileservice *files;
+    struct file_service *files;
     struct link_forward *forward;
     const char *kind; /* of this node; may be NULL */
     struct cluster_limits limits;

@@ -18,7 +18,7 @@ static void forward_discarded(struct message *message)
     (void)message;
 }
 
-static void forward_answered(const struct nodecall_answer *answer, void *arg)
+static void forward_answered(const struct node_call_answer *answer, void *arg)
 {
     struct link_forward_call *call = arg;
     call->status = answer->status;
@@ -29,8 +29,8 @@ static void forward_answered(const struct nodecall_answer *answer, void *arg)
 
 static void forward_refuse(struct message *message)
 {
-    const struct nodecall_answer answer = {.status = RPC_STATUS_UNAVAILABLE,
-                                           .message = SPAN("this node is stopping")};
+    const struct node_call_answer answer = {.status = RPC_STATUS_UNAVAILABLE,
+                                            .message = SPAN("this node is stopping")};
     forward_answered(&answer, message);
 }
 

@@ -5,7 +5,7 @@
 #include <openssl/x509.h>
 
 #include "base/net/dial.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/entropy.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -19,9 +19,9 @@ struct member {
 
 struct links {
     struct links_config config;
-    struct linkhello_self self; /* node_id 0: no credentials yet */
-    struct tlsctx *server_tls;  /* the client context is home.tls */
-    struct linkserver *server;
+    struct link_hello_self self;    /* node_id 0: no credentials yet */
+    struct tls_context *server_tls; /* the client context is home.tls */
+    struct link_server *server;
     struct link_home home;
     struct prng prng;
     struct member members[LINKS_PEERS_MAX];
@@ -44,14 +44,14 @@ static void links_changed(struct link *link, bool is_up, int rc, const char *why
     l->config.events->changed(link_peer(link), is_up, rc, why, l->config.arg);
 }
 
-static enum linkserver_verdict links_judge(uint64_t node_id, void *arg)
+static enum link_server_verdict links_judge(uint64_t node_id, void *arg)
 {
     const struct links *l = arg;
     const struct links_events *events = l->config.events;
     if (!events->is_removed || !events->is_removed(node_id, l->config.arg))
-        return LINKSERVER_WELCOME;
-    return events->is_lost && events->is_lost(node_id, l->config.arg) ? LINKSERVER_LOST
-                                                                      : LINKSERVER_REMOVED;
+        return LINK_SERVER_WELCOME;
+    return events->is_lost && events->is_lost(node_id, l->config.arg) ? LINK_SERVER_LOST
+                                                                      : LINK_SERVER_REMOVED;
 }
 
 static void links_dial(struct links *l, struct member *m, const char *const *addresses,
@@ -94,17 +94,17 @@ static void links_closed(void *arg)
 {
     struct links *l = arg;
     const struct links_config config = l->config;
-    tlsctx_free(l->server_tls);
-    tlsctx_free(l->home.tls);
+    tls_context_free(l->server_tls);
+    tls_context_free(l->home.tls);
     free(l);
     if (config.events->closed)
         config.events->closed(config.arg);
 }
 
-static const struct linkserver_events server_events = {.judge = links_judge,
-                                                       .greeted = links_greeted,
-                                                       .received = links_received,
-                                                       .closed = links_closed};
+static const struct link_server_events server_events = {.judge = links_judge,
+                                                        .greeted = links_greeted,
+                                                        .received = links_received,
+                                                        .closed = links_closed};
 
 /* ---- Opening and closing ----------------------------------------------------------------- */
 
@@ -126,19 +126,19 @@ int links_open(const struct links_config *config, struct links **ret_links)
                                  .silent_ms = config->silent_ms,
                                  .changed = links_changed,
                                  .arg = l};
-    const struct linkserver_config server = {.loop = config->loop,
-                                             .address = config->address,
-                                             .port = config->port,
-                                             .self = &l->self,
-                                             .ping_ms = config->ping_ms,
-                                             .table = config->table,
-                                             .context = config->context,
-                                             .events = &server_events,
-                                             .arg = l};
-    const int rc = linkserver_open(&server, &l->server);
+    const struct link_server_config server = {.loop = config->loop,
+                                              .address = config->address,
+                                              .port = config->port,
+                                              .self = &l->self,
+                                              .ping_ms = config->ping_ms,
+                                              .table = config->table,
+                                              .context = config->context,
+                                              .events = &server_events,
+                                              .arg = l};
+    const int rc = link_server_open(&server, &l->server);
     if (rc < 0)
         return rc;
-    l->self.port = linkserver_port(l->server);
+    l->self.port = link_server_port(l->server);
     *ret_links = STEAL(l);
     return 0;
 }
@@ -150,20 +150,20 @@ void links_close(struct links *l)
     for (size_t i = 0; i < l->member_count; i++)
         link_close(l->members[i].link);
     l->member_count = 0;
-    linkserver_close(l->server);
+    link_server_close(l->server);
 }
 
 uint16_t links_port(const struct links *l)
 {
-    return linkserver_port(l->server);
+    return link_server_port(l->server);
 }
 
 /* ---- Credentials ------------------------------------------------------------------------- */
 
-static int links_identify(struct tlsctx *tls, struct node_subject *ret_name,
+static int links_identify(struct tls_context *tls, struct node_subject *ret_name,
                           struct strbuf *ret_why)
 {
-    SSL *ssl = tlsctx_ssl(tls);
+    SSL *ssl = tls_context_ssl(tls);
     if (!ssl)
         abort(); /* out of memory */
     const int rc = node_subject_read(SSL_get_certificate(ssl), ret_name);
@@ -174,43 +174,43 @@ static int links_identify(struct tlsctx *tls, struct node_subject *ret_name,
 }
 
 /* Both ends are our own nodes, so require TLS 1.3 and ALPN. */
-static int links_make_tls(enum tlsctx_side side, const struct tlspem *pem,
-                          struct tlsctx **ret_tls, struct strbuf *ret_why)
+static int links_make_tls(enum tls_context_side side, const struct tls_pem *pem,
+                          struct tls_context **ret_tls, struct strbuf *ret_why)
 {
-    const struct tlsctx_config config = {.pem = pem,
-                                         .alpn = {"h2"},
-                                         .session_id_context = "presenced-link",
-                                         .is_alpn_required = true,
-                                         .is_tls13_only = true,
-                                         .side = side};
-    return tlsctx_new(&config, ret_tls, ret_why);
+    const struct tls_context_config config = {.pem = pem,
+                                              .alpn = {"h2"},
+                                              .session_id_context = "presenced-link",
+                                              .is_alpn_required = true,
+                                              .is_tls13_only = true,
+                                              .side = side};
+    return tls_context_new(&config, ret_tls, ret_why);
 }
 
-static void links_free_tls(struct tlsctx **tls)
+static void links_free_tls(struct tls_context **tls)
 {
-    tlsctx_free(*tls);
+    tls_context_free(*tls);
 }
 
-int links_set_credentials(struct links *l, const struct tlspem *pem, struct strbuf *ret_why)
+int links_set_credentials(struct links *l, const struct tls_pem *pem, struct strbuf *ret_why)
 {
-    CLEANUP(links_free_tls) struct tlsctx *server = NULL;
-    CLEANUP(links_free_tls) struct tlsctx *client = NULL;
+    CLEANUP(links_free_tls) struct tls_context *server = NULL;
+    CLEANUP(links_free_tls) struct tls_context *client = NULL;
     struct node_subject name;
-    int rc = links_make_tls(TLSCTX_SERVER, pem, &server, ret_why);
+    int rc = links_make_tls(TLS_CONTEXT_SERVER, pem, &server, ret_why);
     if (rc == 0)
         rc = links_identify(server, &name, ret_why);
     if (rc == 0 && !l->home.tls)
-        rc = links_make_tls(TLSCTX_CLIENT, pem, &client, ret_why);
+        rc = links_make_tls(TLS_CONTEXT_CLIENT, pem, &client, ret_why);
     else if (rc == 0) /* replace in place: a pending connection may be using the context */
-        rc = tlsctx_replace(l->home.tls, pem, ret_why);
+        rc = tls_context_replace(l->home.tls, pem, ret_why);
     if (rc == 0 && l->server_tls)
-        rc = tlsctx_replace(l->server_tls, pem, ret_why); /* pem was validated above */
+        rc = tls_context_replace(l->server_tls, pem, ret_why); /* pem was validated above */
     if (rc < 0)
         return rc;
     if (client) {
         l->server_tls = STEAL(server);
         l->home.tls = STEAL(client);
-        linkserver_set_tls(l->server, l->server_tls);
+        link_server_set_tls(l->server, l->server_tls);
     }
     l->self.name = name;
     return 0;
@@ -218,7 +218,7 @@ int links_set_credentials(struct links *l, const struct tlspem *pem, struct strb
 
 void links_cut_callers(struct links *l)
 {
-    linkserver_cut(l->server);
+    link_server_cut(l->server);
 }
 
 void links_set_epoch(struct links *l, uint64_t epoch)
@@ -253,7 +253,7 @@ void links_set_peers(struct links *l, const struct links_peer *peers, size_t cou
     assert(count <= LINKS_PEERS_MAX);
     struct member fresh[LINKS_PEERS_MAX] = {{.id = 0}};
     size_t fresh_count = 0;
-    linkserver_review(l->server);
+    link_server_review(l->server);
     for (size_t i = 0; i < count; i++) {
         if (peers[i].id == l->self.name.node_id || peers[i].address_count == 0)
             continue;
@@ -266,7 +266,7 @@ void links_set_peers(struct links *l, const struct links_peer *peers, size_t cou
     }
     for (size_t i = 0; i < l->member_count; i++) {
         const struct member *m = &l->members[i];
-        if (m->link && linkserver_is_called_by(l->server, m->id) &&
+        if (m->link && link_server_is_called_by(l->server, m->id) &&
             fresh_count < LINKS_PEERS_MAX)
             fresh[fresh_count++] = *m;
         else
@@ -286,7 +286,7 @@ bool links_is_up(const struct links *l, uint64_t peer)
 
 bool links_is_called_by(const struct links *l, uint64_t peer)
 {
-    return linkserver_is_called_by(l->server, peer);
+    return link_server_is_called_by(l->server, peer);
 }
 
 int links_send(struct links *l, uint64_t to, enum link_class class,
@@ -297,13 +297,13 @@ int links_send(struct links *l, uint64_t to, enum link_class class,
 }
 
 void links_call(struct links *l, uint64_t to, const char *path, const ProtobufCMessage *request,
-                uint32_t deadline_ms, nodecall_done_fn done, void *arg)
+                uint32_t deadline_ms, node_call_done_fn done, void *arg)
 {
     const struct member *m = links_find(l, to);
-    struct nodecall *question =
-        nodecall_new(l->config.loop, path, request, deadline_ms, done, arg);
+    struct node_call *question =
+        node_call_new(l->config.loop, path, request, deadline_ms, done, arg);
     if (m && m->link)
         link_ask(m->link, question);
     else
-        nodecall_start(question, NULL);
+        node_call_start(question, NULL);
 }

@@ -2,7 +2,7 @@
 /* All connections between this node and the other nodes, on port 7500.
  *
  * Each node connects to every other one (link.h) and accepts a connection from it
- * (linkserver.h). A's messages to B use A's connection. B's answers to A's calls return on it
+ * (link_server.h). A's messages to B use A's connection. B's answers to A's calls return on it
  * in the other direction, so small messages never queue behind bulk data.
  *
  * A connecting node announces its addresses and is connected back, so a moved or unknown node
@@ -20,9 +20,9 @@
 #include <stdint.h>
 
 #include "base/event/loop.h"
-#include "base/net/tlspem.h"
+#include "base/net/tls_pem.h"
 #include "cluster/link/link.h"
-#include "cluster/link/linkserver.h"
+#include "cluster/link/link_server.h"
 
 struct links; /* opaque */
 
@@ -50,17 +50,17 @@ struct links_config {
     const char *address;          /* IP literal to listen on */
     uint16_t port;                /* 0: the kernel's choice */
     const char *product;          /* "presenced 1.2.3"; borrowed until closed() */
-    const char *kind;             /* as in linkhello_self; likewise */
+    const char *kind;             /* as in link_hello_self; likewise */
     const char *const *addresses; /* where other nodes reach this one; likewise */
     size_t address_count;
-    /* Methods of the upper layers, for other nodes (LINKSERVER_ROLE_NODE) or joining nodes
-     * (LINKSERVER_ROLE_JOINER); the caller's id is call->caller.node_id. May be NULL; what it
+    /* Methods of the upper layers, for other nodes (LINK_SERVER_ROLE_NODE) or joining nodes
+     * (LINK_SERVER_ROLE_JOINER); the caller's id is call->caller.node_id. May be NULL; what it
      * points to is borrowed until closed(). */
     const struct rpc_table *table;
     void *context; /* for its handlers */
     const struct links_events *events;
     void *arg;
-    uint32_t ping_ms, silent_ms; /* 0: the defaults of nodeclient.h */
+    uint32_t ping_ms, silent_ms; /* 0: the defaults of node_client.h */
 };
 
 struct links_peer {
@@ -80,7 +80,7 @@ uint16_t links_port(const struct links *l);
 
 /* Sets our certificate and the trusted CAs for new connections. Returns 0; or ERR_TLS or
  * ERR_DENIED (not a node certificate) and why, without changing anything. */
-int links_set_credentials(struct links *l, const struct tlspem *pem, struct strbuf *ret_why);
+int links_set_credentials(struct links *l, const struct tls_pem *pem, struct strbuf *ret_why);
 
 /* Closes all incoming connections; authorized nodes reconnect at once. */
 void links_cut_callers(struct links *l);
@@ -102,6 +102,6 @@ bool links_is_called_by(const struct links *l, uint64_t peer);
 int links_send(struct links *l, uint64_t to, enum link_class class,
                enum link_batch_channel channel, struct span message);
 
-/* One RPC to a node (nodecall.h). done is called exactly once, never synchronously. */
+/* One RPC to a node (node_call.h). done is called exactly once, never synchronously. */
 void links_call(struct links *l, uint64_t to, const char *path, const ProtobufCMessage *request,
-                uint32_t deadline_ms, nodecall_done_fn done, void *arg);
+                uint32_t deadline_ms, node_call_done_fn done, void *arg);

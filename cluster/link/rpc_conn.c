@@ -33,7 +33,7 @@ static void rpc_conn_on_cancel(struct http_exchange *x, void *arg)
 static void rpc_conn_on_output(void *arg)
 {
     struct rpc_conn *c = arg;
-    httpio_flush(&c->io);
+    http_io_flush(&c->io);
 }
 
 /* ---- Stream events ---------------------------------------------------------------------- */
@@ -41,30 +41,30 @@ static void rpc_conn_on_output(void *arg)
 static void rpc_conn_opened(void *arg)
 {
     struct rpc_conn *c = arg;
-    const struct httpmsg_events events = {.requested = rpc_conn_on_request,
-                                          .opened = rpc_conn_on_head,
-                                          .received = rpc_conn_on_body,
-                                          .cancelled = rpc_conn_on_cancel,
-                                          .wrote = rpc_conn_on_output,
-                                          .arg = c};
+    const struct http_msg_events events = {.requested = rpc_conn_on_request,
+                                           .opened = rpc_conn_on_head,
+                                           .received = rpc_conn_on_body,
+                                           .cancelled = rpc_conn_on_cancel,
+                                           .wrote = rpc_conn_on_output,
+                                           .arg = c};
     const size_t body_max = c->list->type->identify(c);
 
-    c->io.type = &httpio_server;
+    c->io.type = &http_io_server;
     c->io.machine = http_conn_new(body_max, SPAN("h2"), &events);
-    httpio_flush(&c->io);
+    http_io_flush(&c->io);
 }
 
 static void rpc_conn_received(struct span bytes, void *arg)
 {
     struct rpc_conn *c = arg;
     c->list->type->received(c);
-    httpio_received(&c->io, bytes);
+    http_io_received(&c->io, bytes);
 }
 
 static void rpc_conn_drained(void *arg)
 {
     struct rpc_conn *c = arg;
-    httpio_drained(&c->io);
+    http_io_drained(&c->io);
 }
 
 static void rpc_conn_closed(int rc, void *arg)
@@ -110,7 +110,7 @@ int rpc_conn_accept(struct rpc_conn_list *list, int fd, uint64_t timeout_ms,
     return 0;
 }
 
-bool rpc_conn_start_tls(struct rpc_conn *c, struct tlsctx *tls)
+bool rpc_conn_start_tls(struct rpc_conn *c, struct tls_context *tls)
 {
     if (tls && bytestream_start_tls(c->io.stream, tls) >= 0)
         return true;

@@ -12,14 +12,14 @@
 
 #include "base/event/loop.h"
 #include "base/util/list.h"
-#include "cluster/link/httpio.h"
+#include "cluster/link/http_io.h"
 #include "proto/rpc/rpc_call.h"
 
 /* The first member of the server's own connection struct, which caller.line points to. */
 struct rpc_conn {
     struct rpc_conn_list *list;
     LIST_ENTRY(rpc_conn) entry;
-    struct httpio io;
+    struct http_io io;
     struct rpc_caller caller;
     struct wheel_timer deadline;
 };
@@ -52,7 +52,7 @@ int rpc_conn_accept(struct rpc_conn_list *list, int fd, uint64_t timeout_ms,
 
 /* Starts the handshake. If that fails or tls is NULL, aborts the connection and returns false.
  */
-bool rpc_conn_start_tls(struct rpc_conn *c, struct tlsctx *tls);
+bool rpc_conn_start_tls(struct rpc_conn *c, struct tls_context *tls);
 
 void rpc_conn_set_deadline(struct rpc_conn *c, uint64_t timeout_ms);
 

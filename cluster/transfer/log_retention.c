@@ -2,7 +2,7 @@
 #include "cluster/transfer/log_retention.h"
 
 #include "base/sys/log.h"
-#include "cluster/ha/nodeview.h"
+#include "cluster/ha/node_view.h"
 #include "replication/replica.h"
 
 static bool retention_is_active(const struct log_retention_facts *f)
@@ -38,7 +38,7 @@ static struct log_retention_member retention_recall(const struct log_retention *
 /* seen may be NULL. Without a report the applied index is 0, so that nothing is compacted. A
  * joining node of release 0.2 sends none until it has its snapshot. */
 static void retention_observe(struct log_retention_member *m,
-                              const struct nodeview_sighting *seen, uint64_t commit_index,
+                              const struct node_view_sighting *seen, uint64_t commit_index,
                               uint64_t now_ms)
 {
     const bool is_linked = seen && seen->is_up;
@@ -63,7 +63,7 @@ static void retention_log_verdict(const char *name, enum log_retention_verdict v
                  LOG_STR("peer", name), LOG_STR("why", reasons[verdict]));
 }
 
-void log_retention_look(struct log_retention *r, const struct nodeview *view,
+void log_retention_look(struct log_retention *r, const struct node_view *view,
                         struct replica *replica, uint64_t retention_ms, uint64_t now_ms,
                         uint64_t now_us)
 {
@@ -77,7 +77,7 @@ void log_retention_look(struct log_retention *r, const struct nodeview *view,
         const Store__NodeRow *row = view->rows[i];
         if (row->node_id == view->self || row->is_removed)
             continue;
-        const struct nodeview_sighting *seen = nodeview_sighting(view, row->node_id);
+        const struct node_view_sighting *seen = node_view_sighting(view, row->node_id);
         struct log_retention_member *m = &r->members[r->count++];
         *m = retention_recall(&before, row->node_id, now_ms);
         retention_observe(m, seen, status.commit_index, now_ms);

@@ -14,7 +14,7 @@
 
 #include "cluster/link/cluster_types.h"
 
-struct nodeview;
+struct node_view;
 struct replica;
 
 enum {
@@ -59,6 +59,6 @@ struct log_retention {
 };
 
 /* Judges all members and calls replica_retain(). now_us is the wall clock. */
-void log_retention_look(struct log_retention *r, const struct nodeview *view,
+void log_retention_look(struct log_retention *r, const struct node_view *view,
                         struct replica *replica, uint64_t retention_ms, uint64_t now_ms,
                         uint64_t now_us);

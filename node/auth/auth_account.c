@@ -35,7 +35,7 @@ static int account_of_user(const struct statedb_view *view,
                               .is_disabled = row->is_disabled,
                               .is_im_enabled = user->home_cluster && user->im_enabled,
                               .uses_ldap = user->ldap_directory[0] &&
-                                           ldapauth_is_enabled(view, user->ldap_directory)};
+                                           ldap_auth_is_enabled(view, user->ldap_directory)};
     for (size_t i = 0; !ret_account->uses_ldap && i < row->n_verifiers; i++)
         account_add_verifier(ret_account, row->verifiers[i]);
     store__user_row__free_unpacked(row, NULL);

@@ -9,7 +9,7 @@
 #pragma once
 
 #include "base/util/arena.h"
-#include "cluster/services/ldap/ldapauth.h"
+#include "cluster/services/ldap/ldap_auth.h"
 #include "cluster/services/login/login_reason.h"
 #include "proto/auth/scram_verifier.h"
 
@@ -23,9 +23,9 @@ enum auth_account_key {
 struct auth_account {
     const char *name; /* the IM address of an end user, else the object's name */
     const char *directory_uri;
-    struct ldapauth_user directory; /* user_id is set for local users too */
-    uint64_t credentials_index;     /* changes with the password */
-    enum login_reason blocker;      /* of an end user: login_reason_of_entry() */
+    struct ldap_auth_user directory; /* user_id is set for local users too */
+    uint64_t credentials_index;      /* changes with the password */
+    enum login_reason blocker;       /* of an end user: login_reason_of_entry() */
     bool is_disabled;
     bool is_im_enabled;      /* of an application user: has the role presence-api */
     bool has_axl_role;       /* of an application user */

@@ -102,12 +102,12 @@ static void password_hash(struct auth_check *check)
                         "The server cannot check passwords now");
 }
 
-static void password_bound(enum ldapauth_result result, void *arg)
+static void password_bound(enum ldap_auth_result result, void *arg)
 {
     struct auth_check *check = arg;
     check->bind = NULL;
-    if (result == LDAPAUTH_ACCEPTED || result == LDAPAUTH_REJECTED)
-        password_checked(check, result == LDAPAUTH_ACCEPTED);
+    if (result == LDAP_AUTH_ACCEPTED || result == LDAP_AUTH_REJECTED)
+        password_checked(check, result == LDAP_AUTH_ACCEPTED);
     else
         auth_service_finish(check, AUTH_UNAVAILABLE, LOGIN_REASON_LDAP_UNAVAILABLE,
                             "The LDAP directory is not available");
@@ -125,8 +125,8 @@ static void password_verify(struct wheel_timer *timer, void *arg)
         password_finish(check, true);
     else if (account->uses_ldap)
         check->bind =
-            ldapauth_check(s->shared->ldap, s->loop, replica_view(s->shared->replica),
-                           &account->directory, check->request.secret, password_bound, check);
+            ldap_auth_check(s->shared->ldap, s->loop, replica_view(s->shared->replica),
+                            &account->directory, check->request.secret, password_bound, check);
     else
         password_hash(check);
 }

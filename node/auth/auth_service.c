@@ -70,7 +70,7 @@ static void auth_check_free(struct auth_check *check)
     (void)hashmap_remove(&s->checks, span_of(&check->number, sizeof(check->number)));
     wheel_cancel(loop_wheel(s->loop), &check->timer);
     if (check->bind)
-        ldapauth_cancel(check->bind);
+        ldap_auth_cancel(check->bind);
     s->key_wait_count -= check->key_deadline_ms != 0;
     auth_check_release(check);
 }

@@ -13,7 +13,7 @@ struct credentials {
     struct replica *replica;
     struct pool *pool;
     struct auth_penalty *penalty;
-    struct ldapauth *ldap;
+    struct ldap_auth *ldap;
     struct single_use_table *used;
     uint8_t plain_key[PLAIN_CACHE_KEY_SIZE];
 };
@@ -46,7 +46,7 @@ struct auth_check {
     struct auth_token token; /* token.account is the account of a password check too */
     bool has_account;
     struct span key; /* of the account, for the throttle and the caches */
-    struct ldapauth_request *bind;
+    struct ldap_auth_request *bind;
     uint64_t key_deadline_ms; /* 0: not waiting for a key */
     bool is_pinned;           /* a queued callback points to it, so cancelling cannot free it */
     struct auth_result result;

@@ -56,8 +56,8 @@ struct credentials_start {
 int credentials_new(struct replica *replica, struct pool *pool,
                     struct credentials **ret_credentials)
 {
-    struct ldapauth *ldap = NULL;
-    const int rc = ldapauth_new(&ldap);
+    struct ldap_auth *ldap = NULL;
+    const int rc = ldap_auth_new(&ldap);
     if (rc < 0)
         return rc;
     struct credentials *c = mem_zeroed(1, sizeof(*c));
@@ -74,7 +74,7 @@ int credentials_new(struct replica *replica, struct pool *pool,
 void credentials_halt(struct credentials *c)
 {
     if (c)
-        ldapauth_free(STEAL(c->ldap));
+        ldap_auth_free(STEAL(c->ldap));
 }
 
 void credentials_free(struct credentials *c)

@@ -16,7 +16,7 @@
 #include "node/auth/auth_account.h"
 #include "proto/auth/user_agent.h"
 #include "replication/raft/proposal.h"
-#include "replication/raft/readindex.h"
+#include "replication/raft/read_index.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -32,7 +32,7 @@
  */
 struct token_call {
     struct proposal proposal;
-    struct readindex_read read;
+    struct read_index_read read;
     struct message later; /* delivers a verdict that needs no proposal or read */
     struct fast_token *tokens;
     LIST_ENTRY(token_call) entry;
@@ -248,7 +248,7 @@ static void token_judge(struct token_call *call, const Store__Token *t, bool is_
 
 static void token_look(struct token_call *call);
 
-static void token_caught_up(struct readindex_read *read, void *owner)
+static void token_caught_up(struct read_index_read *read, void *owner)
 {
     struct token_call *call = CONTAINER_OF(read, struct token_call, read);
     (void)owner;

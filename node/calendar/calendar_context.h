@@ -38,7 +38,7 @@ struct calendar_source {
     struct arena arena;
     const Presenced__Admin__V1__CalendarServer *server;
     const struct freebusy_protocol *protocol;
-    struct webclient *client;
+    struct http_client *client;
     struct freebusy_token token;
     struct calendar_queue queues[CALENDAR_QUEUES];
     size_t user_count, own_count; /* own: this node is responsible */

@@ -10,7 +10,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/services/http/webclient.h"
+#include "cluster/services/http/http_client.h"
 #include "cluster/services/object/object_store.h"
 #include "node/calendar/calendar_report.h"
 #include "node/calendar/calendar_user.h"
@@ -73,13 +73,13 @@ struct calendar_source *calendar_poller_open(struct calendar_context *context, c
         return NULL;
     }
     source->context = context;
-    source->client = webclient_new(context->loop);
+    source->client = http_client_new(context->loop);
     return source;
 }
 
 void calendar_poller_close(struct calendar_source *source)
 {
-    webclient_free(STEAL(source->client));
+    http_client_free(STEAL(source->client));
     strbuf_wipe(&source->token.header);
     arena_wipe(&source->arena);
     free(source);
@@ -212,7 +212,7 @@ static void poller_finish(struct calendar_poll *poll, bool is_cancelled)
 
 static void poller_send(struct calendar_poll *poll);
 
-static void poller_answered(const struct webclient_response *response, void *arg)
+static void poller_answered(const struct http_client_response *response, void *arg)
 {
     struct calendar_poll *poll = arg;
     struct calendar_source *source = poll->source;
@@ -220,18 +220,18 @@ static void poller_answered(const struct webclient_response *response, void *arg
     const struct freebusy_response answer = {response->status, response->body,
                                              response->retry_after_s};
 
-    if (response->outcome == WEBCLIENT_CANCELLED) {
+    if (response->outcome == HTTP_CLIENT_CANCELLED) {
         poller_finish(poll, true);
         return;
     }
     f->now_ms = monoclock_ms();
-    if (response->outcome == WEBCLIENT_ANSWERED) {
+    if (response->outcome == HTTP_CLIENT_ANSWERED) {
         freebusy_read(f, &answer);
     } else {
         freebusy_fail(f, FREEBUSY_FAILED, "%.*s: %s", SPAN_ARG(freebusy_origin(f->request.url)),
                       response->error);
-        f->may_be_mailbox = !f->is_asking_token && (response->outcome == WEBCLIENT_TIMEOUT ||
-                                                    response->outcome == WEBCLIENT_TOO_LARGE);
+        f->may_be_mailbox = !f->is_asking_token && (response->outcome == HTTP_CLIENT_TIMEOUT ||
+                                                    response->outcome == HTTP_CLIENT_TOO_LARGE);
     }
     metric_add(source->context->requests[f->state], 1);
     if (f->state == FREEBUSY_SEND) {
@@ -248,14 +248,14 @@ static void poller_answered(const struct webclient_response *response, void *arg
 static void poller_send(struct calendar_poll *poll)
 {
     struct calendar_source *source = poll->source;
-    struct webclient_request request =
+    struct http_client_request request =
         calendar_request_of(&poll->freebusy, replica_view(source->context->replica));
 
     request.keeps_connection = true;
     request.timeout_ms = POLLER_TIMEOUT_MS;
     if (poll->freebusy.request_count >= source->protocol->requests_min)
         source->credit--;
-    webclient_send(source->client, &request, poller_answered, poll);
+    http_client_send(source->client, &request, poller_answered, poll);
 }
 
 static struct calendar_poll *poller_new(struct calendar_source *source,

@@ -15,13 +15,13 @@
 #include "replication/read/read_peer.h"
 
 enum {
-    EGRESS_WINDOW = 1 << 20, /* unacknowledged bytes */
-    EGRESS_POLL_MS = 10,     /* interval of checks for acknowledgements */
-    EGRESS_BACKOFF_MIN_MS = 250,
-    EGRESS_BACKOFF_MAX_MS = 30000,
-    EGRESS_IDLE_MS = 10 * 60 * 1000,
-    EGRESS_TRANSIENT_MAX = 64 << 20, /* bytes, in all routes */
-    EGRESS_QUEUE_SHARE = 10,         /* an unreachable domain may use 1/n of the queue */
+    OUTGOING_WINDOW = 1 << 20, /* unacknowledged bytes */
+    OUTGOING_POLL_MS = 10,     /* interval of checks for acknowledgements */
+    OUTGOING_BACKOFF_MIN_MS = 250,
+    OUTGOING_BACKOFF_MAX_MS = 30000,
+    OUTGOING_IDLE_MS = 10 * 60 * 1000,
+    OUTGOING_TRANSIENT_MAX = 64 << 20, /* bytes, in all routes */
+    OUTGOING_QUEUE_SHARE = 10,         /* an unreachable domain may use 1/n of the queue */
 };
 
 struct federation_entry {
@@ -36,15 +36,15 @@ struct federation_entry {
     char bytes[]; /* of a transient stanza */
 };
 
-static void egress_run(struct federation_route *r);
+static void outgoing_run(struct federation_route *r);
 
-static uint64_t egress_now(const struct federation_route *r)
+static uint64_t outgoing_now(const struct federation_route *r)
 {
     return loop_now_ms(r->owner->context->loop);
 }
 
-static void egress_set_status(struct federation_route *r, const char *authentication,
-                              const char *error)
+static void outgoing_set_status(struct federation_route *r, const char *authentication,
+                                const char *error)
 {
     if (r->authentication == authentication && span_is(strbuf_span(&r->error), error))
         return;
@@ -83,7 +83,7 @@ void federation_route_bounce(struct federation_context *c,
     actor_msg_send(c->worker, n);
 }
 
-static void egress_free_entry(struct federation_route *r, struct federation_entry *e)
+static void outgoing_free_entry(struct federation_route *r, struct federation_entry *e)
 {
     r->count--;
     r->owner->transient_size -= e->size;
@@ -93,8 +93,8 @@ static void egress_free_entry(struct federation_route *r, struct federation_entr
 }
 
 /* error: NULL if it was delivered. */
-static void egress_finish(struct federation_route *r, struct federation_entry *e,
-                          const char *error)
+static void outgoing_finish(struct federation_route *r, struct federation_entry *e,
+                            const char *error)
 {
     struct federation_context *c = r->owner->context;
 
@@ -105,10 +105,10 @@ static void egress_finish(struct federation_route *r, struct federation_entry *e
         federation_route_bounce(
             c, &(struct federation_transient){.packet = e->packet, .presence = e->presence},
             error);
-    egress_free_entry(r, e);
+    outgoing_free_entry(r, e);
 }
 
-static struct federation_entry *egress_pop(struct federation_route *r)
+static struct federation_entry *outgoing_pop(struct federation_route *r)
 {
     struct federation_entry *e = r->first;
 
@@ -118,7 +118,7 @@ static struct federation_entry *egress_pop(struct federation_route *r)
     return e;
 }
 
-static void egress_append(struct federation_route *r, struct federation_entry *e)
+static void outgoing_append(struct federation_route *r, struct federation_entry *e)
 {
     e->next = NULL;
     *(r->first ? &r->last->next : &r->first) = e;
@@ -128,7 +128,7 @@ static void egress_append(struct federation_route *r, struct federation_entry *e
 
 /* Bounces entries while there is no stream: all of them, or only those whose sender waits for a
  * reply: requests, room joins and room messages. */
-static void egress_fail(struct federation_route *r, const char *error, bool is_all)
+static void outgoing_fail(struct federation_route *r, const char *error, bool is_all)
 {
     struct federation_entry *next = STEAL(r->first);
 
@@ -136,15 +136,15 @@ static void egress_fail(struct federation_route *r, const char *error, bool is_a
     for (struct federation_entry *e = next; e; e = next) {
         next = e->next;
         if (is_all || e->packet || e->presence || e->is_for_room)
-            egress_finish(r, e, error);
+            outgoing_finish(r, e, error);
         else
-            egress_append(r, e);
+            outgoing_append(r, e);
     }
 }
 
 /* ---- Sending ---------------------------------------------------------------------------- */
 
-static void egress_write(struct federation_route *r, struct span bytes)
+static void outgoing_write(struct federation_route *r, struct span bytes)
 {
     federation_client_write(r->client, bytes);
     r->written += bytes.size;
@@ -152,146 +152,147 @@ static void egress_write(struct federation_route *r, struct span bytes)
     r->unsent = r->unsent->next;
 }
 
-static void egress_write_item(struct federation_route *r, const Peering__Item *item)
+static void outgoing_write_item(struct federation_route *r, const Peering__Item *item)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
 
     if (item && item->position == r->unsent->position)
         federation_render_item(r->owner->context->view, item, &out);
-    egress_write(r, strbuf_span(&out));
+    outgoing_write(r, strbuf_span(&out));
 }
 
-static bool egress_take_item(Peering__Item *item, size_t size, void *arg)
+static bool outgoing_take_item(Peering__Item *item, size_t size, void *arg)
 {
     (void)size;
     *(const Peering__Item **)arg = item;
     return false;
 }
 
-static bool egress_may_write(const struct federation_route *r)
+static bool outgoing_may_write(const struct federation_route *r)
 {
     assert(r->first || !r->unsent);
     return r->authentication && r->unsent &&
-           (r->unsent == r->first || r->written - r->first->end < EGRESS_WINDOW);
+           (r->unsent == r->first || r->written - r->first->end < OUTGOING_WINDOW);
 }
 
-static void egress_confirm(void *arg)
+static void outgoing_confirm(void *arg)
 {
     struct federation_route *r = arg;
     const size_t unsent = r->first != r->unsent ? federation_client_unsent(r->client) : 0;
 
     while (r->first && r->first != r->unsent && r->written - r->first->end >= unsent) {
-        egress_finish(r, egress_pop(r), NULL);
+        outgoing_finish(r, outgoing_pop(r), NULL);
         r->backoff_ms = 0;
     }
 }
 
-static void egress_send(struct federation_route *r)
+static void outgoing_send(struct federation_route *r)
 {
-    while (egress_may_write(r)) {
+    while (outgoing_may_write(r)) {
         CLEANUP(arena_done) struct arena arena = {0};
         const Peering__Item *item = NULL;
         if (!r->unsent->position) {
-            egress_write(r, span_of(r->unsent->bytes, r->unsent->size));
+            outgoing_write(r, span_of(r->unsent->bytes, r->unsent->size));
             continue;
         }
         read_peer_outbox(r->owner->context->view, ROUTING_FEDERATION, r->unsent->position - 1,
-                         &arena, egress_take_item, (void *)&item);
-        egress_write_item(r, item);
+                         &arena, outgoing_take_item, (void *)&item);
+        outgoing_write_item(r, item);
     }
 }
 
 /* ---- The stream ------------------------------------------------------------------------- */
 
-static void egress_ready(const char *authentication, void *arg)
+static void outgoing_ready(const char *authentication, void *arg)
 {
     struct federation_route *r = arg;
 
-    egress_set_status(r, authentication, "");
-    egress_run(r);
+    outgoing_set_status(r, authentication, "");
+    outgoing_run(r);
 }
 
-static void egress_ended(enum federation_client_outcome outcome, const char *why, void *arg)
+static void outgoing_ended(enum federation_client_outcome outcome, const char *why, void *arg)
 {
     struct federation_route *r = arg;
     const bool was_ready = outcome == FEDERATION_CLIENT_CLOSED;
 
     r->client = NULL;
     r->unsent = r->first;
-    r->retry_ms = egress_now(r) + r->backoff_ms;
-    r->backoff_ms = backoff_next(r->backoff_ms, EGRESS_BACKOFF_MIN_MS, EGRESS_BACKOFF_MAX_MS);
-    egress_set_status(r, NULL, was_ready && !r->first ? "" : why);
+    r->retry_ms = outgoing_now(r) + r->backoff_ms;
+    r->backoff_ms =
+        backoff_next(r->backoff_ms, OUTGOING_BACKOFF_MIN_MS, OUTGOING_BACKOFF_MAX_MS);
+    outgoing_set_status(r, NULL, was_ready && !r->first ? "" : why);
     if (outcome == FEDERATION_CLIENT_NO_SUCH_DOMAIN)
-        egress_fail(r, "remote-server-not-found", true);
+        outgoing_fail(r, "remote-server-not-found", true);
     else if (!was_ready)
-        egress_fail(r, "remote-server-timeout", false);
-    egress_run(r);
+        outgoing_fail(r, "remote-server-timeout", false);
+    outgoing_run(r);
 }
 
-static void egress_connect(struct federation_route *r)
+static void outgoing_connect(struct federation_route *r)
 {
     r->client = federation_client_start(
         r->owner->context, &(struct federation_client_config){.local = span_text(r->local),
                                                               .remote = span_text(r->remote),
-                                                              .ready = egress_ready,
-                                                              .ending = egress_confirm,
-                                                              .ended = egress_ended,
+                                                              .ready = outgoing_ready,
+                                                              .ending = outgoing_confirm,
+                                                              .ended = outgoing_ended,
                                                               .arg = r});
-    r->retry_ms = egress_now(r) + EGRESS_BACKOFF_MIN_MS;
+    r->retry_ms = outgoing_now(r) + OUTGOING_BACKOFF_MIN_MS;
 }
 
-static void egress_disconnect(struct federation_route *r, const char *why)
+static void outgoing_disconnect(struct federation_route *r, const char *why)
 {
     if (r->authentication)
-        egress_confirm(r);
+        outgoing_confirm(r);
     federation_client_close(STEAL(r->client));
     r->unsent = r->first;
-    egress_set_status(r, NULL, why);
+    outgoing_set_status(r, NULL, why);
 }
 
-static void egress_run(struct federation_route *r)
+static void outgoing_run(struct federation_route *r)
 {
     struct wheel *wheel = loop_wheel(r->owner->context->loop);
 
-    if (r->first && !r->client && egress_now(r) >= r->retry_ms)
-        egress_connect(r);
-    egress_send(r);
+    if (r->first && !r->client && outgoing_now(r) >= r->retry_ms)
+        outgoing_connect(r);
+    outgoing_send(r);
     if (r->first && !r->client)
         wheel_set(wheel, &r->timer, r->retry_ms);
     else if (r->first && r->authentication && !wheel_is_set(&r->timer))
-        wheel_set(wheel, &r->timer, egress_now(r) + EGRESS_POLL_MS);
+        wheel_set(wheel, &r->timer, outgoing_now(r) + OUTGOING_POLL_MS);
     else if (!r->authentication)
         wheel_cancel(wheel, &r->timer);
 }
 
-static void egress_timer(struct wheel_timer *timer, void *arg)
+static void outgoing_timer(struct wheel_timer *timer, void *arg)
 {
     struct federation_route *r = arg;
     (void)timer;
     if (r->authentication)
-        egress_confirm(r);
-    egress_run(r);
+        outgoing_confirm(r);
+    outgoing_run(r);
 }
 
 /* ---- The route -------------------------------------------------------------------------- */
 
-static bool egress_is_full(const struct federation_route *r)
+static bool outgoing_is_full(const struct federation_route *r)
 {
     const uint32_t max = r->owner->context->settings.queue_max;
-    return r->count >= (r->error.size ? max / EGRESS_QUEUE_SHARE : max);
+    return r->count >= (r->error.size ? max / OUTGOING_QUEUE_SHARE : max);
 }
 
-static void egress_add(struct federation_route *r, struct federation_entry *e)
+static void outgoing_add(struct federation_route *r, struct federation_entry *e)
 {
-    egress_append(r, e);
+    outgoing_append(r, e);
     r->count++;
-    r->used_ms = egress_now(r);
+    r->used_ms = outgoing_now(r);
     r->owner->has_changed |= r->error.size > 0;
 }
 
 void federation_route_add_item(struct federation_route *r, const Peering__Item *item)
 {
-    if (r->error.size && egress_is_full(r)) {
+    if (r->error.size && outgoing_is_full(r)) {
         metric_add(r->owner->context->bounced, 1);
         r->owner->finished(r->owner, item->position, "queue-full");
         return;
@@ -299,16 +300,16 @@ void federation_route_add_item(struct federation_route *r, const Peering__Item *
     struct federation_entry *e = mem_zeroed(1, sizeof(*e));
     e->position = e->queued_us = item->position;
     e->is_for_room = federation_render_is_for_room(item);
-    egress_add(r, e);
-    if (r->unsent == e && egress_may_write(r))
-        egress_write_item(r, item);
-    egress_run(r);
+    outgoing_add(r, e);
+    if (r->unsent == e && outgoing_may_write(r))
+        outgoing_write_item(r, item);
+    outgoing_run(r);
 }
 
 void federation_route_add_transient(struct federation_route *r,
                                     const struct federation_transient *stanza)
 {
-    if (egress_is_full(r) || r->owner->transient_size >= EGRESS_TRANSIENT_MAX) {
+    if (outgoing_is_full(r) || r->owner->transient_size >= OUTGOING_TRANSIENT_MAX) {
         metric_add(r->owner->context->bounced, 1);
         federation_route_bounce(r->owner->context, stanza, "resource-constraint");
         return;
@@ -320,8 +321,8 @@ void federation_route_add_transient(struct federation_route *r,
     e->size = stanza->bytes.size;
     memcpy(e->bytes, stanza->bytes.ptr, e->size);
     r->owner->transient_size += e->size;
-    egress_add(r, e);
-    egress_run(r);
+    outgoing_add(r, e);
+    outgoing_run(r);
 }
 
 bool federation_route_tick(struct federation_route *r)
@@ -331,11 +332,11 @@ bool federation_route_tick(struct federation_route *r)
 
     /* After a change of leader, old items get one attempt. */
     while (r->first && r->first == r->unsent && r->first->queued_us + expiry_us < now_us &&
-           (r->error.size || egress_now(r) - r->used_ms > expiry_us / 1000)) {
-        egress_finish(r, egress_pop(r), "remote-server-timeout");
+           (r->error.size || outgoing_now(r) - r->used_ms > expiry_us / 1000)) {
+        outgoing_finish(r, outgoing_pop(r), "remote-server-timeout");
         r->owner->has_changed = true;
     }
-    return r->first || egress_now(r) - r->used_ms < EGRESS_IDLE_MS;
+    return r->first || outgoing_now(r) - r->used_ms < OUTGOING_IDLE_MS;
 }
 
 void federation_route_reconsider(struct federation_route *r)
@@ -344,13 +345,13 @@ void federation_route_reconsider(struct federation_route *r)
 
     r->retry_ms = r->backoff_ms = 0;
     if (!federation_context_permits(c, span_text(r->remote))) {
-        egress_disconnect(r, "");
-        egress_fail(r, "remote-server-not-found", true);
+        outgoing_disconnect(r, "");
+        outgoing_fail(r, "remote-server-not-found", true);
     } else if (r->authentication && strcmp(r->authentication, "dialback") == 0 &&
                !c->settings.accepts_dialback) {
-        egress_disconnect(r, "");
+        outgoing_disconnect(r, "");
     }
-    egress_run(r);
+    outgoing_run(r);
 }
 
 struct federation_route *federation_route_new(struct federation_route_owner *owner,
@@ -362,15 +363,15 @@ struct federation_route *federation_route_new(struct federation_route_owner *own
     r->local = mem_text(pair.local.ptr, pair.local.size);
     r->remote = mem_text(pair.remote.ptr, pair.remote.size);
     r->changed_us = monoclock_wall_us();
-    r->timer = (struct wheel_timer){.expired = egress_timer, .arg = r};
+    r->timer = (struct wheel_timer){.expired = outgoing_timer, .arg = r};
     return r;
 }
 
 void federation_route_free(struct federation_route *r)
 {
-    egress_disconnect(r, "");
+    outgoing_disconnect(r, "");
     while (r->first)
-        egress_free_entry(r, egress_pop(r));
+        outgoing_free_entry(r, outgoing_pop(r));
     wheel_cancel(loop_wheel(r->owner->context->loop), &r->timer);
     r->owner->has_changed = true;
     strbuf_done(&r->error);

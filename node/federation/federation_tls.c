@@ -7,28 +7,28 @@
 #include <sys/stat.h>
 
 #include "base/net/bytestream.h"
-#include "base/net/tlssni.h"
+#include "base/net/tls_sni.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "cluster/services/config/node_config.h"
 #include "proto/auth/address.h"
 
 static void federation_tls_load(struct federation_tls *t, const struct node_config *node,
-                                enum tlsctx_side side)
+                                enum tls_context_side side)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    struct tlsctx **context = side == TLSCTX_CLIENT ? &t->client : &t->server;
-    const struct tlsctx_config config = {.cert_file = node->tls.cert,
-                                         .key_file = node->tls.key,
-                                         .sni_directory = node->tls.sni_dir,
-                                         .alpn = {"xmpp-server"},
-                                         .session_id_context = "presenced-federation",
-                                         .side = side};
+    struct tls_context **context = side == TLS_CONTEXT_CLIENT ? &t->client : &t->server;
+    const struct tls_context_config config = {.cert_file = node->tls.cert,
+                                              .key_file = node->tls.key,
+                                              .sni_directory = node->tls.sni_dir,
+                                              .alpn = {"xmpp-server"},
+                                              .session_id_context = "presenced-federation",
+                                              .side = side};
 
-    if (*context && !tlsctx_files_changed(*context))
+    if (*context && !tls_context_files_changed(*context))
         return;
     const int rc =
-        *context ? tlsctx_reload(*context, &why) : tlsctx_new(&config, context, &why);
+        *context ? tls_context_reload(*context, &why) : tls_context_new(&config, context, &why);
     if (rc < 0 && !t->has_warned)
         log_warn("federation: cannot load the certificate", LOG_STR("why", why.data));
     t->has_warned = rc < 0;
@@ -60,16 +60,16 @@ static void federation_tls_trust(struct federation_tls *t, const char *ca_file)
 bool federation_tls_refresh(struct federation_tls *t, const struct node_config *node,
                             const char *ca_file)
 {
-    federation_tls_load(t, node, TLSCTX_SERVER);
-    federation_tls_load(t, node, TLSCTX_CLIENT);
+    federation_tls_load(t, node, TLS_CONTEXT_SERVER);
+    federation_tls_load(t, node, TLS_CONTEXT_CLIENT);
     federation_tls_trust(t, ca_file);
     return t->server && t->client;
 }
 
 void federation_tls_done(struct federation_tls *t)
 {
-    tlsctx_free(t->server);
-    tlsctx_free(t->client);
+    tls_context_free(t->server);
+    tls_context_free(t->client);
     X509_STORE_free(t->authorities);
     strbuf_done(&t->ca_state);
 }
@@ -81,7 +81,7 @@ static int federation_tls_defer(int is_valid, X509_STORE_CTX *chain)
 }
 
 /* A resumed session has no chain to verify, so no tickets are issued. */
-static SSL *federation_tls_start(struct tlsctx *context, struct bytestream *socket)
+static SSL *federation_tls_start(struct tls_context *context, struct bytestream *socket)
 {
     if (bytestream_start_tls(socket, context) < 0)
         return NULL;
@@ -107,7 +107,7 @@ void federation_tls_connect(const struct federation_tls *t, struct bytestream *s
         return;
     address_add_ascii_domain(&own, local);
     address_add_ascii_domain(&other, remote);
-    tlssni_present(ssl, strbuf_span(&own).ptr);
+    tls_sni_present(ssl, strbuf_span(&own).ptr);
     (void)SSL_set_tlsext_host_name(ssl, other.data);
 }
 

@@ -13,11 +13,11 @@
 
 struct bytestream;
 struct node_config;
-struct tlsctx;
+struct tls_context;
 
 /* A zeroed struct is valid. */
 struct federation_tls {
-    struct tlsctx *server, *client; /* NULL until they could be loaded */
+    struct tls_context *server, *client; /* NULL until they could be loaded */
     X509_STORE *authorities;
     struct strbuf ca_state; /* name, time and size of the loaded CA file */
     bool has_warned;

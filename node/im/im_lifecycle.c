@@ -31,7 +31,7 @@ int im_lifecycle_open_worker(struct im *im, unsigned index)
     for (int i = 0; i < IM_GAUGE_COUNT; i++)
         w->gauges[i] = im_gauge((enum im_gauge)i);
     w->outboxes = mem_zeroed(count, sizeof(*w->outboxes));
-    sendmarks_open(&w->marks, w);
+    send_marks_open(&w->marks, w);
     progress_open(&w->progress, w);
     final_count_open(&w->final_counts, w);
     live_send_open(&w->live_send, w);
@@ -81,7 +81,7 @@ static void im_worker_closed(struct message *m, void *owner)
         user_free(value);
     hashmap_done(&w->users);
     hashmap_done(&w->sessions);
-    sendmarks_done(&w->marks);
+    send_marks_done(&w->marks);
     progress_done(&w->progress);
     final_count_done(&w->final_counts);
     recent_changes_done(&w->recent);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peering/peering_calls.h"
 
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/util/cleanup.h"
 #include "base/util/list.h"
 #include "base/util/mem.h"
-#include "cluster/link/nodeclient.h"
+#include "cluster/link/node_client.h"
 #include "proto/rpc/rpc_message.h"
 #include "replication/read/read_peer.h"
 
@@ -18,7 +18,7 @@ struct peering_call {
     uint32_t deadline_ms;
     size_t attempts;
     size_t endpoint; /* of the next connection that this call opens */
-    nodecall_done_fn done;
+    node_call_done_fn done;
     void *arg;
 };
 
@@ -27,8 +27,8 @@ struct peering_calls_conn {
     struct peering_calls *calls;
     uint64_t peer;
     size_t endpoint;
-    struct tlsctx *tls;
-    struct nodeclient *client;
+    struct tls_context *tls;
+    struct node_client *client;
     struct peering_call *waiting;
     bool is_open, is_closing;
 };
@@ -47,11 +47,11 @@ static struct peering_calls_conn *calls_find(const struct peering_calls *calls, 
 static void calls_disconnect(struct peering_calls_conn *c, const char *why)
 {
     if (!c->is_closing)
-        nodeclient_close(c->client, UV_ECANCELED, why);
+        node_client_close(c->client, UV_ECANCELED, why);
     c->is_closing = true;
 }
 
-static void calls_finish(const struct nodecall_answer *answer, void *arg)
+static void calls_finish(const struct node_call_answer *answer, void *arg)
 {
     struct peering_call *call = arg;
     struct peering_context *context = call->calls->context;
@@ -62,7 +62,7 @@ static void calls_finish(const struct nodecall_answer *answer, void *arg)
     peering_context_release(context);
 }
 
-static void calls_answered(const struct nodecall_answer *answer, void *arg)
+static void calls_answered(const struct node_call_answer *answer, void *arg)
 {
     struct peering_call *call = arg;
     struct peering_calls_conn *c = calls_find(call->calls, call->peer);
@@ -77,21 +77,21 @@ static void calls_answered(const struct nodecall_answer *answer, void *arg)
     calls_attempt(call);
 }
 
-static struct nodecall *calls_prepare(struct peering_call *call, nodecall_done_fn done)
+static struct node_call *calls_prepare(struct peering_call *call, node_call_done_fn done)
 {
-    return nodecall_new(call->calls->context->loop, call->path, call->request,
-                        call->deadline_ms, done, call);
+    return node_call_new(call->calls->context->loop, call->path, call->request,
+                         call->deadline_ms, done, call);
 }
 
 /* ---- Connections ------------------------------------------------------------------------ */
 
 /* Starts the waiting calls. Without a client they fail, and go on to the next node. */
-static void calls_start_waiting(struct peering_calls_conn *c, struct nodeclient *client)
+static void calls_start_waiting(struct peering_calls_conn *c, struct node_client *client)
 {
     while (c->waiting) {
         struct peering_call *call = c->waiting;
         c->waiting = call->next;
-        nodecall_start(calls_prepare(call, calls_answered), client);
+        node_call_start(calls_prepare(call, calls_answered), client);
     }
 }
 
@@ -112,7 +112,7 @@ static void calls_closed(int rc, const char *why, void *arg)
 
     SLIST_REMOVE(&c->calls->conns, c, peering_calls_conn, entry);
     calls_start_waiting(c, NULL);
-    tlsctx_free(c->tls);
+    tls_context_free(c->tls);
     free(c);
     peering_context_release(context);
 }
@@ -121,8 +121,8 @@ static void calls_closed(int rc, const char *why, void *arg)
 static struct peering_calls_conn *calls_connect(struct peering_calls *calls,
                                                 const Store__PeerRow *row, size_t endpoint)
 {
-    static const struct nodeclient_events events = {.opened = calls_opened,
-                                                    .closed = calls_closed};
+    static const struct node_client_events events = {.opened = calls_opened,
+                                                     .closed = calls_closed};
     const size_t count = row->cluster->n_endpoints + (row->seed != NULL);
     const size_t n = endpoint % count;
     const Peering__Endpoint *to =
@@ -135,15 +135,15 @@ static struct peering_calls_conn *calls_connect(struct peering_calls *calls,
         .peer = row->id,
         .endpoint = endpoint,
         .tls = peering_context_tls(calls->context, span_text(row->cluster->authority), true)};
-    const struct nodeclient_config config = {.loop = calls->context->loop,
-                                             .tls = c->tls,
-                                             .addresses = &host,
-                                             .address_count = 1,
-                                             .port = (uint16_t)to->port,
-                                             .events = &events,
-                                             .arg = c};
-    if (!c->tls || nodeclient_open(&config, &c->client) < 0) {
-        tlsctx_free(c->tls);
+    const struct node_client_config config = {.loop = calls->context->loop,
+                                              .tls = c->tls,
+                                              .addresses = &host,
+                                              .address_count = 1,
+                                              .port = (uint16_t)to->port,
+                                              .events = &events,
+                                              .arg = c};
+    if (!c->tls || node_client_open(&config, &c->client) < 0) {
+        tls_context_free(c->tls);
         free(c);
         return NULL;
     }
@@ -166,7 +166,7 @@ static void calls_attempt(struct peering_call *call)
         row && !row->is_removing ? row->cluster->n_endpoints + (row->seed != NULL) : 0;
 
     if (count == 0 || call->attempts++ > count) {
-        nodecall_start(calls_prepare(call, calls_finish), NULL);
+        node_call_start(calls_prepare(call, calls_finish), NULL);
         return;
     }
     struct peering_calls_conn *c = calls_find(calls, call->peer);
@@ -174,7 +174,7 @@ static void calls_attempt(struct peering_call *call)
     if (c)
         call->endpoint = c->endpoint;
     if (!c || c->is_open) {
-        nodecall_start(calls_prepare(call, calls_answered), c ? c->client : NULL);
+        node_call_start(calls_prepare(call, calls_answered), c ? c->client : NULL);
         return;
     }
     call->next = c->waiting;
@@ -183,7 +183,7 @@ static void calls_attempt(struct peering_call *call)
 
 void peering_calls_start(struct peering_calls *calls, uint64_t peer, const char *path,
                          const ProtobufCMessage *request, uint32_t deadline_ms,
-                         nodecall_done_fn done, void *arg)
+                         node_call_done_fn done, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf packed = {0};
     struct peering_call *call = mem_zeroed(1, sizeof(*call));

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/util/list.h"
-#include "cluster/link/nodecall.h"
+#include "cluster/link/node_call.h"
 #include "node/peering/peering_context.h"
 
 struct peering_calls_conn;
@@ -22,7 +22,7 @@ struct peering_calls {
  * answers. path: static. deadline_ms: of each attempt. */
 void peering_calls_start(struct peering_calls *calls, uint64_t peer, const char *path,
                          const ProtobufCMessage *request, uint32_t deadline_ms,
-                         nodecall_done_fn done, void *arg);
+                         node_call_done_fn done, void *arg);
 
 /* Ends all calls. The context is closing, and stays open until they are answered. */
 void peering_calls_close(struct peering_calls *calls);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/peering/peering_context.h"
 
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/monoclock.h"
@@ -75,20 +75,21 @@ bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *i
     return rc == 0;
 }
 
-struct tlsctx *peering_context_tls(const struct peering_context *c, struct span trusted,
-                                   bool is_client)
+struct tls_context *peering_context_tls(const struct peering_context *c, struct span trusted,
+                                        bool is_client)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    const struct tlspem pem = {
+    const struct tls_pem pem = {
         .cert = strbuf_span(&c->certificate), .key = strbuf_span(&c->key), .ca = trusted};
-    const struct tlsctx_config config = {.pem = &pem,
-                                         .alpn = {"h2"},
-                                         .session_id_context = "presenced-peering",
-                                         .is_tls13_only = true,
-                                         .side = is_client ? TLSCTX_CLIENT : TLSCTX_SERVER};
-    struct tlsctx *tls = NULL;
+    const struct tls_context_config config = {.pem = &pem,
+                                              .alpn = {"h2"},
+                                              .session_id_context = "presenced-peering",
+                                              .is_tls13_only = true,
+                                              .side = is_client ? TLS_CONTEXT_CLIENT
+                                                                : TLS_CONTEXT_SERVER};
+    struct tls_context *tls = NULL;
 
-    if (tlsctx_new(&config, &tls, &why) < 0)
+    if (tls_context_new(&config, &tls, &why) < 0)
         log_error("peering: cannot set up TLS", LOG_STR("why", strbuf_span(&why).ptr));
     return tls;
 }

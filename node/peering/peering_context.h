@@ -17,7 +17,7 @@ struct metric;
 struct node_config;
 struct peering_uploads;
 struct statedb_view;
-struct tlsctx;
+struct tls_context;
 
 enum {
     PEERING_CONTEXT_FRAME_MAX = 2 << 20, /* bytes */
@@ -65,5 +65,5 @@ void peering_context_limits(const struct im_worker *w, const Peering__Item *item
 bool peering_context_renew(struct peering_context *c, const Store__PeeringRow *identity);
 
 /* A TLS context that trusts these CAs (PEM). The caller frees it. NULL after a logged error. */
-struct tlsctx *peering_context_tls(const struct peering_context *c, struct span trusted,
-                                   bool is_client);
+struct tls_context *peering_context_tls(const struct peering_context *c, struct span trusted,
+                                        bool is_client);

@@ -341,7 +341,7 @@ static const Peering__Frame *inbound_unpack(struct peering_inbound *s, struct sp
     else if (s->count + frame->n_items > 2 * (size_t)PEERING_CONTEXT_WINDOW_ITEMS ||
              s->size > 2 * (size_t)PEERING_CONTEXT_WINDOW_SIZE ||
              s->proposals > 2 * (size_t)INBOUND_PROPOSALS_MAX ||
-             httpmsg_queued(s->call->exchange) > INBOUND_UNREAD_MAX)
+             http_msg_queued(s->call->exchange) > INBOUND_UNREAD_MAX)
         inbound_fail(s, RPC_STATUS_RESOURCE_EXHAUSTED, "too much is unacknowledged or unread");
     return s->call ? frame : NULL;
 }
@@ -405,6 +405,6 @@ void peering_inbound_open(struct peering_context *context, struct rpc_call *call
     peering__ack__init(&s->ack);
     call->user = s;
     call->gone = inbound_gone;
-    httpmsg_widen(call->exchange, 2 * (size_t)PEERING_CONTEXT_WINDOW_SIZE);
+    http_msg_widen(call->exchange, 2 * (size_t)PEERING_CONTEXT_WINDOW_SIZE);
     peering_context_hold(context);
 }

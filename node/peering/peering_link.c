@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/sys/entropy.h"
 #include "base/sys/log.h"
 #include "base/sys/metric.h"
@@ -13,7 +13,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
-#include "cluster/link/nodeclient.h"
+#include "cluster/link/node_client.h"
 #include "cluster/services/peering/peer_info.h"
 #include "cluster/services/restore/restore_record.h"
 #include "node/im/core/im.h"
@@ -42,8 +42,8 @@ struct peering_link {
     struct peering_context *context;
     struct peering_outbound outbound;
     size_t holds; /* references: the owner, the connection, the flush and proposals */
-    struct tlsctx *tls;
-    struct nodeclient *client;
+    struct tls_context *tls;
+    struct node_client *client;
     struct rpc_client *stream;
     struct gate *gate;       /* set once the stream has been acknowledged */
     struct strbuf info;      /* as last sent */
@@ -86,7 +86,7 @@ static void peering_link_fail(struct peering_link *l, struct span why)
     utf8_repair(l->error);
     for (char *at = l->error; *at; at++)
         *at = (char)((unsigned char)*at < ' ' ? ' ' : *at);
-    nodeclient_close(l->client, UV_ECANCELED, l->error);
+    node_client_close(l->client, UV_ECANCELED, l->error);
 }
 
 /* ---- Sending ---------------------------------------------------------------------------- */
@@ -267,7 +267,7 @@ static void peering_link_opened(const struct node_subject *name, void *arg)
     (void)name;
 
     l->stream =
-        nodeclient_call(l->client, PEER_INFO_SERVICE "Deliver", 0, LINK_ACK_MAX, &events, l);
+        node_client_call(l->client, PEER_INFO_SERVICE "Deliver", 0, LINK_ACK_MAX, &events, l);
     if (!l->stream) {
         peering_link_fail(l, SPAN("the peer accepts no stream"));
         return;
@@ -294,15 +294,15 @@ static void peering_link_closed(int rc, const char *why, void *arg)
     l->endpoint++;
     l->retry_ms =
         peering_link_now(l) + (pause_ms < LINK_RETRY_MAX_MS ? pause_ms : LINK_RETRY_MAX_MS);
-    tlsctx_free(STEAL(l->tls));
+    tls_context_free(STEAL(l->tls));
     peering_link_close_gate(l);
     peering_link_release(l);
 }
 
 static void peering_link_connect(struct peering_link *l, const Store__PeerRow *row)
 {
-    static const struct nodeclient_events events = {.opened = peering_link_opened,
-                                                    .closed = peering_link_closed};
+    static const struct node_client_events events = {.opened = peering_link_opened,
+                                                     .closed = peering_link_closed};
     const size_t count = row->cluster->n_endpoints + (row->seed != NULL);
 
     if (count == 0) {
@@ -314,16 +314,16 @@ static void peering_link_connect(struct peering_link *l, const Store__PeerRow *r
         row->seed && n == count - 1 ? row->seed : row->cluster->endpoints[n];
     const char *host = to->host;
     l->tls = peering_context_tls(l->context, span_text(row->cluster->authority), true);
-    const struct nodeclient_config config = {.loop = l->context->loop,
-                                             .tls = l->tls,
-                                             .addresses = &host,
-                                             .address_count = 1,
-                                             .port = (uint16_t)to->port,
-                                             .silent_ms = (uint32_t)l->context->outage_ms,
-                                             .events = &events,
-                                             .arg = l};
-    if (!l->tls || nodeclient_open(&config, &l->client) < 0) {
-        tlsctx_free(STEAL(l->tls));
+    const struct node_client_config config = {.loop = l->context->loop,
+                                              .tls = l->tls,
+                                              .addresses = &host,
+                                              .address_count = 1,
+                                              .port = (uint16_t)to->port,
+                                              .silent_ms = (uint32_t)l->context->outage_ms,
+                                              .events = &events,
+                                              .arg = l};
+    if (!l->tls || node_client_open(&config, &l->client) < 0) {
+        tls_context_free(STEAL(l->tls));
         return;
     }
     l->holds++;

@@ -7,7 +7,7 @@
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "cluster/link/rpc_conn.h"
-#include "cluster/pki/jointoken.h"
+#include "cluster/pki/join_token.h"
 #include "cluster/pki/pem.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/peering/peer_info.h"
@@ -27,7 +27,7 @@ enum { PEERING_BODY_MAX = 128 << 10, PEERING_ACCEPTS_PER_SECOND = 200 };
 struct peering_server {
     struct peering_context *context;
     struct listener *listener;
-    struct tlsctx *tls;
+    struct tls_context *tls;
     struct strbuf trusted; /* the CAs that `tls` trusts */
     struct rpc_host host;
     struct rpc_conn_list conns;
@@ -82,7 +82,7 @@ static bool peering_knows_token(const Store__PeeringRow *identity, const uint8_t
 {
     for (size_t i = 0; identity && i < identity->n_tokens; i++)
         if (span_equal(span_of(identity->tokens[i]->hash.data, identity->tokens[i]->hash.len),
-                       span_of(hash, JOINTOKEN_HASH_SIZE)))
+                       span_of(hash, JOIN_TOKEN_HASH_SIZE)))
             return true;
     return false;
 }
@@ -95,10 +95,10 @@ static void peering_handle_join(struct rpc_call *call, const ProtobufCMessage *r
     const char *fault = peer_info_fault(ask->cluster);
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     Store__PeerToken token = STORE__PEER_TOKEN__INIT;
-    uint8_t hash[JOINTOKEN_HASH_SIZE] = {0};
+    uint8_t hash[JOIN_TOKEN_HASH_SIZE] = {0};
 
-    if (ask->secret.len == JOINTOKEN_SECRET_SIZE)
-        jointoken_hash(ask->secret.data, hash);
+    if (ask->secret.len == JOIN_TOKEN_SECRET_SIZE)
+        join_token_hash(ask->secret.data, hash);
     if (ask->version != PEER_INFO_VERSION) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                       "this cluster speaks peering version %d", PEER_INFO_VERSION);
@@ -340,7 +340,7 @@ void peering_server_refresh(struct peering_server *s, bool is_renewed)
             strbuf_printf(&trusted, "%s\n", all.rows[i]->cluster->authority);
     if (s->tls && !is_renewed && span_equal(strbuf_span(&trusted), strbuf_span(&s->trusted)))
         return;
-    tlsctx_free(s->tls);
+    tls_context_free(s->tls);
     s->tls = peering_context_tls(s->context, trusted.size ? strbuf_span(&trusted) : SPAN_NONE,
                                  false);
     strbuf_clear(&s->trusted);
@@ -389,7 +389,7 @@ void peering_server_free(struct peering_server *s)
 {
     if (!s)
         return;
-    tlsctx_free(s->tls);
+    tls_context_free(s->tls);
     strbuf_done(&s->trusted);
     free(s);
 }

@@ -7,18 +7,19 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/transfer/fileservice.h"
+#include "cluster/transfer/file_service.h"
 #include "node/xmpp/web/upload_put.h"
 #include "presenced/peering/v1/files.pb-c.h"
 #include "proto/rpc/rpc_call.h"
 
 enum { UPLOADS_CHECK_MS = 5000 };
 
-static void uploads_read_peer(struct filepull_shared *shared, uint64_t peer,
-                              const ProtobufCMessage *request, nodecall_done_fn done, void *arg)
+static void uploads_read_peer(struct file_pull_shared *shared, uint64_t peer,
+                              const ProtobufCMessage *request, node_call_done_fn done,
+                              void *arg)
 {
     peering_calls_start(&CONTAINER_OF(shared, struct peering_uploads, pulls)->calls, peer,
-                        PEERING_UPLOADS_READ, request, FILEPULL_PIECE_MS, done, arg);
+                        PEERING_UPLOADS_READ, request, FILE_PULL_PIECE_MS, done, arg);
 }
 
 void peering_uploads_init(struct peering_uploads *uploads, struct peering_context *context,
@@ -44,7 +45,7 @@ static void uploads_answer(int rc, void *arg)
 
 static void uploads_check_next(struct upload_peers_ask *ask);
 
-static void uploads_checked(const struct nodecall_answer *answer, void *arg)
+static void uploads_checked(const struct node_call_answer *answer, void *arg)
 {
     struct upload_peers_ask *ask = arg;
 
@@ -52,7 +53,7 @@ static void uploads_checked(const struct nodecall_answer *answer, void *arg)
         uploads_answer(0, ask);
         return;
     }
-    if (filepull_is_unanswered(answer->status))
+    if (file_pull_is_unanswered(answer->status))
         ask->rc = ERR_CLOSED;
     if (++ask->at == ask->count)
         uploads_answer(ask->rc, ask);
@@ -64,7 +65,7 @@ static void uploads_check_next(struct upload_peers_ask *ask)
 {
     struct peering_uploads *uploads = ask->service;
     Peering__UploadSlot slot = PEERING__UPLOAD_SLOT__INIT;
-    char id[FILESTORE_ID_SIZE + 1] = "";
+    char id[FILE_STORE_ID_SIZE + 1] = "";
 
     memcpy(id, ask->id, sizeof(ask->id));
     slot.id = id;
@@ -75,7 +76,7 @@ static void uploads_check_next(struct upload_peers_ask *ask)
                         &slot.base, UPLOADS_CHECK_MS, uploads_checked, ask);
 }
 
-static void uploads_copied(const struct nodecall_answer *answer, void *arg)
+static void uploads_copied(const struct node_call_answer *answer, void *arg)
 {
     uploads_answer(answer->status == RPC_STATUS_OK               ? 0
                    : answer->status == RPC_STATUS_ALREADY_EXISTS ? ERR_EXISTS
@@ -85,7 +86,7 @@ static void uploads_copied(const struct nodecall_answer *answer, void *arg)
 
 void peering_uploads_ask(struct peering_uploads *uploads, struct upload_peers_ask *ask)
 {
-    char id[FILESTORE_ID_SIZE + 1] = "";
+    char id[FILE_STORE_ID_SIZE + 1] = "";
 
     if (uploads->calls.context->is_closing) {
         upload_peers_answer(ask, ERR_CLOSED);
@@ -98,12 +99,12 @@ void peering_uploads_ask(struct peering_uploads *uploads, struct upload_peers_as
     if (ask->op == UPLOAD_PEERS_CHECK_SLOT) {
         uploads_check_next(ask);
     } else if (ask->op == UPLOAD_PEERS_COPY) {
-        const Link__FileLabel label = fileservice_pack_label(id, &ask->label);
+        const Link__FileLabel label = file_service_pack_label(id, &ask->label);
         peering_calls_start(&uploads->calls, ask->peers[ask->at], PEERING_UPLOADS_COPY,
-                            &label.base, FILESERVICE_COPY_MS, uploads_copied, ask);
+                            &label.base, FILE_SERVICE_COPY_MS, uploads_copied, ask);
     } else {
-        const int rc = filepull_start(&uploads->pulls, span_text(id), ask->peers, ask->count,
-                                      uploads_answer, ask);
+        const int rc = file_pull_start(&uploads->pulls, span_text(id), ask->peers, ask->count,
+                                       uploads_answer, ask);
         if (rc < 0)
             uploads_answer(rc, ask);
     }
@@ -117,12 +118,12 @@ enum uploads_place { UPLOADS_THIS_NODE, UPLOADS_THIS_CLUSTER, UPLOADS_CALLER };
 /* A call of Read or Copy. It opens the file again after each fetch. */
 struct uploads_job {
     uv_work_t work;
-    struct fileservice_ask ask;
+    struct file_service_ask ask;
     struct peering_uploads *uploads;
     struct rpc_call *call;
-    char id[FILESTORE_ID_SIZE + 1];
+    char id[FILE_STORE_ID_SIZE + 1];
     uint64_t offset;
-    struct filestore_label label, wanted;
+    struct file_store_label label, wanted;
     struct strbuf piece;
     enum uploads_place looked;
     bool is_copy;
@@ -132,7 +133,7 @@ struct uploads_job {
 static void uploads_end(struct uploads_job *job, int rc)
 {
     const Link__FileCopied copied = LINK__FILE_COPIED__INIT;
-    Link__FileLabel label = fileservice_pack_label(job->id, &job->label);
+    Link__FileLabel label = file_service_pack_label(job->id, &job->label);
     Link__FilePiece piece = LINK__FILE_PIECE__INIT;
 
     piece.label = &label;
@@ -155,13 +156,13 @@ static void uploads_open(uv_work_t *work)
     int fd = -1;
 
     job->rc =
-        filestore_open(job->uploads->place->data_dir, span_text(job->id), &job->label, &fd);
+        file_store_open(job->uploads->place->data_dir, span_text(job->id), &job->label, &fd);
     if (job->rc < 0)
         return;
     if (!job->is_copy && job->offset < job->label.size) {
         const long size =
-            filestore_read(fd, job->offset, strbuf_reserve(&job->piece, FILEPULL_PIECE_SIZE),
-                           FILEPULL_PIECE_SIZE);
+            file_store_read(fd, job->offset, strbuf_reserve(&job->piece, FILE_PULL_PIECE_SIZE),
+                            FILE_PULL_PIECE_SIZE);
         job->piece.size = size > 0 ? (size_t)size : 0;
         job->rc = size < 0 ? (int)size : 0;
     }
@@ -179,25 +180,25 @@ static void uploads_fetched(int rc, void *arg)
                         uploads_opened);
 }
 
-static void uploads_cluster_answered(struct fileservice_ask *ask, void *owner)
+static void uploads_cluster_answered(struct file_service_ask *ask, void *owner)
 {
     struct uploads_job *job = CONTAINER_OF(ask, struct uploads_job, ask);
     (void)owner;
 
-    if (ask->op == FILESERVICE_FETCH)
+    if (ask->op == FILE_SERVICE_FETCH)
         uploads_fetched(ask->rc, job);
     else
         uploads_end(job, ask->rc == ERR_EXISTS ? ERR_EXISTS : 0);
 }
 
-static void uploads_ask_cluster(struct uploads_job *job, enum fileservice_op op)
+static void uploads_ask_cluster(struct uploads_job *job, enum file_service_op op)
 {
-    job->ask = (struct fileservice_ask){.home = job->uploads->pulls.loop,
-                                        .op = op,
-                                        .label = job->label,
-                                        .answered = uploads_cluster_answered};
-    memcpy(job->ask.id, job->id, FILESTORE_ID_SIZE);
-    fileservice_ask(job->uploads->place->fileservice, &job->ask);
+    job->ask = (struct file_service_ask){.home = job->uploads->pulls.loop,
+                                         .op = op,
+                                         .label = job->label,
+                                         .answered = uploads_cluster_answered};
+    memcpy(job->ask.id, job->id, FILE_STORE_ID_SIZE);
+    file_service_ask(job->uploads->place->file_service, &job->ask);
 }
 
 static void uploads_look_further(struct uploads_job *job)
@@ -206,15 +207,15 @@ static void uploads_look_further(struct uploads_job *job)
     const uint64_t caller = job->call->caller.node_id;
     int rc = job->fetch_rc < 0 ? job->fetch_rc : ERR_NOT_FOUND;
 
-    if (job->looked == UPLOADS_THIS_NODE && uploads->place->fileservice) {
+    if (job->looked == UPLOADS_THIS_NODE && uploads->place->file_service) {
         job->looked = UPLOADS_THIS_CLUSTER;
-        uploads_ask_cluster(job, FILESERVICE_FETCH);
+        uploads_ask_cluster(job, FILE_SERVICE_FETCH);
         return;
     }
     if (job->looked != UPLOADS_CALLER && job->is_copy) {
         job->looked = UPLOADS_CALLER;
-        rc = filepull_start(&uploads->pulls, span_text(job->id), &caller, 1, uploads_fetched,
-                            job);
+        rc = file_pull_start(&uploads->pulls, span_text(job->id), &caller, 1, uploads_fetched,
+                             job);
     }
     if (rc < 0)
         uploads_end(job, rc);
@@ -227,10 +228,10 @@ static void uploads_opened(uv_work_t *work, int status)
 
     if (job->rc == ERR_NOT_FOUND)
         uploads_look_further(job);
-    else if (job->rc == 0 && job->is_copy && !filestore_is_same(&job->label, &job->wanted))
+    else if (job->rc == 0 && job->is_copy && !file_store_is_same(&job->label, &job->wanted))
         uploads_end(job, ERR_EXISTS);
-    else if (job->rc == 0 && job->is_copy && job->uploads->place->fileservice)
-        uploads_ask_cluster(job, FILESERVICE_SHARE);
+    else if (job->rc == 0 && job->is_copy && job->uploads->place->file_service)
+        uploads_ask_cluster(job, FILE_SERVICE_SHARE);
     else
         uploads_end(job, job->rc);
 }
@@ -282,15 +283,15 @@ void peering_uploads_handle(struct peering_uploads *uploads, struct rpc_call *ca
     const Link__FileRequest *read = job.is_copy ? NULL : (const Link__FileRequest *)request;
     const char *id = label ? label->id : read->id;
 
-    if (!filestore_is_id(span_text(id)) ||
-        (label && fileservice_label(label, &job.wanted) < 0)) {
+    if (!file_store_is_id(span_text(id)) ||
+        (label && file_service_label(label, &job.wanted) < 0)) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the file's id or label is invalid");
     } else if (uploads->job_count == PEERING_UPLOADS_JOBS_MAX) {
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, NULL, "too many transfers");
     } else {
         struct uploads_job *started = mem_zeroed(1, sizeof(*started));
-        memcpy(job.id, id, FILESTORE_ID_SIZE);
+        memcpy(job.id, id, FILE_STORE_ID_SIZE);
         job.offset = read ? read->offset : 0;
         *started = job;
         uploads->job_count++;

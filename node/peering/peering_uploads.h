@@ -9,7 +9,7 @@
  * Threads: the worker that has the peering listener. */
 #pragma once
 
-#include "cluster/transfer/filepull.h"
+#include "cluster/transfer/file_pull.h"
 #include "node/peering/peering_calls.h"
 #include "node/xmpp/web/upload_peers.h"
 
@@ -22,7 +22,7 @@ enum { PEERING_UPLOADS_JOBS_MAX = 256 }; /* calls of peers in progress */
 struct rpc_call;
 
 struct peering_uploads {
-    struct filepull_shared pulls;
+    struct file_pull_shared pulls;
     struct peering_calls calls;
     const struct upload_config *place;
     size_t job_count;

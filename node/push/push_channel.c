@@ -119,14 +119,14 @@ static void push_channel_keep_bearer(struct push_channel *c, const char *bearer,
     c->expires_ms = c->bearer_ms + valid_ms;
 }
 
-static void push_channel_logged_in(const struct webclient_response *response, void *arg)
+static void push_channel_logged_in(const struct http_client_response *response, void *arg)
 {
     enum { USED_MS_PER_S = 900 }; /* renewed after 90% of its lifetime */
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct push_channel *c = arg;
 
     c->is_logging_in = false;
-    if (response->outcome == WEBCLIENT_CANCELLED)
+    if (response->outcome == HTTP_CLIENT_CANCELLED)
         return;
     const struct push_provider_result result = push_provider_read_login(response, &arena);
     if (result.bearer)
@@ -141,7 +141,7 @@ static void push_channel_unblocked(struct wheel_timer *timer, void *arg)
     struct push_channel *c = arg;
     (void)timer;
     if (c->is_client_stale && c->requests == 0 && !c->is_logging_in) {
-        webclient_free(STEAL(c->client));
+        http_client_free(STEAL(c->client));
         c->is_client_stale = false;
     }
     c->changed(c);
@@ -158,7 +158,7 @@ static void push_channel_log_in(struct push_channel *c,
                                 const Presenced__Admin__V1__PushApp *app)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    struct webclient_request request;
+    struct http_client_request request;
     const char *bearer = push_provider_log_in(app, wallclock_us() / 1000000, &arena, &request);
 
     if (bearer) {
@@ -166,7 +166,7 @@ static void push_channel_log_in(struct push_channel *c,
     } else if (request.url) {
         c->is_logging_in = true;
         request.proxy = outbound_proxy_read(im_view(c->worker->im), &arena);
-        webclient_send(c->client, &request, push_channel_logged_in, c);
+        http_client_send(c->client, &request, push_channel_logged_in, c);
     } else {
         push_channel_report(c, "the key cannot sign");
         push_channel_back_off(c, 0);
@@ -190,8 +190,8 @@ const char *push_channel_acquire(struct push_channel *c,
         return NULL;
     }
     if (!c->client) {
-        c->client = webclient_new(c->worker->loop);
-        webclient_limit_connections(c->client, PUSH_CHANNEL_CONNECTIONS_MAX);
+        c->client = http_client_new(c->worker->loop);
+        http_client_limit_connections(c->client, PUSH_CHANNEL_CONNECTIONS_MAX);
     }
     if (now_ms >= c->blocked_ms && now_ms >= c->expires_ms)
         push_channel_log_in(c, app);

@@ -27,7 +27,7 @@ enum {
 /* Initialize worker, name and changed; zero the rest. */
 struct push_channel {
     struct im_worker *worker;
-    struct webclient *client;
+    struct http_client *client;
     void (*changed)(struct push_channel *channel); /* it may be able to send again */
     struct strbuf name;                            /* of the app */
     struct push_target *first, *last;              /* targets waiting to send */

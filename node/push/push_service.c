@@ -202,7 +202,7 @@ static uint64_t notify_back_off(struct push_target *t,
     return asked_ms > t->backoff_ms ? asked_ms : t->backoff_ms;
 }
 
-static void notify_responded(const struct webclient_response *response, void *arg)
+static void notify_responded(const struct http_client_response *response, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct push_target *t = arg;
@@ -210,7 +210,7 @@ static void notify_responded(const struct webclient_response *response, void *ar
     struct push_channel *channel = t->channel;
 
     channel->requests--;
-    if (response->outcome == WEBCLIENT_CANCELLED)
+    if (response->outcome == HTTP_CLIENT_CANCELLED)
         return;
     const struct push_provider_result result =
         push_provider_read_response(t->is_apns, response, &arena);
@@ -248,13 +248,13 @@ static void notify_request(struct push_target *t, const Presenced__Admin__V1__Pu
         .alert_text = notify_alert(s, entry),
         .ttl_s = notify_is_call(entry) ? PUSH_SERVICE_CALL_TTL_S : PUSH_SERVICE_TTL_S,
         .now_s = wallclock_us() / 1000000};
-    struct webclient_request request = push_provider_request(app, bearer, &message, arena);
+    struct http_client_request request = push_provider_request(app, bearer, &message, arena);
     request.proxy = outbound_proxy_read(notify_view(s), arena);
     t->is_apns = push_provider_is_apns(app);
     t->is_busy = device->pushed_us + NOTIFY_BUSY_US > wallclock_us();
     t->sent_ms = im_worker_now_ms(s->worker);
     t->channel->requests++;
-    webclient_send(t->channel->client, &request, notify_responded, t);
+    http_client_send(t->channel->client, &request, notify_responded, t);
 }
 
 static void notify_run_channel(struct push_channel *c)
@@ -404,7 +404,7 @@ void push_service_close(struct push_service *s)
         wheel_cancel(wheel, &((struct push_target *)value)->timer);
     for (size_t at = 0; hashmap_next(&s->channels, &at, NULL, &value);) {
         struct push_channel *c = value;
-        webclient_free(STEAL(c->client));
+        http_client_free(STEAL(c->client));
         wheel_cancel(wheel, &c->timer);
     }
 }

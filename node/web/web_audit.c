@@ -13,7 +13,7 @@ struct rpc_caller web_audit_caller(struct httpd_request *request, const char *ti
 {
     struct rpc_caller caller = {.role = RPC_ROLE_ANYONE};
     const struct http_params_authorization given = http_params_authorization_parse(
-        httpmsg_find(&request->message, "authorization"), &request->message.arena);
+        http_msg_find(&request->message, "authorization"), &request->message.arena);
 
     (void)snprintf(
         caller.name, sizeof(caller.name), "%s %.*s", title,

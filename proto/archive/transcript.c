@@ -21,7 +21,7 @@ static void transcript_replace(struct span text, const char *also, const char *b
 {
     while (text.size > 0) {
         uint32_t c = 0;
-        const size_t size = utf8char_size(text, &c);
+        const size_t size = utf8_char_size(text, &c);
         if (size > 0 && transcript_is_printable(c) && !(size == 1 && strchr(also, (int)c)))
             strbuf_add(out, span_first(text, size));
         else

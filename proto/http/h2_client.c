@@ -23,7 +23,7 @@ struct h2_request {
     void *arg;
     int32_t id;
     bool is_whole; /* the response is complete */
-    struct httpmsg answer;
+    struct http_msg answer;
     struct h2_transfer body;
 };
 
@@ -43,7 +43,7 @@ static void h2_client_end(struct h2_request *r, int rc)
     if (r->events)
         r->events->ended(r, &r->answer, rc, r->arg);
     LIST_REMOVE(r, entry);
-    httpmsg_done(&r->answer);
+    http_msg_done(&r->answer);
     h2_transfer_done(&r->body);
     free(r);
 }
@@ -59,7 +59,7 @@ static int h2_client_on_field(nghttp2_session *session, const nghttp2_frame *fra
     if (!r)
         return 0;
     const int rc =
-        httpmsg_add(&r->answer, span_of(name, name_size), span_of(value, value_size));
+        http_msg_add(&r->answer, span_of(name, name_size), span_of(value, value_size));
     return rc < 0 ? NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE : 0;
 }
 
@@ -126,7 +126,7 @@ struct h2_client *h2_client_new(const struct h2_client_events *events)
     const nghttp2_settings_entry settings[] = {
         {NGHTTP2_SETTINGS_ENABLE_PUSH, 0},
         {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, H2_CLIENT_WINDOW},
-        {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, HTTPMSG_HEAD_MAX},
+        {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, HTTP_MSG_HEAD_MAX},
     };
     (void)nghttp2_submit_settings(c->session, NGHTTP2_FLAG_NONE, settings, 3);
     (void)nghttp2_session_set_local_window_size(c->session, NGHTTP2_FLAG_NONE, 0,
@@ -176,7 +176,7 @@ void h2_client_ping(struct h2_client *c)
 
 /* ---- Requests ------------------------------------------------------------------------- */
 
-struct h2_request *h2_client_request(struct h2_client *c, const struct httpmsg_field *fields,
+struct h2_request *h2_client_request(struct h2_client *c, const struct http_msg_field *fields,
                                      size_t count, const struct h2_request_events *events,
                                      void *arg)
 {

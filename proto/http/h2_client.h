@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 #include "base/util/strbuf.h"
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 
 struct h2_client;  /* opaque */
 struct h2_request; /* opaque */
@@ -37,7 +37,7 @@ struct h2_request_events {
     /* The request ended and r is freed. rc 0: the response is complete; its fields are the
      * headers, including ":status", and the trailers. ERR_PROTOCOL: the server aborted it.
      * ERR_CLOSED: the connection ended first. */
-    void (*ended)(struct h2_request *r, const struct httpmsg *answer, int rc, void *arg);
+    void (*ended)(struct h2_request *r, const struct http_msg *answer, int rc, void *arg);
 };
 
 /* events is copied. Queues our preface and SETTINGS. */
@@ -62,7 +62,7 @@ void h2_client_ping(struct h2_client *c);
 /* Begins a request; fields include ":method", ":scheme", ":path" and ":authority" (copied, at
  * most H2_CLIENT_FIELDS_MAX). Send its body with h2_client_send() and end it with
  * h2_client_finish(). Returns NULL if this connection takes no more requests; open another. */
-struct h2_request *h2_client_request(struct h2_client *c, const struct httpmsg_field *fields,
+struct h2_request *h2_client_request(struct h2_client *c, const struct http_msg_field *fields,
                                      size_t count, const struct h2_request_events *events,
                                      void *arg);
 void h2_client_send(struct h2_request *r, struct span bytes);

@@ -13,7 +13,7 @@
 
 struct h2_session {
     nghttp2_session *session;
-    struct httpmsg_events events;
+    struct http_msg_events events;
     size_t body_max;
     size_t bodies_size; /* of all open requests */
     size_t stream_count;
@@ -51,7 +51,7 @@ static void h2_stream_free(struct h2_stream *t)
     LIST_REMOVE(t, entry);
     s->stream_count--;
     s->bodies_size -= t->exchange.request.body.size;
-    httpmsg_done(&t->exchange.request);
+    http_msg_done(&t->exchange.request);
     h2_transfer_done(&t->output);
     free(t);
 }
@@ -66,7 +66,7 @@ static void h2_session_wrote(struct h2_session *s)
 
 enum { ANSWER_FIELDS_MAX = 16 };
 
-static void h2_respond(struct h2_stream *t, int status, const struct httpmsg_field *fields,
+static void h2_respond(struct h2_stream *t, int status, const struct http_msg_field *fields,
                        size_t count)
 {
     assert(count < ANSWER_FIELDS_MAX);
@@ -82,14 +82,14 @@ static void h2_respond(struct h2_stream *t, int status, const struct httpmsg_fie
     h2_session_wrote(t->session);
 }
 
-static void h2_head(struct http_exchange *x, int status, const struct httpmsg_field *fields,
+static void h2_head(struct http_exchange *x, int status, const struct http_msg_field *fields,
                     size_t count)
 {
     h2_respond(h2_stream_of(x), status, fields, count);
 }
 
 static void h2_head_only(struct http_exchange *x, int status,
-                         const struct httpmsg_field *fields, size_t count)
+                         const struct http_msg_field *fields, size_t count)
 {
     x->is_head_sent = true;
     h2_stream_of(x)->is_ended = true;
@@ -109,7 +109,7 @@ static void h2_body(struct http_exchange *x, struct span bytes)
     h2_continue(t);
 }
 
-static void h2_end(struct http_exchange *x, const struct httpmsg_field *trailers, size_t count)
+static void h2_end(struct http_exchange *x, const struct http_msg_field *trailers, size_t count)
 {
     struct h2_stream *t = h2_stream_of(x);
     h2_transfer_end(&t->output, trailers, count);
@@ -187,13 +187,13 @@ static int h2_on_field(nghttp2_session *session, const nghttp2_frame *frame,
     struct h2_stream *t = h2_stream_find(session, frame->hd.stream_id);
     if (!t || t->is_requested || frame->headers.cat != NGHTTP2_HCAT_REQUEST)
         return 0; /* trailers are dropped */
-    struct httpmsg *m = &t->exchange.request;
+    struct http_msg *m = &t->exchange.request;
     const struct span n = span_of(name, name_size), v = span_of(value, value_size);
     int rc;
     if (span_is(n, ":path"))
-        rc = httpmsg_set_target(m, v);
+        rc = http_msg_set_target(m, v);
     else
-        rc = httpmsg_add(m, n, v);
+        rc = http_msg_add(m, n, v);
     return rc < 0 ? NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE : 0;
 }
 
@@ -225,18 +225,18 @@ static int h2_on_body(nghttp2_session *session, uint8_t flags, int32_t id, const
         h2_refuse_body(t);
         return 0;
     }
-    httpmsg_add_body(&t->exchange.request, span_of(bytes, size));
+    http_msg_add_body(&t->exchange.request, span_of(bytes, size));
     s->bodies_size += size;
     return 0;
 }
 
 static void h2_on_head(struct h2_session *s, struct h2_stream *t)
 {
-    struct httpmsg *m = &t->exchange.request;
-    m->method = httpmsg_find(m, ":method");
-    m->authority = httpmsg_find(m, ":authority");
+    struct http_msg *m = &t->exchange.request;
+    m->method = http_msg_find(m, ":method");
+    m->authority = http_msg_find(m, ":authority");
     if (span_is_none(m->authority))
-        m->authority = httpmsg_find(m, "host");
+        m->authority = http_msg_find(m, "host");
     if (t->is_whole || !s->events.opened)
         return;
     t->is_requested = true; /* opened() may end the exchange */
@@ -316,7 +316,7 @@ static nghttp2_session *h2_session_make(struct h2_session *s)
     return session;
 }
 
-struct h2_session *h2_session_new(size_t body_max, const struct httpmsg_events *events)
+struct h2_session *h2_session_new(size_t body_max, const struct http_msg_events *events)
 {
     struct h2_session *s = mem_zeroed(1, sizeof(*s));
     s->body_max = body_max;
@@ -325,7 +325,7 @@ struct h2_session *h2_session_new(size_t body_max, const struct httpmsg_events *
     const nghttp2_settings_entry settings[] = {
         {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, H2_SESSION_STREAMS_MAX},
         {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, H2_SESSION_WINDOW},
-        {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, HTTPMSG_HEAD_MAX},
+        {NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, HTTP_MSG_HEAD_MAX},
     };
     (void)nghttp2_submit_settings(s->session, NGHTTP2_FLAG_NONE, settings, 3);
     (void)nghttp2_session_set_local_window_size(s->session, NGHTTP2_FLAG_NONE, 0,

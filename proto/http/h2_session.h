@@ -6,14 +6,14 @@
  * where that suffices; otherwise the connection ends.
  *
  * Single-threaded, no I/O. Event callbacks may call only the response functions of
- * httpmsg.h. */
+ * http_msg.h. */
 #pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 
 #include "base/util/strbuf.h"
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 
 struct h2_session;
 
@@ -24,7 +24,7 @@ enum {
 };
 
 /* body_max: bytes of a request's body. events is copied. Queues our SETTINGS. */
-struct h2_session *h2_session_new(size_t body_max, const struct httpmsg_events *events);
+struct h2_session *h2_session_new(size_t body_max, const struct http_msg_events *events);
 
 /* Cancels open requests. Accepts NULL. */
 void h2_session_free(struct h2_session *s);

@@ -80,7 +80,7 @@ void h2_transfer_add(struct h2_transfer *t, struct span bytes)
     strbuf_add(&t->bytes, bytes);
 }
 
-void h2_transfer_end(struct h2_transfer *t, const struct httpmsg_field *trailers, size_t count)
+void h2_transfer_end(struct h2_transfer *t, const struct http_msg_field *trailers, size_t count)
 {
     assert(count <= H2_TRANSFER_TRAILERS_MAX);
     for (size_t i = 0; i < count; i++) {

@@ -7,7 +7,7 @@
 #include <stdbool.h>
 
 #include "base/util/strbuf.h"
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 
 enum {
     H2_TRANSFER_TRAILERS_MAX = 8,
@@ -31,7 +31,8 @@ void h2_transfer_done(struct h2_transfer *t);
 nghttp2_data_provider h2_transfer_provider(struct h2_transfer *t);
 
 void h2_transfer_add(struct h2_transfer *t, struct span bytes);
-void h2_transfer_end(struct h2_transfer *t, const struct httpmsg_field *trailers, size_t count);
+void h2_transfer_end(struct h2_transfer *t, const struct http_msg_field *trailers,
+                     size_t count);
 
 /* Resumes the stream if nghttp2 is waiting for data. */
 void h2_transfer_continue(struct h2_transfer *t, nghttp2_session *session, int32_t id);

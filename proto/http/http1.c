@@ -20,7 +20,7 @@ enum http1_phase { PHASE_HEAD, PHASE_BODY, PHASE_SERVING, PHASE_DONE, PHASE_SWIT
 
 struct http1 {
     struct http_exchange exchange;
-    struct httpmsg_events events;
+    struct http_msg_events events;
     size_t body_max;
     llhttp_t parser;
     llhttp_settings_t settings;
@@ -53,7 +53,7 @@ static int http1_flush_field(struct http1 *h)
 {
     int rc = 0;
     if (h->name.size > 0)
-        rc = httpmsg_add(&h->exchange.request, strbuf_span(&h->name), strbuf_span(&h->value));
+        rc = http_msg_add(&h->exchange.request, strbuf_span(&h->name), strbuf_span(&h->value));
     strbuf_clear(&h->name);
     strbuf_clear(&h->value);
     h->is_value = false;
@@ -119,26 +119,27 @@ static const char *http1_method(const llhttp_t *parser)
  * 0. */
 static int http1_judge(struct http1 *h, const llhttp_t *parser)
 {
-    struct httpmsg *m = &h->exchange.request;
+    struct http_msg *m = &h->exchange.request;
     if (parser->http_major != 1 || parser->http_minor > 1)
         return 505;
     const char *method = http1_method(parser);
     if (!method)
         return 501;
     m->method = span_text(method);
-    if (httpmsg_set_target(m, strbuf_span(&h->target)) < 0)
+    if (http_msg_set_target(m, strbuf_span(&h->target)) < 0)
         return 400;
-    if (httpmsg_count(m, "host") > 1 || (parser->http_minor == 1 && !httpmsg_count(m, "host")))
+    if (http_msg_count(m, "host") > 1 ||
+        (parser->http_minor == 1 && !http_msg_count(m, "host")))
         return 400; /* RFC 9112, 3.2 */
-    m->authority = httpmsg_find(m, "host");
+    m->authority = http_msg_find(m, "host");
 
-    const size_t codings = httpmsg_count(m, "transfer-encoding");
+    const size_t codings = http_msg_count(m, "transfer-encoding");
     if (codings > 1 || (codings && parser->http_minor == 0))
         return 400;
-    const struct span coding = httpmsg_find(m, "transfer-encoding");
+    const struct span coding = http_msg_find(m, "transfer-encoding");
     if (codings && (coding.size != 7 || strncasecmp(coding.ptr, "chunked", 7) != 0))
         return 501;
-    if (httpmsg_count(m, "content-length") > 1)
+    if (http_msg_count(m, "content-length") > 1)
         return 400;
     h->is_too_big = !codings && parser->content_length > h->body_max;
     return 0;
@@ -156,7 +157,7 @@ static int http1_on_head(llhttp_t *parser)
     h->is_head_done = true;
     h->exchange.version = 10 + parser->http_minor;
     h->is_continue_due = parser->http_minor == 1 &&
-                         span_is(httpmsg_find(&h->exchange.request, "expect"), "100-continue");
+                         span_is(http_msg_find(&h->exchange.request, "expect"), "100-continue");
     return 0;
 }
 
@@ -173,7 +174,7 @@ static int http1_on_body(llhttp_t *parser, const char *at, size_t size)
         h->refusal = 413;
         return -1;
     }
-    httpmsg_add_body(&h->exchange.request, span_of(at, size));
+    http_msg_add_body(&h->exchange.request, span_of(at, size));
     return 0;
 }
 
@@ -199,7 +200,7 @@ static bool http1_has_length(int status)
 static void http1_write_head(struct http1 *h, struct span length)
 {
     strbuf_printf(&h->out, "HTTP/1.1 %d %s\r\n", h->answer_status,
-                  httpmsg_reason(h->answer_status));
+                  http_msg_reason(h->answer_status));
     strbuf_add(&h->out, strbuf_span(&h->answer_head));
     if (length.size)
         strbuf_printf(&h->out, "content-length: %.*s\r\n", SPAN_ARG(length));
@@ -208,7 +209,7 @@ static void http1_write_head(struct http1 *h, struct span length)
     strbuf_add(&h->out, SPAN("\r\n"));
 }
 
-static void http1_head(struct http_exchange *x, int status, const struct httpmsg_field *fields,
+static void http1_head(struct http_exchange *x, int status, const struct http_msg_field *fields,
                        size_t count)
 {
     struct http1 *h = http1_of(x);
@@ -264,7 +265,7 @@ static enum http1_phase http1_write_answer(struct http1 *h)
     return h->is_keep_alive ? PHASE_HEAD : PHASE_DONE;
 }
 
-static void http1_end(struct http_exchange *x, const struct httpmsg_field *trailers,
+static void http1_end(struct http_exchange *x, const struct http_msg_field *trailers,
                       size_t count)
 {
     struct http1 *h = http1_of(x);
@@ -272,7 +273,7 @@ static void http1_end(struct http_exchange *x, const struct httpmsg_field *trail
     (void)count;
     h->phase = http1_write_answer(h);
     h->is_cancellable = false;
-    httpmsg_done(&x->request);
+    http_msg_done(&x->request);
     if (h->is_receiving)
         return; /* the loop in http1_receive() continues */
     if (h->phase == PHASE_HEAD)
@@ -304,7 +305,7 @@ static const struct http_exchange_ops http1_ops = {.head = http1_head,
 static int http1_refuse(struct http1 *h, int status)
 {
     strbuf_printf(&h->out, "HTTP/1.1 %d %s\r\ncontent-length: 0\r\nconnection: close\r\n\r\n",
-                  status, httpmsg_reason(status));
+                  status, http_msg_reason(status));
     h->phase = PHASE_DONE;
     return status == 413 || status == 431 ? ERR_TOO_BIG : ERR_PROTOCOL;
 }
@@ -318,7 +319,7 @@ static int http1_scan(struct span in)
     size_t line = 0, lines = 0;
     for (size_t i = 0; i < in.size; i++) {
         const char c = in.ptr[i];
-        if (i >= HTTPMSG_HEAD_MAX)
+        if (i >= HTTP_MSG_HEAD_MAX)
             return -431;
         if (c == '\0' || (c == '\n' && (i == 0 || in.ptr[i - 1] != '\r')))
             return -400;
@@ -330,7 +331,7 @@ static int http1_scan(struct span in)
             continue;
         if (i - line == 1)
             return (int)i + 1;
-        if (++lines > HTTPMSG_FIELDS_MAX + 1)
+        if (++lines > HTTP_MSG_FIELDS_MAX + 1)
             return -431;
         line = i + 1;
     }
@@ -349,7 +350,7 @@ static void http1_begin(struct http1 *h)
     strbuf_clear(&h->value);
     strbuf_clear(&h->answer_head);
     strbuf_clear(&h->answer_body);
-    httpmsg_done(&h->exchange.request);
+    http_msg_done(&h->exchange.request);
     h->exchange.user = NULL;
     h->exchange.is_head_sent = false;
     h->refusal = 0;
@@ -448,7 +449,7 @@ static void http1_next(struct http1 *h)
     (void)http1_read(h); /* an error leaves its response and PHASE_DONE */
 }
 
-struct http1 *http1_new(size_t body_max, const struct httpmsg_events *events)
+struct http1 *http1_new(size_t body_max, const struct http_msg_events *events)
 {
     struct http1 *h = mem_zeroed(1, sizeof(*h));
     h->body_max = body_max;
@@ -470,7 +471,7 @@ void http1_free(struct http1 *h)
         return;
     if (h->is_cancellable)
         h->events.cancelled(&h->exchange, h->events.arg);
-    httpmsg_done(&h->exchange.request);
+    http_msg_done(&h->exchange.request);
     strbuf_done(&h->in);
     strbuf_done(&h->out);
     strbuf_done(&h->target);
@@ -485,7 +486,7 @@ int http1_receive(struct http1 *h, struct span bytes)
 {
     if (h->phase == PHASE_DONE)
         return 0; /* discard input after the last response */
-    if (h->in.size + bytes.size > HTTPMSG_HEAD_MAX + h->body_max + INPUT_SLACK)
+    if (h->in.size + bytes.size > HTTP_MSG_HEAD_MAX + h->body_max + INPUT_SLACK)
         return ERR_TOO_BIG;
     strbuf_add(&h->in, bytes);
     return http1_read(h);

@@ -19,12 +19,12 @@
 #include <stddef.h>
 
 #include "base/util/strbuf.h"
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 
 struct http1;
 
 /* body_max: bytes of a request's body. events is copied. */
-struct http1 *http1_new(size_t body_max, const struct httpmsg_events *events);
+struct http1 *http1_new(size_t body_max, const struct http_msg_events *events);
 
 /* Cancels an open request. Accepts NULL. */
 void http1_free(struct http1 *h);

@@ -7,7 +7,7 @@
 
 struct http_conn {
     size_t body_max;
-    struct httpmsg_events events;
+    struct http_msg_events events;
     struct http1 *http1;
     struct h2_session *h2;
     bool is_shut;
@@ -19,14 +19,14 @@ static void http_conn_choose(struct http_conn *c, bool is_h2)
     if (is_h2) {
         c->h2 = h2_session_new(c->body_max, &c->events);
     } else {
-        struct httpmsg_events whole = c->events; /* handlers stream bodies only over HTTP/2 */
+        struct http_msg_events whole = c->events; /* handlers stream bodies only over HTTP/2 */
         whole.opened = NULL;
         c->http1 = http1_new(c->body_max, &whole);
     }
 }
 
 struct http_conn *http_conn_new(size_t body_max, struct span alpn,
-                                const struct httpmsg_events *events)
+                                const struct http_msg_events *events)
 {
     struct http_conn *c = mem_zeroed(1, sizeof(*c));
     c->body_max = body_max;

@@ -2,7 +2,7 @@
 /* Server side of one HTTP/1.1 or HTTP/2 connection: bytes in, bytes out.
  *
  * ALPN selects the version under TLS; without TLS the HTTP/2 client preface does ("PRI *
- * HTTP/2.0…", RFC 9113, 3.4). Both versions call the same handler (httpmsg.h).
+ * HTTP/2.0…", RFC 9113, 3.4). Both versions call the same handler (http_msg.h).
  *
  * Single-threaded, no I/O. The owner feeds received bytes. It fetches and sends output after
  * `wrote`, after http_conn_receive() and when the transport has drained. */
@@ -12,14 +12,14 @@
 #include <stddef.h>
 
 #include "base/util/strbuf.h"
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 
 struct http_conn;
 
 /* body_max: bytes of a request's body. alpn: the negotiated protocol, or SPAN_NONE. events is
  * copied. */
 struct http_conn *http_conn_new(size_t body_max, struct span alpn,
-                                const struct httpmsg_events *events);
+                                const struct http_msg_events *events);
 
 /* Cancels open requests. Accepts NULL. */
 void http_conn_free(struct http_conn *c);

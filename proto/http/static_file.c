@@ -24,12 +24,12 @@ static bool static_file_accepts_gzip(struct span codings)
 struct span static_file_begin(struct http_exchange *x, const struct static_file *file,
                               struct span policy)
 {
-    const struct httpmsg *m = &x->request;
-    const bool is_cached = span_is(httpmsg_find(m, "if-none-match"), file->etag);
-    const bool is_gzip = static_file_accepts_gzip(httpmsg_find(m, "accept-encoding"));
+    const struct http_msg *m = &x->request;
+    const bool is_cached = span_is(http_msg_find(m, "if-none-match"), file->etag);
+    const bool is_gzip = static_file_accepts_gzip(http_msg_find(m, "accept-encoding"));
     const struct span body = is_gzip ? file->gzip : file->body;
     char digits[DECIMAL_SIZE];
-    const struct httpmsg_field fields[] = {
+    const struct http_msg_field fields[] = {
         {SPAN("content-type"), span_text(file->type)},
         {SPAN("content-length"), decimal_write(body.size, digits)},
         {SPAN("etag"), span_text(file->etag)},
@@ -39,7 +39,7 @@ struct span static_file_begin(struct http_exchange *x, const struct static_file 
         {SPAN("x-content-type-options"), SPAN("nosniff")},
         {SPAN("referrer-policy"), SPAN("same-origin")},
         {SPAN("content-encoding"), SPAN("gzip")}}; /* must be last */
-    httpmsg_head(x, is_cached ? 304 : 200, fields,
-                 sizeof(fields) / sizeof(fields[0]) - (is_gzip ? 0 : 1));
+    http_msg_head(x, is_cached ? 304 : 200, fields,
+                  sizeof(fields) / sizeof(fields[0]) - (is_gzip ? 0 : 1));
     return is_cached || span_is(m->method, "HEAD") ? SPAN("") : body;
 }

@@ -3,7 +3,7 @@
  * console and the web client. Browsers cache them and revalidate by entity tag. Pure. */
 #pragma once
 
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 
 struct static_file {
     const char *path, *type;

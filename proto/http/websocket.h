@@ -15,7 +15,7 @@
 #include <stdint.h>
 
 #include "base/util/strbuf.h"
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 
 enum { WEBSOCKET_CONTROL_MAX = 125 }; /* bytes in a ping, pong or close */
 
@@ -76,5 +76,5 @@ void websocket_close(struct strbuf *out, enum websocket_code code);
 
 /* Validates an opening handshake for a subprotocol (RFC 6455, 4.2.1). Returns 0 and the value
  * for Sec-WebSocket-Accept, or an HTTP error status. */
-int websocket_greet(const struct httpmsg *request, const char *protocol,
+int websocket_greet(const struct http_msg *request, const char *protocol,
                     struct strbuf *ret_accept);

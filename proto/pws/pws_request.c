@@ -212,7 +212,7 @@ static enum pws_error pws_read_soap_presence(struct pws_input *in)
     return PWS_OK;
 }
 
-enum pws_error pws_request_read_soap(struct httpmsg *m, struct pws_request *ret_request)
+enum pws_error pws_request_read_soap(struct http_msg *m, struct pws_request *ret_request)
 {
     struct pws_request *r = ret_request;
     struct soap_envelope envelope;
@@ -297,7 +297,7 @@ static bool pws_match_path(struct span pattern, struct span path, struct arena *
     return pattern.size == 0 && path.size == 0;
 }
 
-static enum pws_error pws_read_body(const struct httpmsg *m,
+static enum pws_error pws_read_body(const struct http_msg *m,
                                     const struct pws_resource *resource, struct pws_input *in)
 {
     struct span body = strbuf_span(&m->body);
@@ -313,7 +313,7 @@ static enum pws_error pws_read_body(const struct httpmsg *m,
     return xml_node_is(in->body, resource->root, NULL) ? PWS_OK : PWS_BAD_ROOT;
 }
 
-enum pws_error pws_request_read_rest(struct httpmsg *m, struct span path,
+enum pws_error pws_request_read_rest(struct http_msg *m, struct span path,
                                      struct pws_request *ret_request)
 {
     struct pws_request *r = ret_request;
@@ -327,7 +327,7 @@ enum pws_error pws_request_read_rest(struct httpmsg *m, struct span path,
                                   resource->method ? resource->operation : PWS_OPERATIONS};
     if (!resource->method)
         return PWS_OK;
-    r->key = httpmsg_find(m, "presence-session-key");
+    r->key = http_msg_find(m, "presence-session-key");
     r->user = parts.user;
     r->is_forced = span_is(m->method, "PUT");
     r->is_rich = span_is(parts.type, "rich");
@@ -341,8 +341,8 @@ enum pws_error pws_request_read_rest(struct httpmsg *m, struct span path,
     struct pws_input in = {.request = r,
                            .arena = &m->arena,
                            .id = parts.id,
-                           .expiry = httpmsg_find(m, "presence-expiry"),
-                           .override = httpmsg_find(m, "presence-override")};
+                           .expiry = http_msg_find(m, "presence-expiry"),
+                           .override = http_msg_find(m, "presence-override")};
     const enum pws_error error = pws_read_body(m, resource, &in);
     return error ? error : pws_read_parameters(&in);
 }

@@ -3,7 +3,7 @@
  * needs no state. Elements are matched by name in any namespace and order. Pure. */
 #pragma once
 
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 #include "proto/pws/pws_pidf.h"
 #include "proto/soap/soap_envelope.h"
 
@@ -51,9 +51,9 @@ struct pws_request {
 };
 
 /* path: what follows PWS_REQUEST_PATH and a slash. Both return PWS_OK or an error. */
-enum pws_error pws_request_read_rest(struct httpmsg *m, struct span path,
+enum pws_error pws_request_read_rest(struct http_msg *m, struct span path,
                                      struct pws_request *ret_request);
-enum pws_error pws_request_read_soap(struct httpmsg *m, struct pws_request *ret_request);
+enum pws_error pws_request_read_soap(struct http_msg *m, struct pws_request *ret_request);
 
 /* The SOAP operation, such as "registerEndPoint". */
 const char *pws_request_name(enum pws_operation operation);

@@ -14,10 +14,10 @@
 
 static void call_head(struct http_exchange *x)
 {
-    static const struct httpmsg_field fields[] = {
+    static const struct http_msg_field fields[] = {
         {{"content-type", 12}, {"application/grpc", 16}}};
     if (!x->is_head_sent)
-        httpmsg_head(x, 200, fields, 1);
+        http_msg_head(x, 200, fields, 1);
 }
 
 /* Sends the headers if needed, then the trailers. The exchange is invalid afterwards. */
@@ -31,21 +31,21 @@ static void call_answer(struct http_exchange *x, enum rpc_status status, const c
     rpc_status_escape(&text, span_text(message ? message : ""));
     rpc_status_escape(&next, span_text(hint ? hint : ""));
 
-    struct httpmsg_field fields[4] = {{SPAN("content-type"), SPAN("application/grpc")},
-                                      {SPAN("grpc-status"), span_text(code)}};
-    struct httpmsg_field *trailers = fields + 1;
+    struct http_msg_field fields[4] = {{SPAN("content-type"), SPAN("application/grpc")},
+                                       {SPAN("grpc-status"), span_text(code)}};
+    struct http_msg_field *trailers = fields + 1;
     size_t count = 1;
     if (text.size > 0)
-        trailers[count++] = (struct httpmsg_field){SPAN("grpc-message"), strbuf_span(&text)};
+        trailers[count++] = (struct http_msg_field){SPAN("grpc-message"), strbuf_span(&text)};
     if (next.size > 0)
-        trailers[count++] = (struct httpmsg_field){SPAN("presenced-hint"), strbuf_span(&next)};
+        trailers[count++] = (struct http_msg_field){SPAN("presenced-hint"), strbuf_span(&next)};
     if (!x->is_head_sent &&
         x->ops->head_only) { /* clients retry only Trailers-Only (gRFC A6) */
         x->ops->head_only(x, 200, fields, count + 1);
         return;
     }
     call_head(x);
-    httpmsg_end(x, trailers, count);
+    http_msg_end(x, trailers, count);
 }
 
 uint64_t rpc_call_timeout_parse(struct span text)
@@ -84,23 +84,24 @@ uint64_t rpc_call_timeout_parse(struct span text)
 /* Whether the request is gRPC. If not, answers it in plain HTTP. */
 static bool call_is_grpc(struct http_exchange *x)
 {
-    const struct httpmsg *m = &x->request;
-    const struct span type = httpmsg_find(m, "content-type");
+    const struct http_msg *m = &x->request;
+    const struct span type = http_msg_find(m, "content-type");
     const struct span kind = span_first(type, span_index(type, ';'));
     if (!span_is(m->method, "POST")) {
-        httpmsg_answer(x, 405, "text/plain", SPAN("gRPC methods require POST\n"));
+        http_msg_answer(x, 405, "text/plain", SPAN("gRPC methods require POST\n"));
         return false;
     }
     if (x->version != 20 ||
         (!span_is(kind, "application/grpc") && !span_is(kind, "application/grpc+proto"))) {
-        httpmsg_answer(x, 415, "text/plain", SPAN("this endpoint requires gRPC over HTTP/2\n"));
+        http_msg_answer(x, 415, "text/plain",
+                        SPAN("this endpoint requires gRPC over HTTP/2\n"));
         return false;
     }
     return true;
 }
 
 /* Unpacks the single message of a request. Returns NULL or an error text. */
-static const char *call_read(struct rpc_call *call, const struct httpmsg *m,
+static const char *call_read(struct rpc_call *call, const struct http_msg *m,
                              enum rpc_status *ret_status, ProtobufCMessage **ret_request)
 {
     struct cursor in = cursor_of(m->body.data, m->body.size);
@@ -160,10 +161,10 @@ static const struct rpc_method *call_admit(const struct rpc_host *host,
                                            const struct rpc_caller *caller,
                                            struct http_exchange *x)
 {
-    const struct httpmsg *m = &x->request;
+    const struct http_msg *m = &x->request;
     const struct rpc_method *method = rpc_table_find(host->table, m->path);
-    const struct span coding = httpmsg_find(m, "grpc-encoding");
-    if (!span_is(httpmsg_find(m, "te"), "trailers")) {
+    const struct span coding = http_msg_find(m, "grpc-encoding");
+    if (!span_is(http_msg_find(m, "te"), "trailers")) {
         call_answer(x, RPC_STATUS_INTERNAL, "the request lacks te: trailers", NULL);
     } else if (method ? !rpc_table_allows(method, caller->role)
                       : caller->role < RPC_ROLE_VIEWER) {
@@ -201,7 +202,7 @@ static struct rpc_call *call_new(const struct rpc_host *host, const struct rpc_c
     call->method = method;
     call->caller = *caller;
     call->exchange = x;
-    call->timeout_ms = rpc_call_timeout_parse(httpmsg_find(&x->request, "grpc-timeout"));
+    call->timeout_ms = rpc_call_timeout_parse(http_msg_find(&x->request, "grpc-timeout"));
     return call;
 }
 
@@ -268,7 +269,7 @@ void rpc_call_received(struct http_exchange *x, struct span bytes)
         return;
     /* Release the window at once, because a message may be larger than the window. The message
      * size limit bounds the buffered data. */
-    httpmsg_consumed(x, bytes.size);
+    http_msg_consumed(x, bytes.size);
     call->is_reading = true;
     rpc_frame_feed(&call->reader, span_is_none(bytes) ? SPAN("") : bytes);
     while (call_read_on(call, span_is_none(bytes)))
@@ -350,7 +351,7 @@ void rpc_call_send(struct rpc_call *call, const ProtobufCMessage *message)
     CLEANUP(strbuf_done) struct strbuf frame = {0};
     rpc_message_pack_frame(message, &frame);
     call_head(call->exchange);
-    httpmsg_body(call->exchange, strbuf_span(&frame));
+    http_msg_body(call->exchange, strbuf_span(&frame));
 }
 
 static void call_end(struct rpc_call *call, enum rpc_status status, const char *message,

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "base/util/arena.h"
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 #include "proto/rpc/rpc_frame.h"
 #include "proto/rpc/rpc_status.h"
 #include "proto/rpc/rpc_table.h"
@@ -76,15 +76,15 @@ void rpc_call_begin(const struct rpc_host *host, const struct rpc_caller *caller
 /* Resumes a call that the host delayed. */
 void rpc_call_continue(struct rpc_call *call);
 
-/* Call from httpmsg_events.opened: starts a client-streaming call and returns true. For other
+/* Call from http_msg_events.opened: starts a client-streaming call and returns true. For other
  * calls it returns false, and rpc_call_begin() follows when the request is complete. */
 bool rpc_call_open(const struct rpc_host *host, const struct rpc_caller *caller,
                    struct http_exchange *x);
 
-/* Call from httpmsg_events.received. */
+/* Call from http_msg_events.received. */
 void rpc_call_received(struct http_exchange *x, struct span bytes);
 
-/* Call from httpmsg_events.cancelled. Ignores an exchange that is not a gRPC call. */
+/* Call from http_msg_events.cancelled. Ignores an exchange that is not a gRPC call. */
 void rpc_call_cancelled(struct http_exchange *x);
 
 /* Call when the deadline has passed: answers the client now, while the handler continues. */

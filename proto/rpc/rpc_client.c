@@ -73,7 +73,7 @@ static void client_call_received(struct h2_request *r, struct span bytes, void *
         client_call_give_up(c, RPC_STATUS_INTERNAL, "cannot parse the response");
 }
 
-static void client_call_ended(struct h2_request *r, const struct httpmsg *answer, int rc,
+static void client_call_ended(struct h2_request *r, const struct http_msg *answer, int rc,
                               void *arg)
 {
     struct rpc_client *c = arg;
@@ -83,12 +83,12 @@ static void client_call_ended(struct h2_request *r, const struct httpmsg *answer
                         rc == ERR_CLOSED ? "the connection ended" : "the call was aborted");
         return;
     }
-    const int http = client_number(httpmsg_find(answer, ":status"));
-    const int told = client_number(httpmsg_find(answer, "grpc-status"));
+    const int http = client_number(http_msg_find(answer, ":status"));
+    const int told = client_number(http_msg_find(answer, "grpc-status"));
     CLEANUP(strbuf_done) struct strbuf message = {0};
     CLEANUP(strbuf_done) struct strbuf hint = {0};
-    rpc_status_unescape(&message, span_first(httpmsg_find(answer, "grpc-message"), TEXT_MAX));
-    rpc_status_unescape(&hint, span_first(httpmsg_find(answer, "presenced-hint"), TEXT_MAX));
+    rpc_status_unescape(&message, span_first(http_msg_find(answer, "grpc-message"), TEXT_MAX));
+    rpc_status_unescape(&hint, span_first(http_msg_find(answer, "presenced-hint"), TEXT_MAX));
     struct rpc_client_outcome outcome = {.status = told < 0 ? rpc_status_of_http(http)
                                                    : told < RPC_STATUS_COUNT
                                                        ? (enum rpc_status)told
@@ -115,7 +115,7 @@ struct rpc_client *rpc_client_begin(struct h2_client *h2,
     (void)snprintf(timeout, sizeof(timeout), ms < 100000000 ? "%um" : "%uS",
                    ms < 100000000 ? ms : ms / 1000);
     size_t count = 7;
-    struct httpmsg_field fields[10] = {
+    struct http_msg_field fields[10] = {
         {SPAN(":method"), SPAN("POST")},
         {SPAN(":scheme"), SPAN("https")},
         {SPAN(":path"), span_text(config->path)},
@@ -125,10 +125,10 @@ struct rpc_client *rpc_client_begin(struct h2_client *h2,
         {SPAN("user-agent"), span_text(config->agent)},
     };
     if (ms)
-        fields[count++] = (struct httpmsg_field){SPAN("grpc-timeout"), span_text(timeout)};
+        fields[count++] = (struct http_msg_field){SPAN("grpc-timeout"), span_text(timeout)};
     if (config->authorization)
         fields[count++] =
-            (struct httpmsg_field){SPAN("authorization"), span_text(config->authorization)};
+            (struct http_msg_field){SPAN("authorization"), span_text(config->authorization)};
     if (config->field)
         fields[count++] = *config->field;
     struct rpc_client *c = mem_zeroed(1, sizeof(*c));

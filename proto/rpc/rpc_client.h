@@ -36,10 +36,10 @@ struct rpc_client_config {
     const char *path; /* "/presenced.admin.v1.UserService/Get" */
     const char *authority;
     const char *agent;
-    uint32_t timeout_ms;               /* sent as grpc-timeout; 0: none */
-    size_t message_max;                /* bytes per response message */
-    const struct httpmsg_field *field; /* an extra request header; NULL: none */
-    const char *authorization;         /* NULL: none */
+    uint32_t timeout_ms;                /* sent as grpc-timeout; 0: none */
+    size_t message_max;                 /* bytes per response message */
+    const struct http_msg_field *field; /* an extra request header; NULL: none */
+    const char *authorization;          /* NULL: none */
     const struct rpc_client_events *events;
     void *arg;
 };

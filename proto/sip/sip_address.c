@@ -49,13 +49,13 @@ int sip_address_unescape(struct span text, struct arena *arena, struct span *ret
     return utf8_is_valid(*ret_text) ? 0 : ERR_INVALID;
 }
 
-int sip_address_from_uri(const struct sipmsg_uri *uri, struct arena *arena,
+int sip_address_from_uri(const struct sip_msg_uri *uri, struct arena *arena,
                          struct span *ret_address)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     struct span user;
     struct address address;
-    if (uri->scheme == SIPMSG_OTHER || sip_address_unescape(uri->user, arena, &user) < 0)
+    if (uri->scheme == SIP_MSG_OTHER || sip_address_unescape(uri->user, arena, &user) < 0)
         return ERR_INVALID;
     for (size_t i = 0; i < user.size; i++) {
         if (strchr(" \"&'/:<>@", user.ptr[i]) || uri_jid_escape(span_from(user, i)) >= 0)
@@ -75,8 +75,8 @@ int sip_address_from_uri(const struct sipmsg_uri *uri, struct arena *arena,
 
 int sip_address_from_text(struct span uri, struct arena *arena, struct span *ret_address)
 {
-    struct sipmsg_uri parsed;
-    const int rc = sipmsg_uri_parse(uri, arena, &parsed);
+    struct sip_msg_uri parsed;
+    const int rc = sip_msg_uri_parse(uri, arena, &parsed);
     return rc < 0 ? rc : sip_address_from_uri(&parsed, arena, ret_address);
 }
 
@@ -157,7 +157,7 @@ static bool uri_params_equal(struct span a, struct span b)
     return count > PARAMS_MAX ? span_equal(a, b) : uri_params_agree(a, b);
 }
 
-bool sip_address_is_equivalent(const struct sipmsg_uri *a, const struct sipmsg_uri *b)
+bool sip_address_is_equivalent(const struct sip_msg_uri *a, const struct sip_msg_uri *b)
 {
     return a->scheme == b->scheme && a->port == b->port &&
            uri_part_equal(a->user, b->user, false) && uri_part_equal(a->host, b->host, true) &&

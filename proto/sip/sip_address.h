@@ -6,11 +6,11 @@
 #pragma once
 
 #include "base/util/strbuf.h"
-#include "proto/sip/sipmsg.h"
+#include "proto/sip/sip_msg.h"
 
 /* The prepared bare address of a sip, sips, pres or im URI, in the arena. A URI without a user
  * gives a domain. Returns 0 or ERR_INVALID. */
-int sip_address_from_uri(const struct sipmsg_uri *uri, struct arena *arena,
+int sip_address_from_uri(const struct sip_msg_uri *uri, struct arena *arena,
                          struct span *ret_address);
 
 /* The same from the text of a URI. */
@@ -20,7 +20,7 @@ int sip_address_from_text(struct span uri, struct arena *arena, struct span *ret
 void sip_address_to_uri(struct strbuf *out, struct span address);
 
 /* Whether two sip or sips URIs are equivalent (RFC 3261, 19.1.4). */
-bool sip_address_is_equivalent(const struct sipmsg_uri *a, const struct sipmsg_uri *b);
+bool sip_address_is_equivalent(const struct sip_msg_uri *a, const struct sip_msg_uri *b);
 
 /* Decodes the %-escapes of a user part or parameter once, into the arena. Returns 0, or
  * ERR_INVALID for a bad escape, a control character or bad UTF-8. */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/sip/sip_framer.h"
 
-#include "proto/sip/sipmsg_scan.h"
+#include "proto/sip/sip_msg_scan.h"
 
 /* The size of the header section with its empty line, or 0. The search starts at from. */
 static size_t framer_head_size(struct span text, size_t from)
 {
-    const struct span rest = span_from(span_first(text, SIPMSG_SIZE_MAX), from);
+    const struct span rest = span_from(span_first(text, SIP_MSG_SIZE_MAX), from);
     const char *end = memmem(rest.ptr, rest.size, "\r\n\r\n", 4);
     return end ? (size_t)(end - text.ptr) + 4 : 0;
 }
@@ -16,14 +16,14 @@ static enum sip_framer_event framer_measure(struct sip_framer *framer, struct sp
                                             size_t searched, struct span *ret_frame)
 {
     const size_t head_size = framer_head_size(text, searched > 3 ? searched - 3 : 0);
-    *ret_frame = span_first(text, head_size ? head_size : SIPMSG_SIZE_MAX);
+    *ret_frame = span_first(text, head_size ? head_size : SIP_MSG_SIZE_MAX);
     if (head_size == 0)
-        return text.size >= SIPMSG_SIZE_MAX ? SIP_FRAMER_TOO_BIG : SIP_FRAMER_MORE;
-    const int length = sipmsg_scan_content_length(*ret_frame);
+        return text.size >= SIP_MSG_SIZE_MAX ? SIP_FRAMER_TOO_BIG : SIP_FRAMER_MORE;
+    const int length = sip_msg_scan_content_length(*ret_frame);
     if (length < 0)
         return SIP_FRAMER_BAD_LENGTH;
     framer->message_size = head_size + (size_t)length;
-    return framer->message_size > SIPMSG_SIZE_MAX ? SIP_FRAMER_TOO_BIG : SIP_FRAMER_MORE;
+    return framer->message_size > SIP_MSG_SIZE_MAX ? SIP_FRAMER_TOO_BIG : SIP_FRAMER_MORE;
 }
 
 /* Skips the line ends between messages. True after the second one. */
@@ -51,7 +51,7 @@ enum sip_framer_event sip_framer_feed(struct sip_framer *framer, struct span *in
     if (input->size == 0)
         return SIP_FRAMER_MORE;
 
-    const size_t wanted = framer->message_size ? framer->message_size : SIPMSG_SIZE_MAX;
+    const size_t wanted = framer->message_size ? framer->message_size : SIP_MSG_SIZE_MAX;
     struct span text = span_first(*input, wanted - held);
     if (held > 0) {
         strbuf_add(&framer->pending, text);

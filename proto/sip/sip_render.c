@@ -59,7 +59,7 @@ const char *sip_render_phrase(unsigned status)
 
 /* Adds received and rport to the first entry of the topmost Via field. */
 static void render_top_via(struct strbuf *out, struct span entries,
-                           const struct sipmsg_via *via,
+                           const struct sip_msg_via *via,
                            const struct sip_render_response *response)
 {
     struct span params = sip_text_next(&entries, ',');
@@ -93,7 +93,7 @@ static bool render_is_copied(struct span name, const struct sip_render_response 
            (response->has_record_route && span_equal(name, SPAN("Record-Route")));
 }
 
-void sip_render_response_head(struct strbuf *out, const struct sipmsg *request,
+void sip_render_response_head(struct strbuf *out, const struct sip_msg *request,
                               const struct sip_render_response *response)
 {
     bool is_top = true;
@@ -104,7 +104,7 @@ void sip_render_response_head(struct strbuf *out, const struct sipmsg *request,
                     response->reason ? response->reason : sip_render_phrase(response->status));
     strbuf_add(out, SPAN("\r\n"));
     for (size_t i = 0; i < request->header_count; i++) {
-        const struct sipmsg_header *header = &request->headers[i];
+        const struct sip_msg_header *header = &request->headers[i];
         if (!render_is_copied(header->name, response))
             continue;
         strbuf_add(out, header->name);
@@ -133,9 +133,9 @@ void sip_render_body(struct strbuf *out, struct span content_type, struct span b
     strbuf_add(out, body);
 }
 
-struct span sip_render_session_of(const struct sipmsg *message)
+struct span sip_render_session_of(const struct sip_msg *message)
 {
-    const struct span uuid = sip_text_value(sipmsg_header(message, "Session-ID"));
+    const struct span uuid = sip_text_value(sip_msg_header(message, "Session-ID"));
     for (size_t i = 0; i < uuid.size; i++)
         if (!isxdigit((uint8_t)uuid.ptr[i]))
             return SPAN_NONE;

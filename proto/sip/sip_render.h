@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/util/strbuf.h"
-#include "proto/sip/sipmsg.h"
+#include "proto/sip/sip_msg.h"
 
 struct sip_render_response {
     unsigned status;
@@ -18,14 +18,14 @@ const char *sip_render_phrase(unsigned status);
 
 /* Appends the status line and the fields that a response copies from its request (RFC 3261,
  * 8.2.6.2; RFC 3581; Session-ID: RFC 7989). The request may have a fault. */
-void sip_render_response_head(struct strbuf *out, const struct sipmsg *request,
+void sip_render_response_head(struct strbuf *out, const struct sip_msg *request,
                               const struct sip_render_response *response);
 
 /* Appends Content-Type if there is a body, Content-Length, the empty line and the body. */
 void sip_render_body(struct strbuf *out, struct span content_type, struct span body);
 
 /* The sender's UUID in Session-ID: 32 hexadecimal digits, or SPAN_NONE. */
-struct span sip_render_session_of(const struct sipmsg *message);
+struct span sip_render_session_of(const struct sip_msg *message);
 
 /* Appends Session-ID for the peer's UUID. Ours is derived from it, so every node sends the
  * same one. Nothing is appended for SPAN_NONE. */

@@ -89,7 +89,7 @@ static void sip_text_add_clean(struct strbuf *out, struct span text, bool is_quo
 {
     for (text = utf8_cut(text, SIP_TEXT_VALUE_MAX); text.size > 0;) {
         uint32_t character = 0;
-        const size_t size = utf8char_size(text, &character);
+        const size_t size = utf8_char_size(text, &character);
         if (is_quoted && size == 1 && (character == '"' || character == '\\'))
             strbuf_add_byte(out, '\\');
         if (size == 0 || character < ' ' || character == 0x7f)

@@ -73,7 +73,7 @@ static void txn_add_part(struct strbuf *out, struct span part)
     strbuf_add_byte(out, '\n');
 }
 
-void sip_txn_key(struct strbuf *out, const struct sipmsg *request)
+void sip_txn_key(struct strbuf *out, const struct sip_msg *request)
 {
     txn_add_part(out, request->via.branch);
     txn_add_part(out, request->via.host);

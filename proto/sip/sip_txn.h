@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "base/util/strbuf.h"
-#include "proto/sip/sipmsg.h"
+#include "proto/sip/sip_msg.h"
 
 enum {
     SIP_TXN_T1_MS = 500,
@@ -60,4 +60,4 @@ enum sip_txn_action sip_txn_server_step(struct sip_txn *txn, enum sip_txn_event 
                                         uint64_t now_ms);
 
 /* Appends what identifies a request's server transaction (17.2.3). */
-void sip_txn_key(struct strbuf *out, const struct sipmsg *request);
+void sip_txn_key(struct strbuf *out, const struct sip_msg *request);

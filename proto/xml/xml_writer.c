@@ -2,7 +2,7 @@
 #include "proto/xml/xml_writer.h"
 
 #include "base/util/decimal.h"
-#include "base/util/utf8char.h"
+#include "base/util/utf8_char.h"
 
 #define REPLACEMENT SPAN("\xEF\xBF\xBD") /* U+FFFD */
 
@@ -51,7 +51,7 @@ static void add_escaped(struct strbuf *out, struct span text,
         const unsigned char byte = (unsigned char)text.ptr[i];
         if (byte >= 0x80) {
             uint32_t c = 0;
-            const size_t size = utf8char_size(span_from(text, i), &c);
+            const size_t size = utf8_char_size(span_from(text, i), &c);
             if (size == 0 || c == 0xfffe || c == 0xffff) { /* forbidden by XML 1.0, 2.2 */
                 strbuf_add(out, span_of(text.ptr + done, i - done));
                 strbuf_add(out, REPLACEMENT);

@@ -16,8 +16,8 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_room.h"
-#include "replication/apply/chat/apply_roomteam.h"
-#include "replication/apply/chat/apply_servermessage.h"
+#include "replication/apply/chat/apply_room_team.h"
+#include "replication/apply/chat/apply_server_message.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/chat/apply_spool.h"
 #include "replication/apply/compliance/apply_compliance.h"
@@ -261,7 +261,7 @@ static void applier_dispatch_directory(struct apply *a, const Store__Command *c)
     else if (c->body_case == STORE__COMMAND__BODY_USER_NOTE)
         apply_account_user(a, c->user_note);
     else if (c->body_case == STORE__COMMAND__BODY_TEAM_CHANGE)
-        apply_roomteam_change_team(a, c->team_change);
+        apply_room_team_change_team(a, c->team_change);
     else if (c->body_case == STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE)
         applier_dispatch_contact_group(a, c->contact_group_change);
     else
@@ -297,7 +297,7 @@ static void applier_dispatch_message(struct apply *a, const Store__MessagePut *c
     if (c->is_transient)
         apply_transient_put(a, c);
     else if (c->is_from_server)
-        apply_servermessage_put(a, c);
+        apply_server_message_put(a, c);
     else if (c->spooled)
         apply_spool_put(a, c);
     else if (c->room[0])

@@ -3,7 +3,7 @@
  *
  * The node table is authoritative: a certificate identifies a node, and its row shows whether
  * it is still a member. The leader adjusts the Raft configuration to the table
- * (cluster/ha/voterplan.h). store.proto lists each command's refusals and reason codes.
+ * (cluster/ha/voter_plan.h). store.proto lists each command's refusals and reason codes.
  *
  * Every change adds a NODE or AUTHORITY feed row, except for entries written before those rows
  * existed: an old log must replay to the same state. */

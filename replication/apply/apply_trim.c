@@ -5,7 +5,7 @@
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
-#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/user/apply_token.h"
 
@@ -118,5 +118,5 @@ void apply_trim(struct apply *a)
     trim_origin_ids(a);
     trim_ended(a);
     apply_token_trim(a);
-    apply_roomrow_trim(a);
+    apply_room_row_trim(a);
 }

@@ -8,7 +8,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/log/rocks.h"
-#include "replication/log/walcheck.h"
+#include "replication/log/wal_check.h"
 
 enum { FAMILY_DEFAULT, FAMILY_LOG, FAMILY_META, FAMILY_COUNT };
 enum { RAFT_CHANGE_TYPE = 3, WRITE_BUFFER_SIZE = 8 << 20, WRITE_BUFFERS_SIZE = 16 << 20 };
@@ -34,7 +34,7 @@ struct raftdb {
 static int raftdb_get_meta(const struct raftdb *db, char what, struct strbuf *key,
                            struct strbuf *value)
 {
-    logrecord_meta_key(key, db->group, what);
+    log_record_meta_key(key, db->group, what);
     size_t size = 0;
     char *error = NULL;
     char *found = rocksdb_get_cf(db->rocks.db, db->reading, db->rocks.families[FAMILY_META],
@@ -66,16 +66,16 @@ static int raftdb_write_synced(const struct raftdb *db, rocksdb_writebatch_t *ba
 }
 
 static void raftdb_add_vote(const struct raftdb *db, rocksdb_writebatch_t *batch,
-                            const struct logrecord_vote *vote)
+                            const struct log_record_vote *vote)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     CLEANUP(strbuf_done) struct strbuf value = {0};
-    logrecord_meta_key(&key, db->group, 'v');
-    logrecord_format_vote(&value, strbuf_span(&key), vote);
+    log_record_meta_key(&key, db->group, 'v');
+    log_record_format_vote(&value, strbuf_span(&key), vote);
     raftdb_put_meta(db, batch, &key, &value);
 }
 
-int raftdb_write_vote(struct raftdb *db, const struct logrecord_vote *vote)
+int raftdb_write_vote(struct raftdb *db, const struct log_record_vote *vote)
 {
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     raftdb_add_vote(db, batch, vote);
@@ -86,24 +86,24 @@ int raftdb_write_vote(struct raftdb *db, const struct logrecord_vote *vote)
 }
 
 static void raftdb_add_snapshot(const struct raftdb *db, rocksdb_writebatch_t *batch,
-                                const struct logrecord_snapshot *snapshot)
+                                const struct log_record_snapshot *snapshot)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     CLEANUP(strbuf_done) struct strbuf value = {0};
-    logrecord_meta_key(&key, db->group, 's');
-    logrecord_format_snapshot(&value, strbuf_span(&key), snapshot);
+    log_record_meta_key(&key, db->group, 's');
+    log_record_format_snapshot(&value, strbuf_span(&key), snapshot);
     raftdb_put_meta(db, batch, &key, &value);
 }
 
-int raftdb_compact(struct raftdb *db, const struct logrecord_snapshot *snapshot)
+int raftdb_compact(struct raftdb *db, const struct log_record_snapshot *snapshot)
 {
-    char from[LOGRECORD_KEY_SIZE];
-    char to[LOGRECORD_KEY_SIZE];
+    char from[LOG_RECORD_KEY_SIZE];
+    char to[LOG_RECORD_KEY_SIZE];
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
 
     raftdb_add_snapshot(db, batch, snapshot);
-    logrecord_key(from, db->group, 0);
-    logrecord_key(to, db->group, snapshot->first_index);
+    log_record_key(from, db->group, 0);
+    log_record_key(to, db->group, snapshot->first_index);
     rocksdb_writebatch_delete_range_cf(batch, db->rocks.families[FAMILY_LOG], from,
                                        sizeof(from), to, sizeof(to));
     const int rc = db->is_meta_failed ? ERR_STORAGE : raftdb_write_synced(db, batch);
@@ -118,7 +118,7 @@ int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index)
     CLEANUP(strbuf_done) struct strbuf value = {0};
     *ret_index = 0;
     const int rc = raftdb_get_meta(db, 'a', &key, &value);
-    return rc > 0 ? logrecord_parse_place(strbuf_span(&value), strbuf_span(&key), ret_index)
+    return rc > 0 ? log_record_parse_place(strbuf_span(&value), strbuf_span(&key), ret_index)
                   : rc;
 }
 
@@ -127,8 +127,8 @@ int raftdb_mark_diverged(struct raftdb *db, uint64_t index)
     CLEANUP(strbuf_done) struct strbuf key = {0};
     CLEANUP(strbuf_done) struct strbuf value = {0};
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
-    logrecord_meta_key(&key, db->group, 'c');
-    logrecord_format_place(&value, strbuf_span(&key), index);
+    log_record_meta_key(&key, db->group, 'c');
+    log_record_format_place(&value, strbuf_span(&key), index);
     raftdb_put_meta(db, batch, &key, &value);
     const int rc = raftdb_write_synced(db, batch);
     rocksdb_writebatch_destroy(batch);
@@ -138,7 +138,7 @@ int raftdb_mark_diverged(struct raftdb *db, uint64_t index)
 int raftdb_clear_aside(struct raftdb *db)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    logrecord_meta_key(&key, db->group, 'a');
+    log_record_meta_key(&key, db->group, 'a');
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     rocksdb_writebatch_delete_cf(batch, db->rocks.families[FAMILY_META], key.data, key.size);
     const int rc = raftdb_write_synced(db, batch);
@@ -149,43 +149,43 @@ int raftdb_clear_aside(struct raftdb *db)
 /* ---- The log -------------------------------------------------------------------------- */
 
 static void raftdb_add_entry(struct raftdb *db, rocksdb_writebatch_t *batch, uint64_t index,
-                             const struct logrecord *r)
+                             const struct log_record *r)
 {
-    char key[LOGRECORD_KEY_SIZE];
-    logrecord_key(key, db->group, index);
-    logrecord_format(&db->value, span_of(key, sizeof(key)), r);
+    char key[LOG_RECORD_KEY_SIZE];
+    log_record_key(key, db->group, index);
+    log_record_format(&db->value, span_of(key, sizeof(key)), r);
     rocksdb_writebatch_put_cf(batch, db->rocks.families[FAMILY_LOG], key, sizeof(key),
                               db->value.data, db->value.size);
 }
 
-void raftdb_batch_put(struct raftdb *db, uint64_t index, const struct logrecord *r)
+void raftdb_batch_put(struct raftdb *db, uint64_t index, const struct log_record *r)
 {
     raftdb_add_entry(db, db->batch, index, r);
 }
 
 void raftdb_batch_truncate(struct raftdb *db, uint64_t from)
 {
-    char lower[LOGRECORD_KEY_SIZE];
-    char upper[LOGRECORD_KEY_SIZE];
-    logrecord_key(lower, db->group, from);
-    logrecord_key(upper, db->group, UINT64_MAX);
+    char lower[LOG_RECORD_KEY_SIZE];
+    char upper[LOG_RECORD_KEY_SIZE];
+    log_record_key(lower, db->group, from);
+    log_record_key(upper, db->group, UINT64_MAX);
     rocksdb_writebatch_delete_range_cf(db->batch, db->rocks.families[FAMILY_LOG], lower,
                                        sizeof(lower), upper, sizeof(upper));
 }
 
 /* Adds a snapshot record, and the record that its state is staged (statedb_dir.h). */
 static void raftdb_add_install(const struct raftdb *db, rocksdb_writebatch_t *batch,
-                               const struct logrecord_snapshot *snapshot)
+                               const struct log_record_snapshot *snapshot)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     CLEANUP(strbuf_done) struct strbuf value = {0};
     raftdb_add_snapshot(db, batch, snapshot);
-    logrecord_meta_key(&key, db->group, 'a');
-    logrecord_format_place(&value, strbuf_span(&key), snapshot->index);
+    log_record_meta_key(&key, db->group, 'a');
+    log_record_format_place(&value, strbuf_span(&key), snapshot->index);
     raftdb_put_meta(db, batch, &key, &value);
 }
 
-void raftdb_batch_install(struct raftdb *db, const struct logrecord_snapshot *snapshot)
+void raftdb_batch_install(struct raftdb *db, const struct log_record_snapshot *snapshot)
 {
     raftdb_batch_truncate(db, 0);
     raftdb_add_install(db, db->batch, snapshot);
@@ -200,10 +200,10 @@ int raftdb_batch_commit(struct raftdb *db)
 }
 
 int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
-                struct logrecord *ret_record)
+                struct log_record *ret_record)
 {
-    char key[LOGRECORD_KEY_SIZE];
-    logrecord_key(key, db->group, index);
+    char key[LOG_RECORD_KEY_SIZE];
+    log_record_key(key, db->group, index);
     char *error = NULL;
     rocksdb_pinnableslice_t *found = rocksdb_get_pinned_cf(
         db->rocks.db, db->reading, db->rocks.families[FAMILY_LOG], key, sizeof(key), &error);
@@ -216,13 +216,13 @@ int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
     strbuf_clear(buffer);
     strbuf_add(buffer, span_of(value, size));
     rocksdb_pinnableslice_destroy(found);
-    return logrecord_parse(strbuf_span(buffer), span_of(key, sizeof(key)), ret_record);
+    return log_record_parse(strbuf_span(buffer), span_of(key, sizeof(key)), ret_record);
 }
 
 static rocksdb_iterator_t *raftdb_seek(const struct raftdb *db, uint64_t index)
 {
-    char key[LOGRECORD_KEY_SIZE];
-    logrecord_key(key, db->group, index);
+    char key[LOG_RECORD_KEY_SIZE];
+    log_record_key(key, db->group, index);
     rocksdb_iterator_t *it =
         rocksdb_create_iterator_cf(db->rocks.db, db->reading, db->rocks.families[FAMILY_LOG]);
     rocksdb_iter_seek(it, key, sizeof(key));
@@ -236,12 +236,12 @@ int raftdb_read_run(const struct raftdb *db, uint64_t from, uint64_t to, struct 
     run->first_index = from;
     run->count = 0;
     for (size_t size = 0; rocksdb_iter_valid(it); rocksdb_iter_next(it)) {
-        struct logrecord *record = &run->records[run->count];
+        struct log_record *record = &run->records[run->count];
         struct span key, value;
         key.ptr = rocksdb_iter_key(it, &key.size);
         value.ptr = rocksdb_iter_value(it, &value.size);
-        if (logrecord_parse_key(key, db->group) != from + run->count ||
-            logrecord_parse(value, key, record) < 0)
+        if (log_record_parse_key(key, db->group) != from + run->count ||
+            log_record_parse(value, key, record) < 0)
             break;
         record->payload = arena_copy(&run->arena, record->payload);
         size += value.size;
@@ -267,7 +267,7 @@ static int raftdb_check_diverged(const struct raftdb *db, struct strbuf *why)
     if (rc <= 0)
         return rc;
     /* The index stays 0 if the record is damaged. */
-    (void)logrecord_parse_place(strbuf_span(&value), strbuf_span(&key), &index);
+    (void)log_record_parse_place(strbuf_span(&value), strbuf_span(&key), &index);
     if (index == RAFTDB_LOST)
         strbuf_add_text(why, "this node was removed by a lost-majority recovery: empty its "
                              "data_dir and join it again");
@@ -286,12 +286,12 @@ static int raftdb_load_meta(struct raftdb *db, struct raftdb_boot *boot, struct 
     CLEANUP(strbuf_done) struct strbuf value = {0};
     int rc = raftdb_get_meta(db, 'v', &key, &value);
     if (rc > 0)
-        rc = logrecord_parse_vote(strbuf_span(&value), strbuf_span(&key), &boot->vote);
+        rc = log_record_parse_vote(strbuf_span(&value), strbuf_span(&key), &boot->vote);
     if (rc == 0) {
         rc = raftdb_get_meta(db, 's', &key, &db->snapshot);
         if (rc > 0)
-            rc = logrecord_parse_snapshot(strbuf_span(&db->snapshot), strbuf_span(&key),
-                                          &boot->snapshot);
+            rc = log_record_parse_snapshot(strbuf_span(&db->snapshot), strbuf_span(&key),
+                                           &boot->snapshot);
     }
     if (rc < 0)
         strbuf_add_text(why, "the log's term, vote or snapshot record is damaged");
@@ -305,19 +305,19 @@ struct log_walk {
 };
 
 static int raftdb_check_entry(const struct raftdb *db, struct log_walk *walk, struct span key,
-                              struct span value, struct logrecord *ret_record,
+                              struct span value, struct log_record *ret_record,
                               struct strbuf *why)
 {
-    const uint64_t index = logrecord_parse_key(key, db->group);
+    const uint64_t index = log_record_parse_key(key, db->group);
     if (index == 0 || (walk->next && index != walk->next)) {
         strbuf_printf(why, "the log has a gap: entry %" PRIu64 " is missing", walk->next);
         return ERR_CORRUPT;
     }
-    if (logrecord_parse(value, key, ret_record) < 0) {
+    if (log_record_parse(value, key, ret_record) < 0) {
         strbuf_printf(why, "log entry %" PRIu64 " is damaged (checksum)", index);
         return ERR_CORRUPT;
     }
-    const struct logrecord_snapshot *s = &walk->boot->snapshot;
+    const struct log_record_snapshot *s = &walk->boot->snapshot;
     if (ret_record->term < walk->term || ret_record->term > walk->boot->vote.term ||
         (index == s->index && ret_record->term != s->term)) {
         strbuf_printf(why, "log entry %" PRIu64 " has an impossible term", index);
@@ -329,7 +329,7 @@ static int raftdb_check_entry(const struct raftdb *db, struct log_walk *walk, st
 }
 
 static int raftdb_walk(struct raftdb *db,
-                       void (*each)(uint64_t index, const struct logrecord *r, void *arg),
+                       void (*each)(uint64_t index, const struct log_record *r, void *arg),
                        void *arg, struct raftdb_boot *boot, struct strbuf *why)
 {
     struct log_walk walk = {.next = boot->loaded_index, .boot = boot};
@@ -339,7 +339,7 @@ static int raftdb_walk(struct raftdb *db,
     for (; rc == 0 && rocksdb_iter_valid(it); rocksdb_iter_next(it)) {
         struct span key;
         struct span value;
-        struct logrecord record;
+        struct log_record record;
         key.ptr = rocksdb_iter_key(it, &key.size);
         value.ptr = rocksdb_iter_value(it, &value.size);
         rc = raftdb_check_entry(db, &walk, key, value, &record, why);
@@ -358,7 +358,7 @@ static int raftdb_walk(struct raftdb *db,
 }
 
 int raftdb_load(struct raftdb *db,
-                void (*each)(uint64_t index, const struct logrecord *r, void *arg), void *arg,
+                void (*each)(uint64_t index, const struct log_record *r, void *arg), void *arg,
                 struct raftdb_boot *ret_boot, struct strbuf *why)
 {
     struct raftdb_boot boot = {.first_index = 1};
@@ -389,11 +389,11 @@ static int raftdb_claim(struct raftdb *db)
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     CLEANUP(strbuf_done) struct strbuf value = {0};
-    const struct logrecord_identity identity = {.node_id = db->node_id,
-                                                .node_name = span_text(db->node_name)};
+    const struct log_record_identity identity = {.node_id = db->node_id,
+                                                 .node_name = span_text(db->node_name)};
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
-    logrecord_meta_key(&key, db->group, 'i');
-    logrecord_format_identity(&value, strbuf_span(&key), &identity);
+    log_record_meta_key(&key, db->group, 'i');
+    log_record_format_identity(&value, strbuf_span(&key), &identity);
     raftdb_put_meta(db, batch, &key, &value);
     const int rc = raftdb_write_synced(db, batch);
     rocksdb_writebatch_destroy(batch);
@@ -406,7 +406,7 @@ static int raftdb_check_identity(struct raftdb *db, const struct raftdb_config *
 {
     CLEANUP(strbuf_done) struct strbuf key = {0};
     CLEANUP(strbuf_done) struct strbuf value = {0};
-    struct logrecord_identity identity;
+    struct log_record_identity identity;
     int rc = raftdb_get_meta(db, 'i', &key, &value);
     if (rc == 0 && config->may_create) {
         rc = raftdb_claim(db);
@@ -419,7 +419,7 @@ static int raftdb_check_identity(struct raftdb *db, const struct raftdb_config *
         return ERR_NOT_FOUND;
     }
     if (rc > 0)
-        rc = logrecord_parse_identity(strbuf_span(&value), strbuf_span(&key), &identity);
+        rc = log_record_parse_identity(strbuf_span(&value), strbuf_span(&key), &identity);
     if (rc < 0) {
         strbuf_printf(why, "%s: the log's owner record is damaged", config->path);
         return rc;
@@ -444,7 +444,7 @@ int raftdb_open(const struct raftdb_config *config, struct raftdb **ret_db, stru
 {
     static const char *const families[FAMILY_COUNT] = {
         [FAMILY_DEFAULT] = "default", [FAMILY_LOG] = "log", [FAMILY_META] = "meta"};
-    int rc = walcheck_directory(config->path, why);
+    int rc = wal_check_directory(config->path, why);
     if (rc < 0)
         return rc;
     CLEANUP(free_raftdb) struct raftdb *db = mem_zeroed(1, sizeof(*db));
@@ -496,9 +496,10 @@ bool raftdb_is_new(const struct raftdb *db)
 
 int raftdb_found(struct raftdb *db, uint64_t term, struct span membership)
 {
-    const struct logrecord first = {.term = 1, .type = RAFT_CHANGE_TYPE, .payload = membership};
+    const struct log_record first = {
+        .term = 1, .type = RAFT_CHANGE_TYPE, .payload = membership};
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
-    raftdb_add_vote(db, batch, &(struct logrecord_vote){.term = term > 0 ? term : 1});
+    raftdb_add_vote(db, batch, &(struct log_record_vote){.term = term > 0 ? term : 1});
     raftdb_add_entry(db, batch, 1, &first);
     const int rc = raftdb_write_synced(db, batch);
     rocksdb_writebatch_destroy(batch);
@@ -506,9 +507,9 @@ int raftdb_found(struct raftdb *db, uint64_t term, struct span membership)
 }
 
 int raftdb_bootstrap_restored(struct raftdb *db, uint64_t term,
-                              const struct logrecord_snapshot *snapshot)
+                              const struct log_record_snapshot *snapshot)
 {
-    const struct logrecord_vote vote = {.term = term > snapshot->term ? term : snapshot->term};
+    const struct log_record_vote vote = {.term = term > snapshot->term ? term : snapshot->term};
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     raftdb_add_vote(db, batch, &vote);
     raftdb_add_install(db, batch, snapshot);
@@ -532,12 +533,12 @@ uint64_t raftdb_size(const struct raftdb *db)
 
 uint64_t raftdb_size_from(const struct raftdb *db, uint64_t index)
 {
-    char lower[LOGRECORD_KEY_SIZE], upper[LOGRECORD_KEY_SIZE];
-    const size_t key_size = LOGRECORD_KEY_SIZE;
+    char lower[LOG_RECORD_KEY_SIZE], upper[LOG_RECORD_KEY_SIZE];
+    const size_t key_size = LOG_RECORD_KEY_SIZE;
     uint64_t size = 0;
     char *error = NULL;
-    logrecord_key(lower, db->group, index);
-    logrecord_key(upper, db->group, UINT64_MAX);
+    log_record_key(lower, db->group, index);
+    log_record_key(upper, db->group, UINT64_MAX);
     rocksdb_approximate_sizes_cf(db->rocks.db, db->rocks.families[FAMILY_LOG], 1,
                                  (const char *[]){lower}, &key_size, (const char *[]){upper},
                                  &key_size, &size, &error);
@@ -548,10 +549,10 @@ uint64_t raftdb_size_from(const struct raftdb *db, uint64_t index)
  * reaches up to first_index, so it stays. */
 void raftdb_free_space(const struct raftdb *db, uint64_t first_index)
 {
-    char lower[LOGRECORD_KEY_SIZE], upper[LOGRECORD_KEY_SIZE];
+    char lower[LOG_RECORD_KEY_SIZE], upper[LOG_RECORD_KEY_SIZE];
     char *error = NULL;
-    logrecord_key(lower, db->group, 0);
-    logrecord_key(upper, db->group, first_index - 1);
+    log_record_key(lower, db->group, 0);
+    log_record_key(upper, db->group, first_index - 1);
     rocksdb_delete_file_in_range_cf(db->rocks.db, db->rocks.families[FAMILY_LOG], lower,
                                     sizeof(lower), upper, sizeof(upper), &error);
     (void)rocks_error(error, NULL); /* the next write reports a failed database */

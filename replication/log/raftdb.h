@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Raft log storage: this node's log, term and vote, synced to disk (logrecord.h).
+/* Raft log storage: this node's log, term and vote, synced to disk (log_record.h).
  *
  * Each write starts only after the previous one is synced, so a recovered log must have no gap.
  * raftdb_load() verifies contiguous indexes, checksums and non-decreasing terms. A lost tail is
- * detected by complete writes after a damaged one (walcheck.h) and by the state's applied row,
- * which is never ahead of the synced log (replicaboot.h). A node that fails these checks must
+ * detected by complete writes after a damaged one (wal_check.h) and by the state's applied row,
+ * which is never ahead of the synced log (startup_image.h). A node that fails these checks must
  * not vote, because it has lost acknowledged data.
  *
  * Threads: a batch is filled and committed on one thread (the log writer); the rest on the
@@ -16,7 +16,7 @@
 
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
-#include "replication/log/logrecord.h"
+#include "replication/log/log_record.h"
 
 struct raftdb;
 
@@ -45,28 +45,29 @@ int raftdb_found(struct raftdb *db, uint64_t term, struct span membership);
 /* The same for a cluster restored from a staged state: the empty log starts after this
  * snapshot. */
 int raftdb_bootstrap_restored(struct raftdb *db, uint64_t term,
-                              const struct logrecord_snapshot *snapshot);
+                              const struct log_record_snapshot *snapshot);
 
 struct raftdb_boot {
-    struct logrecord_vote vote;
-    struct logrecord_snapshot snapshot; /* its strings are valid until the database is closed */
-    uint64_t first_index;               /* of the log; last_index + 1 when it is empty */
-    uint64_t loaded_index;              /* first_index, or later because of loaded_max */
-    uint64_t last_index;                /* 0: neither entries nor snapshot */
+    struct log_record_vote vote;
+    struct log_record_snapshot
+        snapshot;          /* its strings are valid until the database is closed */
+    uint64_t first_index;  /* of the log; last_index + 1 when it is empty */
+    uint64_t loaded_index; /* first_index, or later because of loaded_max */
+    uint64_t last_index;   /* 0: neither entries nor snapshot */
 };
 
 /* Reads and verifies the log from loaded_index on; older entries are verified when they are
  * read. Calls each() for every entry in order, with a borrowed payload. On ERR_CORRUPT a
  * sentence is added to why. */
 int raftdb_load(struct raftdb *db,
-                void (*each)(uint64_t index, const struct logrecord *r, void *arg), void *arg,
+                void (*each)(uint64_t index, const struct log_record *r, void *arg), void *arg,
                 struct raftdb_boot *ret_boot, struct strbuf *why);
 
 /* Writes term and vote, synced. */
-int raftdb_write_vote(struct raftdb *db, const struct logrecord_vote *vote);
+int raftdb_write_vote(struct raftdb *db, const struct log_record_vote *vote);
 
 /* Writes the snapshot's description and drops the log below its first_index; synced. */
-int raftdb_compact(struct raftdb *db, const struct logrecord_snapshot *snapshot);
+int raftdb_compact(struct raftdb *db, const struct log_record_snapshot *snapshot);
 
 /* Location of the state (statedb_dir.h): 0 for statedb/, else the index of the staged state. */
 int raftdb_get_aside(const struct raftdb *db, uint64_t *ret_index);
@@ -80,14 +81,14 @@ int raftdb_mark_diverged(struct raftdb *db, uint64_t index);
 /* Reads one entry into buffer, which the payload points to. ERR_CORRUPT if it is missing or
  * damaged. */
 int raftdb_read(const struct raftdb *db, uint64_t index, struct strbuf *buffer,
-                struct logrecord *ret_record);
+                struct log_record *ret_record);
 
 /* Consecutive entries that were read together. Zeroed is empty. */
 enum { RAFTDB_RUN_ENTRIES_MAX = 256, RAFTDB_RUN_SIZE = 128 << 10 };
 struct raftdb_run {
     uint64_t first_index;
     size_t count;
-    struct logrecord records[RAFTDB_RUN_ENTRIES_MAX];
+    struct log_record records[RAFTDB_RUN_ENTRIES_MAX];
     struct arena arena; /* their payloads */
 };
 
@@ -100,9 +101,9 @@ int raftdb_read_run(const struct raftdb *db, uint64_t from, uint64_t to,
 
 /* These add to the database's single, reused batch. */
 void raftdb_batch_truncate(struct raftdb *db, uint64_t from);
-void raftdb_batch_put(struct raftdb *db, uint64_t index, const struct logrecord *r);
+void raftdb_batch_put(struct raftdb *db, uint64_t index, const struct log_record *r);
 /* Empties the log and starts it after this snapshot, whose state is staged. */
-void raftdb_batch_install(struct raftdb *db, const struct logrecord_snapshot *snapshot);
+void raftdb_batch_install(struct raftdb *db, const struct log_record_snapshot *snapshot);
 /* Writes the batch, syncs it and empties it. After a failure all later writes fail, because the
  * disk's contents are unknown. */
 int raftdb_batch_commit(struct raftdb *db);

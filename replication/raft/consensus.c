@@ -30,7 +30,7 @@ void *consensus_block_new(size_t size)
 bool consensus_entry(const struct consensus *c, uint64_t index,
                      struct consensus_entry *ret_entry)
 {
-    const struct logcache_entry *e = logcache_find(&c->cache, index);
+    const struct log_cache_entry *e = log_cache_find(&c->cache, index);
     if (!e)
         return false;
     *ret_entry = (struct consensus_entry){
@@ -44,7 +44,7 @@ static int ensure_own_entry(struct consensus *c)
 {
     const struct consensus_update *out = c->update;
     for (uint64_t i = 0; i < out->append_count; i++) {
-        const struct logcache_entry *e = logcache_find(&c->cache, out->append_from + i);
+        const struct log_cache_entry *e = log_cache_find(&c->cache, out->append_from + i);
         if (e && e->term == raft_current_term(&c->raft)) {
             c->own_index = out->append_from + i;
             return 0;
@@ -428,7 +428,7 @@ void consensus_free(struct consensus *c)
     raft_close(&c->raft, NULL);
     if (c->is_installing)
         raft_configuration_close(&c->installing.configuration);
-    logcache_done(&c->cache);
+    log_cache_done(&c->cache);
     arena_done(&c->arena);
     strbuf_done(&c->snapshot_configuration);
     free(c->messages);
@@ -437,7 +437,7 @@ void consensus_free(struct consensus *c)
 
 void consensus_release(struct consensus *c, uint64_t index)
 {
-    logcache_drop(&c->cache, index < c->durable ? index : c->durable);
+    log_cache_drop(&c->cache, index < c->durable ? index : c->durable);
 }
 
 size_t consensus_held_size(const struct consensus *c)

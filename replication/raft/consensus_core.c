@@ -183,7 +183,7 @@ static void cut_log(struct consensus *c, uint64_t index)
     c->generation++;
     c->cuts[c->cut_count++ % CONSENSUS_CORE_CUTS_MAX] =
         (struct consensus_core_cut){.generation = c->generation, .index = index};
-    logcache_truncate(&c->cache, index);
+    log_cache_truncate(&c->cache, index);
     if (c->durable >= index)
         c->durable = index - 1;
     if (c->posted >= index)
@@ -195,8 +195,8 @@ static int take_entries(struct consensus *c, const struct raft_update *up)
 {
     const uint64_t index = up->entries.index;
     struct consensus_update *out = c->update;
-    struct logcache_block *block =
-        logcache_block_new(up->entries.batch[0].batch, consensus_release_block);
+    struct log_cache_block *block =
+        log_cache_block_new(up->entries.batch[0].batch, consensus_release_block);
 
     if (index <= c->last) {
         cut_log(c, index);
@@ -206,15 +206,15 @@ static int take_entries(struct consensus *c, const struct raft_update *up)
             c->is_broken = true; /* a write may have only one truncation, at its start */
     }
     if (index != c->last + 1) {
-        logcache_block_unref(block);
+        log_cache_block_unref(block);
         return consensus_core_break(c);
     }
     for (unsigned i = 0; i < up->entries.n; i++) {
         const struct raft_entry *e = &up->entries.batch[i];
-        logcache_append(&c->cache, index + i, e->term, (uint8_t)e->type,
-                        span_of(e->buf.base, e->buf.len), block);
+        log_cache_append(&c->cache, index + i, e->term, (uint8_t)e->type,
+                         span_of(e->buf.base, e->buf.len), block);
     }
-    logcache_block_unref(block);
+    log_cache_block_unref(block);
     c->last += up->entries.n;
     if (out->append_count == 0)
         out->append_from = index;

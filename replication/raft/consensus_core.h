@@ -11,7 +11,7 @@
 #include "base/util/arena.h"
 #include "base/util/strbuf.h"
 #include "replication/raft/consensus.h"
-#include "replication/raft/logcache.h"
+#include "replication/raft/log_cache.h"
 
 enum { CONSENSUS_CORE_CUTS_MAX = 64, CONSENSUS_CORE_ADDRESS_SIZE = MEMBERSHIP_ADDRESS_MAX + 1 };
 
@@ -49,7 +49,7 @@ struct consensus_core_deferral {
 struct consensus {
     struct raft raft;
     struct consensus_config config;
-    struct logcache cache;
+    struct log_cache cache;
     struct arena arena; /* what the current update points to */
     struct consensus_update *update;
     size_t messages_capacity;

@@ -4,9 +4,9 @@
 void proposer_number(struct proposer *p)
 {
     while (p->waiting.head) {
-        struct proposal *next = proposalqueue_pop(&p->waiting);
+        struct proposal *next = proposal_queue_pop(&p->waiting);
         next->sequence = ++p->sequence;
-        proposalqueue_push(&p->in_flight, next);
+        proposal_queue_push(&p->in_flight, next);
         if (!p->unsent)
             p->unsent = next;
     }
@@ -40,5 +40,5 @@ struct proposal *proposer_applied(struct proposer *p, const struct command_heade
         return NULL;
     if (p->unsent == oldest)
         p->unsent = oldest->next;
-    return proposalqueue_pop(&p->in_flight);
+    return proposal_queue_pop(&p->in_flight);
 }

@@ -9,12 +9,12 @@
 #pragma once
 
 #include "replication/raft/command.h"
-#include "replication/raft/proposalqueue.h"
+#include "replication/raft/proposal_queue.h"
 
 struct proposer {
     uint64_t node, epoch; /* epoch 0: the node is not up and cannot number proposals */
     uint64_t sequence;    /* last one assigned */
-    struct proposalqueue waiting, in_flight;
+    struct proposal_queue waiting, in_flight;
     struct proposal *unsent; /* first in flight not sent to the current leader */
 };
 

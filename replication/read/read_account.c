@@ -2,7 +2,7 @@
 #include "replication/read/read_account.h"
 
 #include "base/util/cleanup.h"
-#include "replication/read/archivepolicy.h"
+#include "replication/read/policy_precedence.h"
 #include "replication/read/read_core.h"
 #include "replication/read/read_team.h"
 #include "replication/state/keyspace.h"
@@ -39,7 +39,7 @@ int read_account_policies(const struct statedb_view *view, struct span after,
 static void note_weigh(const Store__ArchivePolicy *policy, bool is_own, uint64_t *weight,
                        Store__ArchivePolicy *ret_policy)
 {
-    const uint64_t other = archivepolicy_weight(policy, is_own);
+    const uint64_t other = policy_precedence_weight(policy, is_own);
     if (other <= *weight)
         return;
     *weight = other;

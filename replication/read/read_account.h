@@ -16,7 +16,7 @@ typedef bool (*read_account_fn)(struct span user, void *arg);
  * their own or a team. */
 int read_account_policies(const struct statedb_view *view, struct span after,
                           read_account_fn each, void *arg);
-/* The user's effective policy (archivepolicy.h); STANDARD if none is set. */
+/* The user's effective policy (policy_precedence.h); STANDARD if none is set. */
 int read_account_policy(const struct statedb_view *view, struct span user,
                         Store__ArchivePolicy *ret_policy);
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/util/arena.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
@@ -223,7 +223,7 @@ static int backup_restore_settle(const char *data_dir, const char *from, uint64_
 {
     CLEANUP(strbuf_done) struct strbuf place = {0};
     statedb_dir_aside(&place, data_dir, index);
-    if (rename(from, place.data) == 0 && dirtree_sync(data_dir) == 0)
+    if (rename(from, place.data) == 0 && dir_tree_sync(data_dir) == 0)
         return statedb_disk_open(place.data, false, ret_base, why);
     strbuf_printf(why, "%s cannot be moved into place", from);
     return ERR_STORAGE;
@@ -256,6 +256,6 @@ int backup_restore_run(const char *data_dir, struct span founding, struct stated
     if (rc == 0)
         rc = backup_restore_settle(data_dir, path.data, about->index, ret_base, why);
     if (rc < 0)
-        (void)dirtree_remove(path.data); /* if already renamed, the next start removes it */
+        (void)dir_tree_remove(path.data); /* if already renamed, the next start removes it */
     return rc;
 }

@@ -8,13 +8,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/sys/faults.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/log/crc32c.h"
-#include "replication/log/freespace.h"
+#include "replication/log/free_space.h"
 #include "replication/snapshot/checkpoint.h"
 #include "replication/snapshot/checkpoint_staging.h"
 #include "replication/state/statedb_dir.h"
@@ -155,10 +155,10 @@ static int take_for_file(struct checkpoint_receive *in, struct span bytes)
 
 static int check_space(const struct checkpoint_receive *in)
 {
-    struct freespace space;
-    if (freespace_read(in->data_dir, &space) < 0)
+    struct free_space space;
+    if (free_space_read(in->data_dir, &space) < 0)
         return ERR_STORAGE;
-    const uint64_t min = in->free_min ? in->free_min : freespace_default_min(space.size);
+    const uint64_t min = in->free_min ? in->free_min : free_space_default_min(space.size);
     return space.free < min || space.free - min < in->missing ? ERR_NO_SPACE : 0;
 }
 
@@ -332,18 +332,18 @@ int checkpoint_receive_finish(struct checkpoint_receive *in, struct statedb_disk
         strbuf_printf(why, "%s already exists", place.data); /* and is in use */
         return ERR_EXISTS;
     }
-    if (dirtree_sync(state.data) < 0 || rename(state.data, place.data) != 0 ||
-        dirtree_sync(in->data_dir) < 0) {
+    if (dir_tree_sync(state.data) < 0 || rename(state.data, place.data) != 0 ||
+        dir_tree_sync(in->data_dir) < 0) {
         strbuf_printf(why, "%s cannot be moved into place: %s", state.data, strerror(errno));
         return ERR_STORAGE;
     }
-    (void)dirtree_remove(dir.data);
+    (void)dir_tree_remove(dir.data);
     int rc = statedb_disk_open(place.data, false, &base, why);
     if (rc == 0)
         rc = check_base(base, in->checkpoint, why);
     if (rc < 0) {
         statedb_disk_close(base);
-        (void)dirtree_remove(place.data);
+        (void)dir_tree_remove(place.data);
         return rc;
     }
     *ret_base = base;

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/snapshot/checkpoint.h"
@@ -132,8 +132,8 @@ static int staging_write_manifest(const char *data_dir, struct span manifest)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
     CLEANUP(strbuf_done) struct strbuf beside = {0};
-    if (dirtree_sync(staging_path(data_dir, "state", "", &path)) < 0 ||
-        dirtree_sync(staging_path(data_dir, "", "", &path)) < 0)
+    if (dir_tree_sync(staging_path(data_dir, "state", "", &path)) < 0 ||
+        dir_tree_sync(staging_path(data_dir, "", "", &path)) < 0)
         return ERR_STORAGE;
     const int fd = open(staging_path(data_dir, "", "manifest.new", &beside),
                         O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -146,7 +146,7 @@ static int staging_write_manifest(const char *data_dir, struct span manifest)
     (void)close(fd);
     if (!is_written || rename(beside.data, staging_path(data_dir, "", "manifest", &path)) != 0)
         return ERR_STORAGE;
-    return dirtree_sync(staging_path(data_dir, "", "", &path)) < 0 ? ERR_STORAGE : 0;
+    return dir_tree_sync(staging_path(data_dir, "", "", &path)) < 0 ? ERR_STORAGE : 0;
 }
 
 int checkpoint_staging_prepare(const char *data_dir, const Store__Checkpoint *c,
@@ -161,7 +161,7 @@ int checkpoint_staging_prepare(const char *data_dir, const Store__Checkpoint *c,
         return staging_make_directories(data_dir);
     if (checkpoint_parse(strbuf_span(&stored), &former) == 0)
         rc = staging_remove_others(data_dir, former, c);
-    else if (dirtree_remove(staging_path(data_dir, "", "", &path)) < 0)
+    else if (dir_tree_remove(staging_path(data_dir, "", "", &path)) < 0)
         rc = ERR_STORAGE;
     checkpoint_free(former);
     if (rc == 0)

@@ -8,7 +8,7 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "replication/state/readcache.h"
+#include "replication/state/read_cache.h"
 #include "replication/state/statedb_core.h"
 #include "replication/state/statedb_scan.h"
 
@@ -52,7 +52,7 @@ int statedb_open(const char *path, bool may_create, struct statedb **ret_db, str
     db->base = base;
     db->view.db = db->batch.db = db->batch.view.db = db;
     db->batch.view.batch = &db->batch;
-    rowcache_init(&db->cache, CACHE_SIZE);
+    row_cache_init(&db->cache, CACHE_SIZE);
     db->flushed = db->applied = base->applied;
     atomic_cell_set(&db->index, db->applied.index);
     *ret_db = db;
@@ -65,11 +65,11 @@ void statedb_close(struct statedb *db)
         return;
     assert(!db->flush);
     statedb_disk_close(db->base);
-    rowtable_done(&db->batch.rows);
+    row_table_done(&db->batch.rows);
     deleted_range_clear(&db->batch.deleted);
-    rowtable_done(&db->rows);
-    rowtable_done(&db->sealed);
-    rowcache_done(&db->cache);
+    row_table_done(&db->rows);
+    row_table_done(&db->sealed);
+    row_cache_done(&db->cache);
     rwlock_done(&db->lock);
     rwlock_done(&db->memo.lock);
     free(db->memo.value);
@@ -80,22 +80,22 @@ struct statedb_disk *statedb_exchange(struct statedb *db, struct statedb_disk *b
 {
     assert(!db->batch.is_open && !db->flush && reader_count_are_gone(&base->readers));
     struct statedb_disk *former = db->base;
-    struct rowtable rows = db->rows, sealed = db->sealed;
+    struct row_table rows = db->rows, sealed = db->sealed;
     rwlock_write(&db->lock);
     db->base = base;
-    db->rows = db->sealed = (struct rowtable){0};
+    db->rows = db->sealed = (struct row_table){0};
     db->settings_version++;
     atomic_cell_set(&db->index, base->applied.index);
     if (db->observer)
         db->observer->exchanged(db->observer);
     rwlock_leave(&db->lock);
     db->flushed = db->applied = base->applied;
-    rowtable_done(&rows);
-    rowtable_done(&sealed);
+    row_table_done(&rows);
+    row_table_done(&sealed);
     deleted_range_clear(&db->batch.deleted);
     db->batch.level = 0;
-    rowcache_done(&db->cache);
-    rowcache_init(&db->cache, CACHE_SIZE);
+    row_cache_done(&db->cache);
+    row_cache_init(&db->cache, CACHE_SIZE);
     return former;
 }
 
@@ -148,11 +148,11 @@ static int get_from_base(const struct statedb_view *view, const struct statedb_d
     return 1;
 }
 
-static int get_from_row(const struct rowtable_row *row, struct strbuf *ret_value)
+static int get_from_row(const struct row_table_row *row, struct strbuf *ret_value)
 {
     if (!row->value)
         return 0;
-    strbuf_add(ret_value, rowtable_value_span(row->value));
+    strbuf_add(ret_value, row_table_value_span(row->value));
     return 1;
 }
 
@@ -161,26 +161,26 @@ static int get_through_batch(const struct statedb_view *view, enum keyspace_cf c
                              struct span key, struct strbuf *ret_value)
 {
     struct statedb *db = view->db;
-    const uint64_t hash = rowtable_hash(cf, key);
+    const uint64_t hash = row_table_hash(cf, key);
     /* Each table costs a miss of the CPU's cache. These let the misses overlap. */
-    rowtable_prefetch(&db->rows, hash);
-    rowtable_prefetch(&db->sealed, hash);
-    rowcache_prefetch(&db->cache, cf, hash);
-    const struct rowtable_row *row = rowtable_find(&view->batch->rows, cf, key, hash);
+    row_table_prefetch(&db->rows, hash);
+    row_table_prefetch(&db->sealed, hash);
+    row_cache_prefetch(&db->cache, cf, hash);
+    const struct row_table_row *row = row_table_find(&view->batch->rows, cf, key, hash);
     if (!row)
-        row = rowtable_find(&db->rows, cf, key, hash);
+        row = row_table_find(&db->rows, cf, key, hash);
     if (!row)
-        row = rowtable_find(&db->sealed, cf, key, hash);
+        row = row_table_find(&db->sealed, cf, key, hash);
     if (!row && statedb_core_is_beyond(db, cf, key))
         return 0;
     if (!row)
-        row = rowcache_find(&db->cache, cf, key, hash);
+        row = row_cache_find(&db->cache, cf, key, hash);
     if (row)
         return get_from_row(row, ret_value);
     const int rc = get_from_base(view, db->base, cf, key, ret_value);
     if (rc >= 0)
-        rowcache_put(&db->cache, cf, key, hash,
-                     rc ? rowtable_value_new(strbuf_span(ret_value)) : NULL);
+        row_cache_put(&db->cache, cf, key, hash,
+                      rc ? row_table_value_new(strbuf_span(ret_value)) : NULL);
     return rc;
 }
 
@@ -192,18 +192,18 @@ int statedb_get(const struct statedb_view *view, enum keyspace_cf cf, struct spa
     if (view->batch)
         return get_through_batch(view, cf, key, ret_value);
 
-    const uint64_t hash = rowtable_hash(cf, key);
+    const uint64_t hash = row_table_hash(cf, key);
     rwlock_read(&db->lock);
-    const struct rowtable_row *row = rowtable_find(&db->rows, cf, key, hash);
+    const struct row_table_row *row = row_table_find(&db->rows, cf, key, hash);
     if (!row)
-        row = rowtable_find(&db->sealed, cf, key, hash);
+        row = row_table_find(&db->sealed, cf, key, hash);
     struct statedb_disk *base = db->base;
-    struct readcache_lookup lookup = {.family = cf, .key = key, .hash = hash};
+    struct read_cache_lookup lookup = {.family = cf, .key = key, .hash = hash};
     int rc = 0;
     if (row)
         rc = get_from_row(row, ret_value);
     else if (!statedb_core_is_beyond(db, cf, key))
-        rc = readcache_get(base->cache, &lookup, ret_value);
+        rc = read_cache_get(base->cache, &lookup, ret_value);
     const bool is_known = rc != ERR_NOT_FOUND;
     if (!is_known)
         reader_count_enter(&base->readers);
@@ -212,7 +212,7 @@ int statedb_get(const struct statedb_view *view, enum keyspace_cf cf, struct spa
         return rc;
     rc = get_from_base(view, base, cf, key, ret_value);
     if (rc >= 0)
-        readcache_put(base->cache, &lookup, rc ? strbuf_span(ret_value) : SPAN_NONE);
+        read_cache_put(base->cache, &lookup, rc ? strbuf_span(ret_value) : SPAN_NONE);
     reader_count_leave(&base->readers);
     return rc;
 }
@@ -261,11 +261,11 @@ uint32_t *statedb_batch_level(struct statedb_batch *b)
 }
 
 static void batch_set(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
-                      struct rowtable_value *value, bool is_new)
+                      struct row_table_value *value, bool is_new)
 {
-    const uint64_t hash = rowtable_hash(cf, key);
-    rowtable_prefetch(&b->db->rows, hash); /* for the commit */
-    rowtable_put(&b->rows, cf, key, hash, value, is_new);
+    const uint64_t hash = row_table_hash(cf, key);
+    row_table_prefetch(&b->db->rows, hash); /* for the commit */
+    row_table_put(&b->rows, cf, key, hash, value, is_new);
     if (cf == KEYSPACE_CLUSTER)
         b->level = 0;
 }
@@ -273,7 +273,7 @@ static void batch_set(struct statedb_batch *b, enum keyspace_cf cf, struct span 
 static void batch_put(struct statedb_batch *b, enum keyspace_cf cf, struct span key,
                       struct span value, bool is_new)
 {
-    batch_set(b, cf, key, rowtable_value_new(value), is_new);
+    batch_set(b, cf, key, row_table_value_new(value), is_new);
     deleted_range_fill(&b->deleted, cf, key);
     b->hash = hash_bytes(hash_bytes(hash_number(b->hash, (uint64_t)cf << 1), key), value);
     if (FAULT("statedb.put")) /* simulates a bit flip in memory */
@@ -342,9 +342,9 @@ uint64_t statedb_batch_hash(const struct statedb_batch *b)
 static void batch_notify(const struct statedb_batch *b, struct statedb_observer *observer)
 {
     for (unsigned cf = 0; observer && cf < KEYSPACE_CF_COUNT; cf++) {
-        const struct rowtable_order *order = &b->rows.order[cf];
+        const struct row_table_order *order = &b->rows.order[cf];
         for (size_t i = 0; observer->families & 1U << cf && i < order->count; i++)
-            observer->changed(observer, (enum keyspace_cf)cf, rowtable_key(order->rows[i]));
+            observer->changed(observer, (enum keyspace_cf)cf, row_table_key(order->rows[i]));
     }
 }
 
@@ -357,13 +357,13 @@ int statedb_batch_commit(struct statedb_batch *b, uint64_t index, uint64_t term)
                                             .hash = b->hash};
     const int rc = b->rc == 0 && db->is_failed ? ERR_STORAGE : b->rc;
     if (rc == 0) {
-        rowcache_forget_rows(&db->cache, &b->rows);
+        row_cache_forget_rows(&db->cache, &b->rows);
         rwlock_write(&db->lock);
-        readcache_forget_rows(db->base->cache, &b->rows);
+        read_cache_forget_rows(db->base->cache, &b->rows);
         batch_notify(b, db->observer);
         if (b->rows.order[KEYSPACE_SETTINGS].count > 0)
             db->settings_version++;
-        rowtable_take(&db->rows, &b->rows);
+        row_table_take(&db->rows, &b->rows);
         atomic_cell_set(&db->index, index);
         rwlock_leave(&db->lock);
         db->applied = applied;
@@ -383,7 +383,7 @@ void statedb_batch_abandon(struct statedb_batch *b)
         deleted_range_clear(&b->deleted);
         b->level = 0;
     }
-    rowtable_clear(&b->rows);
+    row_table_clear(&b->rows);
     b->is_open = false;
 }
 

@@ -7,7 +7,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
 #include "base/util/mem.h"
-#include "replication/log/freespace.h"
+#include "replication/log/free_space.h"
 #include "replication/state/compaction_plan.h"
 #include "replication/state/statedb_core.h"
 
@@ -105,9 +105,9 @@ static void compact_range(const struct statedb_disk *base, enum keyspace_cf cf,
 /* The free disk space above the reserve. */
 static uint64_t compact_room(const struct statedb_disk *base)
 {
-    struct freespace space = {0};
-    (void)freespace_read(base->path, &space);
-    const uint64_t reserve = freespace_default_min(space.size);
+    struct free_space space = {0};
+    (void)free_space_read(base->path, &space);
+    const uint64_t reserve = free_space_default_min(space.size);
     return space.free > reserve ? space.free - reserve : 0;
 }
 

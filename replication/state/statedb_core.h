@@ -12,8 +12,8 @@
 #include "base/event/rwlock.h"
 #include "base/util/strbuf.h"
 #include "replication/state/deleted_range.h"
-#include "replication/state/rowcache.h"
-#include "replication/state/rowtable.h"
+#include "replication/state/row_cache.h"
+#include "replication/state/row_table.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_memo.h"
@@ -26,7 +26,7 @@ struct statedb_view {
 struct statedb_batch {
     struct statedb *db;
     struct statedb_view view;
-    struct rowtable rows;
+    struct row_table rows;
     struct deleted_range_set deleted; /* kept from one committed batch to the next */
     uint32_t level;                   /* likewise: see statedb_batch_level() */
     uint64_t hash;
@@ -39,7 +39,7 @@ struct statedb_batch {
 struct statedb {
     struct statedb_view view;
     struct statedb_batch batch;
-    struct rowcache cache; /* of the database, for reads through the batch */
+    struct row_cache cache; /* of the database, for reads through the batch */
     struct statedb_memo memo;
 
     /* Guards the seven fields below and the base's last keys. Only the owning thread changes
@@ -48,8 +48,8 @@ struct statedb {
     struct rwlock lock;
     struct atomic_cell index;       /* of the last entry in rows */
     struct atomic_cell flush_count; /* flushes begun */
-    struct rowtable rows;
-    struct rowtable sealed; /* being flushed: older than rows, newer than the database */
+    struct row_table rows;
+    struct row_table sealed; /* being flushed: older than rows, newer than the database */
     struct statedb_disk *base;
     struct statedb_observer *observer;
     uint64_t settings_version; /* statedb_memo_version() */

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/log/raftdb.h"
@@ -32,7 +32,7 @@ static void sweep(const char *data_dir)
             continue;
         CLEANUP(strbuf_done) struct strbuf path = {0};
         strbuf_printf(&path, "%s/%s", data_dir, e->d_name);
-        (void)dirtree_remove(path.data); /* best effort: the next start retries */
+        (void)dir_tree_remove(path.data); /* best effort: the next start retries */
     }
     (void)closedir(d);
 }
@@ -46,8 +46,8 @@ static int put_in_place(const char *data_dir, uint64_t index, struct strbuf *why
     strbuf_printf(&to, "%s/statedb", data_dir);
     if (stat(from.data, &st) != 0 && errno == ENOENT)
         return 0; /* already moved; only the log's record was not cleared */
-    if (dirtree_remove(to.data) < 0 || rename(from.data, to.data) != 0 ||
-        dirtree_sync(data_dir) < 0) {
+    if (dir_tree_remove(to.data) < 0 || rename(from.data, to.data) != 0 ||
+        dir_tree_sync(data_dir) < 0) {
         strbuf_printf(why, "%s cannot replace %s", from.data, to.data);
         return ERR_STORAGE;
     }

@@ -5,7 +5,7 @@
 #include "base/util/cursor.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "replication/state/readcache.h"
+#include "replication/state/read_cache.h"
 
 /* Family 0 is RocksDB's own "default", which holds no replicated rows. */
 enum { FAMILY_COUNT = KEYSPACE_CF_COUNT + 1, APPLIED_SIZE = 32 };
@@ -107,7 +107,7 @@ int statedb_disk_open(const char *path, bool may_create, struct statedb_disk **r
     if (rc < 0)
         return rc;
     base->path = mem_text(path, strlen(path));
-    base->cache = readcache_new();
+    base->cache = read_cache_new();
     base->writing = rocksdb_writeoptions_create();
     base->reading = rocksdb_readoptions_create();
     rc = load_applied(base, why);
@@ -167,7 +167,7 @@ void statedb_disk_close(struct statedb_disk *base)
     if (base->writing)
         rocksdb_writeoptions_destroy(base->writing);
     rocks_close(&base->rocks);
-    readcache_free(base->cache);
+    read_cache_free(base->cache);
     for (int cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
         strbuf_done(&base->last_keys[cf]);
     free(base->path);

@@ -21,7 +21,7 @@ struct statedb_disk {
     struct rocks rocks;
     rocksdb_writeoptions_t *writing;
     rocksdb_readoptions_t *reading;
-    struct readcache *cache; /* for reads through views */
+    struct read_cache *cache; /* for reads through views */
     char *path;
     struct statedb_applied applied;             /* when it was opened */
     struct strbuf last_keys[KEYSPACE_CF_COUNT]; /* highest key on disk */

@@ -18,7 +18,7 @@ struct flush_row {
     uint64_t start; /* first key bytes after the group */
     uint64_t head;  /* hash of the key without its end, such as the user of an archive row */
     uint64_t end;   /* last key bytes */
-    const struct rowtable_row *row;
+    const struct row_table_row *row;
 };
 
 struct statedb_flush {
@@ -26,8 +26,8 @@ struct statedb_flush {
     struct statedb_applied applied;
     struct flush_row *rows; /* point into the immutable `sealed` table */
     size_t count;
-    const struct rowtable_row *last[KEYSPACE_CF_COUNT]; /* highest key put; NULL: none */
-    struct rowtable written;                            /* to be freed */
+    const struct row_table_row *last[KEYSPACE_CF_COUNT]; /* highest key put; NULL: none */
+    struct row_table written;                            /* to be freed */
     int rc;
 };
 
@@ -61,7 +61,7 @@ struct statedb_flush *statedb_flush_hold(struct statedb *db)
     rwlock_write(&db->lock);
     atomic_cell_set(&db->flush_count, atomic_cell_get(&db->flush_count) + 1);
     db->sealed = db->rows;
-    db->rows = (struct rowtable){0};
+    db->rows = (struct row_table){0};
     rwlock_leave(&db->lock);
     db->flush = f;
     return f;
@@ -79,9 +79,9 @@ static uint64_t key_number(struct span bytes)
     return be64toh(number);
 }
 
-static struct flush_row flush_row_of(const struct rowtable_row *row)
+static struct flush_row flush_row_of(const struct row_table_row *row)
 {
-    const struct span key = rowtable_key(row);
+    const struct span key = row_table_key(row);
     const size_t head_size = key.size > sizeof(uint64_t) ? key.size - sizeof(uint64_t) : 0;
     return (struct flush_row){.start = key_number(span_from(key, KEY_GROUP_SIZE)),
                               .head = hashmap_hash(span_first(key, head_size)),
@@ -93,7 +93,7 @@ static struct flush_row flush_row_of(const struct rowtable_row *row)
  * change. */
 static void take_rows(struct statedb_flush *f)
 {
-    const struct rowtable *t = &f->db->sealed;
+    const struct row_table *t = &f->db->sealed;
     size_t capacity = 0;
     rwlock_read(&f->db->lock);
     for (size_t cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
@@ -106,7 +106,7 @@ static void take_rows(struct statedb_flush *f)
 
     size_t kept = 0;
     for (size_t i = 0; i < f->count; i++) {
-        const struct rowtable_row *row = f->rows[i].row;
+        const struct row_table_row *row = f->rows[i].row;
         if (i + FLUSH_AHEAD < f->count)
             __builtin_prefetch(f->rows[i + FLUSH_AHEAD].row);
         if (!row->is_dropped)
@@ -122,7 +122,7 @@ static int compare_flush_rows(const void *a, const void *b)
         return x->start < y->start ? -1 : 1;
     if (x->head == y->head && x->end != y->end)
         return x->end < y->end ? -1 : 1;
-    return span_compare(rowtable_key(x->row), rowtable_key(y->row));
+    return span_compare(row_table_key(x->row), row_table_key(y->row));
 }
 
 /* Sorts the rows of each family by key, so that neighbouring keys are written consecutively.
@@ -136,9 +136,9 @@ static void sort_rows(struct statedb_flush *f)
     }
 }
 
-static void note_last(const struct rowtable_row **last, const struct rowtable_row *row)
+static void note_last(const struct row_table_row **last, const struct row_table_row *row)
 {
-    if (!*last || span_compare(rowtable_key(row), rowtable_key(*last)) > 0)
+    if (!*last || span_compare(row_table_key(row), row_table_key(*last)) > 0)
         *last = row;
 }
 
@@ -175,8 +175,8 @@ void statedb_flush_write(struct statedb_flush *f)
         return;
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     for (size_t i = 0; i < f->count; i++) {
-        const struct rowtable_row *row = f->rows[i].row;
-        const struct rowtable_value *value = row->value;
+        const struct row_table_row *row = f->rows[i].row;
+        const struct row_table_value *value = row->value;
         if (i + FLUSH_AHEAD < f->count) {
             __builtin_prefetch(f->rows[i + FLUSH_AHEAD].row);
             __builtin_prefetch(f->rows[i + FLUSH_AHEAD / 2].row->value);
@@ -199,12 +199,12 @@ void statedb_flush_write(struct statedb_flush *f)
     rocks_fit_cache(&f->db->base->rocks);
 }
 
-static void note_last_key(struct strbuf *last, const struct rowtable_row *row)
+static void note_last_key(struct strbuf *last, const struct row_table_row *row)
 {
-    if (!row || span_compare(rowtable_key(row), strbuf_span(last)) <= 0)
+    if (!row || span_compare(row_table_key(row), strbuf_span(last)) <= 0)
         return;
     strbuf_clear(last);
-    strbuf_add(last, rowtable_key(row));
+    strbuf_add(last, row_table_key(row));
 }
 
 int statedb_flush_end(struct statedb_flush *f)
@@ -220,7 +220,7 @@ int statedb_flush_end(struct statedb_flush *f)
     for (size_t cf = 0; cf < KEYSPACE_CF_COUNT; cf++)
         note_last_key(&db->base->last_keys[cf], f->last[cf]);
     f->written = db->sealed;
-    db->sealed = (struct rowtable){0};
+    db->sealed = (struct row_table){0};
     rwlock_leave(&db->lock);
     db->flushed = f->applied;
     return 0;
@@ -228,7 +228,7 @@ int statedb_flush_end(struct statedb_flush *f)
 
 void statedb_flush_free(struct statedb_flush *f)
 {
-    rowtable_done(&f->written);
+    row_table_done(&f->written);
     free(f->rows);
     free(f);
 }
@@ -246,13 +246,13 @@ void statedb_flush_forget(struct statedb *db)
 {
     assert(!db->batch.is_open);
     const size_t size_max = db->cache.size_max;
-    rowcache_done(&db->cache);
-    rowcache_init(&db->cache, size_max);
-    rowtable_done(&db->batch.rows);
+    row_cache_done(&db->cache);
+    row_cache_init(&db->cache, size_max);
+    row_table_done(&db->batch.rows);
     if (db->rows.count > 0 || db->flush)
         return;
     rwlock_write(&db->lock);
-    rowtable_done(&db->rows);
+    row_table_done(&db->rows);
     rwlock_leave(&db->lock);
 }
 

@@ -35,28 +35,28 @@ struct statedb_scan {
 
 /* The positions of a table's rows within the scan's bounds. */
 struct scan_range {
-    struct rowtable_row **rows;
+    struct row_table_row **rows;
     size_t from, to;
 };
 
-static struct scan_range scan_range_of(const struct statedb_scan *s, const struct rowtable *t)
+static struct scan_range scan_range_of(const struct statedb_scan *s, const struct row_table *t)
 {
     const size_t end = t->order[s->cf].count;
     struct scan_range r = {.rows = t->order[s->cf].rows, .from = 0, .to = end};
     if (s->lower.size)
-        r.from = rowtable_below(t, s->cf, strbuf_span(&s->lower));
+        r.from = row_table_below(t, s->cf, strbuf_span(&s->lower));
     if (s->has_upper)
-        r.to = rowtable_below(t, s->cf, strbuf_span(&s->upper));
+        r.to = row_table_below(t, s->cf, strbuf_span(&s->upper));
     if (r.to < r.from)
         r.to = r.from;
     return r;
 }
 
 /* The next row of a range that is not dropped; NULL at its end. */
-static const struct rowtable_row *scan_range_first(struct scan_range *r, bool is_reverse)
+static const struct row_table_row *scan_range_first(struct scan_range *r, bool is_reverse)
 {
     while (r->from < r->to) {
-        const struct rowtable_row *row = r->rows[is_reverse ? r->to - 1 : r->from];
+        const struct row_table_row *row = r->rows[is_reverse ? r->to - 1 : r->from];
         if (!row->is_dropped)
             return row;
         if (is_reverse)
@@ -67,22 +67,22 @@ static const struct rowtable_row *scan_range_first(struct scan_range *r, bool is
     return NULL;
 }
 
-static void scan_add(struct statedb_scan *s, const struct rowtable_row *row)
+static void scan_add(struct statedb_scan *s, const struct row_table_row *row)
 {
     struct scan_row *to = &s->rows[s->row_count++];
     to->key_at = s->bytes.size;
     to->key_size = row->key_size;
-    strbuf_add(&s->bytes, rowtable_key(row));
+    strbuf_add(&s->bytes, row_table_key(row));
     to->is_deleted = !row->value;
     to->value_at = s->bytes.size;
     to->value_size = row->value ? row->value->size : 0;
     if (row->value)
-        strbuf_add(&s->bytes, rowtable_value_span(row->value));
+        strbuf_add(&s->bytes, row_table_value_span(row->value));
 }
 
 /* The in-memory tables, newest first. */
 static size_t scan_tables(const struct statedb_scan *s,
-                          struct rowtable *ret_tables[SCAN_TABLES_MAX])
+                          struct row_table *ret_tables[SCAN_TABLES_MAX])
 {
     struct statedb *db = s->view->db;
     size_t count = 0;
@@ -97,11 +97,11 @@ static size_t scan_tables(const struct statedb_scan *s,
  * false at the end or when the chunk is full. */
 static bool scan_copy_row(struct statedb_scan *s, struct scan_range *ranges, size_t count)
 {
-    const struct rowtable_row *next = NULL;
+    const struct row_table_row *next = NULL;
     for (size_t i = 0; i < count; i++) {
-        const struct rowtable_row *row = scan_range_first(&ranges[i], s->is_reverse);
+        const struct row_table_row *row = scan_range_first(&ranges[i], s->is_reverse);
         const int order =
-            !row || !next ? 0 : span_compare(rowtable_key(row), rowtable_key(next));
+            !row || !next ? 0 : span_compare(row_table_key(row), row_table_key(next));
         if (row && (!next || (s->is_reverse ? order > 0 : order < 0)))
             next = row;
     }
@@ -113,8 +113,8 @@ static bool scan_copy_row(struct statedb_scan *s, struct scan_range *ranges, siz
     }
     scan_add(s, next);
     for (size_t i = 0; i < count; i++) {
-        const struct rowtable_row *row = scan_range_first(&ranges[i], s->is_reverse);
-        if (!row || !span_equal(rowtable_key(row), rowtable_key(next)))
+        const struct row_table_row *row = scan_range_first(&ranges[i], s->is_reverse);
+        if (!row || !span_equal(row_table_key(row), row_table_key(next)))
             continue;
         if (s->is_reverse)
             ranges[i].to--;
@@ -126,7 +126,7 @@ static bool scan_copy_row(struct statedb_scan *s, struct scan_range *ranges, siz
 
 static void scan_copy(struct statedb_scan *s)
 {
-    struct rowtable *tables[SCAN_TABLES_MAX];
+    struct row_table *tables[SCAN_TABLES_MAX];
     struct scan_range ranges[SCAN_TABLES_MAX];
     const size_t count = scan_tables(s, tables);
     for (size_t i = 0; i < count; i++)
@@ -175,12 +175,12 @@ static void scan_lock_ordered(struct statedb *db, enum keyspace_cf cf)
 {
     for (;;) {
         rwlock_read(&db->lock);
-        if (rowtable_is_ordered(&db->rows, cf) && rowtable_is_ordered(&db->sealed, cf))
+        if (row_table_is_ordered(&db->rows, cf) && row_table_is_ordered(&db->sealed, cf))
             return;
         rwlock_leave(&db->lock);
         rwlock_write(&db->lock);
-        rowtable_put_in_order(&db->rows, cf);
-        rowtable_put_in_order(&db->sealed, cf);
+        row_table_put_in_order(&db->rows, cf);
+        row_table_put_in_order(&db->sealed, cf);
         rwlock_leave(&db->lock);
     }
 }
@@ -210,7 +210,7 @@ static bool scan_try_piece(struct statedb_scan *s)
 static void scan_take_piece(struct statedb_scan *s)
 {
     if (s->view->batch)
-        rowtable_put_in_order(&s->view->batch->rows, s->cf);
+        row_table_put_in_order(&s->view->batch->rows, s->cf);
     while (!scan_try_piece(s))
         scan_leave_database(s);
     if (s->it && s->is_reverse)

@@ -8,13 +8,13 @@
 
 #include <time.h>
 
-#include "cluster/live/livelink.h"
+#include "cluster/live/live_link.h"
 #include "tests/support/linkworld.h"
 
 enum { MESSAGE_SIZE = 200, POSTS_MAX = 100, WARM_UP_MS = 300, MEASURED_MS = 3000 };
 
 struct live_end {
-    struct livelink live;
+    struct live_link live;
     struct linkworld_node *node;
     bool is_open;
     size_t got_count;
@@ -52,19 +52,19 @@ static void bench_received(uint64_t from, struct span message, void *arg)
 
 static void bench_brought(struct linkworld_node *n, uint64_t from, struct span message)
 {
-    livemesh_received(livelink_mesh(&pair.ends[n->id - 1].live), from, message,
-                      loop_now_ms(n->loop));
+    live_mesh_received(live_link_mesh(&pair.ends[n->id - 1].live), from, message,
+                       loop_now_ms(n->loop));
 }
 
 static void bench_changed(struct linkworld_node *n, uint64_t peer, bool is_up, int rc)
 {
-    livemesh_link_changed(livelink_mesh(&pair.ends[n->id - 1].live), peer, is_up,
-                          rc == UV_ECONNREFUSED, loop_now_ms(n->loop));
+    live_mesh_link_changed(live_link_mesh(&pair.ends[n->id - 1].live), peer, is_up,
+                           rc == UV_ECONNREFUSED, loop_now_ms(n->loop));
 }
 
 static void pair_open(void)
 {
-    static const struct livemesh_node nodes[] = {{.id = 1}, {.id = 2}};
+    static const struct live_mesh_node nodes[] = {{.id = 1}, {.id = 2}};
     memset(&pair, 0, sizeof(pair));
     linkworld_open(&pair.links);
     for (size_t i = 0; i < 2; i++) {
@@ -77,10 +77,10 @@ static void pair_open(void)
         end->node = &pair.links.nodes[i];
         end->node->received = bench_brought;
         end->node->changed = bench_changed;
-        livelink_open(&end->live, end->node->loop, &end->node->links, i + 1);
-        livelink_set_live(&end->live, end->node->loop, &live);
-        livemesh_set_nodes(livelink_mesh(&end->live), 1, nodes, 2,
-                           loop_now_ms(end->node->loop));
+        live_link_open(&end->live, end->node->loop, &end->node->links, i + 1);
+        live_link_set_live(&end->live, end->node->loop, &live);
+        live_mesh_set_nodes(live_link_mesh(&end->live), 1, nodes, 2,
+                            loop_now_ms(end->node->loop));
         linkworld_introduce(&pair.links, i, 1 - i);
     }
     LINKWORLD_UNTIL(&pair.links, pair.ends[0].is_open && pair.ends[1].is_open);
@@ -90,7 +90,7 @@ static void pair_open(void)
 static void pair_close(void)
 {
     for (size_t i = 0; i < 2; i++) {
-        livelink_close(&pair.ends[i].live);
+        live_link_close(&pair.ends[i].live);
         pair.ends[i].node->changed = NULL;
     }
     LINKWORLD_UNTIL(&pair.links, pair.out_count == 0);
@@ -115,7 +115,7 @@ static void bench_say(size_t batch)
     for (size_t i = 0; i < batch; i++)
         link_batch_add(&p->parcel, LINK_BATCH_LIVE, span_of(bytes, sizeof(bytes)));
     pair.out_count++;
-    livemesh_post(livelink_mesh(&end->live), p, loop_now_ms(end->node->loop));
+    live_mesh_post(live_link_mesh(&end->live), p, loop_now_ms(end->node->loop));
 }
 
 /* Returns how many messages came. */

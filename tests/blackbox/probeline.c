@@ -14,19 +14,19 @@ enum { ANSWER_MAX = 1 << 20 };
 static void probeline_wrote(void *arg)
 {
     struct probeline *p = arg;
-    httpio_flush(&p->endpoint);
+    http_io_flush(&p->endpoint);
 }
 
 static void probeline_received(struct span bytes, void *arg)
 {
     struct probeline *p = arg;
-    httpio_received(&p->endpoint, bytes);
+    http_io_received(&p->endpoint, bytes);
 }
 
 static void probeline_drained(void *arg)
 {
     struct probeline *p = arg;
-    httpio_drained(&p->endpoint);
+    http_io_drained(&p->endpoint);
 }
 
 static void probeline_try_later(struct probeline *p)
@@ -42,7 +42,7 @@ static void probeline_closed(int rc, void *arg)
     (void)rc;
     p->http = NULL; /* calls that end now may want to begin others */
     h2_client_free(http);
-    p->endpoint = (struct httpio){0};
+    p->endpoint = (struct http_io){0};
     probeline_try_later(p);
 }
 
@@ -77,9 +77,9 @@ static void probeline_dial(struct wheel_timer *timer, void *arg)
         return;
     }
     p->http = h2_client_new(&events);
-    p->endpoint.type = &httpio_client;
+    p->endpoint.type = &http_io_client;
     p->endpoint.machine = p->http;
-    httpio_flush(&p->endpoint);
+    http_io_flush(&p->endpoint);
 }
 
 void probeline_open(struct probeline *p, struct loop *loop, const char *path)

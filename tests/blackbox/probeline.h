@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 #include "base/event/wheel.h"
-#include "cluster/link/httpio.h"
+#include "cluster/link/http_io.h"
 #include "proto/rpc/rpc_client.h"
 
 struct loop;
@@ -18,7 +18,7 @@ enum { PROBELINE_AGAIN_MS = 50 };
 struct probeline {
     struct loop *loop;
     const char *path; /* borrowed */
-    struct httpio endpoint;
+    struct http_io endpoint;
     struct h2_client *http; /* NULL: there is no connection */
     struct wheel_timer again;
     bool is_closing;

@@ -20,11 +20,11 @@ static void fuzz_requested(struct http_exchange *x, void *arg)
 {
     struct fuzz_h2 *f = arg;
     assert(x->request.body.size <= 256);
-    assert(x->request.field_count <= HTTPMSG_FIELDS_MAX);
+    assert(x->request.field_count <= HTTP_MSG_FIELDS_MAX);
     if (f->count++ % 3 == 0 && !f->held)
         f->held = x;
     else
-        httpmsg_answer(x, 200, "text/plain", strbuf_span(&x->request.body));
+        http_msg_answer(x, 200, "text/plain", strbuf_span(&x->request.body));
 }
 
 static bool fuzz_opened(struct http_exchange *x, void *arg)
@@ -40,10 +40,10 @@ static void fuzz_received(struct http_exchange *x, struct span bytes, void *arg)
 {
     struct fuzz_h2 *f = arg;
     assert(x == f->streamed);
-    httpmsg_consumed(x, bytes.size / 2);
+    http_msg_consumed(x, bytes.size / 2);
     if (bytes.size % 7 == 0) { /* the end, too */
         f->streamed = NULL;
-        httpmsg_answer(x, 200, "text/plain", bytes);
+        http_msg_answer(x, 200, "text/plain", bytes);
     }
 }
 
@@ -66,12 +66,12 @@ static void fuzz_wrote(void *arg)
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
 {
     struct fuzz_h2 f = {0};
-    const struct httpmsg_events events = {.requested = fuzz_requested,
-                                          .opened = fuzz_opened,
-                                          .received = fuzz_received,
-                                          .cancelled = fuzz_cancelled,
-                                          .wrote = fuzz_wrote,
-                                          .arg = &f};
+    const struct http_msg_events events = {.requested = fuzz_requested,
+                                           .opened = fuzz_opened,
+                                           .received = fuzz_received,
+                                           .cancelled = fuzz_cancelled,
+                                           .wrote = fuzz_wrote,
+                                           .arg = &f};
     f.session = h2_session_new(256, &events);
     struct strbuf out = {0};
     int rc = h2_session_receive(f.session,
@@ -86,7 +86,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size)
     if (rc == 0 && f.held) {
         struct http_exchange *x = f.held;
         f.held = NULL;
-        httpmsg_answer(x, 200, "text/plain", SPAN("late"));
+        http_msg_answer(x, 200, "text/plain", SPAN("late"));
         strbuf_clear(&out);
         (void)h2_session_fetch(f.session, &out);
     }

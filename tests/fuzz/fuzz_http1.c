@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t size);
 static void fuzz_requested(struct http_exchange *x, void *arg)
 {
     struct strbuf *log = arg;
-    const struct httpmsg *m = &x->request;
+    const struct http_msg *m = &x->request;
     for (size_t i = 0; i < m->field_count; i++) {
         assert(m->fields[i].name.size > 0);
         assert(span_index(m->fields[i].value, '\n') == m->fields[i].value.size);
@@ -23,7 +23,7 @@ static void fuzz_requested(struct http_exchange *x, void *arg)
     assert(m->body.size <= 64);
     strbuf_printf(log, "%.*s %.*s %zu %zu|", SPAN_ARG(m->method), SPAN_ARG(m->path),
                   m->field_count, m->body.size);
-    httpmsg_answer(x, 200, "text/plain", SPAN("ok"));
+    http_msg_answer(x, 200, "text/plain", SPAN("ok"));
 }
 
 /* Whose body comes in pieces gets the same bytes. */
@@ -37,7 +37,7 @@ static void fuzz_received(struct http_exchange *x, struct span bytes, void *arg)
 {
     strbuf_add(arg, bytes);
     if (span_is_none(bytes))
-        httpmsg_answer(x, 201, "text/plain", SPAN(""));
+        http_msg_answer(x, 201, "text/plain", SPAN(""));
 }
 
 static void fuzz_cancelled(struct http_exchange *x, void *arg)
@@ -52,12 +52,12 @@ static void fuzz_wrote(void *arg)
 
 static void fuzz_run(struct span in, size_t step, struct strbuf *log)
 {
-    const struct httpmsg_events events = {.requested = fuzz_requested,
-                                          .opened = fuzz_opened,
-                                          .received = fuzz_received,
-                                          .cancelled = fuzz_cancelled,
-                                          .wrote = fuzz_wrote,
-                                          .arg = log};
+    const struct http_msg_events events = {.requested = fuzz_requested,
+                                           .opened = fuzz_opened,
+                                           .received = fuzz_received,
+                                           .cancelled = fuzz_cancelled,
+                                           .wrote = fuzz_wrote,
+                                           .arg = log};
     struct http1 *h = http1_new(64, &events);
     int rc = 0;
     for (size_t at = 0; at < in.size && rc == 0; at += step)

@@ -5,14 +5,14 @@
 
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
-#include "base/util/utf8char.h"
+#include "base/util/utf8_char.h"
 
 static void check_line(struct span line)
 {
     size_t quote_count = 0;
     while (line.size > 0) {
         uint32_t character = 0;
-        const size_t size = utf8char_size(line, &character);
+        const size_t size = utf8_char_size(line, &character);
         if (size == 0 || character == 0x7f || (character < ' ' && line.size > 1))
             abort();
         if (character == '\\' && line.size > 1) { /* whatever follows is inside */

@@ -135,7 +135,7 @@ static void fuzz_register(struct arena *arena, const struct xml_node *n)
 /* A service of which all is wanted that was asked for. */
 static void fuzz_services(struct arena *arena, const struct xml_node *n)
 {
-    struct turnserver wanted, again;
+    struct turn_server wanted, again;
     struct xml_node *answer = xml_node_new(arena, "credentials", XMPP_NS_EXTDISCO);
     if (extdisco_parse(n, &wanted) != EXTDISCO_CREDENTIALS)
         return;

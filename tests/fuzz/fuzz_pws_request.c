@@ -13,15 +13,15 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct span all = span_of(data, size), line = span_first(all, span_index(all, '\n'));
-    CLEANUP(httpmsg_done)
-    struct httpmsg m = {.method = span_first(line, span_index(line, ' '))};
+    CLEANUP(http_msg_done)
+    struct http_msg m = {.method = span_first(line, span_index(line, ' '))};
     CLEANUP(xml_builder_done) struct xml_builder out = {0};
     const struct span path = span_from(line, m.method.size + 1);
     struct pws_request request;
     struct xml_node *root = NULL;
     const char *why = NULL;
 
-    httpmsg_add_body(&m, span_from(all, line.size + 1));
+    http_msg_add_body(&m, span_from(all, line.size + 1));
     if (span_is(path, "soap") ? pws_request_read_soap(&m, &request)
                               : pws_request_read_rest(&m, path, &request))
         return 0;

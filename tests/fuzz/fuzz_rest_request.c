@@ -17,16 +17,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static struct arena methods;
     static struct rpc_table table;
     const struct span all = span_of(data, size), line = span_first(all, span_index(all, '\n'));
-    CLEANUP(httpmsg_done)
-    struct httpmsg m = {.method = span_first(line, span_index(line, ' '))};
+    CLEANUP(http_msg_done)
+    struct http_msg m = {.method = span_first(line, span_index(line, ' '))};
     CLEANUP(rest_request_done) struct rest_request r = {0};
     ProtobufCMessage *message = NULL;
 
     if (!table.methods)
         table = admin_methods_table(&methods);
-    if (httpmsg_set_target(&m, span_from(line, m.method.size + 1)) < 0)
+    if (http_msg_set_target(&m, span_from(line, m.method.size + 1)) < 0)
         return 0;
-    httpmsg_add_body(&m, span_from(all, line.size + 1));
+    http_msg_add_body(&m, span_from(all, line.size + 1));
     const struct rpc_method *method =
         rest_request_route(&r, &m) ? rpc_table_find(&table, span_text(r.route->method)) : NULL;
     if (!method || !rest_request_read(&r, &m, method)) {

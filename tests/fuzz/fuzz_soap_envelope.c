@@ -23,7 +23,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     if (xml_document_parse(bytes, &arena, &root, &error) < 0 ? !error : !root)
         abort();
-    const struct webclient_response response = {.status = 200, .body = bytes};
+    const struct http_client_response response = {.status = 200, .body = bytes};
     const struct telephony_remote_reply reply = telephony_remote_read(&response, "op", &arena);
     if ((reply.status == TELEPHONY_REMOTE_OK) != (reply.result != NULL) ||
         !utf8_is_valid(span_text(reply.reason)) || strchr(reply.reason, '\n'))

@@ -28,15 +28,15 @@ target_link_options(sim_lives PRIVATE LINKER:--as-needed)
 foreach(call applier_apply consensus_core_step consensus_durable consensus_is_caught_up
         consensus_is_settled consensus_member_set consensus_peer_received consensus_step
         membership_is_one_step membership_set proposer_resend raftdb_batch_commit
-        raftdb_batch_put raftdb_batch_truncate raftdb_close raftdb_write_vote readindex_agreed
-        readindex_pop replicator_new replicator_written rocksdb_write rocksdb_writebatch_put_cf
+        raftdb_batch_put raftdb_batch_truncate raftdb_close raftdb_write_vote read_index_agreed
+        read_index_pop replicator_new replicator_written rocksdb_write rocksdb_writebatch_put_cf
         proposal_dedupe_take statedb_flush_sync)
     target_link_options(sim_lives PRIVATE LINKER:--wrap=${call})
 endforeach()
 add_test(NAME sim.lives COMMAND sim_lives --count 10 --twice)
 set_tests_properties(sim.lives PROPERTIES LABELS sim)
 
-# The whole service in that world: node/im and cluster/livemesh run on loops without threads,
+# The whole service in that world: node/im and cluster/live_mesh run on loops without threads,
 # whose functions stand in the program itself.
 file(GLOB service_sources CONFIGURE_DEPENDS tests/sim/service/*.c)
 add_executable(sim_services ${service_sources} tests/sim/sim_node.c tests/sim/sim_fetch.c
@@ -44,7 +44,7 @@ add_executable(sim_services ${service_sources} tests/sim/sim_node.c tests/sim/si
 target_compile_options(sim_services PRIVATE ${our_warnings})
 target_link_libraries(sim_services PRIVATE sim node)
 target_link_options(sim_services PRIVATE LINKER:--as-needed)
-foreach(call applier_apply apply_message_delivered sendmarks_add read_feed_wanted live_session_is_older
+foreach(call applier_apply apply_message_delivered send_marks_add read_feed_wanted live_session_is_older
         live_send_all_sessions order_barrier_holds read_node_level)
     target_link_options(sim_services PRIVATE LINKER:--wrap=${call})
 endforeach()
@@ -78,7 +78,7 @@ if(NOT PRESENCED_SIM_STORE_TESTS)
     return()
 endif()
 set(storage_tests)
-foreach(name apply_* read* statedb raftdb applier logwriter storemetrics replica)
+foreach(name apply_* read* statedb raftdb applier log_writer store_metrics replica)
     file(GLOB_RECURSE found CONFIGURE_DEPENDS tests/unit/replication/test_${name}.c)
     if(NOT found)
         message(FATAL_ERROR "tests/unit/replication has no test_${name}.c")

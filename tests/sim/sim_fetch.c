@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
 #include "base/util/err.h"
@@ -72,7 +72,7 @@ static void expiry_happens(struct sim_clock_event *event, void *arg)
 {
     (void)event;
     struct sim_fetch *f = arg;
-    (void)dirtree_remove(f->path);
+    (void)dir_tree_remove(f->path);
     drop_checkpoint(f);
     replicator_pin(f->replicator, UINT64_MAX);
 }

@@ -7,7 +7,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "replication/log/raftdb.h"
-#include "replication/raft/peermessage.h"
+#include "replication/raft/raft_rpc.h"
 #include "replication/state/statedb.h"
 #include "tests/sim/sim_life_core.h"
 #include "tests/sim/sim_rocksdb.h"
@@ -48,7 +48,7 @@ static void life_check_commit(struct sim_life *l, const struct sim_node *node)
     const struct sim_life_machine *m = &l->machines[sim_node_number(node)];
     const struct replicator_shared *s = sim_node_shared(node);
     const uint64_t term = atomic_cell_get(&s->term), commit = atomic_cell_get(&s->commit_index);
-    struct logrecord record = {.term = 0};
+    struct log_record record = {.term = 0};
     if (atomic_cell_get(&s->is_leader) && m->led_term == term && commit > m->led_from &&
         raftdb_read(sim_node_log(node), commit, &l->entry, &record) == 0 && record.term != term)
         sim_history_broken(&l->history,
@@ -71,7 +71,7 @@ static void life_applied(struct sim_node *node, void *arg)
         applied = statedb_get_flushed(sim_node_state(node));
     if (applied->index < atomic_cell_get(&sim_node_shared(node)->first_index))
         return; /* nothing yet, or an installed snapshot */
-    struct logrecord record = {.term = 0};
+    struct log_record record = {.term = 0};
     uint64_t taken_over = 0; /* index of a staged snapshot; the log starts after it */
     if (raftdb_get_aside(sim_node_log(node), &taken_over) == 0 && taken_over == applied->index)
         return;
@@ -114,12 +114,12 @@ static void life_watch_votes(struct sim_life *l, uint64_t from, uint64_t to,
                              struct span message)
 {
     enum { VOTE_SIZE_MAX = 48 };
-    struct peermessage m;
+    struct raft_rpc m;
     if (message.size > VOTE_SIZE_MAX || (!memchr(message.ptr, PEER_VOTE_TAG, message.size) &&
                                          !memchr(message.ptr, PEER_RESULT_TAG, message.size)))
         return;
     arena_reset(&l->arena);
-    if (peermessage_parse(message, &l->arena, &m) < 0 || m.kind != PEERMESSAGE_CONSENSUS ||
+    if (raft_rpc_parse(message, &l->arena, &m) < 0 || m.kind != RAFT_RPC_CONSENSUS ||
         m.consensus.is_pre_vote)
         return;
     if (m.consensus.type == CONSENSUS_VOTE)

@@ -5,7 +5,7 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "replication/raft/readindex.h"
+#include "replication/raft/read_index.h"
 #include "replication/read/read.h"
 #include "replication/state/statedb.h"
 #include "tests/sim/sim_life_core.h"
@@ -17,7 +17,7 @@ enum op_kind { OP_SETUP, OP_MESSAGE, OP_WRITE, OP_READ };
 /* One operation of a client. */
 struct sim_life_op {
     struct proposal proposal;
-    struct readindex_read read;
+    struct read_index_read read;
     struct sim_life *life;
     struct sim_life_op *next; /* the machine's pending operations */
     size_t machine;
@@ -107,7 +107,7 @@ void sim_life_client_answered(struct proposal *p, void *arg)
     op_free(op);
 }
 
-void sim_life_client_read_ready(struct readindex_read *read, void *arg)
+void sim_life_client_read_ready(struct read_index_read *read, void *arg)
 {
     struct sim_life *l = arg;
     struct sim_life_op *op = CONTAINER_OF(read, struct sim_life_op, read);

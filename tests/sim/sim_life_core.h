@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "base/util/arena.h"
-#include "cluster/ha/voterplan.h"
+#include "cluster/ha/voter_plan.h"
 #include "tests/blackbox/judge.h"
 #include "tests/sim/sim_history.h"
 #include "tests/sim/sim_life.h"
@@ -64,9 +64,9 @@ struct sim_life {
     /* The node table as an administrator keeps it, from which the leader plans membership
      * changes. */
     struct sim_clock_event plan;
-    struct voterplan_node table[SIM_LIFE_NODES_MAX]; /* by machine */
-    uint64_t removed_term, removed_index;            /* when the leader's log lost the member */
-    uint64_t wanted[SIM_LIFE_NODES_MAX]; /* by machine: the index it needs to vote */
+    struct voter_plan_node table[SIM_LIFE_NODES_MAX]; /* by machine */
+    uint64_t removed_term, removed_index; /* when the leader's log lost the member */
+    uint64_t wanted[SIM_LIFE_NODES_MAX];  /* by machine: the index it needs to vote */
 };
 
 #define SIM_LIFE_TRACE(l, ...)                                                                 \
@@ -94,7 +94,7 @@ size_t sim_life_leader(const struct sim_life *l);
 
 void sim_life_client_begin(struct sim_life *l);
 void sim_life_client_answered(struct proposal *p, void *arg);
-void sim_life_client_read_ready(struct readindex_read *read, void *arg);
+void sim_life_client_read_ready(struct read_index_read *read, void *arg);
 /* Drops the machine's pending operations. Their outcome stays unknown. */
 void sim_life_client_forget(struct sim_life *l, size_t machine);
 /* Checks the stored messages on every node, and the history of every register. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Cluster membership. In the simulation the node table is outside the store, but the leader
- * plans its changes with cluster/voterplan, as in a real cluster. */
+ * plans its changes with cluster/voter_plan, as in a real cluster. */
 #include <inttypes.h>
 
 #include "replication/state/statedb.h"
@@ -13,13 +13,13 @@ static const struct {
     enum membership_role role;
     const char *name;
 } steps[] = {
-    [VOTERPLAN_NOTHING] = {CONSENSUS_TICK, MEMBERSHIP_SPARE, "nothing"},
-    [VOTERPLAN_ADD] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "add"},
-    [VOTERPLAN_CATCH_UP] = {CONSENSUS_CATCH_UP, MEMBERSHIP_VOTER, "catch up"},
-    [VOTERPLAN_PROMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_VOTER, "promote"},
-    [VOTERPLAN_DEMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "demote"},
-    [VOTERPLAN_REMOVE] = {CONSENSUS_MEMBER_REMOVED, MEMBERSHIP_SPARE, "remove"},
-    [VOTERPLAN_TRANSFER] = {CONSENSUS_TRANSFER, MEMBERSHIP_VOTER, "hand over to"},
+    [VOTER_PLAN_NOTHING] = {CONSENSUS_TICK, MEMBERSHIP_SPARE, "nothing"},
+    [VOTER_PLAN_ADD] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "add"},
+    [VOTER_PLAN_CATCH_UP] = {CONSENSUS_CATCH_UP, MEMBERSHIP_VOTER, "catch up"},
+    [VOTER_PLAN_PROMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_VOTER, "promote"},
+    [VOTER_PLAN_DEMOTE] = {CONSENSUS_MEMBER_SET, MEMBERSHIP_STANDBY, "demote"},
+    [VOTER_PLAN_REMOVE] = {CONSENSUS_MEMBER_REMOVED, MEMBERSHIP_SPARE, "remove"},
+    [VOTER_PLAN_TRANSFER] = {CONSENSUS_TRANSFER, MEMBERSHIP_VOTER, "hand over to"},
 };
 
 static uint64_t last_index(const struct sim_life *l, size_t machine)
@@ -32,15 +32,15 @@ static uint64_t last_index(const struct sim_life *l, size_t machine)
 static void plan_look(struct sim_life *l, size_t leader, const struct replica_group *group)
 {
     for (size_t i = 0; i < l->machine_count; i++) {
-        struct voterplan_node *row = &l->table[i];
+        struct voter_plan_node *row = &l->table[i];
         const bool is_alive =
             i == leader || (sim_node_is_running(l->machines[i].node) &&
                             !l->net.links[leader][i].is_cut && !l->net.links[i][leader].is_cut);
         if (row->id != l->ids[i])
-            *row = (struct voterplan_node){.id = l->ids[i],
-                                           .group = "",
-                                           .is_witness = l->machines[i].is_witness,
-                                           .is_alive = is_alive};
+            *row = (struct voter_plan_node){.id = l->ids[i],
+                                            .group = "",
+                                            .is_witness = l->machines[i].is_witness,
+                                            .is_alive = is_alive};
         else if (row->is_alive != is_alive)
             row->since_ms = l->clock.now_us / SIM_CLOCK_MS;
         row->is_alive = is_alive;
@@ -77,7 +77,7 @@ static void plan_replace_removed(struct sim_life *l, size_t leader,
 /* Checks that a promoted node has every entry that was committed when it was last added or told
  * to catch up. Otherwise a majority might lack committed entries. */
 static void plan_check_vote(struct sim_life *l, size_t leader,
-                            const struct voterplan_step *step)
+                            const struct voter_plan_step *step)
 {
     const struct sim_node *node = l->machines[leader].node;
     size_t i = 0;
@@ -85,11 +85,11 @@ static void plan_check_vote(struct sim_life *l, size_t leader,
         i++;
     if (i == l->machine_count)
         return;
-    if (step->action == VOTERPLAN_ADD || step->action == VOTERPLAN_CATCH_UP)
+    if (step->action == VOTER_PLAN_ADD || step->action == VOTER_PLAN_CATCH_UP)
         l->wanted[i] = atomic_cell_get(&sim_node_shared(node)->commit_index);
     const struct membership_member *m =
         membership_find(replicator_membership(sim_node_replicator(node)), step->node);
-    if (step->action == VOTERPLAN_PROMOTE && m && m->role == MEMBERSHIP_VOTER &&
+    if (step->action == VOTER_PLAN_PROMOTE && m && m->role == MEMBERSHIP_VOTER &&
         sim_node_is_running(l->machines[i].node) &&
         replicator_durable(sim_node_replicator(l->machines[i].node)) < l->wanted[i])
         sim_history_broken(&l->history, "node %" PRIu64 " is a voter but lacks entry %" PRIu64,
@@ -138,16 +138,16 @@ static void plan_happens(struct sim_clock_event *event, void *arg)
     struct replica_group group;
     replicator_look(r, &group);
     plan_look(l, leader, &group);
-    const struct voterplan plan = {.nodes = l->table,
-                                   .node_count = l->machine_count,
-                                   .members = &members,
-                                   .leader = l->ids[leader],
-                                   .is_changing = group.is_changing,
-                                   .now_ms = l->clock.now_us / SIM_CLOCK_MS,
-                                   .grace_ms = GRACE_MS,
-                                   .settle_ms = SETTLE_MS};
-    const struct voterplan_step step = voterplan_next(&plan);
-    if (step.action != VOTERPLAN_NOTHING) {
+    const struct voter_plan plan = {.nodes = l->table,
+                                    .node_count = l->machine_count,
+                                    .members = &members,
+                                    .leader = l->ids[leader],
+                                    .is_changing = group.is_changing,
+                                    .now_ms = l->clock.now_us / SIM_CLOCK_MS,
+                                    .grace_ms = GRACE_MS,
+                                    .settle_ms = SETTLE_MS};
+    const struct voter_plan_step step = voter_plan_next(&plan);
+    if (step.action != VOTER_PLAN_NOTHING) {
         SIM_LIFE_TRACE(l, "n%" PRIu64 " plans: %s n%" PRIu64, l->ids[leader],
                        steps[step.action].name, step.node);
         replicator_change(r, steps[step.action].event, step.node, steps[step.action].role);

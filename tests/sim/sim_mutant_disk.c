@@ -17,7 +17,7 @@ enum {
 /* The writes to one log that a mutant has postponed. */
 static struct mutant_log {
     const struct raftdb *db; /* NULL: free */
-    struct logrecord_vote vote;
+    struct log_record_vote vote;
     uint64_t term; /* of the last vote */
     bool has_vote, has_cut, is_cut_due;
 } logs[LOGS_MAX];
@@ -51,11 +51,11 @@ void __wrap_raftdb_close(struct raftdb *db)
     __real_raftdb_close(db);
 }
 
-int __real_raftdb_write_vote(struct raftdb *db, const struct logrecord_vote *vote);
-int __wrap_raftdb_write_vote(struct raftdb *db, const struct logrecord_vote *vote);
-int __wrap_raftdb_write_vote(struct raftdb *db, const struct logrecord_vote *vote)
+int __real_raftdb_write_vote(struct raftdb *db, const struct log_record_vote *vote);
+int __wrap_raftdb_write_vote(struct raftdb *db, const struct log_record_vote *vote);
+int __wrap_raftdb_write_vote(struct raftdb *db, const struct log_record_vote *vote)
 {
-    struct logrecord_vote written = *vote;
+    struct log_record_vote written = *vote;
     if (sim_mutant_is(SIM_MUTANT_FORGOTTEN_VOTE)) {
         written.voted_for = 0;
     } else if (sim_mutant_is(SIM_MUTANT_LATE_TERM)) {
@@ -83,9 +83,9 @@ void __wrap_raftdb_batch_truncate(struct raftdb *db, uint64_t from)
         __real_raftdb_batch_truncate(db, from);
 }
 
-void __real_raftdb_batch_put(struct raftdb *db, uint64_t index, const struct logrecord *r);
-void __wrap_raftdb_batch_put(struct raftdb *db, uint64_t index, const struct logrecord *r);
-void __wrap_raftdb_batch_put(struct raftdb *db, uint64_t index, const struct logrecord *r)
+void __real_raftdb_batch_put(struct raftdb *db, uint64_t index, const struct log_record *r);
+void __wrap_raftdb_batch_put(struct raftdb *db, uint64_t index, const struct log_record *r);
+void __wrap_raftdb_batch_put(struct raftdb *db, uint64_t index, const struct log_record *r)
 {
     struct mutant_log *log = mutant_log_of(db);
     if (log->is_cut_due)

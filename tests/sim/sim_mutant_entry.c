@@ -5,7 +5,7 @@
 #include "replication/raft/consensus.h"
 #include "replication/raft/proposal_dedupe.h"
 #include "replication/raft/proposer.h"
-#include "replication/raft/readindex.h"
+#include "replication/raft/read_index.h"
 #include "replication/replicator.h"
 #include "tests/sim/sim_mutant.h"
 
@@ -88,16 +88,16 @@ void __wrap_proposer_resend(struct proposer *p)
     __real_proposer_resend(p);
 }
 
-bool __real_readindex_agreed(struct readindex *r, uint64_t node, uint64_t round, uint64_t term,
-                             const struct membership *members, uint64_t self);
-bool __wrap_readindex_agreed(struct readindex *r, uint64_t node, uint64_t round, uint64_t term,
-                             const struct membership *members, uint64_t self);
-bool __wrap_readindex_agreed(struct readindex *r, uint64_t node, uint64_t round, uint64_t term,
-                             const struct membership *members, uint64_t self)
+bool __real_read_index_agreed(struct read_index *r, uint64_t node, uint64_t round,
+                              uint64_t term, const struct membership *members, uint64_t self);
+bool __wrap_read_index_agreed(struct read_index *r, uint64_t node, uint64_t round,
+                              uint64_t term, const struct membership *members, uint64_t self);
+bool __wrap_read_index_agreed(struct read_index *r, uint64_t node, uint64_t round,
+                              uint64_t term, const struct membership *members, uint64_t self)
 {
     return sim_mutant_is(SIM_MUTANT_SURE_LEADER)
                ? r->asking_count > 0
-               : __real_readindex_agreed(r, node, round, term, members, self);
+               : __real_read_index_agreed(r, node, round, term, members, self);
 }
 
 bool __real_consensus_is_settled(const struct consensus *c);
@@ -108,11 +108,12 @@ bool __wrap_consensus_is_settled(const struct consensus *c)
                                                 : __real_consensus_is_settled(c);
 }
 
-struct readindex_read *__real_readindex_pop(struct readindex *r, uint64_t applied);
-struct readindex_read *__wrap_readindex_pop(struct readindex *r, uint64_t applied);
-struct readindex_read *__wrap_readindex_pop(struct readindex *r, uint64_t applied)
+struct read_index_read *__real_read_index_pop(struct read_index *r, uint64_t applied);
+struct read_index_read *__wrap_read_index_pop(struct read_index *r, uint64_t applied);
+struct read_index_read *__wrap_read_index_pop(struct read_index *r, uint64_t applied)
 {
-    return __real_readindex_pop(r, sim_mutant_is(SIM_MUTANT_EARLY_READ) ? UINT64_MAX : applied);
+    return __real_read_index_pop(r,
+                                 sim_mutant_is(SIM_MUTANT_EARLY_READ) ? UINT64_MAX : applied);
 }
 
 /* NOLINTEND(readability-identifier-naming,bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)

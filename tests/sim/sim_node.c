@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "replication/log/logwriter.h"
+#include "replication/log/log_writer.h"
 #include "replication/log/raftdb.h"
-#include "replication/raft/readindex.h"
+#include "replication/raft/read_index.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_dir.h"
 #include "replication/state/statedb_disk.h"
@@ -34,7 +34,7 @@ struct sim_node {
     uint64_t local_us, since_us;
 
     struct sim_clock_event turn, tick, sync, flushed;
-    struct logwriter_request *requests[REQUESTS_MAX]; /* to be written by the next sync */
+    struct log_writer_request *requests[REQUESTS_MAX]; /* to be written by the next sync */
     size_t request_count, syncing_count;
     struct statedb_flush *flush;
     struct sim_fetch *fetch;
@@ -107,7 +107,7 @@ static void begin_sync(struct sim_node *n)
                   n->config.clock->now_us + 1 + node_below(n, n->weather.sync_max_us));
 }
 
-static void sim_append(struct logwriter_request *request, void *arg)
+static void sim_append(struct log_writer_request *request, void *arg)
 {
     struct sim_node *n = arg;
     if (n->request_count == REQUESTS_MAX)
@@ -119,7 +119,7 @@ static void sim_append(struct logwriter_request *request, void *arg)
 static int write_log(struct sim_node *n, uint64_t *ret_generation, uint64_t *ret_index)
 {
     for (size_t i = 0; i < n->syncing_count; i++)
-        logwriter_request_put(n->requests[i], n->raftdb, ret_generation, ret_index);
+        log_writer_request_put(n->requests[i], n->raftdb, ret_generation, ret_index);
     n->request_count -= n->syncing_count;
     for (size_t i = 0; i < n->request_count; i++)
         n->requests[i] = n->requests[n->syncing_count + i];
@@ -175,7 +175,7 @@ static void sim_fetch_state(uint64_t index, uint64_t from, void *arg)
 static void sim_retire(struct statedb_disk *base, void *arg)
 {
     (void)arg;
-    (void)dirtree_remove(base->path);
+    (void)dir_tree_remove(base->path);
     statedb_disk_close(base);
 }
 
@@ -198,7 +198,7 @@ static void sim_answer(struct proposal *p, void *arg)
     n->config.answered(p, n->config.arg);
 }
 
-static void sim_answer_read(struct readindex_read *read, void *arg)
+static void sim_answer_read(struct read_index_read *read, void *arg)
 {
     const struct sim_node *n = arg;
     n->config.read_ready(read, n->config.arg);
@@ -332,7 +332,7 @@ void sim_node_crash(struct sim_node *n, bool is_power_cut)
         (void)end_flush(n);
     sim_rocksdb_crash(n->config.dir, is_power_cut ? n->config.prng : NULL);
     for (size_t i = 0; i < n->request_count; i++)
-        logwriter_request_free(n->requests[i]);
+        log_writer_request_free(n->requests[i]);
     n->request_count = n->syncing_count = 0;
     if (n->flush)
         (void)end_flush(n);

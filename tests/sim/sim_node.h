@@ -26,7 +26,7 @@ struct sim_node_config {
     void (*applied)(struct sim_node *node, void *arg);
     void (*changed)(struct sim_node *node, void *arg);
     void (*answered)(struct proposal *p, void *arg);
-    void (*read_ready)(struct readindex_read *read, void *arg);
+    void (*read_ready)(struct read_index_read *read, void *arg);
     void *arg;
 };
 

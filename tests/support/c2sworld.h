@@ -11,7 +11,7 @@
 
 #include "base/event/pool.h"
 #include "base/net/listener.h"
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/util/base64.h"
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
@@ -58,7 +58,7 @@ static struct redirect redirect; /* empty until a test adds nodes */
 static struct redirect_guard redirect_guard;
 static struct register_limit register_limit;
 static struct testcert certificate;
-static struct tlsctx *tls, *listener_tls[C2S_LISTENER_COUNT];
+static struct tls_context *tls, *listener_tls[C2S_LISTENER_COUNT];
 static struct bosh_shared *bosh_shared;
 static struct c2s_service *service;
 static struct listener *listener;
@@ -126,11 +126,11 @@ static inline int c2s_setup(void **state)
     tokens = fast_token_new(world.replica, world.loops[0]);
     penalty = auth_penalty_new();
     testcert_make(&certificate, IMWORLD_DOMAIN, 3600);
-    const struct tlsctx_config config = {.cert_file = certificate.cert_file,
-                                         .key_file = certificate.key_file,
-                                         .alpn = {"xmpp-client"},
-                                         .session_id_context = "test"};
-    assert_int_equal(tlsctx_new(&config, &tls, &why), 0);
+    const struct tls_context_config config = {.cert_file = certificate.cert_file,
+                                              .key_file = certificate.key_file,
+                                              .alpn = {"xmpp-client"},
+                                              .session_id_context = "test"};
+    assert_int_equal(tls_context_new(&config, &tls, &why), 0);
     for (size_t i = 0; i < C2S_LISTENER_COUNT; i++)
         listener_tls[i] = tls;
     bosh_shared = bosh_shared_new(world.loops, 1);
@@ -176,7 +176,7 @@ static inline int c2s_teardown(void **state)
     fast_token_free(tokens);
     credentials_free(credentials);
     pool_free(pool);
-    tlsctx_free(tls);
+    tls_context_free(tls);
     bosh_shared_free(bosh_shared);
     testcert_remove(&certificate);
     return 0;

@@ -8,7 +8,7 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 
-#include "base/net/tlspem.h"
+#include "base/net/tls_pem.h"
 #include "base/util/strbuf.h"
 #include "tests/support/unit.h"
 
@@ -16,7 +16,7 @@ struct clustercert_ca {
     EVP_PKEY *key;
     X509 *cert;
     struct strbuf pem;
-    uint8_t fingerprint[TLSPEM_FINGERPRINT_SIZE];
+    uint8_t fingerprint[TLS_PEM_FINGERPRINT_SIZE];
 };
 
 struct clustercert {
@@ -109,10 +109,10 @@ static inline void clustercert_done(struct clustercert *c)
 }
 
 /* The result points into c and ca. */
-static inline struct tlspem clustercert_pem(const struct clustercert *c,
-                                            const struct clustercert_ca *ca)
+static inline struct tls_pem clustercert_pem(const struct clustercert *c,
+                                             const struct clustercert_ca *ca)
 {
-    return (struct tlspem){.cert = strbuf_span(&c->cert),
-                           .key = strbuf_span(&c->key),
-                           .ca = strbuf_span(&ca->pem)};
+    return (struct tls_pem){.cert = strbuf_span(&c->cert),
+                            .key = strbuf_span(&c->key),
+                            .ca = strbuf_span(&ca->pem)};
 }

@@ -220,24 +220,24 @@ static inline bool clusterworld_has(const struct clusterworld *w, size_t at, con
 /* ---- Joining ---------------------------------------------------------------------------- */
 
 static inline bool clusterworld_authority(const struct clusterworld *w,
-                                          uint8_t fingerprint[JOINTOKEN_FINGERPRINT_SIZE])
+                                          uint8_t fingerprint[JOIN_TOKEN_FINGERPRINT_SIZE])
 {
     Store__AuthorityRow *row = NULL;
     if (read_node_authority(replica_view(w->nodes[0].replica), &row) != 1)
         return false;
-    memcpy(fingerprint, row->fingerprint.data, JOINTOKEN_FINGERPRINT_SIZE);
+    memcpy(fingerprint, row->fingerprint.data, JOIN_TOKEN_FINGERPRINT_SIZE);
     store__authority_row__free_unpacked(row, NULL);
     return true;
 }
 
-static inline void clusterworld_make_token(struct clusterworld *w, struct jointoken *token)
+static inline void clusterworld_make_token(struct clusterworld *w, struct join_token *token)
 {
-    uint8_t hash[JOINTOKEN_HASH_SIZE];
+    uint8_t hash[JOIN_TOKEN_HASH_SIZE];
     Store__Command command = STORE__COMMAND__INIT;
     Store__JoinTokenPut put = STORE__JOIN_TOKEN_PUT__INIT;
     CLUSTERWORLD_UNTIL(w, clusterworld_authority(w, token->fingerprint));
     entropy_fill(token->secret, sizeof(token->secret));
-    jointoken_hash(token->secret, hash);
+    join_token_hash(token->secret, hash);
     put.hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
     put.expires_us = monoclock_wall_us() + 3600ULL * 1000 * 1000;
     put.created_by = (char *)"test";
@@ -257,7 +257,7 @@ static inline void clusterworld_joined(struct cluster_join *join, void *owner)
 
 /* Node `at` sends a join request to the first node. The response sets is_answered. */
 static inline void clusterworld_knock(struct clusterworld *w, size_t at,
-                                      const struct jointoken *token, struct cluster_join *join)
+                                      const struct join_token *token, struct cluster_join *join)
 {
     *join = (struct cluster_join){.home = w->home,
                                   .addresses = {"127.0.0.1"},
@@ -270,7 +270,7 @@ static inline void clusterworld_knock(struct clusterworld *w, size_t at,
 }
 
 static inline void clusterworld_join(struct clusterworld *w, size_t at,
-                                     const struct jointoken *token)
+                                     const struct join_token *token)
 {
     struct cluster_join join;
     clusterworld_knock(w, at, token, &join);
@@ -291,7 +291,7 @@ static inline void clusterworld_remove(struct clusterworld *w, size_t at, const 
 
 static inline void clusterworld_add(struct clusterworld *w, size_t at)
 {
-    struct jointoken token;
+    struct join_token token;
     clusterworld_make_token(w, &token);
     const uint64_t deadline_ms = monoclock_ms() + CLUSTERWORLD_DEADLINE_MS;
     do /* retry: the first node may not have issued its own certificate yet */

@@ -27,7 +27,7 @@ enum { IDLE_CLIENTS = 60, IDLE_FIRST = 10 };
 struct server {
     struct loop *loop;
     struct listener *listener;
-    struct tlsctx *ctx;
+    struct tls_context *ctx;
     struct testcert cert;
     bool is_direct_tls;
     bool has_small_buffer;   /* a small SO_SNDBUF */
@@ -72,7 +72,7 @@ static inline void guest_write_big(struct guest *g, size_t size)
 static inline void guest_write_facts(struct guest *g)
 {
     uint8_t exported[BYTESTREAM_EXPORTER_SIZE];
-    uint8_t hash[TLSCTX_ENDPOINT_HASH_MAX];
+    uint8_t hash[TLS_CONTEXT_ENDPOINT_HASH_MAX];
     assert_int_equal(
         bytestream_exporter(g->stream, "EXPORTER-Channel-Binding", exported, sizeof(exported)),
         0);
@@ -187,13 +187,13 @@ static inline void server_start(struct server *s, bool is_direct_tls, int stream
 {
     *s = (struct server){.is_direct_tls = is_direct_tls, .streams_left = streams};
     testcert_make(&s->cert, "presenced.test", 3600);
-    const struct tlsctx_config config = {.cert_file = s->cert.cert_file,
-                                         .key_file = s->cert.key_file,
-                                         .client_ca_file = s->cert.cert_file,
-                                         .alpn = {"xmpp-client"},
-                                         .session_id_context = "test"};
+    const struct tls_context_config config = {.cert_file = s->cert.cert_file,
+                                              .key_file = s->cert.key_file,
+                                              .client_ca_file = s->cert.cert_file,
+                                              .alpn = {"xmpp-client"},
+                                              .session_id_context = "test"};
     struct strbuf why = {0};
-    assert_int_equal(tlsctx_new(&config, &s->ctx, &why), 0);
+    assert_int_equal(tls_context_new(&config, &s->ctx, &why), 0);
     assert_int_equal(loop_new("server", 16, &s->loop), 0);
     loop_set_owner(s->loop, s);
     assert_int_equal(listener_open(s->loop, "127.0.0.1", 0, NULL, guest_came, s, &s->listener),
@@ -217,7 +217,7 @@ static inline void server_end(struct server *s)
 {
     loop_join(s->loop);
     loop_free(s->loop);
-    tlsctx_free(s->ctx);
+    tls_context_free(s->ctx);
     testcert_remove(&s->cert);
 }
 

@@ -569,7 +569,7 @@ static inline void imclient_await_stored(const struct imclient *c)
     const struct pending_op *op = TAILQ_FIRST(&c->session->ops);
     if (op) /* answer its reservation request, since no worker will */
         hold_queue_reserved(op->worker, session_info_id(c->session), op->n, 0,
-                            &(struct sendmarks_mark){0});
+                            &(struct send_marks_mark){0});
     while (stored < n) {
         Store__SessionRow *row = NULL;
         assert_true(monoclock_ms() < deadline_ms);

@@ -9,7 +9,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/join/joincall.h"
+#include "cluster/join/join_call.h"
 #include "cluster/link/links.h"
 #include "proto/rpc/rpc_call.h"
 #include "proto/rpc/rpc_message.h"
@@ -80,11 +80,11 @@ static inline void linkworld_join(struct rpc_call *call, const ProtobufCMessage 
 static const struct rpc_method linkworld_methods[] = {
     {.path = "/t/Ask",
      LINKWORLD_TYPES,
-     .role = (enum rpc_role)LINKSERVER_ROLE_NODE,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_NODE,
      .handle = linkworld_ask},
     {.path = "/t/Join",
      LINKWORLD_TYPES,
-     .role = (enum rpc_role)LINKSERVER_ROLE_JOINER,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_JOINER,
      .handle = linkworld_join},
 };
 static const struct rpc_table linkworld_table = {linkworld_methods, 2};
@@ -160,7 +160,7 @@ static inline void linkworld_start(struct linkworld *w, size_t i)
 static inline void linkworld_enroll(struct linkworld *w, size_t i)
 {
     struct strbuf why = {0};
-    const struct tlspem pem = clustercert_pem(&w->nodes[i].cert, &w->ca);
+    const struct tls_pem pem = clustercert_pem(&w->nodes[i].cert, &w->ca);
     assert_int_equal(links_set_credentials(w->nodes[i].links, &pem, &why), 0);
 }
 
@@ -233,7 +233,7 @@ static inline void linkworld_close(struct linkworld *w)
     clustercert_ca_done(&w->ca);
 }
 
-static inline void linkworld_answered(const struct nodecall_answer *answer, void *arg)
+static inline void linkworld_answered(const struct node_call_answer *answer, void *arg)
 {
     struct linkworld *w = arg;
     w->answers++;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Test fixture: cluster nodes that consist only of their live meshes (cluster/live/livemesh.h).
- * The test cuts, stalls and restores the links, and advances the clock. Each node records its
- * callbacks to the upper layer as short text. */
+/* Test fixture: cluster nodes that consist only of their live meshes
+ * (cluster/live/live_mesh.h). The test cuts, stalls and restores the links, and advances the
+ * clock. Each node records its callbacks to the upper layer as short text. */
 #pragma once
 
 #include <stdio.h>
@@ -10,7 +10,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/link/link_batch.h"
-#include "cluster/live/livemesh.h"
+#include "cluster/live/live_mesh.h"
 #include "tests/support/unit.h"
 
 enum { LIVEWORLD_NODES = 4, LIVEWORLD_TEXT = 4096 };
@@ -33,7 +33,7 @@ struct liveworld_node {
     struct liveworld *world;
     uint64_t id, epoch;
     bool is_dead, is_witness, is_old; /* old: a version without this channel */
-    struct livemesh mesh;
+    struct live_mesh mesh;
     char told[LIVEWORLD_TEXT]; /* "open 2/1;" "began 2/1;" "lost 2;" "gone 2;" "2:text;" */
     size_t returned_count, taken_count;
     /* Optional hooks. received replaces the recording of messages. */
@@ -118,8 +118,8 @@ static inline void liveworld_returned(struct cluster_post *post, bool is_taken, 
     free(post);
 }
 
-static const struct livemesh_events liveworld_events = {.send = liveworld_send,
-                                                        .returned = liveworld_returned};
+static const struct live_mesh_events liveworld_events = {.send = liveworld_send,
+                                                         .returned = liveworld_returned};
 
 static inline void liveworld_drop(struct liveworld_link *link)
 {
@@ -134,13 +134,13 @@ static inline void liveworld_drop(struct liveworld_link *link)
 /* Gives node `at` the current node table. */
 static inline void liveworld_look(struct liveworld *w, size_t at)
 {
-    struct livemesh_node nodes[LIVEWORLD_NODES];
+    struct live_mesh_node nodes[LIVEWORLD_NODES];
     for (size_t i = 0; i < w->count; i++)
-        nodes[i] = (struct livemesh_node){
+        nodes[i] = (struct live_mesh_node){
             .id = i + 1, .is_witness = w->nodes[i].is_witness, .is_up = w->links[at][i].is_up};
     const struct liveworld_node *n = &w->nodes[at];
-    livemesh_set_nodes(&w->nodes[at].mesh, n->is_witness || n->is_old ? 0 : n->epoch, nodes,
-                       w->count, w->now_ms);
+    live_mesh_set_nodes(&w->nodes[at].mesh, n->is_witness || n->is_old ? 0 : n->epoch, nodes,
+                        w->count, w->now_ms);
 }
 
 /* Sends the list of nodes that `at` reaches to every node that it has a link to. */
@@ -153,7 +153,7 @@ static inline void liveworld_report(struct liveworld *w, size_t at)
             reached[count++] = i + 1;
     for (size_t i = 0; i < w->count; i++)
         if (w->links[at][i].is_up && !w->nodes[i].is_dead)
-            livemesh_heard_reached(&w->nodes[i].mesh, at + 1, reached, count, w->now_ms);
+            live_mesh_heard_reached(&w->nodes[i].mesh, at + 1, reached, count, w->now_ms);
 }
 
 /* Sets one direction of a link. is_refused: the process of node `to` has exited. */
@@ -165,7 +165,7 @@ static inline void liveworld_link(struct liveworld *w, size_t from, size_t to, b
     link->is_up = is_up;
     if (w->nodes[from].is_dead)
         return;
-    livemesh_link_changed(&w->nodes[from].mesh, to + 1, is_up, is_refused, w->now_ms);
+    live_mesh_link_changed(&w->nodes[from].mesh, to + 1, is_up, is_refused, w->now_ms);
     liveworld_report(w, from);
 }
 
@@ -192,8 +192,8 @@ static inline bool liveworld_deliver(struct liveworld *w, size_t from, size_t to
     if (!link->first)
         link->last = &link->first;
     if (!w->nodes[to].is_dead && !w->nodes[to].is_old) {
-        livemesh_received(&w->nodes[to].mesh, from + 1, span_of(f->bytes, f->size), w->now_ms);
-        livemesh_flush(&w->nodes[to].mesh);
+        live_mesh_received(&w->nodes[to].mesh, from + 1, span_of(f->bytes, f->size), w->now_ms);
+        live_mesh_flush(&w->nodes[to].mesh);
     }
     free(f);
     return true;
@@ -205,7 +205,7 @@ static inline void liveworld_settle(struct liveworld *w)
     bool is_busy;
     for (size_t i = 0; i < w->count; i++)
         if (!w->nodes[i].is_dead)
-            livemesh_flush(&w->nodes[i].mesh);
+            live_mesh_flush(&w->nodes[i].mesh);
     do {
         is_busy = false;
         for (size_t i = 0; i < w->count; i++)
@@ -217,12 +217,12 @@ static inline void liveworld_settle(struct liveworld *w)
 static inline void liveworld_wait(struct liveworld *w, uint64_t ms)
 {
     for (const uint64_t end_ms = w->now_ms + ms; w->now_ms < end_ms;) {
-        w->now_ms += LIVEMESH_BEAT_MS;
+        w->now_ms += LIVE_MESH_BEAT_MS;
         for (size_t i = 0; i < w->count; i++) {
             if (w->nodes[i].is_dead)
                 continue;
             liveworld_look(w, i);
-            livemesh_beat(&w->nodes[i].mesh, w->now_ms);
+            live_mesh_beat(&w->nodes[i].mesh, w->now_ms);
         }
         liveworld_settle(w);
     }
@@ -240,8 +240,8 @@ static inline void liveworld_start(struct liveworld *w, size_t at)
     n->id = at + 1;
     n->epoch++;
     n->is_dead = false;
-    livemesh_init(&n->mesh, n->id, &liveworld_events, n);
-    livemesh_set_live(&n->mesh, &live, w->now_ms);
+    live_mesh_init(&n->mesh, n->id, &liveworld_events, n);
+    live_mesh_set_live(&n->mesh, &live, w->now_ms);
     liveworld_look(w, at);
 }
 
@@ -264,7 +264,7 @@ static inline void liveworld_open(struct liveworld *w, size_t count)
 static inline void liveworld_close(struct liveworld *w)
 {
     for (size_t i = 0; i < w->count; i++)
-        livemesh_done(&w->nodes[i].mesh);
+        live_mesh_done(&w->nodes[i].mesh);
     for (size_t i = 0; i < w->count; i++)
         for (size_t j = 0; j < w->count; j++)
             liveworld_drop(&w->links[i][j]);
@@ -274,7 +274,7 @@ static inline void liveworld_close(struct liveworld *w)
 static inline void liveworld_kill(struct liveworld *w, size_t at)
 {
     w->nodes[at].is_dead = true;
-    livemesh_done(&w->nodes[at].mesh);
+    live_mesh_done(&w->nodes[at].mesh);
     for (size_t i = 0; i < w->count; i++) {
         if (i == at)
             continue;
@@ -290,7 +290,7 @@ static inline void liveworld_post(struct liveworld_node *n, uint64_t to, bool wa
     post->to = to;
     post->wants_taken = wants_taken;
     link_batch_add(&post->parcel, LINK_BATCH_LIVE, message);
-    livemesh_post(&n->mesh, post, n->world->now_ms);
+    live_mesh_post(&n->mesh, post, n->world->now_ms);
 }
 
 /* Compares the events recorded by node `at`, and clears them. */

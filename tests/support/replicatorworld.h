@@ -11,14 +11,14 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "replication/log/logwriter.h"
+#include "replication/log/log_writer.h"
 #include "replication/log/raftdb.h"
 #include "replication/raft/command.h"
-#include "replication/raft/peermessage.h"
-#include "replication/raft/readindex.h"
+#include "replication/raft/raft_rpc.h"
+#include "replication/raft/read_index.h"
 #include "replication/replicator.h"
 #include "replication/snapshot/checkpoint.h"
-#include "replication/state/statecheck.h"
+#include "replication/state/state_check.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
@@ -36,7 +36,7 @@ struct node {
     struct statedb *statedb;
     struct replicator_shared shared;
     struct replicator *replicator; /* NULL while the node is down */
-    struct logwriter_request *writes[WRITES_MAX];
+    struct log_writer_request *writes[WRITES_MAX];
     size_t write_count;
     struct statedb_flush *flush;
     bool is_turn_asked, is_cut_off, is_full, is_stuck, is_flush_stuck, is_closed;
@@ -59,7 +59,7 @@ struct world {
     struct node nodes[NODES_MAX]; /* id = position + 1 */
     struct letter mail[MAIL_MAX];
     size_t mail_count, mail_read;
-    enum peermessage_kind lost_kind; /* drop the next lost_count of this kind */
+    enum raft_rpc_kind lost_kind; /* drop the next lost_count of this kind */
     size_t lost_count;
     uint64_t last_round; /* of the last ReadIndex request */
     size_t answer_count;
@@ -95,7 +95,7 @@ static inline void w_wake(uint64_t at_ms, void *arg)
     ((struct node *)arg)->wake_ms = at_ms;
 }
 
-static inline void w_append(struct logwriter_request *request, void *arg)
+static inline void w_append(struct log_writer_request *request, void *arg)
 {
     struct node *n = arg;
     assert_true(n->write_count < WRITES_MAX);
@@ -112,10 +112,10 @@ static inline void w_flush(void *arg)
 static inline bool world_loses(struct world *w, struct span message)
 {
     struct arena arena = {0};
-    struct peermessage m;
-    assert_int_equal(peermessage_parse(message, &arena, &m), 0);
+    struct raft_rpc m;
+    assert_int_equal(raft_rpc_parse(message, &arena, &m), 0);
     arena_done(&arena);
-    if (m.kind == PEERMESSAGE_READ_ASK)
+    if (m.kind == RAFT_RPC_READ_ASK)
         w->last_round = m.round;
     if (w->lost_count == 0 || m.kind != w->lost_kind)
         return false;
@@ -157,7 +157,7 @@ static inline void w_answer(struct proposal *p, void *arg)
     CONTAINER_OF(p, struct call, proposal)->order = ++((struct node *)arg)->world->answer_count;
 }
 
-static inline void w_answer_read(struct readindex_read *read, void *arg)
+static inline void w_answer_read(struct read_index_read *read, void *arg)
 {
     (void)read, (void)arg; /* the result is in read->rc */
 }
@@ -250,7 +250,7 @@ static inline void node_kill(struct node *n)
     if (!n->replicator)
         return;
     for (size_t i = 0; i < n->write_count; i++)
-        logwriter_request_free(n->writes[i]);
+        log_writer_request_free(n->writes[i]);
     if (n->flush) {
         statedb_flush_write(n->flush);
         (void)statedb_flush_end(n->flush);
@@ -268,7 +268,7 @@ static inline void node_write(struct node *n)
     const size_t count = n->write_count;
     n->write_count = 0;
     for (size_t i = 0; i < count; i++)
-        logwriter_request_put(n->writes[i], n->raftdb, &generation, &index);
+        log_writer_request_put(n->writes[i], n->raftdb, &generation, &index);
     const int rc = raftdb_batch_commit(n->raftdb);
     replicator_written(n->replicator, rc, generation, index);
 }

@@ -6,8 +6,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "admin/cli/cli_job.h"
 #include "admin/cli/config/cli_change.h"
+#include "admin/cli/core/cli_job.h"
 #include "base/util/cleanup.h"
 #include "base/util/hashmap.h"
 #include "presenced/admin/v1/ldap.pb-c.h"

@@ -141,7 +141,7 @@ void cli_client_call(struct cli_client *c, const char *path, const ProtobufCMess
 {
     static const struct rpc_client_events events = {.received = client_received,
                                                     .ended = client_ended};
-    static const struct httpmsg_field consistent = {{"presenced-consistent", 20}, {"1", 1}};
+    static const struct http_msg_field consistent = {{"presenced-consistent", 20}, {"1", 1}};
     CLEANUP(strbuf_wipe) struct strbuf authorization = {0};
     if (c->token && c->token[0])
         strbuf_printf(&authorization, "Bearer %.*s", (int)strcspn(c->token, " \r\n"), c->token);

@@ -9,7 +9,7 @@
 
 #include "admin/cli/core/cli_client.h"
 #include "admin/cli/core/cli_output.h"
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/util/cleanup.h"
 
 static const char *volatile new_file_unfinished;
@@ -69,7 +69,7 @@ int cli_new_file_finish(struct cli_new_file *f)
         return new_file_failed(f->path);
     new_file_unfinished = NULL;
     strbuf_clear(&f->temporary);
-    return dirtree_sync(folder.data) < 0 ? new_file_failed(folder.data) : CLI_EXIT_OK;
+    return dir_tree_sync(folder.data) < 0 ? new_file_failed(folder.data) : CLI_EXIT_OK;
 }
 
 void cli_new_file_done(struct cli_new_file *f)

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "admin/cli/cli_job.h"
+#include "admin/cli/core/cli_job.h"
 #include "admin/cli/core/cli_table_file.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"

@@ -4,7 +4,7 @@
 #include <ctype.h>
 #include <errno.h>
 
-#include "admin/cli/cli_job.h"
+#include "admin/cli/core/cli_job.h"
 #include "admin/cli/core/cli_upload.h"
 #include "admin/cli/migrate/export_objects.h"
 #include "base/util/cleanup.h"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "base/event/completion.h"
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -40,7 +40,7 @@ struct database {
 
 static void database_done(struct database *d)
 {
-    (void)dirtree_remove(d->directory.data); /* else the next start does */
+    (void)dir_tree_remove(d->directory.data); /* else the next start does */
     strbuf_done(&d->directory);
     strbuf_done(&d->manifest);
     checkpoint_free(d->checkpoint);
@@ -74,7 +74,7 @@ static int database_copy(struct database *d, Store__Checkpoint **ret_about)
                                              .dropped = database_dropped,
                                              .index = replica_applied(services->replica),
                                              .copy_to = d->directory.data}};
-    int rc = dirtree_remove(d->directory.data);
+    int rc = dir_tree_remove(d->directory.data);
     if (rc < 0)
         return rc;
     completion_init(&r.done);

@@ -11,7 +11,7 @@
 #include "cluster/services/backup/upload_census.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/transfer/fileremote.h"
+#include "cluster/transfer/file_remote.h"
 
 enum {
     UPLOADS_READ_SIZE = 256 << 10,
@@ -43,7 +43,7 @@ struct upload_reader {
     const struct upload_census *census;
     const struct upload_census_copy *copy;
     int fd; /* of a local file */
-    struct filestore_label label;
+    struct file_store_label label;
     uint64_t offset;
     struct strbuf content, bytes;
     int rc;
@@ -52,12 +52,12 @@ struct upload_reader {
 static int upload_read_local(struct upload_reader *in)
 {
     const int rc = in->fd >= 0 ? 0
-                               : filestore_open(in->census->services->node->data_dir,
-                                                span_text(in->copy->id), &in->label, &in->fd);
+                               : file_store_open(in->census->services->node->data_dir,
+                                                 span_text(in->copy->id), &in->label, &in->fd);
     if (rc < 0)
         return rc;
     char *room = strbuf_reserve(&in->content, UPLOADS_READ_SIZE);
-    const long size = filestore_read(in->fd, in->offset, room, UPLOADS_READ_SIZE);
+    const long size = file_store_read(in->fd, in->offset, room, UPLOADS_READ_SIZE);
     in->content.size = size > 0 ? (size_t)size : 0;
     return size > 0 ? 0 : ERR_CORRUPT;
 }
@@ -72,15 +72,15 @@ static int upload_read(struct span *ret_bytes, void *arg)
     strbuf_clear(&in->content);
     strbuf_clear(&in->bytes);
     in->rc = copy->node == 0 ? upload_read_local(in)
-                             : fileremote_read(cluster_files(in->census->services->cluster),
-                                               in->census->nodes[copy->node].id, copy->id,
-                                               in->offset, &in->label, &in->content);
+                             : file_remote_read(cluster_files(in->census->services->cluster),
+                                                in->census->nodes[copy->node].id, copy->id,
+                                                in->offset, &in->label, &in->content);
     if (in->rc == 0 && in->label.size != copy->size)
         in->rc = ERR_CORRUPT;
     if (in->rc < 0)
         return in->rc;
     if (in->offset == 0)
-        filestore_label_write(&in->label, &in->bytes);
+        file_store_label_write(&in->label, &in->bytes);
     strbuf_add(&in->bytes, strbuf_span(&in->content));
     in->offset += in->content.size;
     *ret_bytes = strbuf_span(&in->bytes);
@@ -97,7 +97,7 @@ static struct repository_index_entry uploads_entry(const struct uploads *u,
     uint8_t id[REPOSITORY_ID_SIZE] = {0};
     struct repository_index_entry entry = {.type = REPOSITORY_INDEX_UPLOAD,
                                            .object.is_upload = true,
-                                           .size = FILESTORE_LABEL_SIZE + copy->size};
+                                           .size = FILE_STORE_LABEL_SIZE + copy->size};
     memcpy(entry.upload, copy->id, sizeof(entry.upload));
     strbuf_add_text(&identity, copy->id);
     strbuf_add_u64be(&identity, copy->size);
@@ -195,8 +195,8 @@ int backup_uploads_send(struct backup_work *w)
     CLEANUP(uploads_done) struct uploads u = {.work = w};
     int rc = 0;
     strbuf_add_text(&u.missing, ", ");
-    for (unsigned folder = 0; rc == 0 && folder < FILESTORE_FOLDERS; folder++) {
-        backup_work_report(w, BACKUP_WORK_UPLOADS, folder, FILESTORE_FOLDERS);
+    for (unsigned folder = 0; rc == 0 && folder < FILE_STORE_FOLDERS; folder++) {
+        backup_work_report(w, BACKUP_WORK_UPLOADS, folder, FILE_STORE_FOLDERS);
         rc = uploads_send_folder(&u, folder);
     }
     if (rc == 0 && u.missing.size > 2) {

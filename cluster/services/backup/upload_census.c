@@ -9,7 +9,7 @@
 #include "cluster/cluster.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/transfer/fileremote.h"
+#include "cluster/transfer/file_remote.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
@@ -55,13 +55,13 @@ void upload_census_done(struct upload_census *c)
 
 static void census_add(struct upload_census *c, size_t node, const struct strbuf *entries)
 {
-    const size_t count = entries->size / FILESTORE_ENTRY_SIZE;
+    const size_t count = entries->size / FILE_STORE_ENTRY_SIZE;
     c->copies = mem_resized(c->copies, c->count + count, sizeof(*c->copies));
     for (size_t i = 0; i < count; i++) {
-        const char *entry = entries->data + i * FILESTORE_ENTRY_SIZE;
-        struct cursor size = cursor_of(entry + FILESTORE_ID_SIZE, sizeof(uint64_t));
+        const char *entry = entries->data + i * FILE_STORE_ENTRY_SIZE;
+        struct cursor size = cursor_of(entry + FILE_STORE_ID_SIZE, sizeof(uint64_t));
         struct upload_census_copy copy = {.node = (uint8_t)node};
-        memcpy(copy.id, entry, FILESTORE_ID_SIZE);
+        memcpy(copy.id, entry, FILE_STORE_ID_SIZE);
         copy.size = (uint64_t)cursor_u32be(&size) << 32U;
         copy.size |= cursor_u32be(&size);
         c->copies[c->count++] = copy;
@@ -82,9 +82,9 @@ void upload_census_list(struct upload_census *c, unsigned folder)
         CLEANUP(strbuf_done) struct strbuf entries = {0};
         if (c->nodes[i].is_missing)
             continue;
-        const int rc = i == 0 ? filestore_list(c->services->node->data_dir, folder, &entries)
-                              : fileremote_list(cluster_files(c->services->cluster),
-                                                c->nodes[i].id, folder, &entries);
+        const int rc = i == 0 ? file_store_list(c->services->node->data_dir, folder, &entries)
+                              : file_remote_list(cluster_files(c->services->cluster),
+                                                 c->nodes[i].id, folder, &entries);
         c->nodes[i].is_missing = rc < 0;
         census_add(c, i, &entries);
     }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Which node has which uploaded file, for one of the 256 folders (filestore.h) at a time.
+/* Which node has which uploaded file, for one of the 256 folders (file_store.h) at a time.
  *
  * Threads: one that runs no loop. Listing blocks. */
 #pragma once
 
 #include "cluster/ha/cluster_status.h"
-#include "cluster/transfer/filestore.h"
+#include "cluster/transfer/file_store.h"
 
 struct services_context;
 
@@ -17,7 +17,7 @@ struct upload_census_node {
 };
 
 struct upload_census_copy {
-    char id[FILESTORE_ID_SIZE + 1];
+    char id[FILE_STORE_ID_SIZE + 1];
     uint8_t node; /* position in nodes */
     uint64_t size;
 };

@@ -20,8 +20,8 @@
 #include "cluster/services/backup/upload_census.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/transfer/fileremote.h"
-#include "cluster/transfer/fileservice.h"
+#include "cluster/transfer/file_remote.h"
+#include "cluster/transfer/file_service.h"
 
 enum {
     REPAIR_POLL_MS = 500,
@@ -50,17 +50,17 @@ struct upload_repair {
 static int repair_file(struct upload_repair *r, const char *id)
 {
     uint64_t nodes[CLUSTER_NODES_MAX];
-    struct filestore_label label;
+    struct file_store_label label;
     const size_t count = r->census.node_count - 1;
     int fd = -1, rc = ERR_NOT_FOUND;
-    if (filestore_open(r->services->node->data_dir, span_text(id), &label, &fd) < 0)
+    if (file_store_open(r->services->node->data_dir, span_text(id), &label, &fd) < 0)
         return 0; /* expired or damaged */
     (void)close(fd);
     for (size_t i = 0; i < count; i++)
         nodes[i] = r->census.nodes[i + 1].id;
-    fileservice_order(span_text(id), nodes, count);
+    file_service_order(span_text(id), nodes, count);
     for (size_t i = 0; rc < 0 && i < count && !atomic_cell_get(&r->is_closed); i++)
-        rc = fileremote_copy(cluster_files(r->services->cluster), nodes[i], id, &label);
+        rc = file_remote_copy(cluster_files(r->services->cluster), nodes[i], id, &label);
     r->copied += rc == 0;
     const uint64_t until_ms =
         monoclock_ms() +
@@ -74,7 +74,7 @@ static int repair_file(struct upload_repair *r, const char *id)
 static void repair_folders(struct upload_repair *r)
 {
     struct upload_census *c = &r->census;
-    for (unsigned folder = 0; folder < FILESTORE_FOLDERS; folder++) {
+    for (unsigned folder = 0; folder < FILE_STORE_FOLDERS; folder++) {
         bool must_stop = atomic_cell_get(&r->is_closed);
         upload_census_list(c, folder);
         for (size_t i = 0; i < c->node_count; i++)

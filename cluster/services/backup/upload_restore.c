@@ -9,7 +9,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
-#include "cluster/transfer/filestore.h"
+#include "cluster/transfer/file_store.h"
 #include "presenced/admin/v1/backup_schedule.pb-c.h"
 
 /* While call is set, the pool's thread owns the rest. */
@@ -22,24 +22,24 @@ struct upload_restore {
     bool is_stored;
 
     /* The file that is being written. Sizes include its label. */
-    struct filestore_draft draft;
-    char id[FILESTORE_ID_SIZE + 1];
+    struct file_store_draft draft;
+    char id[FILE_STORE_ID_SIZE + 1];
     uint64_t offset, size;
 };
 
 static int upload_restore_begin(struct upload_restore *u, struct span bytes)
 {
-    struct filestore_label label;
+    struct file_store_label label;
     const struct span id = span_text(u->chunk->id);
-    filestore_drop(&u->draft);
-    if (bytes.size < FILESTORE_LABEL_SIZE || filestore_label_read(bytes, &label) < 0 ||
+    file_store_drop(&u->draft);
+    if (bytes.size < FILE_STORE_LABEL_SIZE || file_store_label_read(bytes, &label) < 0 ||
         label.size > INT64_MAX)
         return ERR_INVALID;
-    filestore_remove_all(u->data_dir, id); /* what an interrupted restore has left */
+    file_store_remove_all(u->data_dir, id); /* what an interrupted restore has left */
     memcpy(u->id, u->chunk->id, sizeof(u->id));
-    u->offset = FILESTORE_LABEL_SIZE;
-    u->size = FILESTORE_LABEL_SIZE + label.size;
-    return filestore_create(u->data_dir, id, &label, &u->draft);
+    u->offset = FILE_STORE_LABEL_SIZE;
+    u->size = FILE_STORE_LABEL_SIZE + label.size;
+    return file_store_create(u->data_dir, id, &label, &u->draft);
 }
 
 static int upload_restore_write(struct upload_restore *u)
@@ -48,7 +48,7 @@ static int upload_restore_write(struct upload_restore *u)
     int rc = 0;
     if (u->chunk->offset == 0) {
         rc = upload_restore_begin(u, bytes);
-        bytes = span_from(bytes, FILESTORE_LABEL_SIZE);
+        bytes = span_from(bytes, FILE_STORE_LABEL_SIZE);
     } else if (!u->draft.is_open || strcmp(u->id, u->chunk->id) != 0 ||
                u->chunk->offset != u->offset) {
         rc = ERR_INVALID;
@@ -56,26 +56,26 @@ static int upload_restore_write(struct upload_restore *u)
     if (rc == 0)
         rc = bytes.size > u->size - u->offset
                  ? ERR_INVALID
-                 : filestore_write(&u->draft, u->offset - FILESTORE_LABEL_SIZE, bytes);
+                 : file_store_write(&u->draft, u->offset - FILE_STORE_LABEL_SIZE, bytes);
     u->offset += bytes.size;
     if (rc < 0 || u->offset < u->size)
         return rc;
     u->is_stored = true;
-    return filestore_finish(&u->draft);
+    return file_store_finish(&u->draft);
 }
 
 static void upload_restore_work(struct pool_job *job)
 {
     struct upload_restore *u = CONTAINER_OF(job, struct upload_restore, job);
-    struct filestore_label label;
+    struct file_store_label label;
     int fd = -1;
     u->is_stored = u->chunk->offset == 0 &&
-                   filestore_open(u->data_dir, span_text(u->chunk->id), &label, &fd) == 0;
+                   file_store_open(u->data_dir, span_text(u->chunk->id), &label, &fd) == 0;
     if (u->is_stored)
         (void)close(fd);
     u->rc = u->is_stored || u->chunk->data.len == 0 ? 0 : upload_restore_write(u);
     if (u->rc < 0)
-        filestore_drop(&u->draft);
+        file_store_drop(&u->draft);
 }
 
 static void upload_restore_answer(struct message *self, void *owner)
@@ -115,7 +115,7 @@ static void upload_restore_chunk(struct rpc_call *call, const ProtobufCMessage *
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
                       "restore into a node with an empty data_dir",
                       "this node is in a cluster already");
-    } else if (!filestore_is_id(span_text(chunk->id))) {
+    } else if (!file_store_is_id(span_text(chunk->id))) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "a file's id has 32 hexadecimal digits");
     } else if (u->call) {
@@ -144,7 +144,7 @@ static void *upload_restore_open(struct services_context *services)
 
 static void upload_restore_free(void *state)
 {
-    filestore_drop(&((struct upload_restore *)state)->draft);
+    file_store_drop(&((struct upload_restore *)state)->draft);
     free(state);
 }
 

@@ -59,7 +59,7 @@ struct node_config {
     char run_dir[NODE_CONFIG_PATH_SIZE];  /* default /run/presenced/NAME; for admin.sock */
     struct {
         char cert[NODE_CONFIG_PATH_SIZE], key[NODE_CONFIG_PATH_SIZE]; /* PEM, for clients */
-        char sni_dir[NODE_CONFIG_PATH_SIZE];   /* optional: further certificates (tlssni.h) */
+        char sni_dir[NODE_CONFIG_PATH_SIZE];   /* optional: further certificates (tls_sni.h) */
         char client_ca[NODE_CONFIG_PATH_SIZE]; /* optional: CA of user certificates */
         char admin_ca[NODE_CONFIG_PATH_SIZE];  /* optional: CA of admin certificates */
     } tls;

@@ -8,7 +8,7 @@
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/team.pb-c.h"
-#include "replication/apply/chat/apply_roomteam.h"
+#include "replication/apply/chat/apply_room_team.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_team.h"
 #include "replication/replica.h"
@@ -131,7 +131,7 @@ static bool team_note_room(struct span room, void *arg)
 {
     struct team_removal *removal = arg;
     removal->answer.rooms[removal->answer.n_rooms++] = arena_text(removal->arena, room);
-    return removal->answer.n_rooms < APPLY_ROOMTEAM_ROOMS_MAX;
+    return removal->answer.n_rooms < APPLY_ROOM_TEAM_ROOMS_MAX;
 }
 
 void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
@@ -143,7 +143,7 @@ void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *re
                               .team = ask->team,
                               .answer = PRESENCED__ADMIN__V1__REMOVE_TEAM_RESPONSE__INIT};
     removal->answer.rooms =
-        arena_zeroed(&call->arena, APPLY_ROOMTEAM_ROOMS_MAX * sizeof(char *));
+        arena_zeroed(&call->arena, APPLY_ROOM_TEAM_ROOMS_MAX * sizeof(char *));
     (void)read_team_rooms(team_view(call), ask->team, team_note_room, removal);
     call->user = removal;
     team_remove_next(call);

@@ -8,7 +8,7 @@
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "cluster/services/object/object_store.h"
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/object_rules.h"
 
@@ -75,7 +75,7 @@ void edge_policy_log_failure(int rc, const struct sockaddr_storage *proxy)
 /* Each proxy appends its own peer to X-Forwarded-For, so the list is read backwards up to the
  * first address that is not a proxy. Earlier entries come from the client and are not trusted.
  * Returns whether the request passed through an edge proxy. */
-static bool edge_follow_forwarded(const edge_config *config, const struct httpmsg *request,
+static bool edge_follow_forwarded(const edge_config *config, const struct http_msg *request,
                                   struct sockaddr_storage *peer)
 {
     bool has_edge = false;
@@ -98,7 +98,7 @@ static bool edge_follow_forwarded(const edge_config *config, const struct httpms
     return has_edge;
 }
 
-void edge_policy_apply(const struct statedb_view *view, const struct httpmsg *request,
+void edge_policy_apply(const struct statedb_view *view, const struct http_msg *request,
                        bool has_prefix, struct sockaddr_storage *peer)
 {
     CLEANUP(arena_done) struct arena arena = {0};

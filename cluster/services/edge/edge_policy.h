@@ -12,7 +12,7 @@
 #include "base/util/arena.h"
 #include "presenced/admin/v1/sso.pb-c.h"
 
-struct httpmsg;
+struct http_msg;
 struct statedb_view;
 
 enum edge_flag {
@@ -44,5 +44,5 @@ void edge_policy_log_failure(int rc, const struct sockaddr_storage *proxy);
 /* Call for each HTTP request: takes the address from X-Forwarded-For if that is trusted, and
  * updates the flags. peer must be a copy of the connection's address, unless this is its last
  * request. A request with a path prefix counts as outside, whatever its source. */
-void edge_policy_apply(const struct statedb_view *view, const struct httpmsg *request,
+void edge_policy_apply(const struct statedb_view *view, const struct http_msg *request,
                        bool has_prefix, struct sockaddr_storage *peer);

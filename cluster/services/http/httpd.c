@@ -73,7 +73,7 @@ struct httpd_call {
     int refusal; /* the status that the server answers with itself, or 0 */
     size_t received, buffered;
     uint64_t began_us;
-    struct httpmsg_field headers[HTTPD_REPLY_HEADERS_MAX + 4];
+    struct http_msg_field headers[HTTPD_REPLY_HEADERS_MAX + 4];
     size_t header_count;
     bool has_bad_header;
 };
@@ -93,7 +93,7 @@ static void httpd_find_route(struct httpd_call *call)
 {
     const struct httpd *server = call->server;
     struct httpd_request *request = &call->request;
-    const struct httpmsg *m = &request->message;
+    const struct http_msg *m = &request->message;
     const struct span method = span_is(m->method, "HEAD") ? SPAN("GET") : m->method;
     CLEANUP(strbuf_done) struct strbuf allowed = {0};
 
@@ -155,7 +155,7 @@ static struct httpd_call *httpd_call_new(struct httpd_connection *c, struct http
     struct httpd_call *call = mem_zeroed(1, sizeof(*call));
     call->request = c->origin;
     call->request.message = x->request;
-    x->request = (struct httpmsg){.method = x->request.method};
+    x->request = (struct http_msg){.method = x->request.method};
     call->server = c->server;
     call->connection = c;
     call->began_us = monoclock_us();
@@ -183,9 +183,9 @@ static void httpd_on_request(struct http_exchange *x, void *arg)
 static bool httpd_on_head(struct http_exchange *x, void *arg)
 {
     struct httpd_call *call = httpd_call_new(arg, x);
-    const struct httpmsg *m = &call->request.message;
+    const struct http_msg *m = &call->request.message;
     uint64_t length = 0;
-    (void)decimal_u64(httpmsg_find(m, "content-length"), &length);
+    (void)decimal_u64(http_msg_find(m, "content-length"), &length);
     if (!call->refusal && length > httpd_body_limit(call))
         call->refusal = 413;
     if (length > HTTPD_DISCARD_MAX)
@@ -214,7 +214,7 @@ static void httpd_on_body(struct http_exchange *x, struct span bytes, void *arg)
     if (call->refusal)
         httpd_drop_body(call);
     else if (bytes.size > 0)
-        httpmsg_add_body(&call->request.message, bytes);
+        http_msg_add_body(&call->request.message, bytes);
 }
 
 static void httpd_on_cancel(struct http_exchange *x, void *arg)
@@ -274,7 +274,7 @@ static void httpd_advance(struct httpd_connection *c)
     else if (call->refusal == 413 && route->too_large)
         route->too_large(&call->request);
     else
-        httpd_reply_text(&call->request, call->refusal, httpmsg_reason(call->refusal));
+        httpd_reply_text(&call->request, call->refusal, http_msg_reason(call->refusal));
 }
 
 /* ---- Replies ---------------------------------------------------------------------------- */
@@ -286,30 +286,30 @@ void httpd_add_header(struct httpd_request *request, const char *name, struct sp
         call->has_bad_header |= (uint8_t)value.ptr[i] < ' ' || value.ptr[i] == 0x7f;
     call->has_bad_header |= call->header_count == HTTPD_REPLY_HEADERS_MAX;
     if (!call->has_bad_header)
-        call->headers[call->header_count++] =
-            (struct httpmsg_field){span_text(name), arena_copy(&request->message.arena, value)};
+        call->headers[call->header_count++] = (struct http_msg_field){
+            span_text(name), arena_copy(&request->message.arena, value)};
 }
 
 static void httpd_send(struct httpd_call *call, int status, const char *type, struct span body)
 {
     struct httpd_connection *c = STEAL(call->connection);
-    struct httpmsg_field *h = call->headers;
+    struct http_msg_field *h = call->headers;
     size_t count = call->header_count;
     char digits[DECIMAL_SIZE];
 
     if (type)
-        h[count++] = (struct httpmsg_field){SPAN("content-type"), span_text(type)};
+        h[count++] = (struct http_msg_field){SPAN("content-type"), span_text(type)};
     if (body.size > 0)
         h[count++] =
-            (struct httpmsg_field){SPAN("content-length"), decimal_write(body.size, digits)};
-    h[count++] = (struct httpmsg_field){SPAN("cache-control"), SPAN("no-store")};
-    h[count++] = (struct httpmsg_field){SPAN("x-content-type-options"), SPAN("nosniff")};
+            (struct http_msg_field){SPAN("content-length"), decimal_write(body.size, digits)};
+    h[count++] = (struct http_msg_field){SPAN("cache-control"), SPAN("no-store")};
+    h[count++] = (struct http_msg_field){SPAN("x-content-type-options"), SPAN("nosniff")};
     c->call = NULL;
     httpd_set_deadline(c, c->server->config.request_ms);
     c->is_idle = true;
-    httpmsg_head(c->exchange, status, h, count);
-    httpmsg_body(c->exchange, body);
-    httpmsg_end(c->exchange, NULL, 0);
+    http_msg_head(c->exchange, status, h, count);
+    http_msg_body(c->exchange, body);
+    http_msg_end(c->exchange, NULL, 0);
 }
 
 void httpd_reply(struct httpd_request *request, int status, const char *content_type,
@@ -430,12 +430,12 @@ static int httpd_connection_start(struct httpd_connection *c, int fd)
 {
     static const struct bytestream_events stream_events = {
         .received = httpd_on_bytes, .drained = httpd_on_drained, .closed = httpd_on_closed};
-    const struct httpmsg_events events = {.requested = httpd_on_request,
-                                          .opened = httpd_on_head,
-                                          .received = httpd_on_body,
-                                          .cancelled = httpd_on_cancel,
-                                          .wrote = httpd_flush,
-                                          .arg = c};
+    const struct http_msg_events events = {.requested = httpd_on_request,
+                                           .opened = httpd_on_head,
+                                           .received = httpd_on_body,
+                                           .cancelled = httpd_on_cancel,
+                                           .wrote = httpd_flush,
+                                           .arg = c};
     struct httpd *server = c->server;
     httpd_read_local_address(fd, &c->origin);
     const int rc = bytestream_open(server->config.loop, fd, &stream_events, c, &c->stream);

@@ -14,12 +14,12 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 
 struct httpd;
 struct httpd_request;
 struct loop;
-struct tlsctx;
+struct tls_context;
 
 enum {
     HTTPD_BODY_DEFAULT =
@@ -46,8 +46,8 @@ struct httpd_mount {
 };
 
 struct httpd_request {
-    struct httpmsg message; /* message.arena is free for the handler to use */
-    struct span rest;       /* what the route's '*' matched, still percent-encoded */
+    struct http_msg message; /* message.arena is free for the handler to use */
+    struct span rest;        /* what the route's '*' matched, still percent-encoded */
     struct span prefix; /* an edge proxy's (edge_prefix.h), taken off message.path; or empty */
     const struct httpd_route *route;
     void *context;                          /* of the mount */
@@ -78,7 +78,7 @@ struct httpd_config {
     struct loop *loop;
     const char *address;
     uint16_t port;                    /* 0: chosen by the kernel */
-    struct tlsctx *tls;               /* borrowed; NULL: plain HTTP */
+    struct tls_context *tls;          /* borrowed; NULL: plain HTTP */
     const struct httpd_mount *mounts; /* copied; the route tables are borrowed */
     size_t mount_count;
     uint32_t connections_max;             /* 0: no limit */

@@ -12,19 +12,19 @@
 
 enum { ILS_KEY_SIZE = 32, ILS_ITERATIONS = 100000 };
 
-struct tlsctx *ils_auth_tls(const struct node_config *node, enum ils_auth_side side,
-                            struct strbuf *why)
+struct tls_context *ils_auth_tls(const struct node_config *node, enum ils_auth_side side,
+                                 struct strbuf *why)
 {
-    const struct tlsctx_config config = {.cert_file = node->tls.cert,
-                                         .key_file = node->tls.key,
-                                         .alpn = {"h2"},
-                                         .session_id_context = "presenced-ils",
-                                         .is_tls13_only = true,
-                                         .side = side == ILS_AUTH_CALLER ? TLSCTX_CLIENT
-                                                                         : TLSCTX_SERVER};
-    struct tlsctx *tls = NULL;
+    const struct tls_context_config config = {
+        .cert_file = node->tls.cert,
+        .key_file = node->tls.key,
+        .alpn = {"h2"},
+        .session_id_context = "presenced-ils",
+        .is_tls13_only = true,
+        .side = side == ILS_AUTH_CALLER ? TLS_CONTEXT_CLIENT : TLS_CONTEXT_SERVER};
+    struct tls_context *tls = NULL;
 
-    return tlsctx_new(&config, &tls, why) < 0 ? NULL : tls;
+    return tls_context_new(&config, &tls, why) < 0 ? NULL : tls;
 }
 
 /* ---- Certificates ----------------------------------------------------------------------- */

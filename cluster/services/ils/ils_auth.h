@@ -13,14 +13,14 @@
 
 struct bytestream;
 struct node_config;
-struct tlsctx;
+struct tls_context;
 
 enum ils_auth_side { ILS_AUTH_CALLER, ILS_AUTH_CALLEE };
 
 /* A TLS context with the node's certificate, which does no verification by itself. The caller
  * frees it. On failure returns NULL and appends the reason to why. */
-struct tlsctx *ils_auth_tls(const struct node_config *node, enum ils_auth_side side,
-                            struct strbuf *why);
+struct tls_context *ils_auth_tls(const struct node_config *node, enum ils_auth_side side,
+                                 struct strbuf *why);
 
 /* IlsConfig.password_key for a password. Takes tens of milliseconds. */
 char *ils_auth_derive(const char *password, struct arena *arena);

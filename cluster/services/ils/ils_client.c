@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/ils/ils_client.h"
 
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
-#include "cluster/link/nodecall.h"
-#include "cluster/link/nodeclient.h"
+#include "cluster/link/node_call.h"
+#include "cluster/link/node_client.h"
 #include "cluster/services/config/host_port.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/ils/ils_auth.h"
@@ -20,8 +20,8 @@ struct ils_client {
     struct services_context *services;
     struct arena arena; /* holds config */
     struct ils_client_config config;
-    struct tlsctx *tls;
-    struct nodeclient *connection;
+    struct tls_context *tls;
+    struct node_client *connection;
     struct wheel_timer refusal; /* reports a failure to connect asynchronously */
     struct strbuf why;
     const ProtobufCMessageDescriptor *answer; /* of the open call */
@@ -38,7 +38,7 @@ static void ils_client_release(struct ils_client *c)
     c->connection = NULL;
     if (c->is_calling)
         return;
-    tlsctx_free(c->tls);
+    tls_context_free(c->tls);
     arena_wipe(&c->arena);
     strbuf_done(&c->why);
     services_context_release(c->services);
@@ -72,11 +72,11 @@ static void ils_client_check_hello(struct ils_client *c, Peering__IlsHello *hell
     if (fault)
         strbuf_add_text(&c->why, fault);
     else
-        (void)ils_auth_check_hello(c->config.config, hello, nodeclient_stream(c->connection),
+        (void)ils_auth_check_hello(c->config.config, hello, node_client_stream(c->connection),
                                    ILS_AUTH_CALLEE, &c->why);
 }
 
-static void ils_client_answered(const struct nodecall_answer *answer, void *arg)
+static void ils_client_answered(const struct node_call_answer *answer, void *arg)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct ils_client *c = arg;
@@ -100,7 +100,7 @@ static void ils_client_answered(const struct nodecall_answer *answer, void *arg)
     if (answer->status == RPC_STATUS_OK && c->why.size == 0)
         c->done(message, NULL, c->arg);
     else
-        nodeclient_close(c->connection, UV_ECANCELED, strbuf_span(&c->why).ptr);
+        node_client_close(c->connection, UV_ECANCELED, strbuf_span(&c->why).ptr);
 }
 
 void ils_client_call(struct ils_client *c, const char *path, const void *request,
@@ -108,8 +108,8 @@ void ils_client_call(struct ils_client *c, const char *path, const void *request
 {
     c->answer = answer;
     c->is_calling = true;
-    nodecall_start(
-        nodecall_new(c->services->loop, path, request, deadline_ms, ils_client_answered, c),
+    node_call_start(
+        node_call_new(c->services->loop, path, request, deadline_ms, ils_client_answered, c),
         c->connection);
 }
 
@@ -117,12 +117,12 @@ static void ils_client_opened(const struct node_subject *name, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     struct ils_client *c = arg;
-    struct bytestream *stream = nodeclient_stream(c->connection);
+    struct bytestream *stream = node_client_stream(c->connection);
     (void)name;
 
     strbuf_add_text(&why, "its certificate is not trusted here: ");
     if (!ils_auth_check_certificate(c->config.config, stream, c->config.to->host, &why)) {
-        nodeclient_close(c->connection, ERR_TLS, why.data);
+        node_client_close(c->connection, ERR_TLS, why.data);
         return;
     }
     Peering__IlsHello *hello =
@@ -145,8 +145,8 @@ struct ils_client *ils_client_open(struct services_context *services,
                                    const struct ils_client_config *config, ils_client_fn done,
                                    void *arg)
 {
-    static const struct nodeclient_events events = {.opened = ils_client_opened,
-                                                    .closed = ils_client_closed};
+    static const struct node_client_events events = {.opened = ils_client_opened,
+                                                     .closed = ils_client_closed};
     struct ils_client *c = mem_zeroed(1, sizeof(*c));
     const char *host = config->to->host;
 
@@ -156,14 +156,14 @@ struct ils_client *ils_client_open(struct services_context *services,
     c->config.to = ils_client_copy(&config->to->base, &c->arena);
     c->tls = ils_auth_tls(services->node, ILS_AUTH_CALLER, &c->why);
     services_context_hold(services);
-    const struct nodeclient_config connection = {.loop = services->loop,
-                                                 .tls = c->tls,
-                                                 .addresses = &host,
-                                                 .address_count = 1,
-                                                 .port = (uint16_t)config->to->port,
-                                                 .events = &events,
-                                                 .arg = c};
-    if (!c->tls || nodeclient_open(&connection, &c->connection) < 0) {
+    const struct node_client_config connection = {.loop = services->loop,
+                                                  .tls = c->tls,
+                                                  .addresses = &host,
+                                                  .address_count = 1,
+                                                  .port = (uint16_t)config->to->port,
+                                                  .events = &events,
+                                                  .arg = c};
+    if (!c->tls || node_client_open(&connection, &c->connection) < 0) {
         c->refusal = (struct wheel_timer){.expired = ils_client_refused, .arg = c};
         wheel_set(loop_wheel(services->loop), &c->refusal, loop_now_ms(services->loop) + 1);
     }
@@ -176,5 +176,5 @@ void ils_client_close(struct ils_client *c)
         return;
     c->done = NULL;
     if (c->connection)
-        nodeclient_close(c->connection, UV_ECANCELED, "closed");
+        node_client_close(c->connection, UV_ECANCELED, "closed");
 }

@@ -2,7 +2,7 @@
 #include "cluster/services/ils/ils_message.h"
 
 #include "base/util/utf8.h"
-#include "cluster/link/nodecall.h"
+#include "cluster/link/node_call.h"
 #include "cluster/services/peering/peer_info.h"
 #include "proto/rpc/rpc_message.h"
 
@@ -18,7 +18,7 @@ void *ils_message_unpack(const ProtobufCMessageDescriptor *type, struct span pac
 {
     ProtobufCMessage *message = NULL;
 
-    if (rpc_message_unpack_large(type, packed, NODECALL_ANSWER_MAX, arena, &message) < 0)
+    if (rpc_message_unpack_large(type, packed, NODE_CALL_ANSWER_MAX, arena, &message) < 0)
         return NULL;
     return message;
 }

@@ -22,7 +22,7 @@ enum {
 struct ils_server {
     struct services_context *services;
     struct listener *listener;
-    struct tlsctx *tls;
+    struct tls_context *tls;
     struct rpc_host host;
     struct rpc_conn_list conns;
 };
@@ -73,7 +73,7 @@ static void ils_server_accepted(int fd, const struct sockaddr_storage *address, 
     services_context_hold(s->services);
     rpc_conn_limit(c, ILS_UNAUTHENTICATED_MAX, ils_conn_is_same_cluster);
     if (rpc_conn_start_tls(c, s->tls))
-        tlspem_ask_any_certificate(bytestream_tls(c->io.stream));
+        tls_pem_ask_any_certificate(bytestream_tls(c->io.stream));
 }
 
 /* ---- The server ------------------------------------------------------------------------- */
@@ -116,8 +116,8 @@ bool ils_server_listen(struct ils_server *s, struct strbuf *why)
     }
     if (!s->tls)
         s->tls = ils_auth_tls(s->services->node, ILS_AUTH_CALLEE, why);
-    else if (tlsctx_files_changed(s->tls))
-        (void)tlsctx_reload(s->tls, &ignored);
+    else if (tls_context_files_changed(s->tls))
+        (void)tls_context_reload(s->tls, &ignored);
     if (s->listener || !s->tls)
         return s->listener != NULL;
     int rc = listener_probe(where->bind, (uint16_t)where->port);
@@ -151,6 +151,6 @@ void ils_server_stop(struct ils_server *s)
 
 void ils_server_free(struct ils_server *s)
 {
-    tlsctx_free(s->tls);
+    tls_context_free(s->tls);
     free(s);
 }

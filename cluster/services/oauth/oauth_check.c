@@ -8,7 +8,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_user.h"
-#include "cluster/services/ldap/ldapauth.h"
+#include "cluster/services/ldap/ldap_auth.h"
 #include "proto/auth/address.h"
 #include "proto/auth/verifier_record.h"
 #include "proto/rpc/object/kinds_oauth.h"
@@ -49,7 +49,7 @@ static bool lockout_scan_user(const void *object, void *arg)
     struct lockout_scan *scan = arg;
     if (user->ldap_directory[0] && strcmp(user->ldap_directory, scan->directory) != 0) {
         scan->directory = arena_text(&scan->arena, span_text(user->ldap_directory));
-        scan->uses_ldap = ldapauth_is_enabled(scan->view, scan->directory);
+        scan->uses_ldap = ldap_auth_is_enabled(scan->view, scan->directory);
     }
     const bool uses_ldap = user->ldap_directory[0] && scan->uses_ldap;
     for (size_t i = 0; directory_user_has_im(user) && i < scan->names.count; i++) {
@@ -99,7 +99,7 @@ static void oauth_check_mechanisms(struct check_report *c, const struct statedb_
     for (size_t i = 0; i < scan.names.count; i++)
         scan.domains[i].has_scram =
             has_scram && !directory_domain_uses_ldap(view, span_text(scan.names.names[i]));
-    const int rc = has_plain && !ldapauth_is_enabled(view, NULL)
+    const int rc = has_plain && !ldap_auth_is_enabled(view, NULL)
                        ? 0
                        : directory_user_list(view, SPAN(""), lockout_scan_user, &scan);
     bool has_findings = false;

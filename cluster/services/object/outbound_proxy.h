@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the outbound proxy for webclient_request.proxy. Threads: any. */
+/* Reads the outbound proxy for http_client_request.proxy. Threads: any. */
 #pragma once
 
 #include "presenced/admin/v1/proxy.pb-c.h"

@@ -4,9 +4,9 @@
 #include "base/sys/entropy.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "cluster/join/joincall.h"
+#include "cluster/join/join_call.h"
 #include "cluster/pki/cluster_ca.h"
-#include "cluster/pki/jointoken.h"
+#include "cluster/pki/join_token.h"
 #include "cluster/services/config/host_port.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
@@ -28,7 +28,7 @@ enum {
 /* In the call's arena, which is wiped. */
 struct peer_setup {
     struct rpc_call *call;
-    struct jointoken token;
+    struct join_token token;
     Peering__Endpoint *address;
     uint64_t peer, expires_us;
     struct wheel_timer poll;
@@ -158,7 +158,7 @@ static void setup_token_stored(struct rpc_call *call, const Store__Result *resul
         return;
     const Peering__Endpoint *own =
         peer_info_endpoint(services_context_of(call)->node, &call->arena);
-    jointoken_format(&setup->token, &text);
+    join_token_format(&setup->token, &text);
     answer.token = text.data;
     answer.expires_us = setup->expires_us;
     answer.address = host_port_format(own->host, own->port, &call->arena);
@@ -173,7 +173,7 @@ static void setup_make_token(struct rpc_call *call)
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     Store__PeerToken token = STORE__PEER_TOKEN__INIT;
     const Store__Command command = peer_info_command(&change);
-    uint8_t hash[JOINTOKEN_HASH_SIZE];
+    uint8_t hash[JOIN_TOKEN_HASH_SIZE];
 
     if (!identity || cluster_ca_fingerprint(span_text(identity->certificate),
                                             setup->token.fingerprint) < 0) {
@@ -181,7 +181,7 @@ static void setup_make_token(struct rpc_call *call)
         return;
     }
     entropy_fill(setup->token.secret, sizeof(setup->token.secret));
-    jointoken_hash(setup->token.secret, hash);
+    join_token_hash(setup->token.secret, hash);
     setup->expires_us = monoclock_wall_us() +
                         (ask->valid_seconds ? ask->valid_seconds : SETUP_VALID_S) * 1000000;
     token.hash = (ProtobufCBinaryData){sizeof(hash), hash};
@@ -246,7 +246,7 @@ static void setup_store_peer(struct peer_setup *setup, struct span packed)
     services_propose(call, &command, setup_added);
 }
 
-static void setup_answered(const struct nodecall_answer *answer, void *arg)
+static void setup_answered(const struct node_call_answer *answer, void *arg)
 {
     struct peer_setup *setup = arg;
     struct rpc_call *call = setup->call;
@@ -266,20 +266,20 @@ static void setup_join(struct rpc_call *call)
     struct peer_setup *setup = call->user;
     Peering__JoinRequest ask = PEERING__JOIN_REQUEST__INIT;
     const char *host = setup->address->host;
-    struct joincall *pending = NULL;
-    struct joincall_config config = {.loop = services_context_of(call)->loop,
-                                     .addresses = &host,
-                                     .address_count = 1,
-                                     .port = (uint16_t)setup->address->port,
-                                     .path = PEER_INFO_SERVICE "Join",
-                                     .request = &ask.base,
-                                     .deadline_ms = SETUP_ANSWER_MS};
+    struct join_call *pending = NULL;
+    struct join_call_config config = {.loop = services_context_of(call)->loop,
+                                      .addresses = &host,
+                                      .address_count = 1,
+                                      .port = (uint16_t)setup->address->port,
+                                      .path = PEER_INFO_SERVICE "Join",
+                                      .request = &ask.base,
+                                      .deadline_ms = SETUP_ANSWER_MS};
 
     memcpy(config.fingerprint, setup->token.fingerprint, sizeof(config.fingerprint));
     ask.version = PEER_INFO_VERSION;
     ask.secret = (ProtobufCBinaryData){sizeof(setup->token.secret), setup->token.secret};
     ask.cluster = peer_info_own(setup_view(call), &call->arena);
-    if (joincall_start(&config, setup_answered, setup, &pending) < 0)
+    if (join_call_start(&config, setup_answered, setup, &pending) < 0)
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the connection cannot be opened");
 }
 
@@ -309,7 +309,7 @@ void peer_setup_add(struct rpc_call *call, const ProtobufCMessage *request)
     if (!setup->address)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
                       "the address must be HOST, HOST:PORT or [IPV6]:PORT");
-    else if (jointoken_parse(span_text(ask->token), &setup->token, &why) < 0)
+    else if (join_token_parse(span_text(ask->token), &setup->token, &why) < 0)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
                       "run presencectl peer token in the other cluster", "%s", why.data);
     else if (setup_is_name_taken(call, ask->name))

@@ -5,7 +5,7 @@
 #include <openssl/err.h>
 
 #include "base/event/loop.h"
-#include "base/net/tlspem.h"
+#include "base/net/tls_pem.h"
 #include "base/sys/metric.h"
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
@@ -55,14 +55,14 @@ static bool pgfeed_check_certificates(struct object_edit *edit, feed_config *fee
         object_value_clear(feed, "client_key");
     else if (!feed->client_key[0])
         return INVALID(edit, "client_certificate needs a client_key");
-    const struct tlspem pem = {
+    const struct tls_pem pem = {
         .cert = has_own ? span_text(feed->client_certificate) : SPAN_NONE,
         .key = span_text(feed->client_key),
         .ca = feed->ca_certificate[0] ? span_text(feed->ca_certificate) : SPAN_NONE};
     SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
     if (!ctx)
         abort(); /* out of memory */
-    const int rc = tlspem_load(&pem, true, ctx, &why);
+    const int rc = tls_pem_load(&pem, true, ctx, &why);
     SSL_CTX_free(ctx);
     ERR_clear_error();
     return rc == 0 ||

@@ -118,7 +118,7 @@ struct span pgfeed_table_text(struct span bytes, struct arena *arena)
         return bytes;
     while (bytes.size > 0) {
         uint32_t character = 0;
-        const size_t size = utf8char_size(bytes, &character);
+        const size_t size = utf8_char_size(bytes, &character);
         if (size > 0 && character != 0)
             strbuf_add(&text, span_first(bytes, size));
         else

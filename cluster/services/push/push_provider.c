@@ -111,17 +111,17 @@ bool push_provider_is_token(const Presenced__Admin__V1__PushApp *app, struct spa
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
-static struct webclient_request provider_request_for(const Presenced__Admin__V1__PushApp *app)
+static struct http_client_request provider_request_for(const Presenced__Admin__V1__PushApp *app)
 {
-    return (struct webclient_request){.ca = span_text(app->ca_certificate),
-                                      .keeps_connection = true,
-                                      .prefers_http2 = true,
-                                      .timeout_ms = PROVIDER_TIMEOUT_MS,
-                                      .response_max = PROVIDER_RESPONSE_MAX};
+    return (struct http_client_request){.ca = span_text(app->ca_certificate),
+                                        .keeps_connection = true,
+                                        .prefers_http2 = true,
+                                        .timeout_ms = PROVIDER_TIMEOUT_MS,
+                                        .response_max = PROVIDER_RESPONSE_MAX};
 }
 
 const char *push_provider_log_in(const Presenced__Admin__V1__PushApp *app, uint64_t now_s,
-                                 struct arena *arena, struct webclient_request *ret_request)
+                                 struct arena *arena, struct http_client_request *ret_request)
 {
     CLEANUP(strbuf_wipe) struct strbuf jws = {0};
     CLEANUP(provider_release) json_t *claims = NULL;
@@ -150,13 +150,13 @@ const char *push_provider_log_in(const Presenced__Admin__V1__PushApp *app, uint6
     return NULL;
 }
 
-struct webclient_request push_provider_request(const Presenced__Admin__V1__PushApp *app,
-                                               const char *bearer,
-                                               const struct push_provider_message *m,
-                                               struct arena *arena)
+struct http_client_request push_provider_request(const Presenced__Admin__V1__PushApp *app,
+                                                 const char *bearer,
+                                                 const struct push_provider_message *m,
+                                                 struct arena *arena)
 {
     enum { HEADERS_MAX = 8 };
-    struct webclient_request request = provider_request_for(app);
+    struct http_client_request request = provider_request_for(app);
     const char **headers = arena_zeroed(arena, HEADERS_MAX * sizeof(*headers));
     const char *id = provider_format(arena, "%" PRIu64, m->index);
     CLEANUP(provider_release) json_t *payload = NULL;
@@ -196,13 +196,13 @@ struct webclient_request push_provider_request(const Presenced__Admin__V1__PushA
 
 /* ---- Responses -------------------------------------------------------------------------- */
 
-static json_t *provider_body(const struct webclient_response *response)
+static json_t *provider_body(const struct http_client_response *response)
 {
     return response->body.size ? json_loadb(response->body.ptr, response->body.size, 0, NULL)
                                : NULL;
 }
 
-static struct push_provider_result provider_failure(const struct webclient_response *response,
+static struct push_provider_result provider_failure(const struct http_client_response *response,
                                                     const char *reason, struct arena *arena)
 {
     const struct span shown = utf8_cut(span_text(reason), PROVIDER_REASON_MAX);
@@ -211,13 +211,13 @@ static struct push_provider_result provider_failure(const struct webclient_respo
         .verdict = PUSH_PROVIDER_RETRY_APP,
         .wait_s = response->retry_after_s,
         .error =
-            response->outcome == WEBCLIENT_ANSWERED
+            response->outcome == HTTP_CLIENT_ANSWERED
                 ? provider_format(arena, "HTTP %d %.*s", response->status, SPAN_ARG(shown))
                 : arena_text(arena, utf8_cut(span_text(response->error), PROVIDER_REASON_MAX))};
 }
 
-struct push_provider_result push_provider_read_login(const struct webclient_response *response,
-                                                     struct arena *arena)
+struct push_provider_result
+push_provider_read_login(const struct http_client_response *response, struct arena *arena)
 {
     CLEANUP(provider_release) json_t *body = provider_body(response);
     const char *bearer = provider_text(body, "access_token");
@@ -256,7 +256,7 @@ static const char *provider_fcm_reason(const json_t *error)
 }
 
 struct push_provider_result
-push_provider_read_response(bool is_apns, const struct webclient_response *response,
+push_provider_read_response(bool is_apns, const struct http_client_response *response,
                             struct arena *arena)
 {
     static const struct {
@@ -278,7 +278,7 @@ push_provider_read_response(bool is_apns, const struct webclient_response *respo
         {false, 401, NULL, PUSH_PROVIDER_RENEW_BEARER},
     };
     CLEANUP(provider_release) json_t *body = provider_body(response);
-    const int status = response->outcome == WEBCLIENT_ANSWERED ? response->status : 0;
+    const int status = response->outcome == HTTP_CLIENT_ANSWERED ? response->status : 0;
     const char *reason = is_apns ? provider_text(body, "reason")
                                  : provider_fcm_reason(json_object_get(body, "error"));
 

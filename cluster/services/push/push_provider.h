@@ -4,7 +4,7 @@
 #pragma once
 
 #include "base/util/arena.h"
-#include "cluster/services/http/webclient.h"
+#include "cluster/services/http/http_client.h"
 #include "proto/rpc/object/kinds_push.h"
 
 /* Apple requires a new provider token every 20 to 60 minutes. */
@@ -46,16 +46,16 @@ bool push_provider_is_token(const Presenced__Admin__V1__PushApp *app, struct spa
 /* Returns the bearer token for APNs. For FCM returns NULL and the request that obtains one; its
  * url is NULL if the key is unusable. */
 const char *push_provider_log_in(const Presenced__Admin__V1__PushApp *app, uint64_t now_s,
-                                 struct arena *arena, struct webclient_request *ret_request);
-struct push_provider_result push_provider_read_login(const struct webclient_response *response,
-                                                     struct arena *arena);
-
-struct webclient_request push_provider_request(const Presenced__Admin__V1__PushApp *app,
-                                               const char *bearer,
-                                               const struct push_provider_message *message,
-                                               struct arena *arena);
+                                 struct arena *arena, struct http_client_request *ret_request);
 struct push_provider_result
-push_provider_read_response(bool is_apns, const struct webclient_response *response,
+push_provider_read_login(const struct http_client_response *response, struct arena *arena);
+
+struct http_client_request push_provider_request(const Presenced__Admin__V1__PushApp *app,
+                                                 const char *bearer,
+                                                 const struct push_provider_message *message,
+                                                 struct arena *arena);
+struct push_provider_result
+push_provider_read_response(bool is_apns, const struct http_client_response *response,
                             struct arena *arena);
 
 static inline bool push_provider_is_apns(const Presenced__Admin__V1__PushApp *app)

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
@@ -50,7 +50,7 @@ static int directory_sync_parent(char *path)
 {
     char *slash = strrchr(path, '/');
     *slash = '\0';
-    const int rc = dirtree_sync(slash == path ? "/" : path);
+    const int rc = dir_tree_sync(slash == path ? "/" : path);
     *slash = '/';
     return rc;
 }

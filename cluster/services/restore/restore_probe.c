@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "cluster/services/restore/restore_probe.h"
 
-#include "base/net/tlsctx.h"
-#include "base/net/tlspem.h"
+#include "base/net/tls_context.h"
+#include "base/net/tls_pem.h"
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "cluster/link/nodecall.h"
-#include "cluster/link/nodeclient.h"
+#include "cluster/link/node_call.h"
+#include "cluster/link/node_client.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/peering/peer_info.h"
 #include "proto/rpc/rpc_message.h"
@@ -23,8 +23,8 @@ enum { PROBE_ANSWER_MS = 5000 };
 struct probe_visit {
     struct probe_visit *next;
     struct restore_probe *probe;
-    struct tlsctx *tls;
-    struct nodeclient *client;         /* NULL once closed */
+    struct tls_context *tls;
+    struct node_client *client;        /* NULL once closed */
     struct restore_verdict_peer *peer; /* NULL: to a node of the original */
     const char *node_name;
     uint64_t asked_ms;
@@ -51,7 +51,7 @@ static void probe_release(struct restore_probe *p)
         return;
     p->done(p->is_cancelled ? NULL : &p->evidence, p->arg);
     for (const struct probe_visit *v = p->visits; v; v = v->next)
-        tlsctx_free(v->tls);
+        tls_context_free(v->tls);
     arena_wipe(&p->arena);
     services_context_release(p->services);
     free(p);
@@ -73,7 +73,7 @@ static void probe_note_node(const struct probe_visit *v, enum restore_verdict_no
     e->node_name = v->node_name;
 }
 
-static void probe_answered(const struct nodecall_answer *answer, void *arg)
+static void probe_answered(const struct node_call_answer *answer, void *arg)
 {
     const struct probe_visit *v = arg;
     struct restore_probe *p = v->probe;
@@ -95,7 +95,7 @@ static void probe_answered(const struct nodecall_answer *answer, void *arg)
     if (link > v->peer->link)
         v->peer->link = link;
     if (v->client)
-        nodeclient_close(v->client, UV_ECANCELED, "the call is complete");
+        node_client_close(v->client, UV_ECANCELED, "the call is complete");
     probe_release(p);
 }
 
@@ -110,26 +110,26 @@ static void probe_opened(const struct node_subject *name, void *arg)
         if (name &&
             !span_equal(p->cluster_id, span_of(name->cluster_id, sizeof(name->cluster_id))))
             probe_note_node(v, RESTORE_VERDICT_NODE_RUNS);
-        nodeclient_close(v->client, UV_ECANCELED, "the handshake is complete");
+        node_client_close(v->client, UV_ECANCELED, "the handshake is complete");
         return;
     }
     request.sender = peer_info_sender(replica_view(p->services->replica));
     v->asked_ms = loop_now_ms(p->services->loop);
     p->holds++;
-    nodecall_start(nodecall_new(p->services->loop, PEER_INFO_LINK_STATE, &request.base,
-                                PROBE_ANSWER_MS, probe_answered, v),
-                   v->client);
+    node_call_start(node_call_new(p->services->loop, PEER_INFO_LINK_STATE, &request.base,
+                                  PROBE_ANSWER_MS, probe_answered, v),
+                    v->client);
 }
 
 static void probe_closed(int rc, const char *why, void *arg)
 {
     struct probe_visit *v = arg;
     const bool is_untrusted =
-        strncmp(why, NODECLIENT_UNTRUSTED, strlen(NODECLIENT_UNTRUSTED)) == 0;
+        strncmp(why, NODE_CLIENT_UNTRUSTED, strlen(NODE_CLIENT_UNTRUSTED)) == 0;
     /* A new node accepts the connection and closes it, until it has a certificate. */
-    const bool is_refused =
-        rc == UV_ECONNREFUSED ||
-        (rc != ERR_TIMEOUT && strncmp(why, NODECLIENT_NO_TLS, strlen(NODECLIENT_NO_TLS)) == 0);
+    const bool is_refused = rc == UV_ECONNREFUSED ||
+                            (rc != ERR_TIMEOUT &&
+                             strncmp(why, NODE_CLIENT_NO_TLS, strlen(NODE_CLIENT_NO_TLS)) == 0);
 
     v->client = NULL;
     if (!v->peer && !v->is_opened && !is_refused)
@@ -138,34 +138,34 @@ static void probe_closed(int rc, const char *why, void *arg)
     probe_release(v->probe);
 }
 
-static void probe_connect(struct probe_visit visit, const struct tlspem *pem,
+static void probe_connect(struct probe_visit visit, const struct tls_pem *pem,
                           char *const *addresses, size_t count, uint32_t port)
 {
-    static const struct nodeclient_events events = {.opened = probe_opened,
-                                                    .closed = probe_closed};
+    static const struct node_client_events events = {.opened = probe_opened,
+                                                     .closed = probe_closed};
     CLEANUP(strbuf_done) struct strbuf why = {0};
     struct restore_probe *p = visit.probe;
     struct probe_visit *v = arena_zeroed(&p->arena, sizeof(*v));
-    const struct tlsctx_config tls = {.pem = pem,
-                                      .alpn = {"h2"},
-                                      .session_id_context = "presenced-restore",
-                                      .is_tls13_only = true,
-                                      .side = TLSCTX_CLIENT};
+    const struct tls_context_config tls = {.pem = pem,
+                                           .alpn = {"h2"},
+                                           .session_id_context = "presenced-restore",
+                                           .is_tls13_only = true,
+                                           .side = TLS_CONTEXT_CLIENT};
 
     *v = visit;
     v->next = p->visits;
     p->visits = v;
-    if (tlsctx_new(&tls, &v->tls, &why) < 0)
+    if (tls_context_new(&tls, &v->tls, &why) < 0)
         log_error("restore: cannot set up TLS", LOG_STR("why", strbuf_span(&why).ptr));
-    const struct nodeclient_config config = {.loop = p->services->loop,
-                                             .tls = v->tls,
-                                             .addresses = (const char *const *)addresses,
-                                             .address_count = count,
-                                             .port = (uint16_t)port,
-                                             .is_exempt = true,
-                                             .events = &events,
-                                             .arg = v};
-    if (v->tls && nodeclient_open(&config, &v->client) == 0)
+    const struct node_client_config config = {.loop = p->services->loop,
+                                              .tls = v->tls,
+                                              .addresses = (const char *const *)addresses,
+                                              .address_count = count,
+                                              .port = (uint16_t)port,
+                                              .is_exempt = true,
+                                              .events = &events,
+                                              .arg = v};
+    if (v->tls && node_client_open(&config, &v->client) == 0)
         p->holds++;
     else if (!v->peer)
         probe_note_node(v, RESTORE_VERDICT_NODE_SILENT);
@@ -190,13 +190,13 @@ static void probe_ask_nodes(struct restore_probe *p, const Store__RestoreRecord 
         const Store__RestoreNode *node = record->nodes[i];
         const char *name = arena_text(&p->arena, span_text(node->name));
         probe_connect((struct probe_visit){.probe = p, .node_name = name},
-                      &(struct tlspem){.ca = strbuf_span(&trusted)}, node->addresses,
+                      &(struct tls_pem){.ca = strbuf_span(&trusted)}, node->addresses,
                       node->n_addresses, node->port);
     }
 }
 
 static void probe_ask_peer(struct restore_probe *p, const Store__PeerRow *row,
-                           struct tlspem pem, bool is_waiting)
+                           struct tls_pem pem, bool is_waiting)
 {
     struct restore_verdict_peer *peer = &p->evidence.peers[p->evidence.peer_count++];
     const Peering__ClusterInfo *info = row->cluster;
@@ -226,7 +226,7 @@ static void probe_ask_peers(struct restore_probe *p, const Store__RestoreRecord 
         log_error("restore: cannot sign a certificate", LOG_STR("why", strbuf_span(&why).ptr));
         return;
     }
-    const struct tlspem pem = {.cert = strbuf_span(&certificate), .key = strbuf_span(&key)};
+    const struct tls_pem pem = {.cert = strbuf_span(&certificate), .key = strbuf_span(&key)};
     p->evidence.peers = arena_zeroed(&p->arena, all.count * sizeof(*p->evidence.peers));
     for (size_t i = 0; i < all.count; i++) {
         const bool is_waiting = restore_record_is_waiting(record, all.rows[i]->id);
@@ -260,5 +260,5 @@ void restore_probe_cancel(struct restore_probe *probe)
     probe->is_cancelled = true;
     for (const struct probe_visit *v = probe->visits; v; v = v->next)
         if (v->client)
-            nodeclient_close(v->client, UV_ECANCELED, "this node is stopping");
+            node_client_close(v->client, UV_ECANCELED, "this node is stopping");
 }

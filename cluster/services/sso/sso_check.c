@@ -8,7 +8,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/directory/directory_user.h"
-#include "cluster/services/http/webclient.h"
+#include "cluster/services/http/http_client.h"
 #include "cluster/services/oauth/oauth_keys.h"
 #include "cluster/services/object/outbound_proxy.h"
 #include "cluster/services/sso/saml_verifier.h"
@@ -20,7 +20,7 @@
 enum { SSO_CHECK_WARN_DAYS = 30, SSO_CHECK_DAY_S = 86400, SSO_CHECK_WAIT_MS = 5000 };
 
 struct sso_checker {
-    struct webclient *client; /* NULL once closed */
+    struct http_client *client; /* NULL once closed */
 };
 
 struct sso_probe {
@@ -148,12 +148,12 @@ void sso_check_run(struct check_report *c)
 
 /* ---- OpenID Connect discovery ----------------------------------------------------------- */
 
-static void sso_check_discovered(const struct webclient_response *response, void *arg)
+static void sso_check_discovered(const struct http_client_response *response, void *arg)
 {
     struct sso_probe *probe = arg;
     struct sso_claims claims = {0};
     struct oidc_provider endpoints;
-    if (response->outcome != WEBCLIENT_ANSWERED)
+    if (response->outcome != HTTP_CLIENT_ANSWERED)
         sso_claims_refuse(&claims, "%s", response->error);
     else if (response->status != 200)
         sso_claims_refuse(&claims, "discovery answers HTTP %d", response->status);
@@ -182,7 +182,7 @@ void sso_check_discovery(struct check_report *c)
         free(probe);
         return;
     }
-    const struct webclient_request request = {
+    const struct http_client_request request = {
         .url = oidc_provider_discovery_url(probe->provider->issuer, &probe->arena),
         .ca = span_text(probe->provider->ca_certificate),
         .proxy = outbound_proxy_read(replica_view(services->replica), &probe->arena),
@@ -190,18 +190,18 @@ void sso_check_discovery(struct check_report *c)
         .timeout_ms = SSO_CHECK_WAIT_MS,
         .response_max = OIDC_PROVIDER_DOCUMENT_MAX};
     check_report_hold(c);
-    webclient_send(checker->client, &request, sso_check_discovered, probe);
+    http_client_send(checker->client, &request, sso_check_discovered, probe);
 }
 
 void *sso_check_open(struct services_context *services)
 {
     struct sso_checker *checker = mem_zeroed(1, sizeof(*checker));
-    checker->client = webclient_new(services->loop);
+    checker->client = http_client_new(services->loop);
     return checker;
 }
 
 void sso_check_close(void *state)
 {
     struct sso_checker *checker = state;
-    webclient_free(STEAL(checker->client));
+    http_client_free(STEAL(checker->client));
 }

@@ -8,7 +8,7 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/topology.h"
-#include "cluster/services/ldap/ldapauth.h"
+#include "cluster/services/ldap/ldap_auth.h"
 #include "cluster/services/restore/restore_record.h"
 #include "proto/auth/sso/saml_metadata.h"
 #include "proto/http/edge_prefix.h"
@@ -161,5 +161,5 @@ bool sso_site_is_recovery_user(const struct statedb_view *view, struct span addr
     Presenced__Admin__V1__EndUser *user = NULL;
     return directory_user_role(view, address) == RPC_ROLE_ADMIN &&
            directory_user_by_address(view, address, &arena, &user) == 1 &&
-           !(user->ldap_directory[0] && ldapauth_is_enabled(view, user->ldap_directory));
+           !(user->ldap_directory[0] && ldap_auth_is_enabled(view, user->ldap_directory));
 }

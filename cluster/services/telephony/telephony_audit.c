@@ -59,7 +59,7 @@ static void audit_give_up(struct audit *a, const char *reason)
 static void audit_ask(struct audit *a, const char *operation, const char *arguments,
                       telephony_remote_fn done)
 {
-    struct webclient *client = telephony_sync_client(a->check->services);
+    struct http_client *client = telephony_sync_client(a->check->services);
     const uint64_t now_ms = monoclock_ms();
     if (!client || now_ms >= a->deadline_ms)
         audit_give_up(a, "the time ran out");

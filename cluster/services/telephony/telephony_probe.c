@@ -37,7 +37,7 @@ void telephony_probe_test(struct rpc_call *call, const ProtobufCMessage *request
     if (!probe)
         return;
     const Presenced__Admin__V1__TelephonyCluster *cluster = probe->object;
-    struct webclient *client = telephony_sync_client(services_context_of(call));
+    struct http_client *client = telephony_sync_client(services_context_of(call));
     probe->server = cluster->address;
     if (cluster->learned_from[0])
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, "test that hub",

@@ -34,17 +34,17 @@ const char *telephony_remote_text(const struct xml_node *parent, const char *nam
     return text.size > 0 ? text.ptr : "";
 }
 
-static enum telephony_remote_status remote_judge_transport(const struct webclient_response *r,
+static enum telephony_remote_status remote_judge_transport(const struct http_client_response *r,
                                                            struct strbuf *reason)
 {
-    if (r->outcome == WEBCLIENT_TOO_LARGE) {
+    if (r->outcome == HTTP_CLIENT_TOO_LARGE) {
         strbuf_printf(reason, "unsupported: %s", r->error);
         return TELEPHONY_REMOTE_UNSUPPORTED;
     }
-    if (r->outcome != WEBCLIENT_ANSWERED) {
+    if (r->outcome != HTTP_CLIENT_ANSWERED) {
         strbuf_printf(reason, "%s%s",
-                      r->outcome == WEBCLIENT_UNTRUSTED ? "its certificate is not trusted: "
-                                                        : "",
+                      r->outcome == HTTP_CLIENT_UNTRUSTED ? "its certificate is not trusted: "
+                                                          : "",
                       r->error);
         return TELEPHONY_REMOTE_UNREACHABLE;
     }
@@ -62,7 +62,7 @@ static enum telephony_remote_status remote_judge_transport(const struct webclien
     return TELEPHONY_REMOTE_OK;
 }
 
-struct telephony_remote_reply telephony_remote_read(const struct webclient_response *response,
+struct telephony_remote_reply telephony_remote_read(const struct http_client_response *response,
                                                     const char *operation, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf reason = {0};
@@ -86,7 +86,7 @@ struct telephony_remote_reply telephony_remote_read(const struct webclient_respo
     return reply;
 }
 
-static void remote_answered(const struct webclient_response *response, void *arg)
+static void remote_answered(const struct http_client_response *response, void *arg)
 {
     CLEANUP(mem_release) struct remote_request *request = arg;
     CLEANUP(arena_wipe) struct arena arena = {0};
@@ -95,7 +95,7 @@ static void remote_answered(const struct webclient_response *response, void *arg
     request->done(&reply, request->arg);
 }
 
-void telephony_remote_ask(struct webclient *client,
+void telephony_remote_ask(struct http_client *client,
                           const Presenced__Admin__V1__TelephonyCluster *cluster,
                           const char *operation, const char *arguments, uint32_t timeout_ms,
                           telephony_remote_fn done, void *arg)
@@ -115,13 +115,13 @@ void telephony_remote_ask(struct webclient *client,
     xml_builder_raw(&body, span_text(arguments));
 
     const char *const headers[] = {"Content-Type: text/xml; charset=utf-8", action.data, NULL};
-    const struct webclient_request request = {.url = url.data,
-                                              .headers = headers,
-                                              .body = xml_builder_finish(&body),
-                                              .user = cluster->axl_user,
-                                              .password = cluster->axl_password,
-                                              .ca = span_text(cluster->ca_certificate),
-                                              .timeout_ms = timeout_ms,
-                                              .response_max = REMOTE_RESPONSE_MAX};
-    webclient_send(client, &request, remote_answered, pending);
+    const struct http_client_request request = {.url = url.data,
+                                                .headers = headers,
+                                                .body = xml_builder_finish(&body),
+                                                .user = cluster->axl_user,
+                                                .password = cluster->axl_password,
+                                                .ca = span_text(cluster->ca_certificate),
+                                                .timeout_ms = timeout_ms,
+                                                .response_max = REMOTE_RESPONSE_MAX};
+    http_client_send(client, &request, remote_answered, pending);
 }

@@ -3,7 +3,7 @@
  * an administrator sees. Threads: the web client's loop. */
 #pragma once
 
-#include "cluster/services/http/webclient.h"
+#include "cluster/services/http/http_client.h"
 #include "proto/rpc/object/kinds_telephony.h"
 #include "proto/xml/xml_node.h"
 
@@ -25,7 +25,7 @@ typedef void (*telephony_remote_fn)(const struct telephony_remote_reply *reply, 
 
 /* operation is static; arguments is the XML inside its element. done is called exactly once,
  * never from inside this call. */
-void telephony_remote_ask(struct webclient *client,
+void telephony_remote_ask(struct http_client *client,
                           const Presenced__Admin__V1__TelephonyCluster *cluster,
                           const char *operation, const char *arguments, uint32_t timeout_ms,
                           telephony_remote_fn done, void *arg);
@@ -38,7 +38,7 @@ telephony_remote_sync_operation(const Presenced__Admin__V1__TelephonyCluster *cl
 }
 
 /* Classifies an HTTP response. Texts are in the arena. */
-struct telephony_remote_reply telephony_remote_read(const struct webclient_response *response,
+struct telephony_remote_reply telephony_remote_read(const struct http_client_response *response,
                                                     const char *operation, struct arena *arena);
 
 /* The text of a child element; "" if there is none. */

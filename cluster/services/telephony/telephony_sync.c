@@ -49,7 +49,7 @@ struct keysync_schedule {
 
 struct keysync {
     struct services_context *services;
-    struct webclient *client;
+    struct http_client *client;
     struct wheel_timer tick;
     struct keysync_schedule *schedules;
     struct metric *totals[KEYSYNC_STATUSES];
@@ -430,7 +430,7 @@ void telephony_sync_request(struct services_context *services, struct span uuid)
 
 /* ---- The module's state ----------------------------------------------------------------- */
 
-struct webclient *telephony_sync_client(struct services_context *services)
+struct http_client *telephony_sync_client(struct services_context *services)
 {
     return keysync_of(services)->client;
 }
@@ -441,7 +441,7 @@ void *telephony_sync_open(struct services_context *services)
                                                          "refused", "unsupported"};
     struct keysync *sync = mem_zeroed(1, sizeof(*sync));
     sync->services = services;
-    sync->client = webclient_new(services->loop);
+    sync->client = http_client_new(services->loop);
     sync->tick = (struct wheel_timer){.expired = keysync_tick, .arg = sync};
     for (size_t i = 0; i < KEYSYNC_STATUSES; i++)
         sync->totals[i] =
@@ -456,7 +456,7 @@ void telephony_sync_close(void *state)
 {
     struct keysync *sync = state;
     wheel_cancel(loop_wheel(sync->services->loop), &sync->tick);
-    webclient_free(STEAL(sync->client));
+    http_client_free(STEAL(sync->client));
 }
 
 void telephony_sync_free(void *state)

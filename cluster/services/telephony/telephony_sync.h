@@ -12,7 +12,7 @@
 
 struct services_context;
 struct object_error;
-struct webclient;
+struct http_client;
 
 /* Requests a sync of the cluster with this uuid (empty: all clusters) as soon as the rate limit
  * allows. Any thread. */
@@ -26,7 +26,7 @@ void telephony_sync_run(struct services_context *services, const char *uuid,
                         telephony_sync_done_fn done, void *arg);
 
 /* The module's HTTPS client; NULL once the node is stopping. */
-struct webclient *telephony_sync_client(struct services_context *services);
+struct http_client *telephony_sync_client(struct services_context *services);
 
 /* The module's open, close and free. */
 void *telephony_sync_open(struct services_context *services);

@@ -25,7 +25,7 @@ typedef Presenced__Admin__V1__TelephonyCluster telephony_cluster;
 
 struct token_verifier {
     struct services_context *services;
-    struct webclient *client; /* NULL once the node is stopping */
+    struct http_client *client; /* NULL once the node is stopping */
     struct plain_cache *cache;
     uint64_t second;
     unsigned started_count, running_count; /* the first: in that second */
@@ -133,7 +133,7 @@ static void token_ask_axl(struct token_run *run, const telephony_cluster *cluste
                          done, arg);
 }
 
-static void token_present(struct token_run *run, const char *user_id, webclient_done_fn done)
+static void token_present(struct token_run *run, const char *user_id, http_client_done_fn done)
 {
     CLEANUP(strbuf_wipe) struct strbuf url = {0}, authorization = {0};
 
@@ -147,30 +147,31 @@ static void token_present(struct token_run *run, const char *user_id, webclient_
     strbuf_printf(&authorization, "Authorization: Bearer %s", run->request->token.data);
     const char *const headers[] = {authorization.data, "Accept: application/xml", NULL};
     run->call_count++;
-    webclient_send(run->verifier->client,
-                   &(struct webclient_request){.url = url.data,
-                                               .headers = headers,
-                                               .body = SPAN_NONE,
-                                               .ca = span_text(run->home->ca_certificate),
-                                               .is_lookup = true,
-                                               .keeps_connection = true,
-                                               .timeout_ms = TOKEN_TIMEOUT_MS,
-                                               .response_max = TOKEN_RESPONSE_MAX},
-                   done, run);
+    http_client_send(run->verifier->client,
+                     &(struct http_client_request){.url = url.data,
+                                                   .headers = headers,
+                                                   .body = SPAN_NONE,
+                                                   .ca = span_text(run->home->ca_certificate),
+                                                   .is_lookup = true,
+                                                   .keeps_connection = true,
+                                                   .timeout_ms = TOKEN_TIMEOUT_MS,
+                                                   .response_max = TOKEN_RESPONSE_MAX},
+                     done, run);
 }
 
 /* Whether UDS has accepted or refused the request; otherwise notes the failure. */
-static bool token_has_decision(struct token_run *run, const struct webclient_response *response)
+static bool token_has_decision(struct token_run *run,
+                               const struct http_client_response *response)
 {
     const int status = response->status;
     char why[40];
 
-    if (response->outcome == WEBCLIENT_ANSWERED &&
+    if (response->outcome == HTTP_CLIENT_ANSWERED &&
         (status == 200 || status == 401 || status == 403 || status == 404))
         return true;
     (void)snprintf(why, sizeof(why), "UDS answers with HTTP status %d", status);
     token_note_failure(run, run->home,
-                       response->outcome == WEBCLIENT_ANSWERED ? why : response->error);
+                       response->outcome == HTTP_CLIENT_ANSWERED ? why : response->error);
     return false;
 }
 
@@ -198,14 +199,14 @@ static void token_accept(struct token_run *run)
     token_answer(run, TELEPHONY_TOKEN_VALID, "");
 }
 
-static void token_other_answered(const struct webclient_response *response, void *arg)
+static void token_other_answered(const struct http_client_response *response, void *arg)
 {
     struct token_run *run = arg;
 
-    if (response->outcome == WEBCLIENT_ANSWERED && response->status == 200)
+    if (response->outcome == HTTP_CLIENT_ANSWERED && response->status == 200)
         token_answer(run, TELEPHONY_TOKEN_INVALID,
                      "The token also gives access to other users, so it identifies nobody");
-    else if (response->outcome == WEBCLIENT_ANSWERED && response->status == 404)
+    else if (response->outcome == HTTP_CLIENT_ANSWERED && response->status == 404)
         token_note_failure(run, run->home, "UDS does not find a user whom AXL lists");
     else if (token_has_decision(run, response))
         token_accept(run);
@@ -244,7 +245,7 @@ static void token_others_listed(const struct telephony_remote_reply *reply, void
     token_release(run);
 }
 
-static void token_own_answered(const struct webclient_response *response, void *arg)
+static void token_own_answered(const struct http_client_response *response, void *arg)
 {
     struct token_run *run = arg;
     struct xml_node *user = NULL;
@@ -377,7 +378,7 @@ static void *token_module_open(struct services_context *services)
 
     entropy_fill(key, sizeof(key));
     v->services = services;
-    v->client = webclient_new(services->loop);
+    v->client = http_client_new(services->loop);
     v->cache = plain_cache_new(key, TOKEN_CACHE_ENTRIES);
     plain_cache_set_lifetime(v->cache, TELEPHONY_TOKEN_CACHE_MS);
     return v;
@@ -386,7 +387,7 @@ static void *token_module_open(struct services_context *services)
 static void token_module_close(void *state)
 {
     struct token_verifier *v = state;
-    webclient_free(STEAL(v->client));
+    http_client_free(STEAL(v->client));
 }
 
 static void token_module_free(void *state)

@@ -66,7 +66,7 @@ static void actor_msg_deliver_to(struct actor_msg *n, struct span user)
         hold_queue_reserved(w, span_of(n->sender_id, SESSION_ID_SIZE), n->n, n->count, &n->by);
         break;
     case ACTOR_MSG_RELEASED:
-        sendmarks_release(w, &n->by);
+        send_marks_release(w, &n->by);
         break;
     }
 }

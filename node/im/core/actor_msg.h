@@ -15,7 +15,7 @@
 #include "base/event/mailbox.h"
 #include "base/util/strbuf.h"
 #include "node/im/session/session.h"
-#include "node/im/stream/sendmarks.h"
+#include "node/im/stream/send_marks.h"
 
 struct im;
 struct im_worker;
@@ -51,7 +51,7 @@ struct actor_msg {
      * and its sequence number. */
     char sender_id[SESSION_ID_SIZE];
     uint64_t n;
-    struct sendmarks_mark by;
+    struct send_marks_mark by;
     size_t count;           /* ACTOR_MSG_RESERVED: sessions that were asked */
     struct actor_msg *next; /* in an outbox */
 };

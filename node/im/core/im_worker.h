@@ -26,7 +26,7 @@
 #include "node/im/spool/spool_backlog.h"
 #include "node/im/stream/final_count.h"
 #include "node/im/stream/progress.h"
-#include "node/im/stream/sendmarks.h"
+#include "node/im/stream/send_marks.h"
 #include "node/im/sync/feed.h"
 #include "node/im/sync/group_backlog.h"
 #include "node/im/sync/live_receive.h"
@@ -57,7 +57,7 @@ struct im_worker {
     struct hashmap peers;          /* peer cluster id to its presence (remote_peer.h) */
     bool has_lost_remote_contact;  /* some of that presence may have to be withdrawn */
     struct feed feed;
-    struct sendmarks marks;
+    struct send_marks marks;
     struct progress progress;
     struct final_count final_counts;
     struct orphans orphans;

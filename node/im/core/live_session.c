@@ -288,7 +288,7 @@ void live_session_pack_bounce(const struct live_session *l, const struct packet 
 }
 
 void live_session_pack_taken(const struct live_session *l, uint64_t n,
-                             const struct sendmarks_mark *by, struct strbuf *out)
+                             const struct send_marks_mark *by, struct strbuf *out)
 {
     Store__SendMark mark = STORE__SEND_MARK__INIT;
     Live__Taken m = LIVE__TAKEN__INIT;

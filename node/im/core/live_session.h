@@ -17,7 +17,7 @@
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
 #include "node/im/session/session.h"
-#include "node/im/stream/sendmarks.h"
+#include "node/im/stream/send_marks.h"
 #include "presenced/live/v1/live.pb-c.h"
 
 struct live_session {
@@ -125,7 +125,7 @@ void live_session_pack_packet(const struct live_session *l, const struct packet 
 void live_session_pack_bounce(const struct live_session *l, const struct packet *p,
                               const char *reason, struct strbuf *out);
 void live_session_pack_taken(const struct live_session *l, uint64_t n,
-                             const struct sendmarks_mark *by, struct strbuf *out);
+                             const struct send_marks_mark *by, struct strbuf *out);
 void live_session_pack_echo(struct span user, uint64_t ticket, bool is_answer,
                             struct strbuf *out);
 

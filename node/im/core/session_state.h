@@ -50,7 +50,7 @@ struct session {
 
     /* Output to the client. */
     struct outbound_queue outbound;
-    struct sendmarks_reservation reservation;
+    struct send_marks_reservation reservation;
     struct early_delivery early;
     struct pep_notify eventing;
     struct occupancy *attendances; /* its room occupancies */

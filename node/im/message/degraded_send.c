@@ -219,7 +219,7 @@ void degraded_send_session(struct session *s)
 {
     const struct im_worker *w = s->worker;
 
-    if (!sendmarks_degrade(s) && s->frontend)
+    if (!send_marks_degrade(s) && s->frontend)
         session_teardown_disconnect(s);
     if (!w->has_spool)
         degraded_send_early_copies(s);
@@ -229,7 +229,7 @@ void degraded_send_session(struct session *s)
     session_input_moved(s);
 }
 
-void degraded_send_taken(struct session *s, uint64_t n, const struct sendmarks_mark *by)
+void degraded_send_taken(struct session *s, uint64_t n, const struct send_marks_mark *by)
 {
     struct pending_op *op = TAILQ_FIRST(&s->ops);
     while (op && !(op->packet && op->n == n))

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 struct pending_op;
-struct sendmarks_mark;
+struct send_marks_mark;
 struct session;
 
 enum { DEGRADED_SEND_RESEND_MS = 30000 }; /* time after a login in which a client may resend */
@@ -31,4 +31,4 @@ bool degraded_send_is_acknowledged(const struct session *s);
 /* Called periodically in degraded mode. */
 void degraded_send_session(struct session *s);
 /* Without a spool: records that a recipient session was sent the early copy of stanza n. */
-void degraded_send_taken(struct session *s, uint64_t n, const struct sendmarks_mark *by);
+void degraded_send_taken(struct session *s, uint64_t n, const struct send_marks_mark *by);

@@ -188,7 +188,7 @@ static enum delivery_end delivery_hand_out(struct user *u, struct packet *p,
 }
 
 static void delivery_answer_reserve(struct im_worker *w, const struct packet *p, size_t count,
-                                    struct sendmarks_mark by)
+                                    struct send_marks_mark by)
 {
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_RESERVED);
     actor_msg_add_user(n, im_bare(p->from));
@@ -215,11 +215,11 @@ void delivery_reserve(struct im_worker *w, struct span user, struct packet *p,
             asked[count++] = i;
     }
     if (count == 0)
-        delivery_answer_reserve(w, p, 0, (struct sendmarks_mark){0});
+        delivery_answer_reserve(w, p, 0, (struct send_marks_mark){0});
     for (size_t i = 0; i < count; i++) {
         const struct live_session *l = plan.live_sessions[asked[i]];
         if (l->session)
-            delivery_answer_reserve(w, p, count, sendmarks_reserve(l->session, p));
+            delivery_answer_reserve(w, p, count, send_marks_reserve(l->session, p));
         else
             live_send_reserve(w, l, p, count, after_index);
     }

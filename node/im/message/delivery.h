@@ -51,7 +51,7 @@ void delivery_live(struct im_worker *w, struct span user, struct packet *p,
  * never bounced: the log decides the outcome of the message. */
 bool delivery_early(struct im_worker *w, struct packet *p, uint64_t after_index);
 
-/* Asks the sessions that would receive a message now to reserve a number for it (sendmarks.h).
+/* Asks the sessions that would receive a message now to reserve a number for it (send_marks.h).
  * p: its early copy. The sending session is on this node, and gets the answers. */
 void delivery_reserve(struct im_worker *w, struct span user, struct packet *p,
                       uint64_t after_index);

@@ -138,7 +138,7 @@ bool early_delivery_begin(struct session *s, const struct packet *p,
 static void early_delivery_mark(struct session *s, const struct early_delivery_copy *copy)
 {
     if (copy->row && copy->seq && !copy->is_confirmed && s->outbound.has_marks)
-        sendmarks_add_early(&s->worker->marks, s, copy->seq, copy->row);
+        send_marks_add_early(&s->worker->marks, s, copy->seq, copy->row);
 }
 
 void early_delivery_written(struct session *s, const struct outbound_queue_item *item)

@@ -17,7 +17,7 @@
 #include "node/im/session/takeover.h"
 #include "node/im/sync/live_receive.h"
 #include "replication/raft/proposal.h"
-#include "replication/raft/readindex.h"
+#include "replication/raft/read_index.h"
 
 struct user;
 
@@ -51,9 +51,9 @@ struct session_request {
     enum session_resumed outcome;
     struct wheel_timer retry;
     bool is_cancelled;
-    bool is_resumable;             /* bind: from session_set_interests */
-    bool is_claim;                 /* the last proposal was the claim */
-    struct readindex_read barrier; /* resume: covers all commits before the request */
+    bool is_resumable;              /* bind: from session_set_interests */
+    bool is_claim;                  /* the last proposal was the claim */
+    struct read_index_read barrier; /* resume: covers all commits before the request */
 };
 
 struct session_request *claim_new(struct im_worker *w, struct span user,

@@ -71,7 +71,7 @@ void resumption_failed(struct session *s)
  * later marks. */
 static void resumption_renumber(struct session *s, uint64_t h)
 {
-    sendmarks_unreserve(s);
+    send_marks_unreserve(s);
     struct outbound_queue_item *items = outbound_queue_resume(&s->outbound, h);
     while (items) {
         struct outbound_queue_item *item = items;
@@ -392,7 +392,7 @@ static void resumption_read_refused(struct session_request *r, int rc)
     wheel_set(loop_wheel(w->loop), &r->retry, im_worker_now_ms(w) + LOOK_MS);
 }
 
-static void resumption_informed(struct readindex_read *read, void *owner)
+static void resumption_informed(struct read_index_read *read, void *owner)
 {
     struct session_request *r = CONTAINER_OF(read, struct session_request, barrier);
     (void)owner;

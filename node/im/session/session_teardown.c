@@ -144,7 +144,7 @@ static void session_teardown_over(struct wheel_timer *t, void *arg)
  * row was released. */
 static bool session_teardown_unload(struct session *s)
 {
-    sendmarks_unreserve(s);
+    send_marks_unreserve(s);
     struct outbound_queue_item *items = outbound_queue_take_all(&s->outbound);
     bool is_any_free = early_delivery_done(s);
     while (items) {

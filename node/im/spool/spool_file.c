@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/sys/faults.h"
 #include "base/util/cleanup.h"
 #include "base/util/cursor.h"
@@ -135,7 +135,7 @@ static int spool_file_create(struct spool_file *f)
     const int fd = spool_file_open_named(f, "spool", O_CREAT);
     if (fd < 0)
         return fd;
-    const int rc = dirtree_sync(f->data_dir);
+    const int rc = dir_tree_sync(f->data_dir);
     if (rc < 0)
         (void)close(fd);
     else

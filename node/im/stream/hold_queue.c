@@ -174,7 +174,7 @@ static bool hold_queue_is_reserving(struct pending_op *op)
 }
 
 static void hold_queue_send_release(struct im_worker *w, struct span user,
-                                    const struct sendmarks_mark *mark)
+                                    const struct send_marks_mark *mark)
 {
     struct actor_msg *msg = actor_msg_new(ACTOR_MSG_RELEASED);
     actor_msg_add_user(msg, user);
@@ -183,7 +183,7 @@ static void hold_queue_send_release(struct im_worker *w, struct span user,
 }
 
 /* The message went without this answer, so no entry can carry its mark. */
-static void hold_queue_release_late(struct im_worker *w, const struct sendmarks_mark *by)
+static void hold_queue_release_late(struct im_worker *w, const struct send_marks_mark *by)
 {
     Store__SessionRow *row = NULL;
     const struct span id = span_of(by->session_id, SESSION_ID_SIZE);
@@ -194,7 +194,7 @@ static void hold_queue_release_late(struct im_worker *w, const struct sendmarks_
 }
 
 void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n, size_t count,
-                         const struct sendmarks_mark *by)
+                         const struct send_marks_mark *by)
 {
     struct session *s = hashmap_find(&w->sessions, session_id);
     struct pending_op *op = s ? TAILQ_FIRST(&s->ops) : NULL;

@@ -17,7 +17,7 @@ struct actor_msg;
 struct session;
 struct im_worker;
 struct pending_op;
-struct sendmarks_mark;
+struct send_marks_mark;
 
 /* Whether the session has an uncommitted message to the bare JID. */
 bool hold_queue_is_behind(const struct session *s, struct span bare);
@@ -49,10 +49,10 @@ void hold_queue_stop_sending(struct session *s);
 bool hold_queue_has_held(const struct session *s, uint64_t n);
 
 /* On a quiet worker, hold_queue_holds() also holds a message while its recipient's sessions
- * reserve their numbers (sendmarks.h): until all have answered, or this long. */
+ * reserve their numbers (send_marks.h): until all have answered, or this long. */
 enum { HOLD_QUEUE_RESERVE_MS = 50 };
 /* One of `count` answers for stanza n of a session; count is 0 if no session was asked. */
 void hold_queue_reserved(struct im_worker *w, struct span session_id, uint64_t n, size_t count,
-                         const struct sendmarks_mark *by);
+                         const struct send_marks_mark *by);
 /* The message never entered the log: releases the numbers that were reserved for it. */
 void hold_queue_unreserve(const struct pending_op *op);

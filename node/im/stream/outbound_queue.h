@@ -6,8 +6,8 @@
  * them. Rules (rules.md: M11, M13):
  * - A message to a resumable client is written after its send mark is in the log. Its number is
  *   reserved meanwhile, and nothing later is written first.
- * - The next number can be reserved for a message that is not stored yet (sendmarks.h). Nothing
- *   is numbered meanwhile.
+ * - The next number can be reserved for a message that is not stored yet (send_marks.h).
+ * Nothing is numbered meanwhile.
  * - At most OUTBOUND_QUEUE_MESSAGES_MAX messages and OUTBOUND_QUEUE_OTHERS_NUMBERED_MAX other
  * stanzas are numbered and unconfirmed. The rest wait in the backlog, in order.
  * - Deferrable stanzas are held for an inactive client (XEP-0352). An urgent stanza flushes

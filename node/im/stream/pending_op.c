@@ -48,7 +48,7 @@ void pending_op_free_answered(struct pending_op *op)
     free(op);
 }
 
-void pending_op_add_taker(struct pending_op *op, const struct sendmarks_mark *by)
+void pending_op_add_taker(struct pending_op *op, const struct send_marks_mark *by)
 {
     size_t i = 0;
     while (i < op->taker_count &&

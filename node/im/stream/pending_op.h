@@ -20,7 +20,7 @@
 #include "node/im/core/packet.h"
 #include "node/im/session/session.h"
 #include "node/im/stream/order_barrier.h"
-#include "node/im/stream/sendmarks.h"
+#include "node/im/stream/send_marks.h"
 #include "replication/raft/proposal.h"
 
 struct actor_msg;
@@ -53,7 +53,7 @@ struct pending_op {
     bool is_recorded;  /* a transient message that may be delivered now */
     uint64_t early_ms; /* when the next early copy is due */
     /* Sessions that were sent the early copy, or have reserved a number. */
-    struct sendmarks_mark takers[PENDING_OP_TAKERS_MAX];
+    struct send_marks_mark takers[PENDING_OP_TAKERS_MAX];
     size_t taker_count;
     struct wheel_timer reserving; /* set while it waits for reservations */
     size_t reserve_answers;
@@ -72,7 +72,7 @@ static inline bool pending_op_is_transient(const struct pending_op *op)
 }
 
 /* Adds a mark for its MessagePut. It replaces a reservation of the same session. */
-void pending_op_add_taker(struct pending_op *op, const struct sendmarks_mark *by);
+void pending_op_add_taker(struct pending_op *op, const struct send_marks_mark *by);
 
 bool pending_op_is_there(const struct session *s, uint64_t n);
 /* Whether it waits for a leader, like a message, instead of being refused. Leaving a room, for

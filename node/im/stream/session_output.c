@@ -25,7 +25,7 @@ static void session_output_add(struct session *s, struct outbound_queue_item *it
         user_row_hold(s->user, item->message);
     outbound_queue_add(&s->outbound, item);
     if (s->reservation.packet)
-        sendmarks_queued(s, item);
+        send_marks_queued(s, item);
     const struct im_settings *settings = &s->worker->settings;
     const struct outbound_queue_limits limits = {settings->unread_stanzas,
                                                  settings->unread_max};
@@ -246,7 +246,7 @@ void session_output_pump(struct session *s)
         session_output_skim(s);
         action = outbound_queue_step(&s->outbound, &item);
         if (action == OUTBOUND_QUEUE_MARK)
-            sendmarks_add(&s->worker->marks, s, item->seq, item->message);
+            send_marks_add(&s->worker->marks, s, item->seq, item->message);
         else if (action == OUTBOUND_QUEUE_WRITE)
             session_output_write(s, item);
     } while (action != OUTBOUND_QUEUE_NOTHING);

@@ -370,7 +370,7 @@ void live_send_bounce(struct im_worker *w, const struct live_session *to,
 }
 
 void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_t n,
-                     const struct sendmarks_mark *by)
+                     const struct send_marks_mark *by)
 {
     struct strbuf note = {0};
     live_session_pack_taken(to, n, by, &note);
@@ -395,7 +395,7 @@ void live_send_reserve(struct im_worker *w, const struct live_session *to,
 }
 
 /* The result borrows the mark's session id. */
-static Store__SendMark live_send_mark(struct sendmarks_mark *mark)
+static Store__SendMark live_send_mark(struct send_marks_mark *mark)
 {
     Store__SendMark m = STORE__SEND_MARK__INIT;
     m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)mark->session_id};
@@ -405,7 +405,7 @@ static Store__SendMark live_send_mark(struct sendmarks_mark *mark)
 }
 
 void live_send_released(struct im_worker *w, const struct live_session *to,
-                        struct sendmarks_mark mark)
+                        struct send_marks_mark mark)
 {
     Store__SendMark m = live_send_mark(&mark);
     Live__Note note = LIVE__NOTE__INIT;
@@ -415,7 +415,7 @@ void live_send_released(struct im_worker *w, const struct live_session *to,
 }
 
 void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p, size_t count,
-                        struct sendmarks_mark by)
+                        struct send_marks_mark by)
 {
     Store__SendMark mark = live_send_mark(&by);
     Live__Reserved m = LIVE__RESERVED__INIT;

@@ -19,7 +19,7 @@
 #include "base/util/strbuf.h"
 #include "node/im/core/packet.h"
 #include "node/im/session/session.h"
-#include "node/im/stream/sendmarks.h"
+#include "node/im/stream/send_marks.h"
 #include "presenced/live/v1/live.pb-c.h"
 
 struct im_worker;
@@ -92,16 +92,16 @@ void live_send_bounce(struct im_worker *w, const struct live_session *to,
                       const struct packet *p, const char *reason);
 /* Notifies a session on another node which session was sent the early copy of its stanza n. */
 void live_send_taken(struct im_worker *w, const struct live_session *to, uint64_t n,
-                     const struct sendmarks_mark *by);
+                     const struct send_marks_mark *by);
 /* Asks a session on another node, one of `count`, to reserve a number for a message
- * (sendmarks.h); and answers the node that asked. */
+ * (send_marks.h); and answers the node that asked. */
 void live_send_reserve(struct im_worker *w, const struct live_session *to,
                        const struct packet *p, size_t count, uint64_t after_index);
 void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p, size_t count,
-                        struct sendmarks_mark by);
-/* Passes sendmarks_release() to the session's node. */
+                        struct send_marks_mark by);
+/* Passes send_marks_release() to the session's node. */
 void live_send_released(struct im_worker *w, const struct live_session *to,
-                        struct sendmarks_mark mark);
+                        struct send_marks_mark mark);
 /* Sends an echo request to all nodes (to = 0), or a reply to one. user selects the worker. */
 void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
                     bool is_answer);

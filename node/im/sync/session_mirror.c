@@ -332,7 +332,7 @@ static void session_mirror_bounce(struct im_worker *w, const Live__Bounce *m)
 }
 
 void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t n,
-                          const struct sendmarks_mark *by)
+                          const struct send_marks_mark *by)
 {
     struct session *s = hashmap_find(&w->sessions, session_id);
     const struct live_session *l = s ? NULL : hashmap_find(&w->copies, session_id);
@@ -351,8 +351,8 @@ static void session_mirror_receive_taken(struct im_worker *w, struct span user,
         spool_backlog_confirm(w, user, w->im->config.node_id, m->spool_sequence);
     struct session *s =
         hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
-    struct sendmarks_mark by = {.epoch = m->by ? m->by->epoch : 0,
-                                .seq = m->by ? m->by->seq : 0};
+    struct send_marks_mark by = {.epoch = m->by ? m->by->epoch : 0,
+                                 .seq = m->by ? m->by->seq : 0};
     if (!s || !m->by || m->by->session_id.len != SESSION_ID_SIZE)
         return;
     memcpy(by.session_id, m->by->session_id.data, SESSION_ID_SIZE);
@@ -365,31 +365,31 @@ static void session_mirror_reserve(struct im_worker *w, uint64_t from, const Liv
     const Live__Reserve *m = note->reserve;
     struct session *s =
         hashmap_find(&w->sessions, span_of(m->session_id.data, m->session_id.len));
-    struct sendmarks_mark by = {0};
+    struct send_marks_mark by = {0};
     if (!m->stanza)
         return;
     struct packet *p = packet_of_row(m->stanza, 0);
     p->bound_index = m->bound_index;
     if (s && note->after_index <= w->feed.position && early_delivery_is(p) &&
         !user_blocks(s->user, p->from))
-        by = sendmarks_reserve(s, p);
+        by = send_marks_reserve(s, p);
     live_send_reserved(w, from, p, m->count, by);
     packet_unref(p);
 }
 
 static bool session_mirror_read_reservation(const Store__SendMark *m,
-                                            struct sendmarks_mark *ret_mark)
+                                            struct send_marks_mark *ret_mark)
 {
     if (!m || m->session_id.len != SESSION_ID_SIZE)
         return false;
-    *ret_mark = (struct sendmarks_mark){.epoch = m->epoch, .seq = m->seq, .is_reserved = true};
+    *ret_mark = (struct send_marks_mark){.epoch = m->epoch, .seq = m->seq, .is_reserved = true};
     memcpy(ret_mark->session_id, m->session_id.data, SESSION_ID_SIZE);
     return true;
 }
 
 static void session_mirror_reserved(struct im_worker *w, const Live__Reserved *m)
 {
-    struct sendmarks_mark by;
+    struct send_marks_mark by;
     if (session_mirror_read_reservation(m->by, &by))
         hold_queue_reserved(w, span_of(m->session_id.data, m->session_id.len), m->n, m->count,
                             &by);
@@ -397,10 +397,10 @@ static void session_mirror_reserved(struct im_worker *w, const Live__Reserved *m
 
 static void session_mirror_released(struct im_worker *w, const Store__SendMark *m)
 {
-    struct sendmarks_mark mark;
+    struct send_marks_mark mark;
     if (session_mirror_read_reservation(m, &mark) &&
         hashmap_find(&w->sessions, span_of(mark.session_id, SESSION_ID_SIZE)))
-        sendmarks_release(w, &mark);
+        send_marks_release(w, &mark);
 }
 
 /* Handles an echo request or reply. The requester is about to resume a session of the user, so

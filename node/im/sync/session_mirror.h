@@ -14,7 +14,7 @@
 
 struct im_worker;
 struct live_session;
-struct sendmarks_mark;
+struct send_marks_mark;
 struct session;
 struct user;
 
@@ -34,7 +34,7 @@ void session_mirror_keep(struct session *s, bool is_replaced);
 /* Notifies the sending session, on any node, that the early copy of its stanza n was sent to a
  * recipient session. */
 void session_mirror_taken(struct im_worker *w, struct span session_id, uint64_t n,
-                          const struct sendmarks_mark *by);
+                          const struct send_marks_mark *by);
 
 /* Removes the mirror of a session that resumes here. The caller owns it; NULL if none. */
 struct live_session *session_mirror_take(struct im_worker *w, struct span session_id);

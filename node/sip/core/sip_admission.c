@@ -189,7 +189,7 @@ static bool admission_throttle(struct sip_incoming *request)
 static int admission_find_digest(const struct sip_admission *a, struct sip_incoming *request,
                                  struct sip_digest *ret_digest)
 {
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     for (size_t i = 0; i < m->header_count; i++) {
         if (!sip_text_is(m->headers[i].name, "Authorization"))
             continue;
@@ -393,13 +393,13 @@ bool sip_admission_check(struct sip_admission *admission, struct sip_incoming *r
                      : phone_admission_check(transport->admission, &source);
     const bool may_be_user =
         (admit & SIP_ADMIT_USER) && (!verdict.is_known || verdict.is_trusted ||
-                                     sipmsg_header(request->message, "Authorization").ptr);
+                                     sip_msg_header(request->message, "Authorization").ptr);
 
     if (verdict.is_trusted && (admit & (SIP_ADMIT_TRUNK | SIP_ADMIT_ANYONE)))
         admission_take_trunk(request, &verdict);
     else if (admit & SIP_ADMIT_ANYONE)
         return true;
-    else if (request->message->uri.scheme == SIPMSG_SIPS && !source.is_tls)
+    else if (request->message->uri.scheme == SIP_MSG_SIPS && !source.is_tls)
         return admission_refuse(request, 403, "A sips URI needs TLS");
     else if (!may_be_user)
         return admission_refuse_peer(admission, request, verdict.reason);

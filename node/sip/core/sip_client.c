@@ -34,7 +34,7 @@ struct sip_client {
     struct hashmap udp_only;            /* hops that recently refused TCP */
     uint64_t udp_only_since_ms;
     struct strbuf text;
-    struct metric *sent[SIPMSG_METHODS], *retransmitted, *timeouts, *errors;
+    struct metric *sent[SIP_MSG_METHODS], *retransmitted, *timeouts, *errors;
 };
 
 struct sip_client_call {
@@ -45,7 +45,7 @@ struct sip_client_call {
     void *arg;
     struct wheel_timer timer;
     struct sip_txn txn;
-    enum sipmsg_method method;
+    enum sip_msg_method method;
     char branch[SIP_RANDOM_TAG_SIZE];
 
     struct sip_hop flow, hop;
@@ -90,7 +90,7 @@ void sip_client_cancel(struct sip_client_call *call)
     free(call);
 }
 
-static void call_finish(struct sip_client_call *call, const struct sipmsg *response)
+static void call_finish(struct sip_client_call *call, const struct sip_msg *response)
 {
     const struct sip_client_result result = {.status =
                                                  response ? response->status : call->status,
@@ -141,7 +141,7 @@ static struct sip_connection *call_connect(struct sip_client_call *call)
     struct sip_transport *transport = call->client->context->transport;
     struct sip_connection_peer peer = {call->hop, call->tls_name, call->tls_ca,
                                        CALL_CONNECT_MS};
-    struct sipmsg_uri uri = {.host = SPAN("")};
+    struct sip_msg_uri uri = {.host = SPAN("")};
     if (call->hop.connection)
         return sip_connection_find(transport, &call->hop);
     if (call->is_upgraded) {
@@ -149,7 +149,7 @@ static struct sip_connection *call_connect(struct sip_client_call *call)
         peer.connect_ms = CALL_UPGRADE_MS;
     }
     if (peer.hop.transport == SIP_HOP_TLS && !peer.tls_name) {
-        (void)sipmsg_uri_parse(call->next_uri, &arena, &uri);
+        (void)sip_msg_uri_parse(call->next_uri, &arena, &uri);
         peer.tls_name = arena_text(&arena, uri.host);
     }
     return sip_connection_to(transport, &peer);
@@ -256,7 +256,7 @@ static void call_found(const struct sip_hop *hops, size_t count, void *arg)
 static void call_locate(struct sip_client_call *call)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    struct sipmsg_uri uri;
+    struct sip_msg_uri uri;
     struct sip_hop hop;
     const bool is_secure =
         call->is_secure || (call->has_flow && call->flow.transport == SIP_HOP_TLS);
@@ -265,7 +265,7 @@ static void call_locate(struct sip_client_call *call)
         call_fail_attempt(call, 503, "the connection was closed");
         return;
     }
-    if (sipmsg_uri_parse(call->next_uri, &arena, &uri) < 0 || uri.scheme == SIPMSG_OTHER) {
+    if (sip_msg_uri_parse(call->next_uri, &arena, &uri) < 0 || uri.scheme == SIP_MSG_OTHER) {
         call_fail_attempt(call, 503, "the next hop is not a SIP URI");
         return;
     }
@@ -333,7 +333,7 @@ static struct span call_compose(struct sip_client *client, const struct sip_clie
     const bool is_strict =
         first.ptr && !sip_text_param(first, "lr").ptr; /* RFC 3261, 12.2.1.1 */
     strbuf_clear(out);
-    strbuf_add_text(out, sipmsg_method_name(r->method));
+    strbuf_add_text(out, sip_msg_method_name(r->method));
     strbuf_add_byte(out, ' ');
     strbuf_add(out, is_strict ? first : r->uri);
     strbuf_add(out, SPAN(" SIP/2.0\r\nMax-Forwards: 70\r\n"));
@@ -352,7 +352,7 @@ static struct span call_compose(struct sip_client *client, const struct sip_clie
     strbuf_add(out, SPAN("\r\nCSeq: "));
     strbuf_add_number(out, r->cseq ? r->cseq : 1);
     strbuf_add_byte(out, ' ');
-    strbuf_add_text(out, sipmsg_method_name(r->method));
+    strbuf_add_text(out, sip_msg_method_name(r->method));
     strbuf_add(out, SPAN("\r\n"));
     strbuf_add(out, r->headers);
     sip_render_body(out, r->content_type, r->body);
@@ -410,7 +410,7 @@ struct sip_client_call *sip_client_send(struct sip_context *context,
 
 /* ---- Input ------------------------------------------------------------------------------ */
 
-void sip_client_received(struct sip_client *client, const struct sipmsg *response)
+void sip_client_received(struct sip_client *client, const struct sip_msg *response)
 {
     if (!span_has_prefix(response->via.branch, SPAN(SIP_TXN_COOKIE)))
         return;
@@ -446,10 +446,10 @@ struct sip_client *sip_client_new(struct sip_context *context)
     static const char failures[] = "SIP requests of ours that got no response, by cause.";
     struct sip_client *client = mem_zeroed(1, sizeof(*client));
     client->context = context;
-    for (int method = SIPMSG_OPTIONS; method <= SIPMSG_MESSAGE; method++)
+    for (int method = SIP_MSG_OPTIONS; method <= SIP_MSG_MESSAGE; method++)
         client->sent[method] =
             metric_counter("sip_requests_sent_total", "SIP requests sent, by method.", "method",
-                           sipmsg_method_name((enum sipmsg_method)method));
+                           sip_msg_method_name((enum sip_msg_method)method));
     client->retransmitted =
         metric_counter("sip_retransmissions_sent_total", "SIP requests sent again over UDP.");
     client->timeouts =

@@ -15,7 +15,7 @@ struct sip_client_call;
 /* Borrowed for sip_client_send(). URIs have no angle brackets, and come from a parsed message
  * or from sip_address_to_uri(). */
 struct sip_client_request {
-    enum sipmsg_method method;
+    enum sip_msg_method method;
     struct span uri;
     struct span from;
     struct span to;      /* SPAN_NONE: uri */
@@ -45,9 +45,9 @@ struct sip_client_result { /* borrowed for the callback */
     /* Without a response: 408 after a timeout, 503 if it could not be sent, 513 if it is too
      * large. */
     unsigned status;
-    const struct sipmsg *response; /* NULL if there was none */
-    const char *error;             /* the cause if there was none, else NULL */
-    struct sip_hop hop;            /* the last hop tried, else the flow */
+    const struct sip_msg *response; /* NULL if there was none */
+    const char *error;              /* the cause if there was none, else NULL */
+    struct sip_hop hop;             /* the last hop tried, else the flow */
 };
 
 typedef void (*sip_client_done_fn)(const struct sip_client_result *result, void *arg);
@@ -73,6 +73,6 @@ static inline bool sip_client_ends_subscription(unsigned status)
 /* For the SIP server. Remaining calls are cancelled. */
 struct sip_client *sip_client_new(struct sip_context *context);
 void sip_client_free(struct sip_client *client);
-void sip_client_received(struct sip_client *client, const struct sipmsg *response);
+void sip_client_received(struct sip_client *client, const struct sip_msg *response);
 /* An ICMP error was received for a datagram that began with these bytes. */
 void sip_client_refused(struct sip_client *client, struct span datagram);

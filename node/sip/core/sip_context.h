@@ -10,7 +10,7 @@
 
 #include "base/event/loop.h"
 #include "base/util/list.h"
-#include "proto/sip/sipmsg.h"
+#include "proto/sip/sip_msg.h"
 
 struct admin_server;
 struct cluster;
@@ -65,7 +65,7 @@ enum sip_context_admit {
 
 /* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): only in small constant tables */
 struct sip_context_route {
-    enum sipmsg_method method;
+    enum sip_msg_method method;
     const char *event;  /* the event package; NULL: any or none */
     const char *accept; /* media types of a body, "a/b, c/d"; others get 415. NULL: any */
     unsigned admit;     /* flags of enum sip_context_admit */

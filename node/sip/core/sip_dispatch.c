@@ -28,7 +28,7 @@ struct sip_dispatch {
     struct dispatch_entry entries[DISPATCH_ROUTES_MAX];
     size_t entry_count;
     bool is_serving;
-    struct metric *received[SIPMSG_METHODS], *dropped;
+    struct metric *received[SIP_MSG_METHODS], *dropped;
 };
 
 static bool dispatch_list_has(struct span list, struct span wanted)
@@ -47,17 +47,17 @@ static void dispatch_list_add(struct strbuf *list, struct span items)
             strbuf_printf(list, "%s%.*s", list->size ? ", " : "", SPAN_ARG(item));
 }
 
-/* Replies with the allowed methods and events. method: lists only its events; SIPMSG_OPTIONS
+/* Replies with the allowed methods and events. method: lists only its events; SIP_MSG_OPTIONS
  * for all. */
 static void dispatch_reply_allowed(const struct sip_dispatch *d, struct sip_incoming *request,
-                                   unsigned status, enum sipmsg_method method)
+                                   unsigned status, enum sip_msg_method method)
 {
     CLEANUP(strbuf_done) struct strbuf methods = {0}, events = {0}, types = {0}, headers = {0};
     for (size_t i = 0; i < d->entry_count; i++) {
         const struct sip_context_route *route = d->entries[i].route;
-        dispatch_list_add(&methods, span_text(sipmsg_method_name(route->method)));
+        dispatch_list_add(&methods, span_text(sip_msg_method_name(route->method)));
         dispatch_list_add(&types, span_text(route->accept));
-        if (method == route->method || method == SIPMSG_OPTIONS)
+        if (method == route->method || method == SIP_MSG_OPTIONS)
             dispatch_list_add(&events, span_text(route->event));
     }
     sip_text_add_header(&headers, "Allow", strbuf_span(&methods));
@@ -74,7 +74,7 @@ static void dispatch_reply_allowed(const struct sip_dispatch *d, struct sip_inco
 
 static void dispatch_options(struct sip_incoming *request, void *state)
 {
-    dispatch_reply_allowed(state, request, 200, SIPMSG_OPTIONS);
+    dispatch_reply_allowed(state, request, 200, SIP_MSG_OPTIONS);
 }
 
 static void dispatch_reply_header(struct sip_incoming *request, unsigned status,
@@ -90,7 +90,7 @@ static void dispatch_reply_header(struct sip_incoming *request, unsigned status,
 static const struct dispatch_entry *dispatch_find(const struct sip_dispatch *d,
                                                   struct sip_incoming *request)
 {
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     const struct dispatch_entry *found = NULL;
     bool has_method = false;
     for (size_t i = 0; i < d->entry_count; i++) {
@@ -101,9 +101,9 @@ static const struct dispatch_entry *dispatch_find(const struct sip_dispatch *d,
         if (route->event ? span_is(m->event, route->event) : !found)
             found = &d->entries[i];
     }
-    if (!found && m->method == SIPMSG_CANCEL)
+    if (!found && m->method == SIP_MSG_CANCEL)
         sip_incoming_reply_status(request, 481, NULL);
-    else if (!found && m->method == SIPMSG_UNKNOWN)
+    else if (!found && m->method == SIP_MSG_UNKNOWN)
         dispatch_reply_allowed(d, request, 501, m->method);
     else if (!found)
         dispatch_reply_allowed(d, request, has_method ? 489 : 405, m->method);
@@ -114,7 +114,7 @@ static const struct dispatch_entry *dispatch_find(const struct sip_dispatch *d,
 static bool dispatch_check_extensions(struct sip_incoming *request)
 {
     CLEANUP(strbuf_done) struct strbuf unknown = {0};
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     for (size_t i = 0; i < m->header_count; i++) {
         struct span tags = m->headers[i].value;
         if (!sip_text_is(m->headers[i].name, "Require"))
@@ -128,7 +128,7 @@ static bool dispatch_check_extensions(struct sip_incoming *request)
     return unknown.size == 0;
 }
 
-static bool dispatch_decode_body(struct sip_incoming *request, struct sipmsg *m,
+static bool dispatch_decode_body(struct sip_incoming *request, struct sip_msg *m,
                                  struct span encoding)
 {
     const int rc = body_coding_decode(encoding, m->body, &request->arena, &m->body);
@@ -139,12 +139,12 @@ static bool dispatch_decode_body(struct sip_incoming *request, struct sipmsg *m,
     return rc == 0;
 }
 
-static bool dispatch_check_body(struct sip_incoming *request, struct sipmsg *m,
+static bool dispatch_check_body(struct sip_incoming *request, struct sip_msg *m,
                                 const struct sip_context_route *route)
 {
     if (m->body.size == 0)
         return true;
-    const struct span encoding = sipmsg_header(m, "Content-Encoding");
+    const struct span encoding = sip_msg_header(m, "Content-Encoding");
     if (!m->content_type.ptr)
         sip_incoming_reply_status(request, 400, "The body has no Content-Type");
     else if (!body_coding_is_known(encoding))
@@ -157,7 +157,7 @@ static bool dispatch_check_body(struct sip_incoming *request, struct sipmsg *m,
 }
 
 static void dispatch_request(struct sip_dispatch *d, struct sip_incoming *request,
-                             struct sipmsg *m)
+                             struct sip_msg *m)
 {
     if (!d->is_serving) {
         sip_incoming_reply_status(request, 503, "This node is not serving");
@@ -168,7 +168,7 @@ static void dispatch_request(struct sip_dispatch *d, struct sip_incoming *reques
     const struct dispatch_entry *entry = dispatch_find(d, request);
     if (!entry || !dispatch_check_extensions(request))
         return;
-    if (m->max_forwards == 0 && m->method != SIPMSG_OPTIONS) {
+    if (m->max_forwards == 0 && m->method != SIP_MSG_OPTIONS) {
         sip_incoming_reply_status(request, 483, NULL);
         return;
     }
@@ -181,15 +181,15 @@ static void dispatch_request(struct sip_dispatch *d, struct sip_incoming *reques
 void sip_dispatch_received(struct sip_dispatch *dispatch, struct span bytes, unsigned fault,
                            const struct sip_hop *source)
 {
-    struct sipmsg *message = NULL;
-    if (sipmsg_parse(bytes, &message) < 0) {
+    struct sip_msg *message = NULL;
+    if (sip_msg_parse(bytes, &message) < 0) {
         metric_add(dispatch->dropped, bytes.size > 4); /* a shorter one is a keep-alive */
         return;
     }
-    if (message->status || message->method == SIPMSG_ACK) {
+    if (message->status || message->method == SIP_MSG_ACK) {
         if (message->status && !fault)
             sip_client_received(dispatch->context->client, message);
-        sipmsg_free(message);
+        sip_msg_free(message);
         return;
     }
     metric_add(dispatch->received[message->method], 1);
@@ -221,17 +221,17 @@ void sip_dispatch_set_serving(struct sip_dispatch *dispatch, bool is_serving)
 struct sip_dispatch *sip_dispatch_new(struct sip_context *context)
 {
     static const struct sip_context_route routes[] = {
-        {.method = SIPMSG_OPTIONS, .admit = SIP_ADMIT_ANYONE, .handle = dispatch_options},
+        {.method = SIP_MSG_OPTIONS, .admit = SIP_ADMIT_ANYONE, .handle = dispatch_options},
         {.handle = NULL},
     };
     struct sip_dispatch *d = mem_zeroed(1, sizeof(*d));
     d->context = context;
     d->admission = sip_admission_new(context);
-    for (int method = 0; method < SIPMSG_METHODS; method++)
+    for (int method = 0; method < SIP_MSG_METHODS; method++)
         d->received[method] = metric_counter(
             "sip_requests_total", "SIP requests received, by method.", "method",
-            sipmsg_method_name(method == SIPMSG_ACK ? SIPMSG_UNKNOWN
-                                                    : (enum sipmsg_method)method));
+            sip_msg_method_name(method == SIP_MSG_ACK ? SIP_MSG_UNKNOWN
+                                                      : (enum sip_msg_method)method));
     d->dropped = metric_counter("sip_messages_dropped_total",
                                 "SIP messages too malformed to be answered.");
     sip_dispatch_add(d, routes, d);

@@ -14,7 +14,7 @@ enum { INCOMING_RETRY_S = 5, INCOMING_EXPIRES_S = 3600 };
 
 /* The To tag. It is the same for each retransmission, as a stateless response requires (RFC
  * 3261, 8.2.7). */
-static struct span incoming_tag(const struct sipmsg *m, char digits[2 * sizeof(uint64_t)])
+static struct span incoming_tag(const struct sip_msg *m, char digits[2 * sizeof(uint64_t)])
 {
     const uint64_t hash = hashmap_hash(m->call_id) + m->cseq;
     return hex_write(span_of(&hash, sizeof(hash)), digits);
@@ -25,7 +25,7 @@ void sip_incoming_reply(struct sip_incoming *request,
 {
     CLEANUP(strbuf_done) struct strbuf source = {0};
     char tag[2 * sizeof(uint64_t)];
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     struct sip_transport *transport = request->context->transport;
     struct strbuf *out = sip_requests_buffer(request->context->requests);
     sip_hop_add_address(&source, &request->source);
@@ -40,7 +40,7 @@ void sip_incoming_reply(struct sip_incoming *request,
     if (response->is_for_dialog)
         sip_transport_add_contact(transport, out,
                                   (enum sip_hop_transport)request->source.transport,
-                                  m->uri.scheme == SIPMSG_SIPS);
+                                  m->uri.scheme == SIP_MSG_SIPS);
     strbuf_add(out, response->headers);
     if (response->warning) {
         strbuf_add(out, SPAN("Warning: 399 presenced "));
@@ -48,7 +48,7 @@ void sip_incoming_reply(struct sip_incoming *request,
         strbuf_add(out, SPAN("\r\n"));
     }
     sip_render_body(out, SPAN_NONE, SPAN_NONE);
-    if (m->method == SIPMSG_NOTIFY && response->status == 200) { /* it matched a dialog */
+    if (m->method == SIP_MSG_NOTIFY && response->status == 200) { /* it matched a dialog */
         struct sip_connection *connection = sip_connection_find(transport, &request->source);
         if (connection)
             sip_connection_admit(connection, false);
@@ -75,17 +75,17 @@ void sip_incoming_reply_status(struct sip_incoming *request, unsigned status,
 uint32_t sip_incoming_lifetime(const struct sip_incoming *request)
 {
     const uint32_t max = (uint32_t)(request->context->settings->sip_expires_max_ms / 1000);
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     const uint32_t asked = m->has_expires ? m->expires : INCOMING_EXPIRES_S;
     return asked < max ? asked : max;
 }
 
-bool sip_incoming_grant(struct sip_incoming *request, const struct sipmsg_contact *contact,
+bool sip_incoming_grant(struct sip_incoming *request, const struct sip_msg_contact *contact,
                         uint32_t *ret_seconds)
 {
     CLEANUP(strbuf_done) struct strbuf header = {0};
     const struct cluster_settings *settings = request->context->settings;
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     const uint32_t max = (uint32_t)(settings->sip_expires_max_ms / 1000);
     const uint32_t min = (uint32_t)(settings->sip_expires_min_ms / 1000);
     uint32_t asked = m->has_expires ? m->expires : INCOMING_EXPIRES_S;

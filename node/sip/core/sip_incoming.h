@@ -12,7 +12,7 @@
 
 struct sip_incoming {
     struct sip_context *context;
-    const struct sipmsg *message;
+    const struct sip_msg *message;
     struct sip_hop source;
     enum sip_context_admit admitted; /* the sender's role; SIP_ADMIT_ANYONE: unauthenticated */
     /* For a trunk: the name of its presence gateway, else of its SIP trunk, else its IP
@@ -46,7 +46,7 @@ void sip_incoming_reply_status(struct sip_incoming *request, unsigned status,
 
 /* The lifetime to grant for the request's Expires, or for that of a contact, which may be NULL.
  * An absent one is an hour. If it is too short, replies with 423 and returns false. */
-bool sip_incoming_grant(struct sip_incoming *request, const struct sipmsg_contact *contact,
+bool sip_incoming_grant(struct sip_incoming *request, const struct sip_msg_contact *contact,
                         uint32_t *ret_seconds);
 
 /* The lifetime to grant for the request's Expires, however short it is. */

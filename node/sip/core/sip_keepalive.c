@@ -69,7 +69,7 @@ static void keepalive_send(struct wheel_timer *timer, void *arg)
         return;
     }
     strbuf_printf(&from, "sip:keepalive@%s", context->transport->sent_by[SIP_HOP_UDP].data);
-    const struct sip_client_request request = {.method = SIPMSG_OPTIONS,
+    const struct sip_client_request request = {.method = SIP_MSG_OPTIONS,
                                                .uri = span_text(k->contact),
                                                .from = strbuf_span(&from),
                                                .flow = &k->hop,
@@ -80,10 +80,10 @@ static void keepalive_send(struct wheel_timer *timer, void *arg)
 /* At least the lifetime that the request was granted. */
 static uint64_t keepalive_lifetime_ms(const struct sip_incoming *request)
 {
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     const uint64_t max_ms = request->context->settings->sip_expires_max_ms;
     uint64_t asked_ms = m->has_expires ? m->expires * 1000ULL : max_ms;
-    if (m->method == SIPMSG_REGISTER && m->contacts[0].has_expires)
+    if (m->method == SIP_MSG_REGISTER && m->contacts[0].has_expires)
         asked_ms = m->contacts[0].expires * 1000ULL;
     return asked_ms < max_ms ? asked_ms : max_ms;
 }

@@ -23,7 +23,7 @@ struct server_txn {
 
 struct open_request {
     struct sip_incoming incoming;
-    struct sipmsg *message;
+    struct sip_msg *message;
     LIST_ENTRY(open_request) entry; /* linked once it is given to a handler */
     uint64_t request_key, branch_key;
     struct server_txn *txn; /* NULL: stateless */
@@ -96,11 +96,11 @@ static void requests_release(struct open_request *o)
         o->incoming.context->requests->open_count--;
     }
     arena_done(&o->incoming.arena);
-    sipmsg_free(o->message);
+    sip_msg_free(o->message);
     free(o);
 }
 
-struct sip_incoming *sip_requests_wrap(struct sip_context *context, struct sipmsg *message,
+struct sip_incoming *sip_requests_wrap(struct sip_context *context, struct sip_msg *message,
                                        const struct sip_hop *source)
 {
     struct open_request *o = mem_zeroed(1, sizeof(*o));
@@ -118,7 +118,7 @@ struct sip_incoming *sip_requests_wrap(struct sip_context *context, struct sipms
 
 static void requests_make_keys(struct open_request *o, struct strbuf *text)
 {
-    const struct sipmsg *m = o->message;
+    const struct sip_msg *m = o->message;
     const struct span parts[] = {m->call_id, m->from.tag, m->to.tag, m->method_name};
     strbuf_add_u32be(text, m->cseq);
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
@@ -194,7 +194,7 @@ void sip_requests_complete(struct sip_incoming *request, unsigned status)
         (void)sip_transport_send(context->transport, &request->source, strbuf_span(&r->text));
     }
     if (status < 300 && request->admitted == SIP_ADMIT_USER &&
-        (o->message->method == SIPMSG_REGISTER || o->message->method == SIPMSG_SUBSCRIBE))
+        (o->message->method == SIP_MSG_REGISTER || o->message->method == SIP_MSG_SUBSCRIBE))
         sip_keepalive_start(r->keepalives, request);
     if (o->txn && o->txn->state.state == SIP_TXN_COMPLETED)
         requests_keep(r, o->txn);

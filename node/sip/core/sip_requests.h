@@ -18,7 +18,7 @@ struct sip_requests *sip_requests_new(struct sip_context *context);
 void sip_requests_free(struct sip_requests *requests);
 
 /* Takes ownership of the message. The request has no transaction yet. */
-struct sip_incoming *sip_requests_wrap(struct sip_context *context, struct sipmsg *message,
+struct sip_incoming *sip_requests_wrap(struct sip_context *context, struct sip_msg *message,
                                        const struct sip_hop *source);
 
 /* Handles a retransmission or a merged request (RFC 3261, 8.2.2.2). Returns true if it was one;

@@ -107,7 +107,7 @@ static void probe_send(struct wheel_timer *timer, void *arg)
         probe_finish(probe, "no answer");
     }
     strbuf_printf(&from, "sip:presenced@%s", context->domain);
-    const struct sip_client_request request = {.method = SIPMSG_OPTIONS,
+    const struct sip_client_request request = {.method = SIP_MSG_OPTIONS,
                                                .uri = strbuf_span(&probe->next_hop),
                                                .from = strbuf_span(&from),
                                                .flow = is_publisher ? &source->flow : NULL};

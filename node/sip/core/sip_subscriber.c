@@ -95,7 +95,7 @@ static void subscriber_send(struct sip_subscriber *s, uint32_t expires)
 }
 
 /* Repeats the request with an answer to the first challenge that we support (RFC 8760, 2.4). */
-static bool subscriber_authenticate(struct sip_subscriber *s, const struct sipmsg *response)
+static bool subscriber_authenticate(struct sip_subscriber *s, const struct sip_msg *response)
 {
     CLEANUP(strbuf_done) struct strbuf header = {0};
     const bool is_proxy = response->status == 407;
@@ -108,7 +108,7 @@ static bool subscriber_authenticate(struct sip_subscriber *s, const struct sipms
         sip_random_tag(s->all->context->random, cnonce)};
     strbuf_add_text(&header, is_proxy ? "Proxy-Authorization: " : "Authorization: ");
     for (size_t i = 0; i < response->header_count; i++) {
-        const struct sipmsg_header *h = &response->headers[i];
+        const struct sip_msg_header *h = &response->headers[i];
         if (!sip_text_is(h->name, is_proxy ? "Proxy-Authenticate" : "WWW-Authenticate") ||
             sip_digest_answer(h->value, &client, &header) < 0)
             continue;
@@ -219,7 +219,7 @@ static void subscriber_answered(const struct sip_client_result *result, void *ar
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     struct sip_subscriber *s = arg;
-    const struct sipmsg *m = result->response;
+    const struct sip_msg *m = result->response;
     const unsigned status = result->status;
     s->call = NULL;
     if (m && status < 300) {
@@ -231,7 +231,7 @@ static void subscriber_answered(const struct sip_client_result *result, void *ar
     }
     if (m && (status == 401 || status == 407) && subscriber_authenticate(s, m))
         return;
-    const uint32_t least = m ? sip_text_seconds(sipmsg_header(m, "Min-Expires"), 0) : 0;
+    const uint32_t least = m ? sip_text_seconds(sip_msg_header(m, "Min-Expires"), 0) : 0;
     if (status == 423 && least > s->config.expires && !s->is_closed) {
         s->config.expires = least;
         subscriber_send(s, least);
@@ -248,10 +248,10 @@ static void subscriber_answered(const struct sip_client_result *result, void *ar
     subscriber_lose(s, news,
                     status == 481
                         ? 0
-                        : subscriber_wait_of(m ? sipmsg_header(m, "Retry-After") : SPAN_NONE));
+                        : subscriber_wait_of(m ? sip_msg_header(m, "Retry-After") : SPAN_NONE));
 }
 
-static void subscriber_terminated(struct sip_subscriber *s, const struct sipmsg *notify,
+static void subscriber_terminated(struct sip_subscriber *s, const struct sip_msg *notify,
                                   struct span state)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
@@ -268,7 +268,7 @@ static void subscriber_terminated(struct sip_subscriber *s, const struct sipmsg 
 }
 
 /* The first NOTIFY establishes the dialog (RFC 6665, 4.4.1), and each may change its target. */
-static void subscriber_take_notify(struct sip_subscriber *s, const struct sipmsg *m,
+static void subscriber_take_notify(struct sip_subscriber *s, const struct sip_msg *m,
                                    struct span state)
 {
     const bool is_first = !s->is_notified;
@@ -304,8 +304,8 @@ static void subscriber_take_notify(struct sip_subscriber *s, const struct sipmsg
 static void subscriber_notified(struct sip_incoming *request, void *arg)
 {
     const struct sip_subscribers *all = arg;
-    const struct sipmsg *m = request->message;
-    const struct span state = sipmsg_header(m, "Subscription-State");
+    const struct sip_msg *m = request->message;
+    const struct span state = sip_msg_header(m, "Subscription-State");
     struct sip_subscriber *s = m->to.tag.size ? hashmap_find(&all->tags, m->to.tag) : NULL;
     if (!s || !span_equal(m->call_id, span_of(s->call_id, sizeof(s->call_id))) ||
         (s->is_notified && !span_equal(m->from.tag, strbuf_span(&s->remote_tag)))) {
@@ -333,7 +333,7 @@ struct sip_subscriber *sip_subscriber_open(struct sip_context *context,
     s->config = *config;
     s->config.expires = config->expires ? config->expires : SUBSCRIBER_EXPIRES_S;
     s->config.request = (struct sip_client_request){
-        .method = SIPMSG_SUBSCRIBE,
+        .method = SIP_MSG_SUBSCRIBE,
         .uri = arena_copy(&s->arena, given->uri),
         .from = arena_copy(&s->arena, given->from),
         .to = arena_copy(&s->arena, given->to.size ? given->to : given->uri),
@@ -405,7 +405,7 @@ static void subscribers_release(void *state)
 }
 
 static const struct sip_context_route subscriber_routes[] = {
-    {SIPMSG_NOTIFY, NULL, NULL, SIP_ADMIT_ANYONE, subscriber_notified},
+    {SIP_MSG_NOTIFY, NULL, NULL, SIP_ADMIT_ANYONE, subscriber_notified},
     {.handle = NULL},
 };
 

@@ -24,8 +24,8 @@ enum sip_subscriber_state {
 
 struct sip_subscriber_news { /* borrowed for the callback */
     enum sip_subscriber_state state;
-    const struct sipmsg *notify; /* it gets 200; NULL if no NOTIFY is the cause */
-    const char *why;             /* for RETRYING and REFUSED: "503 Service Unavailable" */
+    const struct sip_msg *notify; /* it gets 200; NULL if no NOTIFY is the cause */
+    const char *why;              /* for RETRYING and REFUSED: "503 Service Unavailable" */
 };
 
 struct sip_subscriber_config {

@@ -107,7 +107,7 @@ bool sip_target_is_own_host(struct sip_incoming *request, struct span host)
 }
 
 enum sip_target_kind sip_target_find_line(struct sip_incoming *request,
-                                          const struct sipmsg_uri *uri, bool is_any_host,
+                                          const struct sip_msg_uri *uri, bool is_any_host,
                                           struct span *ret_address, struct span *ret_number)
 {
     const struct sip_context *context = request->context;
@@ -135,8 +135,8 @@ enum sip_target_kind sip_target_find_line(struct sip_incoming *request,
     return SIP_TARGET_USER;
 }
 
-enum sip_target_kind sip_target_find(struct sip_incoming *request, const struct sipmsg_uri *uri,
-                                     struct span *ret_address)
+enum sip_target_kind sip_target_find(struct sip_incoming *request,
+                                     const struct sip_msg_uri *uri, struct span *ret_address)
 {
     struct span number;
     return sip_target_find_line(request, uri, false, ret_address, &number);

@@ -17,14 +17,14 @@ enum sip_target_kind {
 };
 
 /* ret_address: a prepared bare address in the request's arena, unless the URI is invalid. */
-enum sip_target_kind sip_target_find(struct sip_incoming *request, const struct sipmsg_uri *uri,
-                                     struct span *ret_address);
+enum sip_target_kind sip_target_find(struct sip_incoming *request,
+                                     const struct sip_msg_uri *uri, struct span *ret_address);
 
 /* The same for the target of a PUBLISH. is_any_host: the sender publishes only for its own
  * users, so the host is whatever name it has for this cluster. ret_number: the unescaped user
  * part if that is a number or a device, else SPAN_NONE. */
 enum sip_target_kind sip_target_find_line(struct sip_incoming *request,
-                                          const struct sipmsg_uri *uri, bool is_any_host,
+                                          const struct sip_msg_uri *uri, bool is_any_host,
                                           struct span *ret_address, struct span *ret_number);
 
 /* Whether a host in lower case is a domain of the cluster, sip.contact_host, the name or

@@ -50,7 +50,7 @@ static bool sip_approval_is_denial(const struct sip_subscriber_news *news)
         return false;
     if (news->notify)
         return sip_text_is(
-            sip_text_param(sipmsg_header(news->notify, "Subscription-State"), "reason"),
+            sip_text_param(sip_msg_header(news->notify, "Subscription-State"), "reason"),
             "rejected");
     const uint32_t status = sip_text_seconds(span_text(news->why), 0);
     return status == 403 || status == 603;

@@ -159,10 +159,10 @@ static bool sip_delivery_has_reached(const struct sip_delivery *d,
 }
 
 /* After a 415: switches between plain text and CPIM, if that may help. */
-static bool sip_delivery_change_format(struct sip_delivery *d, const struct sipmsg *response)
+static bool sip_delivery_change_format(struct sip_delivery *d, const struct sip_msg *response)
 {
-    if (d->failures > 0 || (!d->is_cpim && (!sipmsg_has_item(response, "Accept", CPIM_TYPE) ||
-                                            sipmsg_accepts(response, "text/plain"))))
+    if (d->failures > 0 || (!d->is_cpim && (!sip_msg_has_item(response, "Accept", CPIM_TYPE) ||
+                                            sip_msg_accepts(response, "text/plain"))))
         return false;
     d->accepts_cpim = d->needs_cpim = !d->is_cpim;
     d->failures++;
@@ -173,9 +173,9 @@ static bool sip_delivery_change_format(struct sip_delivery *d, const struct sipm
 static bool sip_delivery_takes_no_text(const struct sip_client_result *result)
 {
     return result->status == 405 || result->status == 501 ||
-           (result->status == 415 && sipmsg_header(result->response, "Accept").ptr &&
-            !sipmsg_accepts(result->response, "text/plain") &&
-            !sipmsg_accepts(result->response, CPIM_TYPE));
+           (result->status == 415 && sip_msg_header(result->response, "Accept").ptr &&
+            !sip_msg_accepts(result->response, "text/plain") &&
+            !sip_msg_accepts(result->response, CPIM_TYPE));
 }
 
 /* After a failure of a client that is alive. One that has refused the previous message too
@@ -211,7 +211,7 @@ static void sip_delivery_probe(struct sip_delivery *d)
     CLEANUP(strbuf_done) struct strbuf user = {0};
     sip_address_to_uri(&user, span_text(d->user));
     struct sip_client_request request = {
-        .method = SIPMSG_OPTIONS, .from = strbuf_span(&user), .to = strbuf_span(&user)};
+        .method = SIP_MSG_OPTIONS, .from = strbuf_span(&user), .to = strbuf_span(&user)};
     if (sip_registrar_address(d->context->registrar, span_text(d->id), &request))
         d->probe = sip_client_send(d->context, &request, sip_delivery_probed, d);
     else
@@ -267,7 +267,7 @@ static void sip_delivery_add_headers(struct strbuf *out, const struct packet *p,
 static bool sip_delivery_is_call_id(struct span thread)
 {
     const size_t at = span_index(thread, '@');
-    return thread.size > 0 && thread.size <= SIPMSG_TOKEN_MAX &&
+    return thread.size > 0 && thread.size <= SIP_MSG_TOKEN_MAX &&
            sip_text_is_token(span_first(thread, at)) &&
            (at == thread.size || sip_text_is_token(span_from(thread, at + 1)));
 }
@@ -278,7 +278,7 @@ static void sip_delivery_attempt(struct sip_delivery *d)
     CLEANUP(strbuf_done) struct strbuf from = {0}, to = {0}, headers = {0}, body = {0};
     const struct packet *p = d->packet;
     struct stanza_payload_message content;
-    struct sip_client_request request = {.method = SIPMSG_MESSAGE, .cseq = ++d->cseq};
+    struct sip_client_request request = {.method = SIP_MSG_MESSAGE, .cseq = ++d->cseq};
     stanza_payload_read_message(p->body, &arena, &content);
     if (d->refuses_typing)
         content.typing = STANZA_PAYLOAD_TYPING_UNKNOWN;
@@ -349,7 +349,7 @@ static void sip_delivery_message(void *arg, const struct packet *p)
 void sip_delivery_note_cpim(const struct sip_incoming *request)
 {
     const struct span agent =
-        span_first(sipmsg_header(request->message, "User-Agent"), SIP_DELIVERY_AGENT_MAX);
+        span_first(sip_msg_header(request->message, "User-Agent"), SIP_DELIVERY_AGENT_MAX);
     for (const struct sip_bindings_entry *e =
              sip_bindings_of(request->context->registrar, request->sender);
          e; e = e->next) {

@@ -67,14 +67,14 @@ static void sip_pager_send(struct sip_pager *pager, struct sip_incoming *request
                            struct span to, const struct message_body *body)
 {
     CLEANUP(strbuf_done) struct strbuf payload = {0}, id = {0};
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     struct stanza_payload_message content = body->content;
-    struct span languages = sipmsg_header(m, "Content-Language");
+    struct span languages = sip_msg_header(m, "Content-Language");
     const struct span lang = sip_text_next(&languages, ',');
     if (body->knows_cpim)
         sip_delivery_note_cpim(request);
     if (content.text.size > 0) {
-        content.subject = content.subject.size ? content.subject : sipmsg_header(m, "Subject");
+        content.subject = content.subject.size ? content.subject : sip_msg_header(m, "Subject");
         content.thread = m->call_id;
     }
     stanza_payload_write_message(&content, &payload);
@@ -112,7 +112,7 @@ static void sip_pager_handle(struct sip_incoming *request, void *state)
                              &request->arena, &to) == 1)
         kind = SIP_TARGET_USER;
     const unsigned status =
-        message_body_read(sipmsg_header(request->message, "Content-Type"),
+        message_body_read(sip_msg_header(request->message, "Content-Type"),
                           request->message->body, &request->arena, &body, &cause);
     if (request->sender.size == 0) {
         sip_incoming_reply_status(request, 403, "From is not the address of a user");
@@ -146,7 +146,7 @@ static void sip_pager_close(void *state)
 }
 
 static const struct sip_context_route sip_pager_routes[] = {
-    {.method = SIPMSG_MESSAGE,
+    {.method = SIP_MSG_MESSAGE,
      .accept = MESSAGE_BODY_ACCEPT,
      .admit = SIP_ADMIT_USER | SIP_ADMIT_TRUNK,
      .handle = sip_pager_handle},

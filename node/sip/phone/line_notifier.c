@@ -87,10 +87,10 @@ static void line_dialog_retry(struct wheel_timer *timer, void *arg)
     line_dialog_notify(arg);
 }
 
-static void line_dialog_retry_later(struct line_dialog *d, const struct sipmsg *response)
+static void line_dialog_retry_later(struct line_dialog *d, const struct sip_msg *response)
 {
     struct loop *loop = d->notifier->context->loop;
-    const uint32_t asked_s = sip_text_seconds(sipmsg_header(response, "Retry-After"), 0);
+    const uint32_t asked_s = sip_text_seconds(sip_msg_header(response, "Retry-After"), 0);
     const uint64_t wait_s = asked_s < LINE_RETRY_AFTER_MAX_S ? asked_s : LINE_RETRY_AFTER_MAX_S;
 
     d->retry = (struct wheel_timer){.expired = line_dialog_retry, .arg = d};
@@ -138,7 +138,7 @@ static void line_dialog_notify(struct line_dialog *d)
                                                       .count = d->calls->dialog_count});
     else
         phone_document_pidf(&body, span_text(d->local_uri), d->flags, d->calls);
-    const struct sip_client_request request = {.method = SIPMSG_NOTIFY,
+    const struct sip_client_request request = {.method = SIP_MSG_NOTIFY,
                                                .uri = span_text(d->contact),
                                                .from = span_text(d->local_uri),
                                                .to = span_text(d->remote_uri),
@@ -251,19 +251,19 @@ static char *line_dialog_text(struct span text)
 }
 
 /* NULL if the subscriber accepts none of the event package's media types. */
-static const char *line_notifier_type(const struct sipmsg *message)
+static const char *line_notifier_type(const struct sip_msg *message)
 {
-    const bool is_any = span_is_none(sipmsg_header(message, "Accept"));
+    const bool is_any = span_is_none(sip_msg_header(message, "Accept"));
 
     if (sip_text_is(message->event, "dialog"))
-        return is_any || sipmsg_accepts(message, DIALOG_INFO_TYPE) ? DIALOG_INFO_TYPE : NULL;
-    if (is_any || sipmsg_accepts(message, PIDF_TYPE))
+        return is_any || sip_msg_accepts(message, DIALOG_INFO_TYPE) ? DIALOG_INFO_TYPE : NULL;
+    if (is_any || sip_msg_accepts(message, PIDF_TYPE))
         return PIDF_TYPE;
-    return sipmsg_accepts(message, PIDF_CPIM_TYPE) ? PIDF_CPIM_TYPE : NULL;
+    return sip_msg_accepts(message, PIDF_CPIM_TYPE) ? PIDF_CPIM_TYPE : NULL;
 }
 
 static struct line_dialog *line_dialog_new(struct line_notifier *n,
-                                           const struct sipmsg *message, const char *type,
+                                           const struct sip_msg *message, const char *type,
                                            const struct phone_state_target *target)
 {
     struct line_dialog *d = mem_zeroed(1, sizeof(*d));
@@ -284,7 +284,7 @@ static struct line_dialog *line_dialog_new(struct line_notifier *n,
         .route = line_dialog_text(message->record_route),
         .event = strbuf_steal(&event),
         .type = type,
-        .is_central = sipmsg_header(message, PHONE_STATE_SCOPE_HEADER).size > 0,
+        .is_central = sip_msg_header(message, PHONE_STATE_SCOPE_HEADER).size > 0,
         .flags = line_notifier_flags(replica_view(n->context->replica), target)};
     struct presence_state *calls =
         line_notifier_calls(replica_view(n->context->replica), target);
@@ -306,7 +306,7 @@ static struct line_dialog *line_dialog_new(struct line_notifier *n,
 static struct line_dialog *line_notifier_begin(struct line_notifier *n,
                                                struct sip_incoming *request)
 {
-    const struct sipmsg *message = request->message;
+    const struct sip_msg *message = request->message;
     const char *type = line_notifier_type(message);
     struct phone_state_target target = {0};
     struct span name;
@@ -333,7 +333,7 @@ static struct line_dialog *line_notifier_begin(struct line_notifier *n,
 static struct line_dialog *line_notifier_continue(struct line_notifier *n,
                                                   struct sip_incoming *request)
 {
-    const struct sipmsg *message = request->message;
+    const struct sip_msg *message = request->message;
     struct line_dialog *d = hashmap_find(&n->by_tag, message->to.tag);
 
     if (!d || d->end_reason || !span_is(message->call_id, d->call_id) ||
@@ -350,7 +350,7 @@ static void line_notifier_subscribe(struct sip_incoming *request, void *state)
 {
     CLEANUP(strbuf_done) struct strbuf headers = {0};
     struct line_notifier *n = state;
-    const struct sipmsg *message = request->message;
+    const struct sip_msg *message = request->message;
     struct line_dialog *d = message->to.tag.size > 0 ? line_notifier_continue(n, request)
                                                      : line_notifier_begin(n, request);
     if (!d)
@@ -402,8 +402,8 @@ static void line_notifier_close(void *state)
 }
 
 static const struct sip_context_route line_notifier_routes[] = {
-    {SIPMSG_SUBSCRIBE, "presence", NULL, SIP_ADMIT_TRUNK, line_notifier_subscribe},
-    {SIPMSG_SUBSCRIBE, "dialog", NULL, SIP_ADMIT_TRUNK, line_notifier_subscribe},
+    {SIP_MSG_SUBSCRIBE, "presence", NULL, SIP_ADMIT_TRUNK, line_notifier_subscribe},
+    {SIP_MSG_SUBSCRIBE, "dialog", NULL, SIP_ADMIT_TRUNK, line_notifier_subscribe},
     {0},
 };
 

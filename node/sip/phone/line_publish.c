@@ -138,7 +138,7 @@ static void line_change_merge(struct line_change *c, const Presenced__Admin__V1_
  * found. */
 static bool line_change_replace(struct line_change *c, const Presenced__Admin__V1__Line *line)
 {
-    const struct sipmsg *message = c->request->message;
+    const struct sip_msg *message = c->request->message;
     const struct phone_state_sources sources =
         phone_state_sources(c->view, line, &c->request->arena);
     const Presenced__Admin__V1__LineState *oldest = NULL;
@@ -220,7 +220,7 @@ static void line_commit_answered(struct proposal *proposal, void *owner)
 
 static void line_commit_begin(struct line_publisher *publisher, struct line_change *c)
 {
-    const struct sipmsg *message = c->request->message;
+    const struct sip_msg *message = c->request->message;
     struct line_commit *commit = mem_zeroed(1, sizeof(*commit));
     uint8_t random[LINE_PUBLISH_ETAG_BYTES];
 
@@ -248,7 +248,7 @@ static void line_commit_begin(struct line_publisher *publisher, struct line_chan
 static void line_publish_handle(struct sip_incoming *request, void *state)
 {
     CLEANUP(strbuf_done) struct strbuf owner = {0};
-    const struct sipmsg *message = request->message;
+    const struct sip_msg *message = request->message;
     const bool is_dialog = sip_text_is(message->event, "dialog");
     struct line_change c = {.request = request,
                             .view = replica_view(request->context->replica),
@@ -325,9 +325,9 @@ static void line_publish_close(void *state)
 }
 
 static const struct sip_context_route line_publish_routes[] = {
-    {SIPMSG_PUBLISH, "presence", PIDF_TYPE ", " PIDF_CPIM_TYPE, SIP_ADMIT_TRUNK,
+    {SIP_MSG_PUBLISH, "presence", PIDF_TYPE ", " PIDF_CPIM_TYPE, SIP_ADMIT_TRUNK,
      line_publish_handle},
-    {SIPMSG_PUBLISH, "dialog", DIALOG_INFO_TYPE, SIP_ADMIT_TRUNK, line_publish_handle},
+    {SIP_MSG_PUBLISH, "dialog", DIALOG_INFO_TYPE, SIP_ADMIT_TRUNK, line_publish_handle},
     {0},
 };
 

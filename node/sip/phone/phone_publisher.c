@@ -198,7 +198,7 @@ static void publisher_abandon_calls(struct phone_publisher *p)
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
-static void publisher_accepted(struct published_user *user, const struct sipmsg *response)
+static void publisher_accepted(struct published_user *user, const struct sip_msg *response)
 {
     const uint32_t asked = user->publisher->config.expires;
     const uint64_t granted =
@@ -224,10 +224,10 @@ static void publisher_accepted(struct published_user *user, const struct sipmsg 
 }
 
 /* The destination works, but it refuses this request. */
-static void publisher_refused(struct published_user *user, const struct sipmsg *response)
+static void publisher_refused(struct published_user *user, const struct sip_msg *response)
 {
     struct phone_publisher *p = user->publisher;
-    const uint32_t minimum = sip_text_seconds(sipmsg_header(response, "Min-Expires"), 0);
+    const uint32_t minimum = sip_text_seconds(sip_msg_header(response, "Min-Expires"), 0);
 
     if (response->status == 412 && user->etag) {
         if (published_user_has_etag(user)) {
@@ -252,7 +252,7 @@ static void publisher_failed(struct published_user *user,
                              const struct sip_client_result *result)
 {
     struct phone_publisher *p = user->publisher;
-    const struct sipmsg *response = result->response;
+    const struct sip_msg *response = result->response;
     char why[200];
 
     if (response)
@@ -310,7 +310,7 @@ static void publisher_send(struct phone_publisher *p, struct published_user *use
     if (!is_removal && (!has_etag || user->flags != user->accepted_flags ||
                         user->calls_version != user->accepted_calls_version))
         phone_document_pidf(&body, strbuf_span(&uri), user->flags, user->calls);
-    const struct sip_client_request request = {.method = SIPMSG_PUBLISH,
+    const struct sip_client_request request = {.method = SIP_MSG_PUBLISH,
                                                .uri = strbuf_span(&uri),
                                                .from = strbuf_span(&uri),
                                                .headers = strbuf_span(&headers),

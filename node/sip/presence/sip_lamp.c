@@ -11,7 +11,7 @@
 #include "replication/read/read_team.h"
 #include "replication/replica.h"
 
-enum sip_target_kind sip_lamp_find(struct sip_incoming *request, const struct sipmsg_uri *uri,
+enum sip_target_kind sip_lamp_find(struct sip_incoming *request, const struct sip_msg_uri *uri,
                                    struct span *ret_address, struct span *ret_line)
 {
     struct span number = SPAN_NONE;

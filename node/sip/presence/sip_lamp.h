@@ -12,7 +12,7 @@
 
 /* Like sip_target_find(), but the URI may also be a number; of a shared line it gives the first
  * user. ret_line: that number, else empty. */
-enum sip_target_kind sip_lamp_find(struct sip_incoming *request, const struct sipmsg_uri *uri,
+enum sip_target_kind sip_lamp_find(struct sip_incoming *request, const struct sip_msg_uri *uri,
                                    struct span *ret_address, struct span *ret_line);
 
 /* Whether the policy admits the subscriber without a roster entry. */

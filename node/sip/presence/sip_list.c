@@ -160,9 +160,9 @@ int sip_list_read(struct sip_incoming *request, struct span *ret_members)
         return -1;
     }
     for (size_t i = 0; i < lists.count; i++) {
-        struct sipmsg_uri uri;
+        struct sip_msg_uri uri;
         struct span address, line = SPAN("");
-        if (sipmsg_uri_parse(lists.entries[i].uri, &request->arena, &uri) < 0 ||
+        if (sip_msg_uri_parse(lists.entries[i].uri, &request->arena, &uri) < 0 ||
             (is_lamp ? sip_lamp_find(request, &uri, &address, &line) != SIP_TARGET_USER
                      : sip_target_find(request, &uri, &address) != SIP_TARGET_USER &&
                            !watcher_is_remote(request->context->hub, address)))

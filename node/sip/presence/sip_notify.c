@@ -69,7 +69,7 @@ static void notify_failed(struct sip_subscription *s, const struct sip_client_re
         return;
     }
     uint32_t wait_s = result->response
-                          ? sip_text_seconds(sipmsg_header(result->response, "Retry-After"), 0)
+                          ? sip_text_seconds(sip_msg_header(result->response, "Retry-After"), 0)
                           : 0;
     if (wait_s > NOTIFY_RETRY_AFTER_MAX_S)
         wait_s = NOTIFY_RETRY_AFTER_MAX_S;
@@ -85,12 +85,12 @@ static void notify_failed(struct sip_subscription *s, const struct sip_client_re
 }
 
 /* A watcher may change its rates in the response (RFC 6446, 4.1). */
-static void notify_read_rates(struct sip_subscription *s, const struct sipmsg *response)
+static void notify_read_rates(struct sip_subscription *s, const struct sip_msg *response)
 {
     struct sip_dialog before, after;
     sip_subscription_read(s, &before);
     after = before;
-    if (sip_dialog_read_rates(&after, sipmsg_header(response, "Event")) &&
+    if (sip_dialog_read_rates(&after, sip_msg_header(response, "Event")) &&
         (after.min_interval_ms != before.min_interval_ms ||
          after.max_interval_ms != before.max_interval_ms))
         sip_subscription_reserve(s, &after);
@@ -173,7 +173,7 @@ static void notify_send(struct sip_subscription *s, const struct sip_dialog *dia
         s->known_tag = tag;
         s->is_conditional = false;
     }
-    const struct sip_client_request request = {.method = SIPMSG_NOTIFY,
+    const struct sip_client_request request = {.method = SIP_MSG_NOTIFY,
                                                .uri = dialog->target,
                                                .from = dialog->local_uri,
                                                .to = dialog->remote_uri,

@@ -77,8 +77,8 @@ static bool sip_publish_is_from_cluster(struct sip_incoming *request)
 static bool sip_publish_find_user(struct publish_wait *wait)
 {
     struct sip_incoming *request = wait->request;
-    const struct sipmsg *m = request->message;
-    const struct sipmsg_uri *uri = m->uri.user.size ? &m->uri : &m->to.uri;
+    const struct sip_msg *m = request->message;
+    const struct sip_msg_uri *uri = m->uri.user.size ? &m->uri : &m->to.uri;
     struct span *user = &wait->change.user, number;
     enum sip_target_kind kind = sip_target_find_line(
         request, uri, request->is_gateway && wait->change.key.size, user, &number);
@@ -100,7 +100,7 @@ static bool sip_publish_find_user(struct publish_wait *wait)
     return false;
 }
 
-static bool sip_publish_is_relayed(const struct sipmsg *m)
+static bool sip_publish_is_relayed(const struct sip_msg *m)
 {
     size_t count = 0;
     for (size_t i = 0; i < m->header_count; i++)
@@ -125,11 +125,11 @@ static bool sip_publish_is_client(const struct publish_wait *wait)
  * name another user. */
 static bool sip_publish_is_own(struct sip_incoming *request, struct span entity)
 {
-    struct sipmsg_uri uri;
+    struct sip_msg_uri uri;
     struct span user;
     return request->admitted == SIP_ADMIT_TRUNK ||
            span_equal(entity, request->message->from.uri.text) ||
-           sipmsg_uri_parse(entity, &request->arena, &uri) < 0 ||
+           sip_msg_uri_parse(entity, &request->arena, &uri) < 0 ||
            sip_target_find(request, &uri, &user) == SIP_TARGET_INVALID ||
            span_equal(user, request->sender);
 }
@@ -179,14 +179,14 @@ static void sip_publish_handle(struct sip_incoming *request, void *state)
 {
     CLEANUP(strbuf_done) struct strbuf source = {0};
     const struct sip_context *context = state;
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     const bool is_dialog = span_is(m->event, "dialog");
     const bool is_trunk = request->admitted == SIP_ADMIT_TRUNK;
     struct publish_wait *wait = arena_zeroed(&request->arena, sizeof(*wait));
     struct publication_request *change = &wait->change;
     wait->request = request;
     change->etag = m->if_match;
-    if (is_trunk && sipmsg_header(m, PHONE_STATE_SCOPE_HEADER).size)
+    if (is_trunk && sip_msg_header(m, PHONE_STATE_SCOPE_HEADER).size)
         change->key = request->trunk;
     if (!sip_publish_find_user(wait))
         return;
@@ -256,9 +256,9 @@ static void *sip_publish_open(struct sip_context *context)
 }
 
 static const struct sip_context_route sip_publish_routes[] = {
-    {SIPMSG_PUBLISH, "presence", PIDF_TYPE ", " PIDF_CPIM_TYPE,
+    {SIP_MSG_PUBLISH, "presence", PIDF_TYPE ", " PIDF_CPIM_TYPE,
      SIP_ADMIT_USER | SIP_ADMIT_TRUNK, sip_publish_handle},
-    {SIPMSG_PUBLISH, "dialog", DIALOG_INFO_TYPE, SIP_ADMIT_USER | SIP_ADMIT_TRUNK,
+    {SIP_MSG_PUBLISH, "dialog", DIALOG_INFO_TYPE, SIP_ADMIT_USER | SIP_ADMIT_TRUNK,
      sip_publish_handle},
     {.handle = NULL},
 };

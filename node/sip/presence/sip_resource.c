@@ -20,7 +20,7 @@ static bool resource_refuse(struct sip_incoming *request, unsigned status, const
 
 static bool resource_is_own_roster(struct sip_incoming *request)
 {
-    struct sipmsg_uri uri = request->message->uri;
+    struct sip_msg_uri uri = request->message->uri;
     struct span owner;
     const size_t size = strlen(RESOURCE_LIST_SUFFIX);
     if (uri.user.size <= size ||
@@ -34,11 +34,11 @@ static bool resource_is_own_roster(struct sip_incoming *request)
 /* Sets package and presentity. */
 static bool resource_find(struct sip_incoming *request, struct sip_dialog *dialog)
 {
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     const bool is_presence = span_is(m->event, "presence");
     const struct span own = request->is_sender_foreign ? SPAN_NONE : request->sender;
     const bool is_lamp = span_is(m->event, "dialog");
-    const struct sipmsg_uri *uri = m->uri.user.size ? &m->uri : &m->to.uri;
+    const struct sip_msg_uri *uri = m->uri.user.size ? &m->uri : &m->to.uri;
     if (m->body.size > 0) {
         dialog->package = is_lamp ? SIP_DIALOG_LAMP_LIST : SIP_DIALOG_LIST;
         dialog->presentity = own;
@@ -67,9 +67,9 @@ static bool resource_find(struct sip_incoming *request, struct sip_dialog *dialo
 }
 
 /* Applications that are built on its library name that in User-Agent. */
-static bool resource_is_linphone(const struct sipmsg *m)
+static bool resource_is_linphone(const struct sip_msg *m)
 {
-    const struct span agent = sipmsg_header(m, "User-Agent");
+    const struct span agent = sip_msg_header(m, "User-Agent");
     for (size_t i = 0; i < agent.size; i++)
         if (sip_text_is(span_first(span_from(agent, i), strlen("linphone")), "linphone"))
             return true;
@@ -78,13 +78,13 @@ static bool resource_is_linphone(const struct sipmsg *m)
 
 static bool resource_choose_format(struct sip_incoming *request, struct sip_dialog *dialog)
 {
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     const bool is_list = sip_package_of(dialog->package)->is_list;
     const char *type = PIDF_TYPE;
     struct sip_incoming_response refusal = {
         .status = 406, .headers = SPAN("Accept: " PIDF_TYPE ", " PIDF_CPIM_TYPE "\r\n")};
-    if (is_list && !sipmsg_has_item(m, "Supported", "eventlist") &&
-        !sipmsg_has_item(m, "Require", "eventlist")) {
+    if (is_list && !sip_msg_has_item(m, "Supported", "eventlist") &&
+        !sip_msg_has_item(m, "Require", "eventlist")) {
         sip_incoming_reply(request,
                            &(struct sip_incoming_response){
                                .status = 421, .headers = SPAN("Require: eventlist\r\n")});
@@ -96,7 +96,7 @@ static bool resource_choose_format(struct sip_incoming *request, struct sip_dial
     } else if (dialog->package == SIP_DIALOG_WINFO) {
         type = WATCHERINFO_TYPE;
         refusal.headers = SPAN("Accept: " WATCHERINFO_TYPE "\r\n");
-    } else if (!sipmsg_accepts(m, PIDF_TYPE) && sipmsg_accepts(m, PIDF_CPIM_TYPE)) {
+    } else if (!sip_msg_accepts(m, PIDF_TYPE) && sip_msg_accepts(m, PIDF_CPIM_TYPE)) {
         type = PIDF_CPIM_TYPE;
         dialog->flags |= SIP_DIALOG_CPIM | SIP_DIALOG_CISCO;
     }
@@ -104,7 +104,7 @@ static bool resource_choose_format(struct sip_incoming *request, struct sip_dial
         dialog->flags |= SIP_DIALOG_LINPHONE;
     if (request->is_gateway)
         dialog->flags |= SIP_DIALOG_CISCO;
-    if (!sipmsg_header(m, "Accept").ptr || sipmsg_accepts(m, type) || is_list)
+    if (!sip_msg_header(m, "Accept").ptr || sip_msg_accepts(m, type) || is_list)
         return true;
     sip_incoming_reply(request, &refusal);
     return false;

@@ -59,21 +59,21 @@ static void subscribe_stored(struct record_table_wait *wait)
  * request is refused. */
 static bool subscribe_read(struct subscribe_job *job, struct sip_dialog *dialog)
 {
-    const struct sipmsg *m = job->request->message;
-    const struct sipmsg_uri *contact = m->contact_count == 1 ? &m->contacts[0].uri : NULL;
-    if (contact && (contact->scheme == SIPMSG_SIP || contact->scheme == SIPMSG_SIPS)) {
+    const struct sip_msg *m = job->request->message;
+    const struct sip_msg_uri *contact = m->contact_count == 1 ? &m->contacts[0].uri : NULL;
+    if (contact && (contact->scheme == SIP_MSG_SIP || contact->scheme == SIP_MSG_SIPS)) {
         dialog->target = contact->text;
     } else if (m->contact_count > 0 || !m->to.tag.ptr) {
         sip_incoming_reply_status(job->request, 400, "SUBSCRIBE needs one sip or sips Contact");
         return false;
     }
-    if (!sip_dialog_read_rates(dialog, sipmsg_header(m, "Event"))) {
+    if (!sip_dialog_read_rates(dialog, sip_msg_header(m, "Event"))) {
         sip_incoming_reply_status(job->request, 400, "Bad max-rate or min-rate");
         return false;
     }
     dialog->flags &=
         ~(uint32_t)(SIP_DIALOG_QUENCHED | SIP_DIALOG_ON_TRIAL | SIP_DIALOG_HANDOVER);
-    if (span_is(sipmsg_header(m, "Suppress-If-Match"), "*"))
+    if (span_is(sip_msg_header(m, "Suppress-If-Match"), "*"))
         dialog->flags |= SIP_DIALOG_QUENCHED;
     dialog->remote_cseq = m->cseq;
     dialog->flow = job->request->source;
@@ -84,9 +84,9 @@ static bool subscribe_read(struct subscribe_job *job, struct sip_dialog *dialog)
 static void subscribe_apply(struct subscribe_job *job, struct sip_subscription *s,
                             struct sip_dialog *dialog, bool is_takeover)
 {
-    const struct sipmsg *m = job->request->message;
+    const struct sip_msg *m = job->request->message;
     const bool is_current =
-        sip_notify_set_condition(s, dialog, sipmsg_header(m, "Suppress-If-Match"));
+        sip_notify_set_condition(s, dialog, sip_msg_header(m, "Suppress-If-Match"));
     job->status = is_current && m->to.tag.ptr ? 204 : 200;
     job->subscription = s;
     job->wait.done = subscribe_stored;
@@ -109,7 +109,7 @@ static void subscribe_apply(struct subscribe_job *job, struct sip_subscription *
 
 static void subscribe_create(struct subscribe_job *job)
 {
-    const struct sipmsg *m = job->request->message;
+    const struct sip_msg *m = job->request->message;
     char tag[SIP_RANDOM_TAG_SIZE];
     struct sip_dialog dialog = {.call_id = m->call_id,
                                 .remote_tag = m->from.tag,
@@ -136,7 +136,7 @@ static void subscribe_create(struct subscribe_job *job)
 static unsigned subscribe_judge(const struct sip_incoming *request,
                                 const struct sip_dialog *dialog, const char **ret_why)
 {
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     const struct sip_package *package = sip_package_of(dialog->package);
     const bool is_same_sender = dialog->flags & SIP_DIALOG_FROM_TRUNK
                                     ? request->admitted == SIP_ADMIT_TRUNK
@@ -257,9 +257,9 @@ static void subscribe_release(void *state)
 enum { SUBSCRIBE_ADMIT = SIP_ADMIT_USER | SIP_ADMIT_TRUNK };
 
 static const struct sip_context_route subscribe_routes[] = {
-    {SIPMSG_SUBSCRIBE, "presence", RESOURCE_LISTS_TYPE, SUBSCRIBE_ADMIT, subscribe_handle},
-    {SIPMSG_SUBSCRIBE, "presence.winfo", "", SUBSCRIBE_ADMIT, subscribe_handle},
-    {SIPMSG_SUBSCRIBE, "dialog", RESOURCE_LISTS_TYPE, SUBSCRIBE_ADMIT, subscribe_handle},
+    {SIP_MSG_SUBSCRIBE, "presence", RESOURCE_LISTS_TYPE, SUBSCRIBE_ADMIT, subscribe_handle},
+    {SIP_MSG_SUBSCRIBE, "presence.winfo", "", SUBSCRIBE_ADMIT, subscribe_handle},
+    {SIP_MSG_SUBSCRIBE, "dialog", RESOURCE_LISTS_TYPE, SUBSCRIBE_ADMIT, subscribe_handle},
     {.handle = NULL},
 };
 

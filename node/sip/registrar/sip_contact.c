@@ -20,12 +20,12 @@ static bool contact_is_private(struct span host)
     return false;
 }
 
-static bool contact_names(struct sip_incoming *request, const struct sipmsg_contact *contact,
+static bool contact_names(struct sip_incoming *request, const struct sip_msg_contact *contact,
                           const struct sip_bindings_value *binding)
 {
-    struct sipmsg_uri uri;
+    struct sip_msg_uri uri;
     if (sip_text_param(binding->params, "+sip.instance").size ||
-        sipmsg_uri_parse(binding->contact, &request->arena, &uri) < 0 ||
+        sip_msg_uri_parse(binding->contact, &request->arena, &uri) < 0 ||
         !sip_address_is_equivalent(&uri, &contact->uri))
         return false;
     return binding->is_from_trunk || span_equal(binding->call_id, request->message->call_id) ||
@@ -34,7 +34,7 @@ static bool contact_names(struct sip_incoming *request, const struct sipmsg_cont
 }
 
 void sip_contact_id(struct sip_incoming *request, struct span user,
-                    const struct sipmsg_contact *contact, char ret_id[SIP_CONTACT_ID_SIZE])
+                    const struct sip_msg_contact *contact, char ret_id[SIP_CONTACT_ID_SIZE])
 {
     char hex[SIP_DIGEST_HEX_MAX];
     const struct sip_registrar *registrar = request->context->registrar;

@@ -12,4 +12,4 @@ enum { SIP_CONTACT_ID_SIZE = 16 };
 
 /* The ID of the user's binding for the contact, or of a new one. */
 void sip_contact_id(struct sip_incoming *request, struct span user,
-                    const struct sipmsg_contact *contact, char ret_id[SIP_CONTACT_ID_SIZE]);
+                    const struct sip_msg_contact *contact, char ret_id[SIP_CONTACT_ID_SIZE]);

@@ -15,7 +15,7 @@ static uint64_t device_hash(uint64_t hash, struct span bytes)
 
 uint64_t sip_device_of(const struct sip_incoming *request, bool *ret_is_direct)
 {
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     struct span last = SPAN_NONE;
     size_t count = 0;
     uint64_t hash = 0xcbf29ce484222325U;

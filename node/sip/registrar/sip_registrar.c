@@ -22,8 +22,8 @@ struct registration {
     struct sip_registrar *registrar;
     struct sip_incoming *request;
     struct span user;
-    char ids[SIPMSG_CONTACTS_MAX][SIP_CONTACT_ID_SIZE];
-    uint32_t lifetimes_s[SIPMSG_CONTACTS_MAX];
+    char ids[SIP_MSG_CONTACTS_MAX][SIP_CONTACT_ID_SIZE];
+    uint32_t lifetimes_s[SIP_MSG_CONTACTS_MAX];
 };
 
 static struct record *registrar_record(const struct registration *r, size_t contact)
@@ -37,7 +37,7 @@ static void registrar_stored(struct record_table_wait *wait)
     CLEANUP(strbuf_done) struct strbuf headers = {0};
     /* A copy, which outlives the reply. */
     const struct registration r = *CONTAINER_OF(wait, struct registration, wait);
-    const struct sipmsg *m = r.request->message;
+    const struct sip_msg *m = r.request->message;
     const size_t contact_count = m->contact_count;
     if (!r.registrar->table) {
         sip_incoming_reply_status(r.request, 503, "This node is stopping");
@@ -52,7 +52,7 @@ static void registrar_stored(struct record_table_wait *wait)
         strbuf_printf(&headers, "Contact: <%.*s>%.*s;expires=%u\r\n", SPAN_ARG(value.contact),
                       SPAN_ARG(value.params), (unsigned)((left_ms + 999) / 1000));
     }
-    if (m->path.size > 0 && sipmsg_has_item(m, "Supported", "path"))
+    if (m->path.size > 0 && sip_msg_has_item(m, "Supported", "path"))
         strbuf_printf(&headers, "Path: %.*s\r\n", SPAN_ARG(m->path));
     sip_flow_add_outbound(r.request, &headers);
     sip_incoming_reply(r.request, &(struct sip_incoming_response){
@@ -69,7 +69,7 @@ static void registrar_stored(struct record_table_wait *wait)
 /* An equal CSeq is a retransmission that another node may have answered. */
 static bool registrar_is_out_of_order(const struct registration *r)
 {
-    const struct sipmsg *m = r->request->message;
+    const struct sip_msg *m = r->request->message;
     for (const struct sip_bindings_entry *e = sip_bindings_of(r->registrar, r->user); e;
          e = e->next) {
         const struct sip_bindings_value value = sip_bindings_read(e->record);
@@ -102,7 +102,7 @@ static void registrar_trim(const struct registration *r, size_t max)
  * one with its Call-ID. Zero if there is none. */
 static struct sip_bindings_value registrar_find_former(const struct registration *r)
 {
-    const struct sipmsg *m = r->request->message;
+    const struct sip_msg *m = r->request->message;
     struct sip_bindings_value former = {.cseq = 0};
     for (size_t i = 0; i < m->contact_count; i++)
         if (r->lifetimes_s[i] > 0 && registrar_record(r, i))
@@ -128,7 +128,7 @@ static bool registrar_is_kept(const struct registration *r, size_t contact)
 
 static void registrar_apply(const struct registration *r)
 {
-    const struct sipmsg *m = r->request->message;
+    const struct sip_msg *m = r->request->message;
     const struct sip_bindings_value former = registrar_find_former(r);
     const bool is_moved = memcmp(&former.flow, &r->request->source, sizeof(former.flow)) != 0;
     bool is_direct = false;
@@ -139,9 +139,9 @@ static void registrar_apply(const struct registration *r)
         .is_direct = is_direct,
         .former_flow = is_moved ? former.flow : former.former_flow,
         .is_continued = span_equal(former.call_id, m->call_id),
-        .accepts_cpim = sipmsg_has_item(m, "Accept", "message/cpim"),
+        .accepts_cpim = sip_msg_has_item(m, "Accept", "message/cpim"),
         .path = m->path,
-        .user_agent = utf8_cut(sipmsg_header(m, "User-Agent"), REGISTRAR_AGENT_MAX),
+        .user_agent = utf8_cut(sip_msg_header(m, "User-Agent"), REGISTRAR_AGENT_MAX),
         .call_id = m->call_id,
         .cseq = m->cseq,
         .is_from_trunk = r->request->admitted == SIP_ADMIT_TRUNK,
@@ -169,7 +169,7 @@ static void registrar_apply(const struct registration *r)
 /* Sets *ret_why and returns a status if the request is refused, else 0. */
 static unsigned registrar_judge(struct registration *r, const char **ret_why)
 {
-    const struct sipmsg *m = r->request->message;
+    const struct sip_msg *m = r->request->message;
     const enum sip_target_kind kind = sip_target_find(r->request, &m->to.uri, &r->user);
     *ret_why = "A user may not register for another";
     if (r->request->admitted == SIP_ADMIT_USER && !span_equal(r->user, r->request->sender))
@@ -182,7 +182,8 @@ static unsigned registrar_judge(struct registration *r, const char **ret_why)
         return 400;
     *ret_why = "A contact must be a sip or sips URI";
     for (size_t i = 0; i < m->contact_count; i++) {
-        if (m->contacts[i].uri.scheme != SIPMSG_SIP && m->contacts[i].uri.scheme != SIPMSG_SIPS)
+        if (m->contacts[i].uri.scheme != SIP_MSG_SIP &&
+            m->contacts[i].uri.scheme != SIP_MSG_SIPS)
             return 400;
         sip_contact_id(r->request, r->user, &m->contacts[i], r->ids[i]);
     }
@@ -279,7 +280,7 @@ static void registrar_close(void *state)
 }
 
 static const struct sip_context_route registrar_routes[] = {
-    {SIPMSG_REGISTER, NULL, NULL, SIP_ADMIT_USER | SIP_ADMIT_TRUNK, registrar_register},
+    {SIP_MSG_REGISTER, NULL, NULL, SIP_ADMIT_USER | SIP_ADMIT_TRUNK, registrar_register},
     {.handle = NULL},
 };
 

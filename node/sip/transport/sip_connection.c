@@ -245,7 +245,7 @@ static void connection_start(struct sip_connection *c, int fd)
     else if (c->hop.transport == SIP_HOP_WSS) /* a browser would prompt for a certificate */
         SSL_set_verify(bytestream_tls(c->stream), SSL_VERIFY_NONE, NULL);
     else
-        tlspem_ask_any_certificate(bytestream_tls(c->stream));
+        tls_pem_ask_any_certificate(bytestream_tls(c->stream));
 }
 
 /* NULL at the limit. */

@@ -65,7 +65,7 @@ bool sip_flow_report(struct sip_transport *transport, const struct sip_hop *hop,
     }
 }
 
-bool sip_flow_is_behind_nat(const struct sipmsg *request, const struct sip_hop *source)
+bool sip_flow_is_behind_nat(const struct sip_msg *request, const struct sip_hop *source)
 {
     const bool is_port_changed = source->transport == SIP_HOP_UDP && request->via.port &&
                                  request->via.port != source->port;
@@ -75,7 +75,7 @@ bool sip_flow_is_behind_nat(const struct sipmsg *request, const struct sip_hop *
             sip_hop_is_other_address(source, request->contacts[0].uri.host));
 }
 
-static size_t flow_via_count(const struct sipmsg *m)
+static size_t flow_via_count(const struct sip_msg *m)
 {
     size_t count = 0;
     for (size_t i = 0; i < m->header_count; i++) {
@@ -88,10 +88,10 @@ static size_t flow_via_count(const struct sipmsg *m)
 
 void sip_flow_add_outbound(const struct sip_incoming *request, struct strbuf *headers)
 {
-    const struct sipmsg *m = request->message;
+    const struct sip_msg *m = request->message;
     if (m->contact_count != 1 || !sip_text_param(m->contacts[0].params, "reg-id").size ||
         !sip_text_param(m->contacts[0].params, "+sip.instance").size ||
-        !sipmsg_has_item(m, "Supported", "outbound"))
+        !sip_msg_has_item(m, "Supported", "outbound"))
         return;
     const struct span edge = span_first(m->path, span_index(m->path, '>'));
     if (flow_via_count(m) == 1 ||

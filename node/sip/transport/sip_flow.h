@@ -33,7 +33,7 @@ void sip_flow_unwatch(struct sip_flow_watch *watch);
 bool sip_flow_report(struct sip_transport *transport, const struct sip_hop *hop, bool is_alive);
 
 /* Whether Via or Contact shows that the source address of the request was translated. */
-bool sip_flow_is_behind_nat(const struct sipmsg *request, const struct sip_hop *source);
+bool sip_flow_is_behind_nat(const struct sip_msg *request, const struct sip_hop *source);
 
 /* Appends "Require: outbound" for the 200 to a REGISTER, if RFC 5626, 6 asks for it. */
 void sip_flow_add_outbound(const struct sip_incoming *request, struct strbuf *headers);

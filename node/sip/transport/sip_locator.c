@@ -57,13 +57,13 @@ struct sip_locator {
     struct locator_entry overflow; /* answers at once, with no hop */
 };
 
-bool sip_locator_read(const struct sipmsg_uri *uri, bool is_secure, struct sip_hop *ret_hop)
+bool sip_locator_read(const struct sip_msg_uri *uri, bool is_secure, struct sip_hop *ret_hop)
 {
     const struct span transport = sip_text_param(uri->params, "transport");
     *ret_hop =
         (struct sip_hop){.transport = sip_text_is(transport, "tcp") ? SIP_HOP_TCP : SIP_HOP_UDP,
                          .port = LOCATOR_PORT};
-    if (is_secure || uri->scheme == SIPMSG_SIPS || sip_text_is(transport, "tls"))
+    if (is_secure || uri->scheme == SIP_MSG_SIPS || sip_text_is(transport, "tls"))
         *ret_hop = (struct sip_hop){.transport = SIP_HOP_TLS, .port = LOCATOR_TLS_PORT};
     if (uri->port)
         ret_hop->port = uri->port;
@@ -199,7 +199,7 @@ static struct locator_entry *locator_start(struct sip_locator *locator,
 }
 
 struct sip_locator_query *sip_locator_find(struct sip_locator *locator,
-                                           const struct sipmsg_uri *uri, bool is_secure,
+                                           const struct sip_msg_uri *uri, bool is_secure,
                                            sip_locator_done_fn done, void *arg)
 {
     struct locator_request question = {.has_port = uri->port != 0};

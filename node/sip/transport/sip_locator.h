@@ -19,11 +19,11 @@ void sip_locator_free(struct sip_locator *locator); /* after all queries are can
 
 /* Sets transport and port from the URI or their defaults. Returns whether the host is an IP
  * address, which is then set too. is_secure: TLS is required. */
-bool sip_locator_read(const struct sipmsg_uri *uri, bool is_secure, struct sip_hop *ret_hop);
+bool sip_locator_read(const struct sip_msg_uri *uri, bool is_secure, struct sip_hop *ret_hop);
 
 /* For a host name. done is called once and asynchronously, unless the query is cancelled. */
 struct sip_locator_query *sip_locator_find(struct sip_locator *locator,
-                                           const struct sipmsg_uri *uri, bool is_secure,
+                                           const struct sip_msg_uri *uri, bool is_secure,
                                            sip_locator_done_fn done, void *arg);
 
 /* NULL is allowed. */

@@ -122,12 +122,12 @@ int sip_transport_open(struct sip_context *context, const struct sip_transport_e
 {
     const struct node_config *node = context->node;
     struct sip_transport *t = mem_zeroed(1, sizeof(*t));
-    const struct tlsctx_config client = {.cert_file = node->tls.cert,
-                                         .key_file = node->tls.key,
-                                         .session_id_context = "sip",
-                                         .side = TLSCTX_CLIENT};
-    struct tlsctx_config server = client;
-    server.side = TLSCTX_SERVER;
+    const struct tls_context_config client = {.cert_file = node->tls.cert,
+                                              .key_file = node->tls.key,
+                                              .session_id_context = "sip",
+                                              .side = TLS_CONTEXT_CLIENT};
+    struct tls_context_config server = client;
+    server.side = TLS_CONTEXT_SERVER;
     server.sni_directory = node->tls.sni_dir;
     server.client_ca_file = node->tls.client_ca[0] ? node->tls.client_ca : NULL;
     *ret_transport = t;
@@ -141,9 +141,9 @@ int sip_transport_open(struct sip_context *context, const struct sip_transport_e
         metric_gauge("sip_connections", "SIP connections over TCP, TLS and WebSocket.");
     t->refused_connections = metric_counter("sip_connections_refused_total",
                                             "SIP connections refused at a connection limit.");
-    int rc = tlsctx_new(&server, &t->server_tls, why);
+    int rc = tls_context_new(&server, &t->server_tls, why);
     if (rc == 0)
-        rc = tlsctx_new(&client, &t->client_tls, why);
+        rc = tls_context_new(&client, &t->client_tls, why);
     for (int over = 0; over < SIP_HOP_TRANSPORTS && rc == 0; over++)
         rc = transport_listen(t, (enum sip_hop_transport)over, warning, why);
     return rc;
@@ -170,8 +170,8 @@ void sip_transport_free(struct sip_transport *transport)
     hashmap_done(&transport->addresses);
     hashmap_done(&transport->flows);
     phone_admission_free(transport->admission);
-    tlsctx_free(transport->server_tls);
-    tlsctx_free(transport->client_tls);
+    tls_context_free(transport->server_tls);
+    tls_context_free(transport->client_tls);
     free(transport);
 }
 

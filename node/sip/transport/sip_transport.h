@@ -3,7 +3,7 @@
  * WebSocket (RFC 7118) on a third, because browsers refuse the other two. */
 #pragma once
 
-#include "base/net/tlsctx.h"
+#include "base/net/tls_context.h"
 #include "base/util/hashmap.h"
 #include "node/sip/core/sip_context.h"
 #include "node/sip/transport/sip_hop.h"
@@ -20,8 +20,8 @@ struct sip_transport_events {
 struct sip_transport {
     struct sip_context *context;
     struct sip_transport_events events;
-    struct tlsctx *server_tls, *client_tls; /* any thread may reload them */
-    struct phone_admission *admission;      /* also for sip_admission */
+    struct tls_context *server_tls, *client_tls; /* any thread may reload them */
+    struct phone_admission *admission;           /* also for sip_admission */
     struct datagram *udp;
     struct listener *listeners[SIP_HOP_TRANSPORTS];
     struct strbuf sent_by[SIP_HOP_TRANSPORTS]; /* our "address:port" */

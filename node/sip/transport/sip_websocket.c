@@ -6,7 +6,7 @@
 #include "base/util/utf8.h"
 #include "proto/http/http1.h"
 #include "proto/http/websocket.h"
-#include "proto/sip/sipmsg.h"
+#include "proto/sip/sip_msg.h"
 
 struct sip_websocket {
     struct http1 *http; /* NULL after the handshake */
@@ -20,21 +20,21 @@ static void sip_websocket_requested(struct http_exchange *x, void *arg)
     struct sip_websocket *w = arg;
     const int status = websocket_greet(&x->request, "sip", &accept);
     if (status) {
-        const struct httpmsg_field version = {SPAN("sec-websocket-version"), SPAN("13")};
+        const struct http_msg_field version = {SPAN("sec-websocket-version"), SPAN("13")};
         w->is_refused = true;
-        httpmsg_head(x, status, &version, 1);
-        httpmsg_body(
+        http_msg_head(x, status, &version, 1);
+        http_msg_body(
             x, SPAN("This port requires a WebSocket with the sip subprotocol (RFC 7118).\n"));
     } else {
-        const struct httpmsg_field fields[] = {
+        const struct http_msg_field fields[] = {
             {SPAN("upgrade"), SPAN("websocket")},
             {SPAN("connection"), SPAN("upgrade")},
             {SPAN("sec-websocket-accept"), strbuf_span(&accept)},
             {SPAN("sec-websocket-protocol"), SPAN("sip")},
         };
-        httpmsg_head(x, 101, fields, sizeof(fields) / sizeof(fields[0]));
+        http_msg_head(x, 101, fields, sizeof(fields) / sizeof(fields[0]));
     }
-    httpmsg_end(x, NULL, 0);
+    http_msg_end(x, NULL, 0);
 }
 
 /* Each request is answered at once, so none is cancelled and no output comes later. */
@@ -52,12 +52,12 @@ static void sip_websocket_wrote(void *arg)
 struct sip_websocket *sip_websocket_new(void)
 {
     struct sip_websocket *w = mem_zeroed(1, sizeof(*w));
-    const struct httpmsg_events events = {.requested = sip_websocket_requested,
-                                          .cancelled = sip_websocket_cancelled,
-                                          .wrote = sip_websocket_wrote,
-                                          .arg = w};
+    const struct http_msg_events events = {.requested = sip_websocket_requested,
+                                           .cancelled = sip_websocket_cancelled,
+                                           .wrote = sip_websocket_wrote,
+                                           .arg = w};
     w->http = http1_new(0, &events);
-    w->frames = (struct websocket){.message_max = SIPMSG_SIZE_MAX, .accepts_binary = true};
+    w->frames = (struct websocket){.message_max = SIP_MSG_SIZE_MAX, .accepts_binary = true};
     return w;
 }
 

@@ -78,7 +78,7 @@ static void axl_authenticated(const struct auth_result *result, void *arg)
     if (result->verdict != AUTH_ACCEPTED) {
         const int status = (int)auth_service_http_status(result->verdict);
         /* A request without credentials only asks for the challenge. */
-        if (status == 401 && httpmsg_find(&request->message, "authorization").size > 0)
+        if (status == 401 && http_msg_find(&request->message, "authorization").size > 0)
             call->audited_operation = "AXL/login";
         if (status == 401)
             httpd_add_header(request, "www-authenticate",
@@ -115,7 +115,7 @@ static void axl_handle(struct httpd_request *request)
                                        .defers_success = true};
     call->sql_pool = service->sql_pool;
     (void)auth_service_check_header(service->context->auth, &check,
-                                    httpmsg_find(&request->message, "authorization"),
+                                    http_msg_find(&request->message, "authorization"),
                                     axl_authenticated, call);
 }
 

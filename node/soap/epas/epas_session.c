@@ -134,7 +134,7 @@ static void session_read_secret(struct epas_call *call, struct auth_request *req
     const char *type = epas_call_attribute(call, call->envelope.operation, "auth-type");
     const struct span trimmed = span_text(epas_call_text(call, password));
     const struct http_params_authorization header = http_params_authorization_parse(
-        httpmsg_find(&call->http->message, "authorization"), call->arena);
+        http_msg_find(&call->http->message, "authorization"), call->arena);
     /* "eyJ" is how every base64url-encoded JSON header begins. */
     const bool is_token =
         type[0] ? strcmp(type, "USERNAME_PASSWORD") != 0

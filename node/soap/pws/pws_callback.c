@@ -8,7 +8,7 @@
 #include "base/util/backoff.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
-#include "cluster/services/http/webclient.h"
+#include "cluster/services/http/http_client.h"
 
 enum {
     PWS_CALLBACK_CONNECTIONS = 8, /* per endpoint; only one while it is failing */
@@ -28,7 +28,7 @@ struct pws_delivery {
     uint64_t started_us;
 };
 
-static void pws_callback_delivered(const struct webclient_response *response, void *arg);
+static void pws_callback_delivered(const struct http_client_response *response, void *arg);
 
 bool pws_callback_is_notifier(const struct pws_entry *subscription)
 {
@@ -67,7 +67,7 @@ static void pws_callback_send(struct pws_entry *endpoint, struct pws_entry *s)
         .started_us = monoclock_us()};
     strbuf_printf(&url, "%s%cid=%u&eventType=PRESENCE_NOTIFICATION", endpoint->value->url,
                   strchr(endpoint->value->url, '?') ? '&' : '?', s->id);
-    const struct webclient_request request = {
+    const struct http_client_request request = {
         .url = url.data,
         .ca_file = settings->pws_callback_ca_file[0] ? settings->pws_callback_ca_file : NULL,
         .networks = settings->pws_callback_networks,
@@ -76,7 +76,7 @@ static void pws_callback_send(struct pws_entry *endpoint, struct pws_entry *s)
         .response_max = PWS_CALLBACK_RESPONSE_MAX};
     s->is_sending = s->is_announced = true;
     endpoint->sending_count++;
-    webclient_send(service->client, &request, pws_callback_delivered, d);
+    http_client_send(service->client, &request, pws_callback_delivered, d);
 }
 
 static void pws_callback_pump(struct pws_entry *endpoint)
@@ -143,7 +143,7 @@ static void pws_callback_back_off(struct pws_entry *e)
 
 /* Updates the endpoint's failure record, which every node can show. */
 static void pws_callback_report(const struct pws_entry *endpoint, bool is_accepted,
-                                const struct webclient_response *response)
+                                const struct http_client_response *response)
 {
     CLEANUP(strbuf_done) struct strbuf error = {0};
     Live__PwsRecord value = LIVE__PWS_RECORD__INIT;
@@ -156,7 +156,7 @@ static void pws_callback_report(const struct pws_entry *endpoint, bool is_accept
     }
     if (is_accepted)
         return;
-    if (response->outcome == WEBCLIENT_ANSWERED)
+    if (response->outcome == HTTP_CLIENT_ANSWERED)
         strbuf_printf(&error, "the endpoint answers HTTP %d", response->status);
     else
         strbuf_add_text(&error, response->error);
@@ -173,7 +173,7 @@ static void pws_callback_report(const struct pws_entry *endpoint, bool is_accept
                         PWS_CALLBACK_FAILURE_MS);
 }
 
-static void pws_callback_delivered(const struct webclient_response *response, void *arg)
+static void pws_callback_delivered(const struct http_client_response *response, void *arg)
 {
     struct pws_delivery *d = arg;
     struct pws_service *service = d->service;
@@ -191,7 +191,7 @@ static void pws_callback_delivered(const struct webclient_response *response, vo
     free(d->subscription_uid);
     free(d->endpoint_uid);
     free(d);
-    if (response->outcome == WEBCLIENT_CANCELLED)
+    if (response->outcome == HTTP_CLIENT_CANCELLED)
         return;
     metric_add(service->metrics.callbacks[!is_accepted], 1);
     if (endpoint) {

@@ -6,7 +6,7 @@
 #include "base/event/loop.h"
 #include "base/sys/metric.h"
 #include "base/util/cleanup.h"
-#include "cluster/services/http/webclient.h"
+#include "cluster/services/http/http_client.h"
 #include "node/im/hub/hub_grants.h"
 #include "node/soap/pws/pws_callback.h"
 #include "node/soap/pws/pws_session.h"
@@ -109,7 +109,7 @@ void pws_service_open(struct pws_service *service, struct im *im)
 {
     pws_service_register_metrics(service);
     cluster_settings_get(&service->settings, replica_view(service->web.replica));
-    service->client = webclient_new(service->web.loop);
+    service->client = http_client_new(service->web.loop);
     service->hub = im_hub_open(im, service->web.loop);
     pws_store_open(service);
     service->tick = (struct wheel_timer){.expired = pws_service_ticked, .arg = service};
@@ -137,6 +137,6 @@ void pws_service_close(struct pws_service *service, void (*closed)(void *arg), v
     service->closed = closed;
     service->closed_arg = arg;
     wheel_cancel(loop_wheel(service->web.loop), &service->tick);
-    webclient_free(STEAL(service->client));
+    http_client_free(STEAL(service->client));
     pws_service_settle(service);
 }

@@ -13,14 +13,14 @@
 #include "proto/pws/pws_request.h"
 
 struct metric;
-struct webclient;
+struct http_client;
 
 /* Set `web` and zero the rest before opening. */
 struct pws_service {
     struct web_context web;
     struct cluster_settings settings;
     struct im_hub *hub; /* NULL unless open */
-    struct webclient *client;
+    struct http_client *client;
 
     struct record_table *table;
     struct hashmap children; /* a session's uid to the first entry that ends with it */

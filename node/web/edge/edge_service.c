@@ -143,7 +143,7 @@ static void edge_write_service(struct xml_builder *b, struct span name,
 }
 
 /* service_name may be repeated. */
-static void edge_write_services(struct xml_builder *b, struct httpmsg *m,
+static void edge_write_services(struct xml_builder *b, struct http_msg *m,
                                 const struct topology *topology, unsigned port)
 {
     size_t count = 0;
@@ -215,7 +215,7 @@ static void edge_serve_config(struct httpd_request *request)
         .method = AUTH_PASSWORD, .peer = &request->peer, .protocol = LOGIN_EVENT_REMOTE_ACCESS};
     if (edge_is_remote_call(request))
         (void)auth_service_check_header(service->web->auth, &check,
-                                        httpmsg_find(&request->message, "authorization"),
+                                        http_msg_find(&request->message, "authorization"),
                                         edge_config_checked, request);
 }
 

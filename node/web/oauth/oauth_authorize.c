@@ -235,7 +235,7 @@ void oauth_authorize_handle(struct httpd_request *request)
     struct oauth_call *call = oauth_call_new(request);
     struct authorize *a = arena_zeroed(call->arena, sizeof(*a));
     const struct http_params_authorization header = http_params_authorization_parse(
-        httpmsg_find(&request->message, "authorization"), call->arena);
+        http_msg_find(&request->message, "authorization"), call->arena);
     struct auth_request login = {AUTH_PASSWORD,          header.user,
                                  header.secret,          .peer = &request->peer,
                                  .is_oauth_login = true, .protocol = LOGIN_EVENT_OAUTH};

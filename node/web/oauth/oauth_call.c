@@ -17,7 +17,7 @@ enum { OAUTH_HOST_MAX = 262 }; /* a DNS name and a port */
 
 struct oauth_call *oauth_call_new(struct httpd_request *http)
 {
-    struct httpmsg *message = &http->message;
+    struct http_msg *message = &http->message;
     struct oauth_call *call = arena_zeroed(&message->arena, sizeof(*call));
     struct web_context *web = http->context;
     *call = (struct oauth_call){.http = http,
@@ -118,7 +118,7 @@ static void oauth_call_secret_checked(const struct auth_result *result, void *ar
 
 static struct http_params_authorization oauth_call_basic(struct oauth_call *call)
 {
-    return http_params_authorization_parse(httpmsg_find(&call->http->message, "authorization"),
+    return http_params_authorization_parse(http_msg_find(&call->http->message, "authorization"),
                                            call->arena);
 }
 
@@ -220,8 +220,8 @@ const char *oauth_call_url(struct httpd_request *http, const char *path)
 
 bool oauth_call_is_cross_site(struct oauth_call *call)
 {
-    const struct span site = httpmsg_find(&call->http->message, "sec-fetch-site");
-    const struct span origin = httpmsg_find(&call->http->message, "origin");
+    const struct span site = http_msg_find(&call->http->message, "sec-fetch-site");
+    const struct span origin = http_msg_find(&call->http->message, "origin");
     if (!span_is_none(site))
         return !span_is(site, "same-origin") && !span_is(site, "none");
     return !span_is_none(origin) &&

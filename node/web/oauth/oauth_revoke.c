@@ -86,7 +86,7 @@ static void revoke_user_checked(const struct auth_result *result, void *arg)
     const struct span user_id = span_text(oauth_call_parameter(call, "user_id"));
     const char *client_id = oauth_call_parameter(call, "client_id");
     if (result->verdict != AUTH_ACCEPTED) {
-        if (httpmsg_find(&call->http->message, "authorization").size > 0)
+        if (http_msg_find(&call->http->message, "authorization").size > 0)
             revoke_user_audit(call, RPC_STATUS_UNAUTHENTICATED, result->reason);
         oauth_call_refuse(call, result, "access_denied");
     } else if (!result->account->has_axl_role) {
@@ -124,6 +124,6 @@ void oauth_revoke_user(struct httpd_request *request)
     if (call->form.size == 0)
         call->form = request->message.query;
     (void)auth_service_check_header(call->web->auth, &login,
-                                    httpmsg_find(&request->message, "authorization"),
+                                    http_msg_find(&request->message, "authorization"),
                                     revoke_user_checked, call);
 }

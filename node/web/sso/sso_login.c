@@ -274,7 +274,7 @@ void sso_login_begin(struct sso_login *login, const char *provider, enum sso_pur
 static void sso_drop_old_cookies(struct sso_login *login)
 {
     const char *header =
-        arena_text(login->call->arena, httpmsg_find(&login->call->http->message, "cookie"));
+        arena_text(login->call->arena, http_msg_find(&login->call->http->message, "cookie"));
     size_t count = 0;
     for (const char *at = header; at && (at = strstr(at, SSO_COOKIE "_")) != NULL; at++)
         count++;
@@ -321,7 +321,7 @@ static bool sso_read_cookie(struct sso_login *login, const char *id, struct jwt_
                                  "The response is unsolicited: begin at the application");
     strbuf_printf(&name, SSO_COOKIE "%s", id);
     const struct span sealed =
-        http_params_cookie(httpmsg_find(&call->http->message, "cookie"), name.data);
+        http_params_cookie(http_msg_find(&call->http->message, "cookie"), name.data);
     const enum auth_verdict verdict = auth_token_unseal(
         auth_service_keyring(call->web->auth), JWT_TOKEN_SSO_REQUEST, sealed, call->arena, ret);
     if (verdict != AUTH_ACCEPTED || strcmp(ret->id, id) != 0)

@@ -7,7 +7,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
-#include "cluster/services/http/webclient.h"
+#include "cluster/services/http/http_client.h"
 #include "cluster/services/object/outbound_proxy.h"
 #include "node/web/sso/sso_service.h"
 #include "proto/auth/sso/oidc_provider.h"
@@ -33,18 +33,18 @@ struct oidc_flow {
 
 /* ---- Requests to the provider ----------------------------------------------------------- */
 
-static void oidc_fetched(const struct webclient_response *response, void *arg)
+static void oidc_fetched(const struct http_client_response *response, void *arg)
 {
     struct sso_login *login = arg;
     const struct oidc_flow *flow = login->state;
     login->call->web->sso->fetch_count--;
     /* The last request, for UserInfo, is optional if the ID token is sufficient. */
     if (flow->identity.is_sufficient &&
-        (response->outcome != WEBCLIENT_ANSWERED || response->status != 200)) {
+        (response->outcome != HTTP_CLIENT_ANSWERED || response->status != 200)) {
         flow->next(login, SPAN_NONE);
         return;
     }
-    if (response->outcome != WEBCLIENT_ANSWERED) {
+    if (response->outcome != HTTP_CLIENT_ANSWERED) {
         sso_claims_refuse(&login->claims, "%s failed: %s", flow->what, response->error);
         sso_login_refuse(login, 503, NULL);
         return;
@@ -70,7 +70,7 @@ static void oidc_fetched(const struct webclient_response *response, void *arg)
 
 /* Calls next with the document, at once if it is cached, or refuses the login. */
 static void oidc_fetch(struct sso_login *login, const char *what,
-                       struct webclient_request request, struct sso_document *cache,
+                       struct http_client_request request, struct sso_document *cache,
                        oidc_step_fn next)
 {
     struct sso_service *service = login->call->web->sso;
@@ -95,13 +95,13 @@ static void oidc_fetch(struct sso_login *login, const char *what,
     service->fetch_count++;
     request.is_lookup = request.keeps_connection = true;
     request.proxy = outbound_proxy_read(login->call->view, login->call->arena);
-    webclient_send(service->client, &request, oidc_fetched, login);
+    http_client_send(service->client, &request, oidc_fetched, login);
 }
 
 static void oidc_discover(struct sso_login *login, oidc_step_fn next)
 {
     struct arena *arena = login->call->arena;
-    const struct webclient_request request = {
+    const struct http_client_request request = {
         .url = oidc_provider_discovery_url(login->provider->issuer, arena)};
     login->state = arena_zeroed(arena, sizeof(struct oidc_flow));
     oidc_fetch(login, "discovery", request, &login->call->web->sso->discovery, next);
@@ -172,7 +172,7 @@ static void oidc_ask_userinfo(struct sso_login *login)
     strbuf_printf(&header, "Authorization: Bearer %s", flow->access_token);
     const char *const headers[] = {header.data, "Accept: application/json", NULL};
     oidc_fetch(login, "the UserInfo request",
-               (struct webclient_request){flow->endpoints.userinfo_url, .headers = headers},
+               (struct http_client_request){flow->endpoints.userinfo_url, .headers = headers},
                NULL, oidc_finish);
 }
 
@@ -204,7 +204,7 @@ static void oidc_verify(struct sso_login *login, struct span keys)
         login->claims.refusal[0] = '\0';
         cache->until_ms = 0;
         oidc_fetch(login, "fetching the keys",
-                   (struct webclient_request){.url = flow->endpoints.keys_url}, cache,
+                   (struct http_client_request){.url = flow->endpoints.keys_url}, cache,
                    oidc_verify);
     } else if (rc < 0) {
         sso_login_refuse(login, 403, NULL);
@@ -222,7 +222,7 @@ static void oidc_read_tokens(struct sso_login *login, struct span document)
     flow->id_token = arena_text(login->call->arena, span_text(id_token));
     flow->access_token = arena_text(login->call->arena, span_text(access_token));
     oidc_fetch(login, "fetching the keys",
-               (struct webclient_request){.url = flow->endpoints.keys_url},
+               (struct http_client_request){.url = flow->endpoints.keys_url},
                &login->call->web->sso->keys, oidc_verify);
 }
 
@@ -249,11 +249,11 @@ static void oidc_redeem(struct sso_login *login, struct span discovery)
     http_params_encode(&user, span_text(provider->client_id)); /* RFC 6749, 2.3.1 */
     http_params_encode(&password, span_text(provider->client_secret));
     oidc_fetch(login, "the token request",
-               (struct webclient_request){.url = endpoints->token_url,
-                                          .headers = headers,
-                                          .body = strbuf_span(&form),
-                                          .user = is_basic ? user.data : NULL,
-                                          .password = password.data},
+               (struct http_client_request){.url = endpoints->token_url,
+                                            .headers = headers,
+                                            .body = strbuf_span(&form),
+                                            .user = is_basic ? user.data : NULL,
+                                            .password = password.data},
                NULL, oidc_read_tokens);
 }
 

@@ -4,7 +4,7 @@
 #include "base/event/pool.h"
 #include "base/sys/metric.h"
 #include "base/util/mem.h"
-#include "cluster/services/http/webclient.h"
+#include "cluster/services/http/http_client.h"
 #include "node/web/sso/sso_console.h"
 #include "node/web/sso/sso_oidc.h"
 #include "node/web/sso/sso_saml.h"
@@ -43,7 +43,7 @@ static void *sso_open(struct web_context *context)
 {
     static const char help[] = "Logins at the identity provider, by result.";
     struct sso_service *service = context->sso = mem_zeroed(1, sizeof(*service));
-    service->client = webclient_new(context->loop);
+    service->client = http_client_new(context->loop);
     service->accepted = metric_counter("sso_logins_total", help, "result", "accepted");
     service->refused = metric_counter("sso_logins_total", help, "result", "refused");
     return context;
@@ -53,7 +53,7 @@ static void sso_close(void *state)
 {
     struct sso_service *service = ((struct web_context *)state)->sso;
     pool_free(service->pool);
-    webclient_free(service->client);
+    http_client_free(service->client);
     strbuf_done(&service->discovery.body);
     strbuf_done(&service->keys.body);
     free(service);

@@ -21,7 +21,7 @@ struct sso_document {
 
 struct sso_service {
     struct pool *pool; /* waits for presenced-saml; NULL until the first response */
-    struct webclient *client;
+    struct http_client *client;
     size_t fetch_count;
     struct sso_document discovery, keys;
     struct metric *accepted, *refused;

@@ -45,7 +45,7 @@ struct span uds_call_user_url(struct uds_call *call, const Presenced__Admin__V1_
 
 void uds_call_begin(struct uds_call *call, const char *root)
 {
-    const struct httpmsg *m = &call->request->message;
+    const struct http_msg *m = &call->request->message;
     CLEANUP(strbuf_done) struct strbuf path = {0};
     strbuf_add(&path, span_from(m->path, sizeof(UDS_CALL_ROOT) - 1));
     if (m->query.size > 0)

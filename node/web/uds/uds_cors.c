@@ -34,7 +34,7 @@ static struct span cors_host(struct span authority)
     return span_first(authority, span_index(authority, ':'));
 }
 
-static bool cors_is_allowed(struct httpmsg *m, const struct statedb_view *view,
+static bool cors_is_allowed(struct http_msg *m, const struct statedb_view *view,
                             struct span origin)
 {
     struct cors_search search = {.origin = origin};
@@ -56,7 +56,7 @@ static bool cors_is_allowed(struct httpmsg *m, const struct statedb_view *view,
 
 void uds_cors_allow(struct httpd_request *request, const struct web_context *context)
 {
-    const struct span origin = httpmsg_find(&request->message, "origin");
+    const struct span origin = http_msg_find(&request->message, "origin");
     if (!cors_is_allowed(&request->message, replica_view(context->replica), origin))
         return;
     httpd_add_header(request, "access-control-allow-origin", origin);

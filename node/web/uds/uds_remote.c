@@ -4,7 +4,7 @@
 #include "base/sys/log.h"
 #include "base/util/cleanup.h"
 #include "base/util/mem.h"
-#include "cluster/services/http/webclient.h"
+#include "cluster/services/http/http_client.h"
 #include "cluster/services/ils/ils_store.h"
 #include "cluster/services/object/object_store.h"
 #include "proto/http/http_params.h"
@@ -18,7 +18,7 @@ enum {
 };
 
 struct uds_remote {
-    struct webclient *client;
+    struct http_client *client;
     size_t lookup_count;
 };
 
@@ -54,11 +54,11 @@ static void uds_remote_pass_on(struct uds_lookup *lookup, struct span body)
     uds_call_finish(STEAL(lookup->call));
 }
 
-static void uds_remote_answered(const struct webclient_response *response, void *arg)
+static void uds_remote_answered(const struct http_client_response *response, void *arg)
 {
     struct uds_lookup *lookup = arg;
 
-    if (response->outcome != WEBCLIENT_ANSWERED)
+    if (response->outcome != HTTP_CLIENT_ANSWERED)
         log_debug("uds: a remote cluster does not answer", LOG_STR("why", response->error));
     else if (lookup->call && response->status == 200)
         uds_remote_pass_on(lookup, response->body);
@@ -85,7 +85,7 @@ static void uds_remote_send(struct uds_lookup *lookup,
     http_params_origin(&url, "https", cluster->address, (uint16_t)cluster->port);
     strbuf_printf(&url, UDS_CALL_ROOT "clusterUser?%s=", parameter);
     http_params_encode(&url, name);
-    const struct webclient_request request = {
+    const struct http_client_request request = {
         .url = url.data,
         .headers = headers,
         .body = SPAN_NONE,
@@ -95,7 +95,7 @@ static void uds_remote_send(struct uds_lookup *lookup,
         .timeout_ms = UDS_REMOTE_TIMEOUT_MS,
         .response_max = UDS_REMOTE_ANSWER_MAX};
     lookup->open_count++;
-    webclient_send(lookup->remote->client, &request, uds_remote_answered, lookup);
+    http_client_send(lookup->remote->client, &request, uds_remote_answered, lookup);
 }
 
 bool uds_remote_ask(struct uds_call *call, const char *parameter, struct span name)
@@ -103,7 +103,7 @@ bool uds_remote_ask(struct uds_call *call, const char *parameter, struct span na
     Presenced__Admin__V1__RemoteCluster **all = NULL;
     size_t total = 0, count = 0;
 
-    if (httpmsg_find(&call->request->message, "presenced-forwarded").size > 0 ||
+    if (http_msg_find(&call->request->message, "presenced-forwarded").size > 0 ||
         object_store_all(call->view, &kinds_ils_remote, call->arena, &all, &total) < 0)
         return false;
     for (size_t i = 0; i < total && count < UDS_REMOTE_CLUSTERS_MAX; i++)
@@ -126,12 +126,12 @@ bool uds_remote_ask(struct uds_call *call, const char *parameter, struct span na
 struct uds_remote *uds_remote_new(struct loop *loop)
 {
     struct uds_remote *remote = mem_zeroed(1, sizeof(*remote));
-    remote->client = webclient_new(loop);
+    remote->client = http_client_new(loop);
     return remote;
 }
 
 void uds_remote_free(struct uds_remote *remote)
 {
-    webclient_free(remote->client);
+    http_client_free(remote->client);
     free(remote);
 }

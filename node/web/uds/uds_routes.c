@@ -105,7 +105,7 @@ static void uds_authenticated(const struct auth_result *result, void *arg)
 static void uds_admit(struct uds_service *service, struct uds_call *call,
                       enum uds_access access)
 {
-    const struct span header = httpmsg_find(&call->request->message, "authorization");
+    const struct span header = http_msg_find(&call->request->message, "authorization");
     const struct auth_request check = {
         .method = AUTH_PASSWORD, .peer = &call->request->peer, .protocol = LOGIN_EVENT_UDS};
     struct cluster_settings settings;

@@ -9,7 +9,7 @@
 #include "base/util/container_of.h"
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/directory/directory_user.h"
-#include "cluster/services/ldap/ldapauth.h"
+#include "cluster/services/ldap/ldap_auth.h"
 #include "cluster/services/telephony/service_profile.h"
 #include "node/web/uds/profile_file.h"
 #include "proto/http/http_params.h"
@@ -82,7 +82,7 @@ static void uds_write_account(struct uds_call *call, const Presenced__Admin__V1_
     struct xml_builder *out = &call->out;
     xml_builder_open(out, "accountType");
     xml_builder_attr(out, "useLdapAuth",
-                     uds_boolean(ldapauth_is_enabled(call->view, user->ldap_directory)));
+                     uds_boolean(ldap_auth_is_enabled(call->view, user->ldap_directory)));
     xml_builder_text(out, user->ldap_directory[0] ? SPAN("ldap") : SPAN("local"));
     xml_builder_close(out);
     xml_builder_open(out, "homeCluster");
@@ -135,7 +135,7 @@ static void uds_reply_with_credentials(struct uds_call *call,
     xml_builder_open(&call->out, "password");
     xml_builder_attr(&call->out, "editable",
                      uds_boolean(user->home_cluster &&
-                                 !ldapauth_is_enabled(call->view, user->ldap_directory)));
+                                 !ldap_auth_is_enabled(call->view, user->ldap_directory)));
     uds_call_finish(call);
 }
 
@@ -171,7 +171,7 @@ void uds_user_policy(struct uds_call *call)
     uds_call_begin(call, "userPolicy");
     xml_builder_leaf_bool(&call->out, "canChangePassword",
                           user->home_cluster &&
-                              !ldapauth_is_enabled(call->view, user->ldap_directory));
+                              !ldap_auth_is_enabled(call->view, user->ldap_directory));
     xml_builder_leaf_bool(&call->out, "canEditProfile",
                           user->home_cluster && !user->ldap_directory[0]);
     uds_call_finish(call);
@@ -226,10 +226,10 @@ static void uds_take_field(struct uds_call *call, Presenced__Admin__V1__EndUserR
 static const char *uds_refusal(struct uds_call *call, const Presenced__Admin__V1__EndUser *user,
                                bool is_password)
 {
-    const struct span header = httpmsg_find(&call->request->message, "authorization");
+    const struct span header = http_msg_find(&call->request->message, "authorization");
     if (!user->home_cluster)
         return "this is not the user's home cluster";
-    if (is_password ? ldapauth_is_enabled(call->view, user->ldap_directory)
+    if (is_password ? ldap_auth_is_enabled(call->view, user->ldap_directory)
                     : user->ldap_directory[0] != '\0')
         return "this is managed in the LDAP directory";
     if (is_password &&

@@ -25,7 +25,7 @@ struct im;
 struct loop;
 struct pool;
 struct redirect;
-struct tlsctx;
+struct tls_context;
 struct upload_config;
 
 /* The listener on which a client connected. */
@@ -57,7 +57,7 @@ struct c2s_config { /* everything borrowed for the lifetime of the service */
     struct loop *loop;
     struct im *im;
     const char *domain;
-    struct tlsctx *const *tls;       /* one per enum c2s_listener_kind */
+    struct tls_context *const *tls;  /* one per enum c2s_listener_kind */
     uint16_t web_port;               /* the same on all nodes */
     uint16_t services_port;          /* of UDS and OAuth, for the web client */
     struct bosh_shared *bosh_shared; /* NULL: no BOSH */

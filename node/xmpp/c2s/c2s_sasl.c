@@ -71,7 +71,7 @@ struct c2s_sasl {
 static struct channel_binding_set c2s_sasl_bindings(const struct bytestream *stream)
 {
     struct channel_binding_set set = {0};
-    uint8_t bytes[TLSCTX_ENDPOINT_HASH_MAX];
+    uint8_t bytes[TLS_CONTEXT_ENDPOINT_HASH_MAX];
     const char *version = bytestream_tls_version(stream);
 
     if (version && strcmp(version, "TLSv1.3") == 0 &&

@@ -8,7 +8,7 @@
 
 #include "base/util/span.h"
 
-struct fileservice;
+struct file_service;
 struct loop;
 struct message;
 struct replica;
@@ -16,10 +16,10 @@ struct replica;
 struct upload_config {
     const char *data_dir;
     const char *domain;
-    uint16_t web_port;               /* the same on all nodes; 0 disables uploads */
-    uint64_t node_id;                /* this node */
-    struct replica *replica;         /* settings, and the secret that signs slots */
-    struct fileservice *fileservice; /* access to other nodes; NULL on a standalone node */
+    uint16_t web_port;                 /* the same on all nodes; 0 disables uploads */
+    uint64_t node_id;                  /* this node */
+    struct replica *replica;           /* settings, and the secret that signs slots */
+    struct file_service *file_service; /* access to other nodes; NULL on a standalone node */
     /* Where requests for peer clusters are delivered (upload_peers.h); NULL: nowhere. */
     struct loop *peers_loop;
     void (*ask_peers)(struct message *ask, void *owner);

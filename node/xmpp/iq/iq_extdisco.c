@@ -13,20 +13,20 @@
 
 static struct xml_node *services_answer(const struct xmpp_iq *iq,
                                         const struct cluster_settings *settings,
-                                        const struct turnserver *wanted, const char *name)
+                                        const struct turn_server *wanted, const char *name)
 {
     struct xml_node *answer = xml_node_new(iq->arena, name, XMPP_NS_EXTDISCO);
     struct span list = arena_copy(iq->arena, span_text(settings->calls_services));
-    struct turnserver_credentials credentials;
+    struct turn_server_credentials credentials;
 
-    turnserver_make_credentials(span_text(settings->calls_secret), iq->asker,
-                                wallclock_us() + settings->calls_credential_life_ms * 1000,
-                                &credentials);
+    turn_server_make_credentials(span_text(settings->calls_secret), iq->asker,
+                                 wallclock_us() + settings->calls_credential_life_ms * 1000,
+                                 &credentials);
     for (struct span next = cidr_next(&list); next.size; next = cidr_next(&list)) {
-        struct turnserver s;
-        if (turnserver_parse(next, &s) < 0 || !extdisco_is_wanted(&s, wanted))
+        struct turn_server s;
+        if (turn_server_parse(next, &s) < 0 || !extdisco_is_wanted(&s, wanted))
             continue;
-        const bool has_credentials = turnserver_is_restricted(&s) && *settings->calls_secret;
+        const bool has_credentials = turn_server_is_restricted(&s) && *settings->calls_secret;
         extdisco_add(iq->arena, answer, &s, has_credentials ? &credentials : NULL);
     }
     OPENSSL_cleanse(&credentials, sizeof(credentials));
@@ -36,7 +36,7 @@ static struct xml_node *services_answer(const struct xmpp_iq *iq,
 void iq_extdisco_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
     struct cluster_settings settings;
-    struct turnserver wanted;
+    struct turn_server wanted;
     const enum extdisco_request request = extdisco_parse(payload, &wanted);
 
     if (iq->stanza->type != STANZA_GET || request == EXTDISCO_NONE) {

@@ -3,7 +3,7 @@
 
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
-#include "node/im/presence/lastseen.h"
+#include "node/im/presence/last_seen.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
 #include "node/xmpp/iq/iq_entity.h"
@@ -64,8 +64,8 @@ void iq_last_handle(struct xmpp_iq *iq, const struct xml_node *payload)
         last_of_server(iq);
     } else {
         xmpp_iq_ticket(iq, &ticket);
-        lastseen_ask(iq->worker, iq->xmpp ? iq->xmpp->session : NULL, address_full(&iq->to),
-                     strbuf_span(&ticket), last_answered);
+        last_seen_ask(iq->worker, iq->xmpp ? iq->xmpp->session : NULL, address_full(&iq->to),
+                      strbuf_span(&ticket), last_answered);
         if (iq->xmpp)
             session_handled(iq->xmpp->session, iq->n);
     }

@@ -13,7 +13,7 @@
 #include "base/util/err.h"
 #include "base/util/hex.h"
 #include "cluster/services/config/cluster_settings.h"
-#include "cluster/transfer/filestore.h"
+#include "cluster/transfer/file_store.h"
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/core/xmpp_iq.h"
 #include "node/xmpp/core/xmpp_session_state.h"
@@ -114,7 +114,7 @@ static void upload_grant(const struct xmpp_iq *iq, const struct upload_stanza *r
     uint8_t random[UPLOAD_SLOT_ID_SIZE / 2], key[UPLOAD_SLOT_KEY_SIZE];
     char id[UPLOAD_SLOT_ID_SIZE];
     CLEANUP(strbuf_done) struct strbuf put = {0}, ticket = {0};
-    if (!filestore_has_room(iq->xmpp->uploads->data_dir, request->size) ||
+    if (!file_store_has_room(iq->xmpp->uploads->data_dir, request->size) ||
         upload_key(iq, key) < 0) {
         xmpp_iq_fail(iq, STANZA_ERROR_RESOURCE_CONSTRAINT);
         return;

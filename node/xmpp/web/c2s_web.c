@@ -86,7 +86,7 @@ static void web_add_nodes(const struct c2s *c, bool is_json, struct strbuf *out)
 /* Serves host-meta, which any origin may read (XEP-0156, 4). */
 static void web_describe(const struct c2s *c, struct http_exchange *x, bool is_json)
 {
-    const struct httpmsg_field fields[] = {
+    const struct http_msg_field fields[] = {
         {SPAN("access-control-allow-origin"), SPAN("*")},
         {SPAN("cache-control"), SPAN("max-age=60")},
         {SPAN("allow"), SPAN("GET, HEAD, OPTIONS")},
@@ -99,13 +99,13 @@ static void web_describe(const struct c2s *c, struct http_exchange *x, bool is_j
 
     if (is_read)
         web_add_nodes(c, is_json, &body);
-    httpmsg_head(x,
-                 is_read                      ? 200
-                 : span_is(method, "OPTIONS") ? 204
-                                              : 405,
-                 fields, is_read ? 4 : 3);
-    httpmsg_body(x, strbuf_span(&body));
-    httpmsg_end(x, NULL, 0);
+    http_msg_head(x,
+                  is_read                      ? 200
+                  : span_is(method, "OPTIONS") ? 204
+                                               : 405,
+                  fields, is_read ? 4 : 3);
+    http_msg_body(x, strbuf_span(&body));
+    http_msg_end(x, NULL, 0);
 }
 
 /* ---- WebSocket upgrade ------------------------------------------------------------------- */
@@ -127,22 +127,22 @@ static void web_upgrade(struct c2s *c, struct http_exchange *x)
     if (status == 0 && c->service->is_closing)
         status = 503;
     if (status) {
-        const struct httpmsg_field fields[] = {{SPAN("sec-websocket-version"), SPAN("13")}};
-        httpmsg_head(x, status, fields, 1);
-        httpmsg_body(
+        const struct http_msg_field fields[] = {{SPAN("sec-websocket-version"), SPAN("13")}};
+        http_msg_head(x, status, fields, 1);
+        http_msg_body(
             x,
             SPAN("This endpoint requires a WebSocket with the xmpp subprotocol (RFC 7395).\n"));
     } else {
-        const struct httpmsg_field fields[] = {
+        const struct http_msg_field fields[] = {
             {SPAN("upgrade"), SPAN("websocket")},
             {SPAN("connection"), SPAN("upgrade")},
             {SPAN("sec-websocket-accept"), strbuf_span(&accept)},
             {SPAN("sec-websocket-protocol"), SPAN("xmpp")},
         };
         c->peer = web_client_address(c, x);
-        httpmsg_head(x, 101, fields, 4);
+        http_msg_head(x, 101, fields, 4);
     }
-    httpmsg_end(x, NULL, 0);
+    http_msg_end(x, NULL, 0);
 }
 
 /* ---- BOSH ------------------------------------------------------------------------------- */
@@ -150,7 +150,7 @@ static void web_upgrade(struct c2s *c, struct http_exchange *x)
 /* Any origin is allowed, because clients authenticate inside the stream, not with a cookie. */
 static void web_answer_bosh(struct http_exchange *x, int status, struct span body)
 {
-    const struct httpmsg_field fields[] = {
+    const struct http_msg_field fields[] = {
         {SPAN("access-control-allow-origin"), SPAN("*")},
         {SPAN("access-control-allow-methods"), SPAN("POST, OPTIONS")},
         {SPAN("access-control-allow-headers"), SPAN("content-type")},
@@ -158,9 +158,9 @@ static void web_answer_bosh(struct http_exchange *x, int status, struct span bod
         {SPAN("cache-control"), SPAN("no-store")},
         {SPAN("content-type"), SPAN("text/xml; charset=utf-8")},
     };
-    httpmsg_head(x, status, fields, 6);
-    httpmsg_body(x, body);
-    httpmsg_end(x, NULL, 0);
+    http_msg_head(x, status, fields, 6);
+    http_msg_body(x, body);
+    http_msg_end(x, NULL, 0);
 }
 
 /* The timeout for the next request is the same as the login timeout. */
@@ -252,9 +252,9 @@ static void web_continue_page(struct c2s *c)
     const struct span chunk = span_first(w->page_rest, WEB_PAGE_CHUNK);
     w->page_rest = span_from(w->page_rest, chunk.size);
     web_wait(c);
-    httpmsg_body(w->page, chunk);
+    http_msg_body(w->page, chunk);
     if (w->page_rest.size == 0)
-        httpmsg_end(STEAL(w->page), NULL, 0);
+        http_msg_end(STEAL(w->page), NULL, 0);
 }
 
 static void web_page(struct c2s *c, const struct sockaddr_storage *peer,
@@ -316,7 +316,7 @@ static void web_requested(struct http_exchange *x, void *arg)
     const struct span path = x->request.path;
     const struct sockaddr_storage peer = web_client_address(arg, x);
     if (edge_policy_has(&peer, EDGE_DISABLED))
-        httpmsg_answer(x, 403, "text/plain", SPAN("Remote access is disabled.\n"));
+        http_msg_answer(x, 403, "text/plain", SPAN("Remote access is disabled.\n"));
     else if (span_is(path, C2S_WEB_PATH))
         web_upgrade(arg, x);
     else if (span_is(path, C2S_WEB_PATH_BOSH) || span_is(path, "/httpbinding"))
@@ -330,7 +330,7 @@ static void web_requested(struct http_exchange *x, void *arg)
     else if (chat_page_has(path))
         web_page(arg, &peer, x);
     else
-        httpmsg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
+        http_msg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
 }
 
 /* The connection is closing: detaches the pending BOSH call and cancels file transfers. */
@@ -400,12 +400,12 @@ static void web_count_body(struct c2s *c, bool is_big)
 
 struct c2s_web *c2s_web_new(struct c2s *c)
 {
-    const struct httpmsg_events events = {.requested = web_requested,
-                                          .opened = web_opened,
-                                          .received = web_received,
-                                          .cancelled = web_cancelled,
-                                          .wrote = web_wrote,
-                                          .arg = c};
+    const struct http_msg_events events = {.requested = web_requested,
+                                           .opened = web_opened,
+                                           .received = web_received,
+                                           .cancelled = web_cancelled,
+                                           .wrote = web_wrote,
+                                           .arg = c};
     struct c2s_web *w = mem_zeroed(1, sizeof(*w));
     w->http = http1_new(WEB_BODY_SLACK, &events);
     w->code = WEBSOCKET_NORMAL;

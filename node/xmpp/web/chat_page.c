@@ -65,7 +65,7 @@ static bool chat_add_cluster(const void *object, void *arg)
 
 /* Returns 0 or a store error. */
 static int chat_read_site(const struct c2s_config *config, const struct sockaddr_storage *peer,
-                          struct httpmsg *request, struct chat_site *ret_site)
+                          struct http_msg *request, struct chat_site *ret_site)
 {
     const struct statedb_view *view = im_view(config->im);
     const struct span host =
@@ -126,8 +126,8 @@ static void chat_write_string(struct strbuf *out, struct span text)
 static void chat_answer_site(const struct c2s_config *config, const struct chat_site *site,
                              const struct cluster_settings *settings, struct http_exchange *x)
 {
-    const struct httpmsg_field fields[] = {{SPAN("content-type"), SPAN("application/json")},
-                                           {SPAN("cache-control"), SPAN("no-store")}};
+    const struct http_msg_field fields[] = {{SPAN("content-type"), SPAN("application/json")},
+                                            {SPAN("cache-control"), SPAN("no-store")}};
     CLEANUP(strbuf_done) struct strbuf out = {0}, upload = {0};
     if (config->uploads)
         iq_upload_base(config->uploads, settings, &upload);
@@ -140,9 +140,9 @@ static void chat_answer_site(const struct c2s_config *config, const struct chat_
     strbuf_add_text(&out, ",\"upload\":");
     chat_write_string(&out, strbuf_span(&upload));
     strbuf_add_text(&out, "}\n");
-    httpmsg_head(x, 200, fields, sizeof(fields) / sizeof(fields[0]));
-    httpmsg_body(x, strbuf_span(&out));
-    httpmsg_end(x, NULL, 0);
+    http_msg_head(x, 200, fields, sizeof(fields) / sizeof(fields[0]));
+    http_msg_body(x, strbuf_span(&out));
+    http_msg_end(x, NULL, 0);
 }
 
 /* ---- Files ------------------------------------------------------------------------------- */
@@ -188,29 +188,29 @@ bool chat_page_has(struct span path)
 struct span chat_page_answer(const struct c2s_config *config,
                              const struct sockaddr_storage *peer, struct http_exchange *x)
 {
-    struct httpmsg *m = &x->request;
+    struct http_msg *m = &x->request;
     const struct static_file *file = static_file_find(chat_page_files, m->path);
     struct cluster_settings settings;
     struct chat_site site;
     if (cluster_settings_load(&settings, im_view(config->im)) < 0 ||
         chat_read_site(config, peer, m, &site) < 0) {
-        httpmsg_answer(x, 500, "text/plain", SPAN("The store cannot be read.\n"));
+        http_msg_answer(x, 500, "text/plain", SPAN("The store cannot be read.\n"));
     } else if (!chat_page_files[0].path) {
-        httpmsg_answer(x, 404, "text/plain", SPAN("This build has no web client.\n"));
+        http_msg_answer(x, 404, "text/plain", SPAN("This build has no web client.\n"));
     } else if (!settings.has_web_chat) {
-        httpmsg_answer(x, 404, "text/plain",
-                       SPAN("The web client is off (webchat.enabled).\n"));
+        http_msg_answer(x, 404, "text/plain",
+                        SPAN("The web client is off (webchat.enabled).\n"));
     } else if (!span_is(m->method, "GET") && !span_is(m->method, "HEAD")) {
-        httpmsg_head(x, 405, &(struct httpmsg_field){SPAN("allow"), SPAN("GET, HEAD")}, 1);
-        httpmsg_end(x, NULL, 0);
+        http_msg_head(x, 405, &(struct http_msg_field){SPAN("allow"), SPAN("GET, HEAD")}, 1);
+        http_msg_end(x, NULL, 0);
     } else if (chat_is_redirect(m->path)) {
-        httpmsg_head(x, 302, &(struct httpmsg_field){SPAN("location"), SPAN(CHAT_PAGE_PATH)},
-                     1);
-        httpmsg_end(x, NULL, 0);
+        http_msg_head(x, 302, &(struct http_msg_field){SPAN("location"), SPAN(CHAT_PAGE_PATH)},
+                      1);
+        http_msg_end(x, NULL, 0);
     } else if (span_is(m->path, CHAT_PAGE_PATH "site.json")) {
         chat_answer_site(config, &site, &settings, x);
     } else if (!file) {
-        httpmsg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
+        http_msg_answer(x, 404, "text/plain", SPAN("Not found.\n"));
     } else {
         CLEANUP(strbuf_done) struct strbuf policy = {0};
         chat_write_policy(&policy, &site);

@@ -16,7 +16,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/login/login_event.h"
-#include "cluster/transfer/fileservice.h"
+#include "cluster/transfer/file_service.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/web/c2s_web.h"
@@ -39,17 +39,17 @@
  * then opened again. */
 struct upload_get {
     uv_work_t work;
-    struct fileservice_ask ask;
+    struct file_service_ask ask;
     struct upload_peers_ask peers;
     struct c2s *c; /* NULL: the connection has closed */
     struct c2s_service *service;
     struct loop *loop;
     const struct upload_config *place;
     struct http_exchange *x;
-    char id[FILESTORE_ID_SIZE];
+    char id[FILE_STORE_ID_SIZE];
     char client[LOGIN_EVENT_ADDRESS_SIZE];
     struct proposal record; /* of the download, for the compliance record */
-    struct filestore_label label;
+    struct file_store_label label;
     int fd;
     uint64_t from, left; /* offset and size of the bytes still to send */
     struct strbuf piece;
@@ -87,7 +87,7 @@ static void get_read(uv_work_t *work)
 {
     struct upload_get *g = CONTAINER_OF(work, struct upload_get, work);
     const size_t size = g->left < UPLOAD_GET_PIECE_SIZE ? g->left : UPLOAD_GET_PIECE_SIZE;
-    const long got = filestore_read(g->fd, g->from, strbuf_reserve(&g->piece, size), size);
+    const long got = file_store_read(g->fd, g->from, strbuf_reserve(&g->piece, size), size);
     g->piece.size = got > 0 ? (size_t)got : 0;
     g->rc = got == (long)size ? 0 : ERR_STORAGE;
 }
@@ -108,7 +108,7 @@ static void get_sent(uv_work_t *work, int status)
     }
     g->from += g->piece.size;
     g->left -= g->piece.size;
-    httpmsg_body(g->x, strbuf_span(&g->piece));
+    http_msg_body(g->x, strbuf_span(&g->piece));
     strbuf_clear(&g->piece);
     wheel_set(loop_wheel(g->loop), &g->patience, loop_now_ms(g->loop) + UPLOAD_GET_PIECE_MS);
     c2s_web_flush(g->c);
@@ -119,7 +119,7 @@ void upload_get_drained(struct upload_get *g)
     if (g->is_working || !g->is_read)
         return;
     if (g->left == 0) { /* all data is acknowledged: the connection may close now */
-        httpmsg_end(get_end(g), NULL, 0);
+        http_msg_end(get_end(g), NULL, 0);
         return;
     }
     g->is_working = true;
@@ -137,15 +137,15 @@ static void get_timed_out(struct wheel_timer *timer, void *arg)
 
 static void get_head(struct upload_get *g)
 {
-    const struct httpmsg *m = &g->x->request;
+    const struct http_msg *m = &g->x->request;
     const struct span type = span_text(g->label.type);
-    char tag[FILESTORE_ID_SIZE + 3], length[24], range[80];
-    (void)snprintf(tag, sizeof(tag), "\"%.*s\"", FILESTORE_ID_SIZE, g->id);
-    const struct span condition = httpmsg_find(m, "if-range");
+    char tag[FILE_STORE_ID_SIZE + 3], length[24], range[80];
+    (void)snprintf(tag, sizeof(tag), "\"%.*s\"", FILE_STORE_ID_SIZE, g->id);
+    const struct span condition = http_msg_find(m, "if-range");
     const bool has_range = span_is_none(condition) || span_is(condition, tag);
     const enum http_range_outcome part = http_range_parse(
-        has_range ? httpmsg_find(m, "range") : SPAN_NONE, g->label.size, &g->from, &g->left);
-    const bool is_known = span_is(httpmsg_find(m, "if-none-match"), tag);
+        has_range ? http_msg_find(m, "range") : SPAN_NONE, g->label.size, &g->from, &g->left);
+    const bool is_known = span_is(http_msg_find(m, "if-none-match"), tag);
     if (part == HTTP_RANGE_NONE || is_known)
         g->left = 0;
     (void)snprintf(length, sizeof(length), "%" PRIu64, g->left);
@@ -155,25 +155,25 @@ static void get_head(struct upload_get *g)
     else
         (void)snprintf(range, sizeof(range), "bytes */%" PRIu64, g->label.size);
 
-    struct httpmsg_field fields[UPLOAD_REPLY_FIELDS + 7];
+    struct http_msg_field fields[UPLOAD_REPLY_FIELDS + 7];
     size_t count = upload_reply_begin(fields);
-    fields[count++] = (struct httpmsg_field){SPAN("etag"), span_text(tag)};
-    fields[count++] = (struct httpmsg_field){SPAN("accept-ranges"), SPAN("bytes")};
-    fields[count++] = (struct httpmsg_field){SPAN("cache-control"),
-                                             SPAN("private, max-age=604800, immutable")};
-    fields[count++] = (struct httpmsg_field){SPAN("content-type"), upload_reply_type(type)};
+    fields[count++] = (struct http_msg_field){SPAN("etag"), span_text(tag)};
+    fields[count++] = (struct http_msg_field){SPAN("accept-ranges"), SPAN("bytes")};
+    fields[count++] = (struct http_msg_field){SPAN("cache-control"),
+                                              SPAN("private, max-age=604800, immutable")};
+    fields[count++] = (struct http_msg_field){SPAN("content-type"), upload_reply_type(type)};
     fields[count++] =
-        (struct httpmsg_field){SPAN("content-disposition"), upload_reply_disposition(type)};
+        (struct http_msg_field){SPAN("content-disposition"), upload_reply_disposition(type)};
     if (!is_known)
-        fields[count++] = (struct httpmsg_field){SPAN("content-length"), span_text(length)};
+        fields[count++] = (struct http_msg_field){SPAN("content-length"), span_text(length)};
     if (part != HTTP_RANGE_ALL && !is_known)
-        fields[count++] = (struct httpmsg_field){SPAN("content-range"), span_text(range)};
-    httpmsg_head(g->x,
-                 is_known                  ? 304
-                 : part == HTTP_RANGE_ALL  ? 200
-                 : part == HTTP_RANGE_PART ? 206
-                                           : 416,
-                 fields, count);
+        fields[count++] = (struct http_msg_field){SPAN("content-range"), span_text(range)};
+    http_msg_head(g->x,
+                  is_known                  ? 304
+                  : part == HTTP_RANGE_ALL  ? 200
+                  : part == HTTP_RANGE_PART ? 206
+                                            : 416,
+                  fields, count);
 }
 
 /* ---- The compliance record --------------------------------------------------------------- */
@@ -183,7 +183,7 @@ static void get_respond(struct upload_get *g)
     g->is_working = false;
     get_head(g);
     if (g->left == 0 || span_is(g->x->request.method, "HEAD")) {
-        httpmsg_end(get_end(g), NULL, 0);
+        http_msg_end(get_end(g), NULL, 0);
         return;
     }
     log_info("upload: file downloaded",
@@ -211,7 +211,7 @@ static void get_record(struct upload_get *g)
     Store__ComplianceFile file = STORE__COMPLIANCE_FILE__INIT;
     Store__ComplianceDownload download = STORE__COMPLIANCE_DOWNLOAD__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    char id[FILESTORE_ID_SIZE + 1] = "";
+    char id[FILE_STORE_ID_SIZE + 1] = "";
 
     memcpy(id, g->id, sizeof(g->id));
     if (span_is(g->x->request.method, "HEAD") ||
@@ -258,12 +258,12 @@ static void get_open(uv_work_t *work)
 {
     struct upload_get *g = CONTAINER_OF(work, struct upload_get, work);
     g->rc =
-        filestore_open(g->place->data_dir, span_of(g->id, sizeof(g->id)), &g->label, &g->fd);
+        file_store_open(g->place->data_dir, span_of(g->id, sizeof(g->id)), &g->label, &g->fd);
 }
 
 static void get_opened(uv_work_t *work, int status);
 
-static void get_fetched(struct fileservice_ask *ask, void *owner)
+static void get_fetched(struct file_service_ask *ask, void *owner)
 {
     struct upload_get *g = CONTAINER_OF(ask, struct upload_get, ask);
     (void)owner;
@@ -281,12 +281,12 @@ static void get_fetched_from_peers(struct upload_peers_ask *ask)
 /* Returns false if there is no further place to look. */
 static bool get_fetch(struct upload_get *g)
 {
-    if (g->place->fileservice && !g->is_fetched) {
+    if (g->place->file_service && !g->is_fetched) {
         g->is_fetched = true;
-        g->ask = (struct fileservice_ask){
-            .home = g->loop, .op = FILESERVICE_FETCH, .answered = get_fetched};
+        g->ask = (struct file_service_ask){
+            .home = g->loop, .op = FILE_SERVICE_FETCH, .answered = get_fetched};
         memcpy(g->ask.id, g->id, sizeof(g->id));
-        fileservice_ask(g->place->fileservice, &g->ask);
+        file_service_ask(g->place->file_service, &g->ask);
         return true;
     }
     g->peers = (struct upload_peers_ask){

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HTTP download of an uploaded file or a range of it (XEP-0363). A file thread reads one chunk
  * each time the client has received the previous one. A file that is missing on this node is
- * first fetched from another (cluster/transfer/fileservice.h).
+ * first fetched from another (cluster/transfer/file_service.h).
  *
  * Threads: the connection's loop. */
 #pragma once

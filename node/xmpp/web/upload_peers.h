@@ -8,7 +8,7 @@
 
 #include "base/event/mailbox.h"
 #include "base/util/strbuf.h"
-#include "cluster/transfer/filestore.h"
+#include "cluster/transfer/file_store.h"
 #include "node/xmpp/core/upload_config.h"
 #include "replication/read/read_peer.h"
 
@@ -23,9 +23,9 @@ struct upload_peers_ask {
     struct message message; /* in use until answered() */
     struct loop *home;
     enum upload_peers_op op;
-    char id[FILESTORE_ID_SIZE];
-    struct filestore_label label; /* COPY; CHECK_SLOT needs only its size */
-    struct span type, query;      /* CHECK_SLOT: of the PUT; borrowed until answered() */
+    char id[FILE_STORE_ID_SIZE];
+    struct file_store_label label; /* COPY; CHECK_SLOT needs only its size */
+    struct span type, query;       /* CHECK_SLOT: of the PUT; borrowed until answered() */
     void (*answered)(struct upload_peers_ask *ask); /* on home, once */
 
     /* The peers to ask, from upload_peers_find(). After CHECK_SLOT, the issuer is peers[at]. */

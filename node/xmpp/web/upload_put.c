@@ -16,7 +16,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/login/login_event.h"
-#include "cluster/transfer/fileservice.h"
+#include "cluster/transfer/file_service.h"
 #include "node/xmpp/c2s/c2s_state.h"
 #include "node/xmpp/core/upload_config.h"
 #include "node/xmpp/web/c2s_web.h"
@@ -38,7 +38,7 @@
  * share. After a failure or a disconnect, put_drop() deletes the file. */
 struct upload_put {
     uv_work_t work;
-    struct fileservice_ask ask;
+    struct file_service_ask ask;
     struct upload_peers_ask peers; /* count is 0 for a slot of this cluster */
     struct arena arena;
     struct c2s *c; /* NULL: the connection has closed */
@@ -46,10 +46,10 @@ struct upload_put {
     struct loop *loop;
     const struct upload_config *place;
     struct http_exchange *x;
-    char id[FILESTORE_ID_SIZE];
+    char id[FILE_STORE_ID_SIZE];
     char client[LOGIN_EVENT_ADDRESS_SIZE];
-    struct filestore_label label;
-    struct filestore_draft draft;
+    struct file_store_label label;
+    struct file_store_draft draft;
     struct strbuf waiting, writing;
     uint64_t written;  /* bytes written to the file */
     uint64_t paced;    /* `received` at the last speed check */
@@ -106,9 +106,9 @@ static void put_answer(struct upload_put *p)
 static void put_remove(uv_work_t *work)
 {
     struct upload_put *p = CONTAINER_OF(work, struct upload_put, work);
-    filestore_drop(&p->draft);
+    file_store_drop(&p->draft);
     if (p->is_finished)
-        filestore_remove(p->place->data_dir, span_of(p->id, sizeof(p->id)));
+        file_store_remove(p->place->data_dir, span_of(p->id, sizeof(p->id)));
 }
 
 static void put_removed(uv_work_t *work, int status)
@@ -125,7 +125,7 @@ static void put_drop(struct upload_put *p)
 
 /* ---- Copying to another node ------------------------------------------------------------- */
 
-static void put_shared(struct fileservice_ask *ask, void *owner)
+static void put_shared(struct file_service_ask *ask, void *owner)
 {
     struct upload_put *p = CONTAINER_OF(ask, struct upload_put, ask);
     (void)owner;
@@ -141,14 +141,14 @@ static void put_shared(struct fileservice_ask *ask, void *owner)
 
 static void put_share(struct upload_put *p)
 {
-    if (!p->place->fileservice) {
+    if (!p->place->file_service) {
         put_answer(p);
         return;
     }
-    p->ask = (struct fileservice_ask){
-        .home = p->loop, .op = FILESERVICE_SHARE, .label = p->label, .answered = put_shared};
+    p->ask = (struct file_service_ask){
+        .home = p->loop, .op = FILE_SERVICE_SHARE, .label = p->label, .answered = put_shared};
     memcpy(p->ask.id, p->id, sizeof(p->id));
-    fileservice_ask(p->place->fileservice, &p->ask);
+    file_service_ask(p->place->file_service, &p->ask);
 }
 
 static struct upload_put *put_of_peers(struct upload_peers_ask *ask)
@@ -187,12 +187,12 @@ static void put_write(uv_work_t *work)
     struct upload_put *p = CONTAINER_OF(work, struct upload_put, work);
     p->rc = p->draft.is_open
                 ? 0
-                : filestore_create(p->place->data_dir, span_of(p->id, sizeof(p->id)), &p->label,
-                                   &p->draft);
+                : file_store_create(p->place->data_dir, span_of(p->id, sizeof(p->id)),
+                                    &p->label, &p->draft);
     if (p->rc == 0)
-        p->rc = filestore_write(&p->draft, p->written, strbuf_span(&p->writing));
+        p->rc = file_store_write(&p->draft, p->written, strbuf_span(&p->writing));
     if (p->rc == 0 && p->written + p->writing.size == p->label.size) {
-        p->rc = filestore_finish(&p->draft);
+        p->rc = file_store_finish(&p->draft);
         p->is_finished = p->rc == 0;
     }
 }
@@ -294,7 +294,7 @@ static struct span put_type(struct span type)
     for (size_t i = 0; i < type.size; i++)
         if (type.ptr[i] < ' ' || type.ptr[i] > '~')
             return SPAN(UPLOAD_PUT_TYPE);
-    return type.size < FILESTORE_TYPE_SIZE ? type : SPAN(UPLOAD_PUT_TYPE);
+    return type.size < FILE_STORE_TYPE_SIZE ? type : SPAN(UPLOAD_PUT_TYPE);
 }
 
 static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
@@ -311,7 +311,7 @@ static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
     p->loop = c->service->config.loop;
     p->place = c->service->config.uploads;
     memcpy(p->id, slot->id.ptr, sizeof(p->id));
-    p->label = (struct filestore_label){
+    p->label = (struct file_store_label){
         .size = slot->size, .created_us = monoclock_wall_us(), .origin = p->place->node_id};
     memcpy(p->label.type, type.ptr, type.size);
     p->pace = (struct wheel_timer){.expired = put_pace, .arg = p};
@@ -349,12 +349,12 @@ static void put_check_at_peers(struct upload_put *p, const struct upload_peers_a
 struct upload_put *upload_put_begin(struct c2s *c, struct http_exchange *x)
 {
     const struct upload_config *place = c->service->config.uploads;
-    const struct httpmsg *m = &x->request;
-    struct upload_slot slot = {.type = httpmsg_find(m, "content-type")};
+    const struct http_msg *m = &x->request;
+    struct upload_slot slot = {.type = http_msg_find(m, "content-type")};
     struct upload_peers_ask peers = {.count = 0};
     if (span_is_none(slot.type))
         slot.type = SPAN(UPLOAD_PUT_TYPE);
-    if (decimal_u64(httpmsg_find(m, "content-length"), &slot.size) < 0) {
+    if (decimal_u64(http_msg_find(m, "content-length"), &slot.size) < 0) {
         upload_reply(x, 411, SPAN("Content-Length is required.\n"));
     } else if (upload_slot_parse(m->path, &slot.id) < 0 || m->query.size == 0 ||
                (!upload_put_is_allowed(place, m->query, &slot) &&

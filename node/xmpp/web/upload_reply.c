@@ -3,9 +3,9 @@
 
 #include <strings.h>
 
-size_t upload_reply_begin(struct httpmsg_field *fields)
+size_t upload_reply_begin(struct http_msg_field *fields)
 {
-    const struct httpmsg_field all[UPLOAD_REPLY_FIELDS] = {
+    const struct http_msg_field all[UPLOAD_REPLY_FIELDS] = {
         {SPAN("access-control-allow-origin"), SPAN("*")},
         {SPAN("access-control-expose-headers"), SPAN("content-length, content-range, etag")},
         {SPAN("x-content-type-options"), SPAN("nosniff")},
@@ -18,28 +18,28 @@ size_t upload_reply_begin(struct httpmsg_field *fields)
 
 void upload_reply(struct http_exchange *x, int status, struct span text)
 {
-    struct httpmsg_field fields[UPLOAD_REPLY_FIELDS + 3];
+    struct http_msg_field fields[UPLOAD_REPLY_FIELDS + 3];
     size_t count = upload_reply_begin(fields);
-    fields[count++] = (struct httpmsg_field){SPAN("content-type"), SPAN("text/plain")};
-    fields[count++] = (struct httpmsg_field){SPAN("cache-control"), SPAN("no-store")};
+    fields[count++] = (struct http_msg_field){SPAN("content-type"), SPAN("text/plain")};
+    fields[count++] = (struct http_msg_field){SPAN("cache-control"), SPAN("no-store")};
     if (status == 503)
-        fields[count++] = (struct httpmsg_field){SPAN("retry-after"), SPAN("10")};
-    httpmsg_head(x, status, fields, count);
-    httpmsg_body(x, text);
-    httpmsg_end(x, NULL, 0);
+        fields[count++] = (struct http_msg_field){SPAN("retry-after"), SPAN("10")};
+    http_msg_head(x, status, fields, count);
+    http_msg_body(x, text);
+    http_msg_end(x, NULL, 0);
 }
 
 void upload_reply_options(struct http_exchange *x)
 {
-    const struct httpmsg_field fields[] = {
+    const struct http_msg_field fields[] = {
         {SPAN("access-control-allow-origin"), SPAN("*")},
         {SPAN("access-control-allow-methods"), SPAN("GET, HEAD, PUT, OPTIONS")},
         {SPAN("access-control-allow-headers"), SPAN("content-type, range")},
         {SPAN("access-control-max-age"), SPAN("86400")},
         {SPAN("allow"), SPAN("GET, HEAD, PUT, OPTIONS")},
     };
-    httpmsg_head(x, 204, fields, sizeof(fields) / sizeof(fields[0]));
-    httpmsg_end(x, NULL, 0);
+    http_msg_head(x, 204, fields, sizeof(fields) / sizeof(fields[0]));
+    http_msg_end(x, NULL, 0);
 }
 
 struct span upload_reply_disposition(struct span type)

@@ -5,12 +5,12 @@
 
 #include <stddef.h>
 
-#include "proto/http/httpmsg.h"
+#include "proto/http/http_msg.h"
 
 enum { UPLOAD_REPLY_FIELDS = 5 };
 
 /* Fills in the common header fields and returns their count, UPLOAD_REPLY_FIELDS. */
-size_t upload_reply_begin(struct httpmsg_field *fields);
+size_t upload_reply_begin(struct http_msg_field *fields);
 
 /* Sends a complete response with a status and a short text. */
 void upload_reply(struct http_exchange *x, int status, struct span text);

@@ -9,7 +9,7 @@
 
 #include "base/util/cleanup.h"
 #include "base/util/strbuf.h"
-#include "base/util/utf8char.h"
+#include "base/util/utf8_char.h"
 
 enum { RULES_NAME_MAX = 128, RULES_HOST_MAX = 253, RULES_LABEL_MAX = 63 };
 
@@ -155,7 +155,7 @@ static bool rules_is_printable(struct span text, bool has_lines)
 {
     while (text.size > 0) {
         uint32_t c = 0;
-        const size_t size = utf8char_size(text, &c);
+        const size_t size = utf8_char_size(text, &c);
         const bool is_layout = has_lines && (c == '\n' || c == '\r' || c == '\t');
         if (size == 0 || (c < 0x20 && !is_layout) || (c >= 0x7f && c < 0xa0) || c == 0xfffe ||
             c == 0xffff)

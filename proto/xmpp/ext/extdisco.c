@@ -6,9 +6,9 @@
 #include "proto/xmpp/core/xmpp_time.h"
 
 enum extdisco_request extdisco_parse(const struct xml_node *payload,
-                                     struct turnserver *ret_wanted)
+                                     struct turn_server *ret_wanted)
 {
-    *ret_wanted = (struct turnserver){
+    *ret_wanted = (struct turn_server){
         .type = xml_node_attr(payload, "type"), .host = SPAN_NONE, .transport = SPAN_NONE};
     if (xml_node_is(payload, "services", XMPP_NS_EXTDISCO))
         return EXTDISCO_SERVICES;
@@ -32,15 +32,15 @@ static bool extdisco_is_like(struct span text, struct span wanted)
     return span_is_none(wanted) || span_equal(text, wanted);
 }
 
-bool extdisco_is_wanted(const struct turnserver *s, const struct turnserver *wanted)
+bool extdisco_is_wanted(const struct turn_server *s, const struct turn_server *wanted)
 {
     return extdisco_is_like(s->type, wanted->type) && extdisco_is_like(s->host, wanted->host) &&
            extdisco_is_like(s->transport, wanted->transport) &&
            (wanted->port == 0 || wanted->port == s->port);
 }
 
-void extdisco_add(struct arena *arena, struct xml_node *answer, const struct turnserver *s,
-                  const struct turnserver_credentials *credentials)
+void extdisco_add(struct arena *arena, struct xml_node *answer, const struct turn_server *s,
+                  const struct turn_server_credentials *credentials)
 {
     struct xml_node *n = xml_node_add_new(arena, answer, "service", XMPP_NS_EXTDISCO);
     char expires[XMPP_TIME_SIZE];
@@ -49,7 +49,7 @@ void extdisco_add(struct arena *arena, struct xml_node *answer, const struct tur
     xml_node_set(arena, n, "host", s->host);
     xml_node_set_number(arena, n, "port", s->port);
     xml_node_set(arena, n, "transport", s->transport);
-    if (turnserver_is_restricted(s))
+    if (turn_server_is_restricted(s))
         xml_node_set(arena, n, "restricted", SPAN("true"));
     if (!credentials)
         return;

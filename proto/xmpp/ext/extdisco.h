@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "proto/auth/turnserver.h"
+#include "proto/auth/turn_server.h"
 #include "proto/xml/xml_node.h"
 
 enum extdisco_request { EXTDISCO_NONE, EXTDISCO_SERVICES, EXTDISCO_CREDENTIALS };
@@ -12,9 +12,9 @@ enum extdisco_request { EXTDISCO_NONE, EXTDISCO_SERVICES, EXTDISCO_CREDENTIALS }
 /* Parses the payload of an IQ get. *ret_wanted is the service filter; SPAN_NONE and port 0
  * match any. Also returns NONE for a credentials request that names no service. */
 enum extdisco_request extdisco_parse(const struct xml_node *payload,
-                                     struct turnserver *ret_wanted);
-bool extdisco_is_wanted(const struct turnserver *s, const struct turnserver *wanted);
+                                     struct turn_server *ret_wanted);
+bool extdisco_is_wanted(const struct turn_server *s, const struct turn_server *wanted);
 
 /* Adds `<service/>` to an answer. credentials: NULL for none. */
-void extdisco_add(struct arena *arena, struct xml_node *answer, const struct turnserver *s,
-                  const struct turnserver_credentials *credentials);
+void extdisco_add(struct arena *arena, struct xml_node *answer, const struct turn_server *s,
+                  const struct turn_server_credentials *credentials);

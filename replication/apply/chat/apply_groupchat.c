@@ -6,15 +6,15 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_room.h"
-#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/room_privilege.h"
-#include "replication/apply/peer/apply_roommirror.h"
+#include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/read/read_room.h"
 
 /* A room message being applied. */
 struct groupchat {
     const Store__MessagePut *command;
-    struct apply_roomrow room;
+    struct apply_room_row room;
     Store__RoomOccupantRow *sender; /* NULL: not an occupant */
     struct room_privilege right;    /* the sender's privileges */
 };
@@ -31,7 +31,7 @@ static void groupchat_set_subject(struct apply *a, const struct groupchat *g)
     subject.lang = g->command->lang;
     subject.message = a->index;
     g->room.row->subject = &subject;
-    apply_roomrow_put(a, &g->room);
+    apply_room_row_put(a, &g->room);
 }
 
 static const char *groupchat_post(struct apply *a, const struct groupchat *g)
@@ -81,7 +81,7 @@ static const char *groupchat_send_private(struct apply *a, const struct groupcha
 {
     const struct span to = span_text(g->command->to);
     const char *nick = to.ptr + g->room.name.size + 1;
-    const struct apply_roomrow_list others = apply_roomrow_by_nick(a, g->room.name, nick);
+    const struct apply_room_row_list others = apply_room_row_by_nick(a, g->room.name, nick);
     Store__RoomMessage said = STORE__ROOM_MESSAGE__INIT;
 
     if (others.count == 0)
@@ -105,7 +105,7 @@ static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct
 {
     const Store__RoomConfig *config = g->room.row->config;
     const Store__RoomAffiliation affiliation =
-        apply_roomrow_affiliation(a, g->room.name, invitee);
+        apply_room_row_affiliation(a, g->room.name, invitee);
     Store__RoomMemberRow member = STORE__ROOM_MEMBER_ROW__INIT;
 
     if (!room_privilege_may_invite(g->right, config))
@@ -114,14 +114,14 @@ static const char *groupchat_invite(struct apply *a, struct groupchat *g, struct
         return "banned";
     if (!config->is_members_only || affiliation != ROOM_PRIVILEGE_NONE)
         return NULL;
-    if (apply_roomrow_is_domain(a, invitee))
+    if (apply_room_row_is_domain(a, invitee))
         return "not-allowed";
     if (g->room.row->member_count >= APPLY_ROOM_MEMBERS_MAX)
         return "too-many-members";
     member.affiliation = ROOM_PRIVILEGE_MEMBER;
     member.stamp_us = a->stamp_us;
-    apply_roomrow_put_member(a, &g->room, invitee, &member);
-    apply_roomrow_put(a, &g->room);
+    apply_room_row_put_member(a, &g->room, invitee, &member);
+    apply_room_row_put(a, &g->room);
     return NULL;
 }
 
@@ -148,7 +148,8 @@ static const char *groupchat_pass_on(struct apply *a, struct groupchat *g)
  * invitation. It gets no error, which would reveal whether the recipient is in the room. */
 static const char *groupchat_answer(struct apply *a, struct groupchat *g)
 {
-    if (apply_roomrow_by_user(a, g->room.name, apply_bare(span_text(g->command->to))).count > 0)
+    if (apply_room_row_by_user(a, g->room.name, apply_bare(span_text(g->command->to))).count >
+        0)
         (void)groupchat_pass_on(a, g);
     return NULL;
 }
@@ -161,9 +162,9 @@ static const char *groupchat_put(struct apply *a, const Store__MessagePut *c)
     struct groupchat g = {.command = c};
     const struct span to = span_text(c->to);
 
-    if (!apply_roomrow_find(a, span_text(c->room), &g.room))
+    if (!apply_room_row_find(a, span_text(c->room), &g.room))
         return "no-such-room";
-    g.sender = apply_roomrow_occupant(a, g.room.name, a->session->session_id);
+    g.sender = apply_room_row_occupant(a, g.room.name, a->session->session_id);
     if (g.sender)
         g.right = room_privilege_of(g.sender);
     if (!span_equal(apply_bare(to), g.room.name))
@@ -186,7 +187,7 @@ static void groupchat_put_past(struct apply *a, const Store__MessagePut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    if (!apply_roomrow_find(a, name, &g.room) || g.room.row->host_peer) {
+    if (!apply_room_row_find(a, name, &g.room) || g.room.row->host_peer) {
         apply_refuse(a, "no-such-room");
         return;
     }
@@ -209,7 +210,7 @@ void apply_groupchat_put(struct apply *a, const Store__MessagePut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    if (!apply_message_is_new(a, c) || apply_roommirror_send(a, c))
+    if (!apply_message_is_new(a, c) || apply_room_mirror_send(a, c))
         return;
     const char *refusal = groupchat_put(a, c);
     if (refusal)

@@ -11,7 +11,7 @@
 #include "replication/apply/compliance/apply_compliance.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/peer/apply_outbox.h"
-#include "replication/apply/peer/apply_roomhost.h"
+#include "replication/apply/peer/apply_room_host.h"
 #include "replication/apply/user/apply_address.h"
 
 enum { MESSAGE_EARLY_MAX = 32 }; /* early copies per message; more than a user has sessions */
@@ -425,7 +425,7 @@ void apply_message_put_in_room(struct apply *a, const Store__MessagePut *c, stru
     message_row_put(a, c, false, &(struct message_early){.count = 0}, said);
     apply_compliance_room_message(a, c, room, said);
     apply_retraction_message(a, c, room, said);
-    apply_roomhost_message(a, room, c, said);
+    apply_room_host_message(a, room, c, said);
     apply_dedupe_remember(a, c);
     if (is_archived) {
         apply_archive_add_room(a, room);

@@ -6,8 +6,8 @@
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_homes.h"
-#include "replication/apply/peer/apply_roomhost.h"
-#include "replication/apply/peer/apply_roommirror.h"
+#include "replication/apply/peer/apply_room_host.h"
+#include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/read/read_room.h"
 
 bool apply_occupant_is_room(struct apply *a, struct span room)
@@ -21,7 +21,7 @@ bool apply_occupant_is_nick(const char *nick)
     return nick[0] && strlen(nick) <= APPLY_ROOM_NICK_MAX;
 }
 
-void apply_occupant_notify(struct apply *a, const struct apply_roomrow *room,
+void apply_occupant_notify(struct apply *a, const struct apply_room_row *room,
                            Store__FeedRow__Kind kind, const Store__RoomEvent *event)
 {
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
@@ -35,22 +35,22 @@ void apply_occupant_notify(struct apply *a, const struct apply_roomrow *room,
         feed.session_id = event->occupant->session_id;
     }
     apply_feed(a, &feed);
-    apply_roomhost_event(a, room, kind, event);
+    apply_room_host_event(a, room, kind, event);
 }
 
-void apply_occupant_settle(struct apply *a, const struct apply_roomrow *room)
+void apply_occupant_settle(struct apply *a, const struct apply_room_row *room)
 {
     const Store__RoomRow *row = room->row;
     const bool is_kept =
         (row->config->is_persistent && !row->is_locked) || read_room_is_held(row);
 
     if (row->occupant_count == 0 && !is_kept)
-        apply_roomrow_delete(a, room);
+        apply_room_row_delete(a, room);
     else
-        apply_roomrow_put(a, room);
+        apply_room_row_put(a, room);
 }
 
-void apply_occupant_change(struct apply *a, struct apply_roomrow *room,
+void apply_occupant_change(struct apply *a, struct apply_room_row *room,
                            Store__RoomOccupantRow *row, Store__RoomAffiliation affiliation,
                            Store__RoomRole role, const Store__RoomEvent *why)
 {
@@ -63,17 +63,17 @@ void apply_occupant_change(struct apply *a, struct apply_roomrow *room,
     if (role == ROOM_PRIVILEGE_OUTSIDE) {
         if (why->cause != STORE__ROOM_EVENT__CAUSE__LEFT)
             row->body = (ProtobufCBinaryData){0}; /* do not repeat its last presence payload */
-        apply_roomrow_remove_occupant(a, room, row);
-        event.is_shared = apply_roomrow_by_nick(a, room->name, row->nick).count > 0;
+        apply_room_row_remove_occupant(a, room, row);
+        event.is_shared = apply_room_row_by_nick(a, room->name, row->nick).count > 0;
     } else {
-        apply_roomrow_put_occupant(a, room->name, row);
+        apply_room_row_put_occupant(a, room->name, row);
     }
     apply_occupant_notify(a, room, STORE__FEED_ROW__KIND__ROOM_OCCUPANT, &event);
 }
 
 /* ---- Leaving ---------------------------------------------------------------------------- */
 
-static void occupant_out(struct apply *a, struct apply_roomrow *room,
+static void occupant_out(struct apply *a, struct apply_room_row *room,
                          Store__RoomOccupantRow *row, Store__RoomEvent__Cause cause,
                          ProtobufCBinaryData body)
 {
@@ -87,14 +87,15 @@ static void occupant_out(struct apply *a, struct apply_roomrow *room,
 static void occupant_out_of_all(struct apply *a, const Store__SessionRow *session,
                                 Store__RoomEvent__Cause cause, ProtobufCBinaryData body)
 {
-    const Store__RoomSessionRow *entered = apply_roomrow_entered(a, session->session_id);
+    const Store__RoomSessionRow *entered = apply_room_row_entered(a, session->session_id);
 
     for (size_t i = 0; i < entered->n_rooms; i++) {
-        struct apply_roomrow room;
-        if (apply_roommirror_leave(a, span_text(entered->rooms[i]), session, body) ||
-            !apply_roomrow_find(a, span_text(entered->rooms[i]), &room))
+        struct apply_room_row room;
+        if (apply_room_mirror_leave(a, span_text(entered->rooms[i]), session, body) ||
+            !apply_room_row_find(a, span_text(entered->rooms[i]), &room))
             continue;
-        Store__RoomOccupantRow *row = apply_roomrow_occupant(a, room.name, session->session_id);
+        Store__RoomOccupantRow *row =
+            apply_room_row_occupant(a, room.name, session->session_id);
         if (!row)
             continue;
         occupant_out(a, &room, row, cause, body);
@@ -104,7 +105,7 @@ static void occupant_out_of_all(struct apply *a, const Store__SessionRow *sessio
 
 void apply_occupant_leave(struct apply *a, const Store__RoomLeave *c)
 {
-    struct apply_roomrow room;
+    struct apply_room_row room;
     Store__RoomOccupantRow *row = NULL;
 
     if (!a->session) {
@@ -115,10 +116,10 @@ void apply_occupant_leave(struct apply *a, const Store__RoomLeave *c)
         occupant_out_of_all(a, a->session, STORE__ROOM_EVENT__CAUSE__LEFT, c->body);
         return;
     }
-    if (apply_roommirror_leave(a, span_text(c->room), a->session, c->body))
+    if (apply_room_mirror_leave(a, span_text(c->room), a->session, c->body))
         return;
-    if (apply_roomrow_find(a, span_text(c->room), &room))
-        row = apply_roomrow_occupant(a, room.name, a->session->session_id);
+    if (apply_room_row_find(a, span_text(c->room), &room))
+        row = apply_room_row_occupant(a, room.name, a->session->session_id);
     if (!row) {
         apply_refuse(a, "not-occupant");
         return;
@@ -136,7 +137,7 @@ void apply_occupant_end(struct apply *a, const Store__SessionRow *session)
 
 /* A session that is entering a room. */
 struct occupant_entry {
-    struct apply_roomrow room;
+    struct apply_room_row room;
     const Store__RoomEnter *command;
     struct span user;
     Store__RoomAffiliation affiliation;
@@ -148,10 +149,10 @@ struct occupant_entry {
 /* A nick belongs to one user, but several sessions of that user may share it. */
 static bool occupant_is_nick_free(struct apply *a, struct occupant_entry *e)
 {
-    const struct apply_roomrow_list others =
-        apply_roomrow_by_nick(a, e->room.name, e->command->nick);
+    const struct apply_room_row_list others =
+        apply_room_row_by_nick(a, e->room.name, e->command->nick);
 
-    if (apply_roomrow_is_reserved(a, e->room.name, e->command->nick, e->user))
+    if (apply_room_row_is_reserved(a, e->room.name, e->command->nick, e->user))
         return false;
     if (others.count == 0)
         return true;
@@ -175,7 +176,7 @@ static bool occupant_is_full(const struct occupant_entry *e)
 static bool occupant_is_in_too_many(struct apply *a, const Store__RoomEnter *c)
 {
     return c->entered_max &&
-           apply_roomrow_entered(a, a->session->session_id)->n_rooms >= c->entered_max;
+           apply_room_row_entered(a, a->session->session_id)->n_rooms >= c->entered_max;
 }
 
 /* The reason why the session may not enter, or NULL. Checks in the order of XEP-0045, 7.2. */
@@ -211,9 +212,9 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
     const struct span name = span_text(e->command->room);
     Store__RoomMemberRow owner = STORE__ROOM_MEMBER_ROW__INIT;
 
-    if (apply_roomrow_find(a, name, &e->room))
+    if (apply_room_row_find(a, name, &e->room))
         return true;
-    const Store__RoomTombstone *tombstone = apply_roomrow_tombstone(a, name);
+    const Store__RoomTombstone *tombstone = apply_room_row_tombstone(a, name);
     if (tombstone && tombstone->until_us >= a->stamp_us) {
         apply_refuse(a, "gone");
         return false;
@@ -223,7 +224,7 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
         return false;
     }
     if (occupant_is_in_too_many(a, e->command) || occupant_has_made_too_many(a, e) ||
-        !apply_roomrow_create(a, name, e->command->secret, e->command->rooms_max, &e->room)) {
+        !apply_room_row_create(a, name, e->command->secret, e->command->rooms_max, &e->room)) {
         apply_refuse(a, "too-many-rooms");
         return false;
     }
@@ -233,11 +234,11 @@ static bool occupant_find_room(struct apply *a, struct occupant_entry *e)
     if (rc < 0)
         a->rc = rc;
     if (e->command->made_max)
-        apply_roomrow_set_maker(a, &e->room, e->user);
+        apply_room_row_set_maker(a, &e->room, e->user);
     e->room.row->is_locked = e->command->is_joining; /* XEP-0045, 10.1.1 */
     owner.affiliation = ROOM_PRIVILEGE_OWNER;
     owner.stamp_us = a->stamp_us;
-    apply_roomrow_put_member(a, &e->room, e->user, &owner);
+    apply_room_row_put_member(a, &e->room, e->user, &owner);
     return true;
 }
 
@@ -254,7 +255,7 @@ static void occupant_come_in(struct apply *a, struct occupant_entry *e)
     row.body = e->command->body;
     row.entered = row.changed = a->index;
     row.peer = a->peer;
-    apply_roomrow_add_occupant(a, &e->room, &row);
+    apply_room_row_add_occupant(a, &e->room, &row);
     event.cause = STORE__ROOM_EVENT__CAUSE__ENTERED;
     event.occupant = &row;
     event.is_created = e->is_created;
@@ -277,8 +278,8 @@ static void occupant_show(struct apply *a, struct occupant_entry *e)
     if (strcmp(row->nick, e->command->nick) != 0) {
         event.cause = STORE__ROOM_EVENT__CAUSE__RENAMED;
         event.former_nick = row->nick;
-        apply_roomrow_rename_occupant(a, e->room.name, row, e->command->nick);
-        event.is_shared = apply_roomrow_by_nick(a, e->room.name, event.former_nick).count > 0;
+        apply_room_row_rename_occupant(a, e->room.name, row, e->command->nick);
+        event.is_shared = apply_room_row_by_nick(a, e->room.name, event.former_nick).count > 0;
     }
     row->body = e->command->body;
     apply_occupant_change(a, &e->room, row, row->affiliation, row->role, &event);
@@ -299,11 +300,11 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
         return;
     }
     e.user = span_text(a->session->user);
-    if (apply_roommirror_enter(a, c) || !occupant_find_room(a, &e))
+    if (apply_room_mirror_enter(a, c) || !occupant_find_room(a, &e))
         return;
-    e.affiliation = apply_roomrow_affiliation(a, e.room.name, e.user);
+    e.affiliation = apply_room_row_affiliation(a, e.room.name, e.user);
     e.role = room_privilege_role(e.affiliation, e.room.row->config);
-    e.row = apply_roomrow_occupant(a, e.room.name, a->session->session_id);
+    e.row = apply_room_row_occupant(a, e.room.name, a->session->session_id);
     const char *refusal = e.row ? NULL : occupant_refusal(a, &e);
     if (!refusal && !occupant_is_nick_free(a, &e))
         refusal = "nick-conflict";
@@ -322,7 +323,7 @@ void apply_occupant_enter(struct apply *a, const Store__RoomEnter *c)
         occupant_show(a, &e);
     else
         occupant_come_in(a, &e);
-    apply_roomrow_put(a, &e.room);
+    apply_room_row_put(a, &e.room);
     if (e.is_created)
         apply_homes_room_changed(a, e.room.name, e.room.row);
 }

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 
 #include "presenced/store/v1/store.pb-c.h"
-#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/chat/apply_room_row.h"
 
 struct apply;
 
@@ -22,15 +22,15 @@ bool apply_occupant_is_room(struct apply *a, struct span room);
 bool apply_occupant_is_nick(const char *nick);
 
 /* Adds a row to the feed. The event's occupant may be NULL. */
-void apply_occupant_notify(struct apply *a, const struct apply_roomrow *room,
+void apply_occupant_notify(struct apply *a, const struct apply_room_row *room,
                            Store__FeedRow__Kind kind, const Store__RoomEvent *event);
 
 /* Changes an occupant's affiliation and role; ROLE_NONE removes the occupant. The event gives
  * the reason and the actor. */
-void apply_occupant_change(struct apply *a, struct apply_roomrow *room,
+void apply_occupant_change(struct apply *a, struct apply_room_row *room,
                            Store__RoomOccupantRow *row, Store__RoomAffiliation affiliation,
                            Store__RoomRole role, const Store__RoomEvent *why);
 
 /* Finishes a room change: writes its row, or deletes an empty room that is temporary or was
  * never configured, unless it is on hold. */
-void apply_occupant_settle(struct apply *a, const struct apply_roomrow *room);
+void apply_occupant_settle(struct apply *a, const struct apply_room_row *room);

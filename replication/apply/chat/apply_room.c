@@ -7,16 +7,16 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/chat/apply_occupant.h"
 #include "replication/apply/chat/apply_retraction.h"
-#include "replication/apply/chat/apply_roomteam.h"
+#include "replication/apply/chat/apply_room_team.h"
 #include "replication/apply/chat/room_privilege.h"
 #include "replication/apply/peer/apply_homes.h"
-#include "replication/apply/peer/apply_roomhost.h"
+#include "replication/apply/peer/apply_room_host.h"
 #include "replication/read/read_room.h"
 
 /* A RoomChange being applied. */
 struct room_change {
     const Store__RoomChange *command;
-    struct apply_roomrow room;
+    struct apply_room_row room;
     struct span user;                   /* the requester; SPAN_NONE: an administrator */
     struct room_privilege by;           /* the requester's privileges */
     char *actor;                        /* the requester's nick; empty: not an occupant */
@@ -102,18 +102,18 @@ static bool room_is_good(struct apply *a, const Store__RoomChange *c)
 static bool room_is_member_by_team(struct apply *a, const struct room_change *ch,
                                    struct span user)
 {
-    return ch->room.row->n_teams > 0 && !apply_roomrow_member(a, ch->room.name, user) &&
-           apply_roomrow_has_team_of(a, ch->room.name, user);
+    return ch->room.row->n_teams > 0 && !apply_room_row_member(a, ch->room.name, user) &&
+           apply_room_row_has_team_of(a, ch->room.name, user);
 }
 
 static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
                                         const Store__RoomStep *s)
 {
     const struct span address = span_text(s->address);
-    const Store__RoomMemberRow *row = apply_roomrow_member(a, ch->room.name, address);
+    const Store__RoomMemberRow *row = apply_room_row_member(a, ch->room.name, address);
     const Store__RoomAffiliation former = row ? row->affiliation : ROOM_PRIVILEGE_NONE;
 
-    if (apply_roomrow_is_domain(a, address) &&
+    if (apply_room_row_is_domain(a, address) &&
         (!read_room_is_for_domains(s->affiliation) || s->nick[0]))
         return "is-domain";
     if (!room_privilege_may_affiliate(ch->by, former, s->affiliation))
@@ -122,7 +122,7 @@ static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
         return "member-by-team";
     if (s->affiliation == ROOM_PRIVILEGE_OUTCAST && span_equal(address, ch->user))
         return "self";
-    if (s->nick[0] && apply_roomrow_is_reserved(a, ch->room.name, s->nick, address))
+    if (s->nick[0] && apply_room_row_is_reserved(a, ch->room.name, s->nick, address))
         return "nick-conflict";
     ch->owner_count += (uint32_t)(s->affiliation == ROOM_PRIVILEGE_OWNER) -
                        (uint32_t)(former == ROOM_PRIVILEGE_OWNER);
@@ -134,7 +134,7 @@ static const char *room_check_affiliate(struct apply *a, struct room_change *ch,
 static const char *room_check_role(struct apply *a, const struct room_change *ch,
                                    const Store__RoomStep *s)
 {
-    const struct apply_roomrow_list of = apply_roomrow_by_nick(a, ch->room.name, s->nick);
+    const struct apply_room_row_list of = apply_room_row_by_nick(a, ch->room.name, s->nick);
 
     if (of.count == 0)
         return "no-such-occupant";
@@ -146,9 +146,9 @@ static const char *room_check_role(struct apply *a, const struct room_change *ch
 static const char *room_check_register(struct apply *a, struct room_change *ch,
                                        const Store__RoomStep *s)
 {
-    const struct apply_roomrow_list of = apply_roomrow_by_nick(a, ch->room.name, s->nick);
+    const struct apply_room_row_list of = apply_room_row_by_nick(a, ch->room.name, s->nick);
 
-    if (span_is_none(ch->user) || apply_roomrow_is_domain(a, ch->user))
+    if (span_is_none(ch->user) || apply_room_row_is_domain(a, ch->user))
         return "not-allowed";
     if (ch->by.affiliation == ROOM_PRIVILEGE_OUTCAST)
         return "banned";
@@ -157,17 +157,17 @@ static const char *room_check_register(struct apply *a, struct room_change *ch,
     /* A registration would outlast the user's membership of the team. */
     if (ch->room.row->config->is_members_only && room_is_member_by_team(a, ch, ch->user))
         return "member-by-team";
-    if (apply_roomrow_is_reserved(a, ch->room.name, s->nick, ch->user) ||
+    if (apply_room_row_is_reserved(a, ch->room.name, s->nick, ch->user) ||
         (of.count > 0 && !span_equal(apply_bare(span_text(of.rows[0]->address)), ch->user)))
         return "nick-conflict";
-    ch->member_count += !apply_roomrow_member(a, ch->room.name, ch->user);
+    ch->member_count += !apply_room_row_member(a, ch->room.name, ch->user);
     return NULL;
 }
 
 static Store__MessageRow *room_message(struct apply *a, const struct room_change *ch,
                                        uint64_t index)
 {
-    if (!apply_roomrow_has_message(a, ch->room.name, index))
+    if (!apply_room_row_has_message(a, ch->room.name, index))
         return NULL;
     keyspace_number(&a->key, a->group, index);
     Store__MessageRow *m = apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
@@ -233,20 +233,21 @@ static const char *room_check(struct apply *a, struct room_change *ch)
 /* ---- Steps ------------------------------------------------------------------------------ */
 
 /* The occupants that an affiliation of the address holds for. */
-static struct apply_roomrow_list room_affiliated(struct apply *a, const struct room_change *ch,
-                                                 struct span address)
+static struct apply_room_row_list room_affiliated(struct apply *a, const struct room_change *ch,
+                                                  struct span address)
 {
-    if (!apply_roomrow_is_domain(a, address))
-        return apply_roomrow_by_user(a, ch->room.name, address);
-    struct apply_roomrow_list list = apply_roomrow_occupants(a, ch->room.name);
+    if (!apply_room_row_is_domain(a, address))
+        return apply_room_row_by_user(a, ch->room.name, address);
+    struct apply_room_row_list list = apply_room_row_occupants(a, ch->room.name);
     const size_t count = list.count;
 
     list.count = 0;
     for (size_t i = 0; i < count; i++) {
         const struct span user = apply_bare(span_text(list.rows[i]->address));
         if (span_equal(routing_domain(user), address) &&
-            (span_equal(user, address) || (!apply_roomrow_member(a, ch->room.name, user) &&
-                                           !apply_roomrow_has_team_of(a, ch->room.name, user))))
+            (span_equal(user, address) ||
+             (!apply_room_row_member(a, ch->room.name, user) &&
+              !apply_room_row_has_team_of(a, ch->room.name, user))))
             list.rows[list.count++] = list.rows[i];
     }
     return list;
@@ -257,7 +258,7 @@ static struct apply_roomrow_list room_affiliated(struct apply *a, const struct r
 static void room_affiliate(struct apply *a, struct room_change *ch, struct span address,
                            Store__RoomAffiliation affiliation, char *nick, char *reason)
 {
-    const Store__RoomMemberRow *former = apply_roomrow_member(a, ch->room.name, address);
+    const Store__RoomMemberRow *former = apply_room_row_member(a, ch->room.name, address);
     Store__RoomMemberRow member = STORE__ROOM_MEMBER_ROW__INIT;
     Store__RoomEvent event = room_event(ch, STORE__ROOM_EVENT__CAUSE__RIGHTS, reason);
 
@@ -266,13 +267,13 @@ static void room_affiliate(struct apply *a, struct room_change *ch, struct span 
         nick[0] || !former || affiliation == ROOM_PRIVILEGE_OUTCAST ? nick : former->nick;
     member.reason = reason;
     member.stamp_us = a->stamp_us;
-    apply_roomrow_put_member(a, &ch->room, address, &member);
+    apply_room_row_put_member(a, &ch->room, address, &member);
     if (affiliation == (former ? former->affiliation : ROOM_PRIVILEGE_NONE))
         return;
 
     /* A user without an own affiliation has that of a team or the domain. */
-    affiliation = apply_roomrow_affiliation(a, ch->room.name, address);
-    const struct apply_roomrow_list occupants = room_affiliated(a, ch, address);
+    affiliation = apply_room_row_affiliation(a, ch->room.name, address);
+    const struct apply_room_row_list occupants = room_affiliated(a, ch, address);
     for (size_t i = 0; i < occupants.count; i++) {
         const Store__RoomRole role = room_privilege_role_after(
             room_privilege_of(occupants.rows[i]), affiliation, ch->room.row->config);
@@ -293,7 +294,7 @@ static void room_affiliate(struct apply *a, struct room_change *ch, struct span 
 
 static void room_set_role(struct apply *a, struct room_change *ch, const Store__RoomStep *s)
 {
-    const struct apply_roomrow_list of = apply_roomrow_by_nick(a, ch->room.name, s->nick);
+    const struct apply_room_row_list of = apply_room_row_by_nick(a, ch->room.name, s->nick);
     const Store__RoomEvent event =
         room_event(ch,
                    s->role == ROOM_PRIVILEGE_OUTSIDE ? STORE__ROOM_EVENT__CAUSE__KICKED
@@ -358,7 +359,7 @@ static void room_step(struct apply *a, struct room_change *ch, const Store__Room
  * room; otherwise all but moderators get the default role. */
 static void room_configure_occupants(struct apply *a, struct room_change *ch)
 {
-    const struct apply_roomrow_list occupants = apply_roomrow_occupants(a, ch->room.name);
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, ch->room.name);
     const Store__RoomRole role = room_privilege_role(ROOM_PRIVILEGE_NONE, ch->room.row->config);
     const Store__RoomEvent event =
         room_event(ch,
@@ -406,7 +407,7 @@ static void room_configure(struct apply *a, struct room_change *ch, Store__RoomC
 /* A hold changes the configuration, so that the occupants are told (XEP-0045, 10.2.1). */
 static void room_set_archive(struct apply *a, struct room_change *ch)
 {
-    apply_roomrow_set_archive(a, &ch->room, ch->command->archive);
+    apply_room_row_set_archive(a, &ch->room, ch->command->archive);
     if (!read_room_is_held(ch->room.row) || room_suits_hold(ch->room.row->config))
         return;
     Store__RoomConfig *config = arena_zeroed(a->arena, sizeof(*config));
@@ -432,7 +433,7 @@ static void room_set_subject(struct apply *a, struct room_change *ch)
     subject->stamp_us = a->stamp_us;
     subject->message = a->index;
     ch->room.row->subject = subject;
-    apply_roomrow_put(a, &ch->room); /* the message goes to the mirrors that the row names */
+    apply_room_row_put(a, &ch->room); /* the message goes to the mirrors that the row names */
     apply_message_put_in_room(
         a, &put, ch->room.name, &about,
         read_room_archives(ch->room.row, ch->command->subject->is_unarchived));
@@ -444,7 +445,7 @@ static void room_set_vcard(struct apply *a, struct room_change *ch)
     Store__RoomEvent event =
         room_event(ch, STORE__ROOM_EVENT__CAUSE__CAUSE_UNSPECIFIED, ch->command->reason);
 
-    apply_roomrow_set_vcard(a, &ch->room, ch->command->vcard);
+    apply_room_row_set_vcard(a, &ch->room, ch->command->vcard);
     ch->room.row->config_index = a->index;
     event.config = ch->room.row->config;
     apply_occupant_notify(a, &ch->room, STORE__FEED_ROW__KIND__ROOM_CONFIGURED, &event);
@@ -454,7 +455,7 @@ static void room_set_vcard(struct apply *a, struct room_change *ch)
  * for sessions that resume later and no longer have the room (node/im/room/room_catchup.h). */
 static void room_destroy(struct apply *a, struct room_change *ch)
 {
-    const struct apply_roomrow_list occupants = apply_roomrow_occupants(a, ch->room.name);
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, ch->room.name);
     Store__RoomEvent event =
         room_event(ch, STORE__ROOM_EVENT__CAUSE__CAUSE_UNSPECIFIED, ch->command->reason);
     Store__RoomTombstone tombstone = STORE__ROOM_TOMBSTONE__INIT;
@@ -470,9 +471,9 @@ static void room_destroy(struct apply *a, struct room_change *ch)
     if (strlen(ch->command->reason) <= APPLY_ROOM_TOMBSTONE_REASON_MAX)
         tombstone.reason = ch->command->reason;
     if (ch->room.row->config->is_persistent && apply_has_level(a, 2) &&
-        apply_roomrow_tombstone_count(a) < APPLY_ROOM_TOMBSTONES_MAX)
+        apply_room_row_tombstone_count(a) < APPLY_ROOM_TOMBSTONES_MAX)
         ch->room.row->tombstone = &tombstone;
-    apply_roomrow_delete(a, &ch->room);
+    apply_room_row_delete(a, &ch->room);
     ch->room.row->tombstone = NULL;
 }
 
@@ -488,9 +489,9 @@ static void room_find_asker(struct apply *a, struct room_change *ch)
         return;
     }
     ch->user = span_text(a->session->user);
-    ch->by.affiliation = apply_roomrow_affiliation(a, ch->room.name, ch->user);
+    ch->by.affiliation = apply_room_row_affiliation(a, ch->room.name, ch->user);
     const Store__RoomOccupantRow *row =
-        apply_roomrow_occupant(a, ch->room.name, a->session->session_id);
+        apply_room_row_occupant(a, ch->room.name, a->session->session_id);
     if (row) {
         ch->by.role = row->role;
         ch->actor = row->nick;
@@ -501,9 +502,9 @@ static void room_find_asker(struct apply *a, struct room_change *ch)
 static bool room_find(struct apply *a, struct room_change *ch)
 {
     const Store__RoomChange *c = ch->command;
-    const bool is_there = apply_roomrow_find(a, span_text(c->room), &ch->room);
+    const bool is_there = apply_room_row_find(a, span_text(c->room), &ch->room);
     static const Store__RoomRow empty = STORE__ROOM_ROW__INIT;
-    const char *refusal = apply_roomteam_refusal(a, is_there ? ch->room.row : &empty, c);
+    const char *refusal = apply_room_team_refusal(a, is_there ? ch->room.row : &empty, c);
 
     if (c->is_created && is_there)
         apply_outcome(a, STORE__RESULT__OUTCOME__EXISTS);
@@ -514,7 +515,8 @@ static bool room_find(struct apply *a, struct room_change *ch)
     else if (is_there && c->config_index && c->config_index != ch->room.row->config_index)
         apply_outcome(a, STORE__RESULT__OUTCOME__STALE);
     else
-        return is_there || apply_roomrow_create(a, span_text(c->room), c->secret, 0, &ch->room);
+        return is_there ||
+               apply_room_row_create(a, span_text(c->room), c->secret, 0, &ch->room);
     return false;
 }
 
@@ -533,7 +535,7 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
     if (!room_find(a, &ch))
         return;
     if (c->requester[0])
-        apply_roomhost_act_for(a, ch.room.name, c->requester);
+        apply_room_host_act_for(a, ch.room.name, c->requester);
     room_find_asker(a, &ch);
     ch.owner_count = ch.room.row->owner_count;
     ch.member_count = ch.room.row->member_count;
@@ -550,7 +552,7 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
         c->is_imported && (c->is_created || ch.room.row->is_as_imported);
     for (size_t i = 0; i < c->n_steps; i++)
         room_step(a, &ch, c->steps[i]);
-    apply_roomteam_set(a, &ch.room, c);
+    apply_room_team_set(a, &ch.room, c);
     if (c->config)
         room_configure(a, &ch, c->config);
     if (c->archive)
@@ -560,7 +562,7 @@ void apply_room_change(struct apply *a, const Store__RoomChange *c)
     if (c->vcard)
         room_set_vcard(a, &ch);
     if ((c->config || c->is_created) && apply_peers(a)->n_ids > 0) {
-        apply_roomrow_put(a, &ch.room);
+        apply_room_row_put(a, &ch.room);
         apply_homes_room_changed(a, ch.room.name, ch.room.row);
     }
     apply_occupant_settle(a, &ch.room);

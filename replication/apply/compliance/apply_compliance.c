@@ -7,7 +7,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/compliance/apply_holds.h"
-#include "replication/apply/compliance/apply_keptfile.h"
+#include "replication/apply/compliance/apply_kept_file.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/read/read_compliance.h"
 #include "replication/read/read_room.h"
@@ -102,7 +102,7 @@ static void record_put_message(struct record *r)
 {
     if (!r->is_wanted)
         return;
-    apply_keptfile_keep_named(r->apply, &r->row);
+    apply_kept_file_keep_named(r->apply, &r->row);
     record_put(r);
 }
 
@@ -294,7 +294,7 @@ void apply_compliance_upload(struct apply *a, const Store__UploadGrant *c)
     Store__ComplianceFile file = *c->file, *files = &file;
     file.size = c->size;
     file.uploader = c->user;
-    apply_keptfile_keep(a, &file);
+    apply_kept_file_keep(a, &file);
     r.row.kind = STORE__COMPLIANCE_ROW__KIND__UPLOAD;
     r.row.from = c->user;
     r.row.files = &files;
@@ -317,7 +317,7 @@ void apply_compliance_download(struct apply *a, const Store__ComplianceDownload 
                                          a->stamp_us))
         return;
     Store__ComplianceFile file = *c->file, *files = &file;
-    apply_keptfile_describe(a, &file);
+    apply_kept_file_describe(a, &file);
     read_compliance_download_key(&a->key, a->group, span_text(file.id), c->client_address,
                                  a->stamp_us);
     apply_put_bytes(a, KEYSPACE_ORIGIN_IDS, SPAN(""));

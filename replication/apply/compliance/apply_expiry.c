@@ -4,7 +4,7 @@
 #include "base/util/cleanup.h"
 #include "replication/apply/apply.h"
 #include "replication/apply/compliance/apply_holds.h"
-#include "replication/apply/compliance/apply_keptfile.h"
+#include "replication/apply/compliance/apply_kept_file.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/apply/user/apply_policy.h"
 #include "replication/read/read_compliance.h"
@@ -58,7 +58,7 @@ void apply_expiry_trim(struct apply *a, const Store__ComplianceTrim *c)
         apply_delete_key(a, KEYSPACE_COMPLIANCE, rows.rows[i].key);
         for (size_t k = 0;
              row->kind != STORE__COMPLIANCE_ROW__KIND__DOWNLOAD && k < row->n_files; k++)
-            apply_keptfile_release(a, row->files[k]->id);
+            apply_kept_file_release(a, row->files[k]->id);
     }
     a->result->has_more = rows.count == EXPIRY_ROWS_MAX || lookups >= EXPIRY_LOOKUPS_MAX;
 }

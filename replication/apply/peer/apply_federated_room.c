@@ -27,7 +27,7 @@ static int federated_compare(const void *left, const void *right)
 }
 
 /* Adds an occupant, without its presence, if it is federated. */
-static void federated_add(struct apply *a, struct apply_roomrow_list *list,
+static void federated_add(struct apply *a, struct apply_room_row_list *list,
                           const Store__RoomOccupantRow *occupant)
 {
     if (occupant->peer != ROUTING_FEDERATION)
@@ -38,13 +38,13 @@ static void federated_add(struct apply *a, struct apply_roomrow_list *list,
     list->rows[list->count++] = copy;
 }
 
-static struct apply_roomrow_list federated_list(struct apply *a, size_t count_max)
+static struct apply_room_row_list federated_list(struct apply *a, size_t count_max)
 {
-    return (struct apply_roomrow_list){arena_zeroed(a->arena, count_max * sizeof(void *)), 0};
+    return (struct apply_room_row_list){arena_zeroed(a->arena, count_max * sizeof(void *)), 0};
 }
 
 static void federated_queue(struct apply *a, Peering__RoomUpdate *update,
-                            struct apply_roomrow_list list)
+                            struct apply_room_row_list list)
 {
     qsort((void *)list.rows, list.count, sizeof(void *), federated_compare);
     for (size_t first = 0, end = 0; first < list.count; first = end) {
@@ -61,7 +61,7 @@ static void federated_queue(struct apply *a, Peering__RoomUpdate *update,
 /* ---- Entering --------------------------------------------------------------------------- */
 
 /* The messages that the occupant asked for, newest first. Returns their number. */
-static size_t federated_find_history(struct apply *a, const struct apply_roomrow *room,
+static size_t federated_find_history(struct apply *a, const struct apply_room_row *room,
                                      const Store__RoomHistory *asked,
                                      Peering__Stanza *ret_found)
 {
@@ -95,11 +95,12 @@ static size_t federated_find_history(struct apply *a, const struct apply_roomrow
 
 /* XEP-0045, 7.1: sends the occupants' presence, the self-presence, the history and the subject,
  * in that order. */
-static void federated_welcome(struct apply *a, const struct apply_roomrow *room,
-                              struct apply_roomrow_list occupants, Peering__RoomUpdate *entered)
+static void federated_welcome(struct apply *a, const struct apply_room_row *room,
+                              struct apply_room_row_list occupants,
+                              Peering__RoomUpdate *entered)
 {
     const Store__RoomOccupantRow *own = entered->event->occupant;
-    struct apply_roomrow_list alone = federated_list(a, 1);
+    struct apply_room_row_list alone = federated_list(a, 1);
     Peering__RoomUpdate update = PEERING__ROOM_UPDATE__INIT;
     Store__RoomEvent present = STORE__ROOM_EVENT__INIT;
     Peering__Stanza history[FEDERATED_HISTORY_MAX];
@@ -130,11 +131,11 @@ static void federated_welcome(struct apply *a, const struct apply_roomrow *room,
 
 /* ---- Events and messages ---------------------------------------------------------------- */
 
-void apply_federated_room_event(struct apply *a, const struct apply_roomrow *room,
+void apply_federated_room_event(struct apply *a, const struct apply_room_row *room,
                                 Peering__RoomUpdate *update)
 {
-    const struct apply_roomrow_list occupants = apply_roomrow_occupants(a, room->name);
-    struct apply_roomrow_list recipients = federated_list(a, occupants.count + 1);
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
+    struct apply_room_row_list recipients = federated_list(a, occupants.count + 1);
     const Store__RoomEvent *event = update->event;
     const Store__RoomOccupantRow *subject =
         update->kind == PEERING__ROOM_UPDATE__KIND__OCCUPANT ? event->occupant : NULL;
@@ -167,9 +168,9 @@ static bool federated_is_meant(const Store__RoomOccupantRow *occupant,
 
 void apply_federated_room_message(struct apply *a, Peering__RoomUpdate *update)
 {
-    const struct apply_roomrow_list occupants =
-        apply_roomrow_occupants(a, span_text(update->room));
-    struct apply_roomrow_list recipients = federated_list(a, occupants.count + 1);
+    const struct apply_room_row_list occupants =
+        apply_room_row_occupants(a, span_text(update->room));
+    struct apply_room_row_list recipients = federated_list(a, occupants.count + 1);
 
     for (size_t i = 0; i < occupants.count; i++)
         if (federated_is_meant(occupants.rows[i], update->stanza))

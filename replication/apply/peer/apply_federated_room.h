@@ -4,11 +4,11 @@
  */
 #pragma once
 
-#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/chat/apply_room_row.h"
 
-/* As apply_roomhost_event(). An occupant who enters also gets the occupants, the history and
+/* As apply_room_host_event(). An occupant who enters also gets the occupants, the history and
  * the subject. */
-void apply_federated_room_event(struct apply *a, const struct apply_roomrow *room,
+void apply_federated_room_event(struct apply *a, const struct apply_room_row *room,
                                 Peering__RoomUpdate *update);
 
 /* update->stanza is a message of the room. */

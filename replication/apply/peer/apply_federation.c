@@ -5,8 +5,8 @@
 #include "replication/apply/chat/apply_message.h"
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_outbox.h"
-#include "replication/apply/peer/apply_roomhost.h"
-#include "replication/apply/peer/apply_roommirror.h"
+#include "replication/apply/peer/apply_room_host.h"
+#include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/read/read_peer.h"
 
 /* Keeps the first secret, so that dialback keys in flight stay valid. */
@@ -28,7 +28,7 @@ static void federation_switch(struct apply *a, uint32_t queue_max)
     Store__PeerListRow *list = apply_peers(a);
 
     if (queue_max == 0 && list->has_federation)
-        apply_roommirror_forget_peer(a, ROUTING_FEDERATION);
+        apply_room_mirror_forget_peer(a, ROUTING_FEDERATION);
     Store__PeerQueueRow *queue = apply_outbox_queue(a, ROUTING_FEDERATION);
     queue = queue ? queue : &fresh;
     queue->max = queue_max;
@@ -56,7 +56,7 @@ static void federation_evict(struct apply *a, const Peering__RoomUpdate *update)
         leave.room = update->room;
         leave.from = update->recipients[i]->address;
         leave.session_id = update->recipients[i]->session_id;
-        apply_roomhost_request(a, &leave, &limits);
+        apply_room_host_request(a, &leave, &limits);
     }
     apply_outcome(a, STORE__RESULT__OUTCOME__DONE);
 }

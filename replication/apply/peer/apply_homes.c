@@ -4,7 +4,7 @@
 #include <inttypes.h>
 
 #include "base/util/cleanup.h"
-#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_address.h"
 #include "replication/read/read_peer.h"
@@ -27,7 +27,7 @@ static bool homes_is_local(struct apply *a, struct span address)
 {
     const struct span service = SPAN(READ_ROOM_SERVICE);
     const Store__UserRow *user = apply_user(a, address);
-    struct apply_roomrow room;
+    struct apply_room_row room;
 
     if (routing_of(a->view, apply_default_domain(a), address) == ROUTING_COMPONENT)
         return true;
@@ -36,8 +36,8 @@ static bool homes_is_local(struct apply *a, struct span address)
                (span_has_prefix(address, service) &&
                 span_equal(span_from(address, service.size), apply_default_domain(a)));
     return (user && !user->is_im_disabled) ||
-           (apply_roomrow_find(a, address, &room) && !room.row->host_peer) ||
-           apply_roomrow_tombstone(a, address);
+           (apply_room_row_find(a, address, &room) && !room.row->host_peer) ||
+           apply_room_row_tombstone(a, address);
 }
 
 static bool homes_is_claimed_by(struct apply *a, uint64_t peer, struct span address)

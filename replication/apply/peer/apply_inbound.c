@@ -6,8 +6,8 @@
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/peer/apply_peer_users.h"
-#include "replication/apply/peer/apply_roomhost.h"
-#include "replication/apply/peer/apply_roommirror.h"
+#include "replication/apply/peer/apply_room_host.h"
+#include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/apply/user/apply_roster.h"
 
 static bool inbound_is_home_to(struct apply *a, const char *address)
@@ -87,10 +87,10 @@ void apply_inbound_item(struct apply *a, const Peering__Item *item,
         break;
     case PEERING__ITEM__BODY_ROOM_REQUEST:
         if (inbound_is_home_to(a, item->room_request->from))
-            apply_roomhost_request(a, item->room_request, limits);
+            apply_room_host_request(a, item->room_request, limits);
         break;
     case PEERING__ITEM__BODY_ROOM_UPDATE:
-        apply_roommirror_update(a, item->room_update);
+        apply_room_mirror_update(a, item->room_update);
         break;
     case PEERING__ITEM__BODY_MOVE:
         apply_move_receive(a, item->move);

@@ -6,7 +6,7 @@
 #include "replication/apply/peer/apply_inbound.h"
 #include "replication/apply/peer/apply_move.h"
 #include "replication/apply/peer/apply_outbox.h"
-#include "replication/apply/peer/apply_roommirror.h"
+#include "replication/apply/peer/apply_room_mirror.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
 
@@ -178,7 +178,7 @@ static void peer_step_remove(struct apply *a, Store__PeerRow *row)
         row->is_removing = true;
         apply_outbox_peer_put(a, row);
         apply_homes_domains(a, row, NULL);
-        apply_roommirror_forget_peer(a, row->id);
+        apply_room_mirror_forget_peer(a, row->id);
         apply_move_forget_peer(a, row->id);
     }
     a->result->has_more = !apply_outbox_drain(a, row->id) || !apply_homes_purge(a, row);

@@ -2,7 +2,7 @@
 #include "replication/apply/user/apply_contact_group.h"
 
 #include "replication/apply/apply.h"
-#include "replication/apply/user/rosterside.h"
+#include "replication/apply/user/roster_side.h"
 #include "replication/read/read_contact_group.h"
 
 enum {
@@ -317,7 +317,7 @@ static void group_renew_listing_members(struct group *g, struct span watcher)
         group_list(g, READ_CONTACT_GROUP_MEMBERS, GROUP_PRESENCE_MAX);
     for (size_t i = 0; i < members.count; i++) {
         const struct span member = read_contact_group_key_user(members.rows[i].key);
-        const struct rosterside item = rosterside_load(a, member, watcher);
+        const struct roster_side item = roster_side_load(a, member, watcher);
         if (!(item.row.is_listed || item.supplied.is_listed) || item.row.is_from ||
             item.supplied.is_from)
             continue;
@@ -343,7 +343,7 @@ void apply_contact_group_add(struct apply *a, struct span user, uint64_t id, uin
     if (read_contact_group_is_viewer(groups, id, g.row->options))
         return;
     if (groups->n_added >= READ_CONTACT_GROUP_ADDED_MAX ||
-        rosterside_is_full(a, user, items_max)) {
+        roster_side_is_full(a, user, items_max)) {
         apply_refuse(a, "over-quota");
         return;
     }

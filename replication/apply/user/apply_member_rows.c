@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "replication/apply/user/apply_member_rows.h"
 
-#include "replication/apply/user/rosterside.h"
+#include "replication/apply/user/roster_side.h"
 #include "replication/read/read_roster.h"
 
 struct member_listing {
@@ -46,9 +46,9 @@ struct apply_list apply_member_rows_subscribers(struct apply *a, struct span use
 
 static bool member_has_personal_group(struct apply *a, struct span user, struct span contact)
 {
-    struct rosterside s = rosterside_load(a, user, contact);
+    struct roster_side s = roster_side_load(a, user, contact);
 
-    (void)rosterside_strip(a, &s);
+    (void)roster_side_strip(a, &s);
     return s.row.n_groups > 0;
 }
 
@@ -58,8 +58,8 @@ void apply_member_rows_migrate(struct apply *a, struct span user)
 
     (void)apply_checked(a, read_roster_stored(a->view, user, member_add, &stored));
     for (size_t i = 0; i < stored.list.count; i++) {
-        struct rosterside s = rosterside_load(a, user, stored.list.rows[i].key);
-        if (!s.supplied.is_to || !s.supplied.is_from || !rosterside_strip(a, &s))
+        struct roster_side s = roster_side_load(a, user, stored.list.rows[i].key);
+        if (!s.supplied.is_to || !s.supplied.is_from || !roster_side_strip(a, &s))
             continue;
         if (s.row.n_groups == 0 && !member_has_personal_group(a, s.contact, s.user)) {
             char *name = s.row.name;
@@ -67,13 +67,13 @@ void apply_member_rows_migrate(struct apply *a, struct span user)
             s.row.name = name;
         }
         s.is_touched = s.is_silent = true;
-        rosterside_save(a, &s);
+        roster_side_save(a, &s);
     }
 }
 
 static void member_store(struct apply *a, struct span user, struct span contact)
 {
-    struct rosterside s = rosterside_load(a, user, contact);
+    struct roster_side s = roster_side_load(a, user, contact);
     Store__RosterRow *item = NULL;
 
     if (!s.supplied.is_to || !s.supplied.is_from ||
@@ -81,7 +81,7 @@ static void member_store(struct apply *a, struct span user, struct span contact)
         return;
     s.row = *item;
     s.is_touched = s.is_silent = true;
-    rosterside_save(a, &s);
+    roster_side_save(a, &s);
     store__roster_row__free_unpacked(item, NULL);
 }
 

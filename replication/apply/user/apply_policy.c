@@ -4,7 +4,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/compliance/apply_holds.h"
 #include "replication/apply/user/apply_team.h"
-#include "replication/read/archivepolicy.h"
+#include "replication/read/policy_precedence.h"
 
 enum { POLICY_WHOSE_MAX = 1000, POLICY_DAYS_MAX = 36500 };
 
@@ -85,13 +85,13 @@ Store__ArchivePolicy__Kind apply_policy_of(struct apply *a, struct span user)
 {
     const Store__CountersRow *counters = apply_counters(a, user);
     const Store__ArchivePolicy *policy = counters->policy;
-    uint64_t weight = archivepolicy_weight(policy, true);
+    uint64_t weight = policy_precedence_weight(policy, true);
 
     for (size_t i = 0; i < counters->n_teams; i++) {
         const Store__TeamRow *team = apply_team(a, counters->teams[i]);
-        if (team && archivepolicy_weight(team->archive, false) > weight) {
+        if (team && policy_precedence_weight(team->archive, false) > weight) {
             policy = team->archive;
-            weight = archivepolicy_weight(policy, false);
+            weight = policy_precedence_weight(policy, false);
         }
     }
     return policy ? policy->kind : STORE__ARCHIVE_POLICY__KIND__STANDARD;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Archive policies: per-user and per-team exceptions to the default retention
- * (archivepolicy.h). A user's own policy is in the counters row, which every message reads
+ * (policy_precedence.h). A user's own policy is in the counters row, which every message reads
  * anyway. */
 #pragma once
 

@@ -4,7 +4,7 @@
 #include "replication/apply/apply.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_dedupe.h"
-#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/user/apply_account.h"
@@ -96,7 +96,7 @@ static void rename_references(struct apply *a, struct span from, struct span to)
     apply_block_rename_in_lists(a, from, to); /* first, so that no presence passes a block */
     rename_in_preferences(a, from, to);
     apply_roster_rename_contact(a, from, to);
-    apply_roomrow_rename_member(a, from, to);
+    apply_room_row_rename_member(a, from, to);
     apply_pubsub_rename(a, from, to);
 }
 

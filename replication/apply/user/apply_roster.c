@@ -9,8 +9,8 @@
 #include "replication/apply/peer/apply_outbox.h"
 #include "replication/apply/user/apply_contact_group.h"
 #include "replication/apply/user/apply_waiting.h"
-#include "replication/apply/user/rosterside.h"
-#include "replication/apply/user/rostertable.h"
+#include "replication/apply/user/roster_side.h"
+#include "replication/apply/user/roster_table.h"
 #include "replication/read/read_roster.h"
 
 enum {
@@ -36,17 +36,17 @@ static bool roster_is_good_item(const char *contact, const char *name, char *con
 
 /* A member of a directory group becomes the user's own contact only in a personal group. Their
  * mutual subscription then outlasts the directory group. */
-static void roster_edit_member(struct apply *a, struct rosterside *s)
+static void roster_edit_member(struct apply *a, struct roster_side *s)
 {
-    (void)rosterside_strip(a, s);
+    (void)roster_side_strip(a, s);
     s->row.is_listed = s->before.is_listed || s->row.n_groups > 0;
     if (s->row.n_groups == 0 || !s->supplied.is_to || !s->supplied.is_from)
         return;
-    struct rosterside theirs = rosterside_load(a, s->contact, s->user);
-    rosterside_set_mutual(s);
-    rosterside_set_mutual(&theirs);
+    struct roster_side theirs = roster_side_load(a, s->contact, s->user);
+    roster_side_set_mutual(s);
+    roster_side_set_mutual(&theirs);
     theirs.is_silent = theirs.supplied.is_listed;
-    rosterside_save(a, &theirs);
+    roster_side_save(a, &theirs);
 }
 
 void apply_roster_set(struct apply *a, const Store__RosterSet *c)
@@ -67,7 +67,7 @@ void apply_roster_set(struct apply *a, const Store__RosterSet *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    struct rosterside s = rosterside_load(a, user, span_text(c->contact));
+    struct roster_side s = roster_side_load(a, user, span_text(c->contact));
     s.row.name = c->name;
     s.row.groups = c->groups;
     s.row.n_groups = c->n_groups;
@@ -75,11 +75,11 @@ void apply_roster_set(struct apply *a, const Store__RosterSet *c)
     s.is_touched = true; /* RFC 6121, 2.1.6: every set is pushed */
     if (s.supplied.is_listed)
         roster_edit_member(a, &s);
-    if (!rosterside_has_room(a, &s, c->items_max)) {
+    if (!roster_side_has_room(a, &s, c->items_max)) {
         apply_refuse(a, "over-quota");
         return;
     }
-    rosterside_save(a, &s);
+    roster_side_save(a, &s);
 }
 
 void apply_roster_put(struct apply *a, const Store__RosterPut *c)
@@ -96,20 +96,20 @@ void apply_roster_put(struct apply *a, const Store__RosterPut *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    struct rosterside s = rosterside_load(a, user, contact);
+    struct roster_side s = roster_side_load(a, user, contact);
     s.row = *row;
     s.is_touched = true;
     /* An export also has the subscriptions that a directory group supplies. */
-    if (rosterside_strip(a, &s) && s.row.n_groups == 0 && s.supplied.is_to) {
+    if (roster_side_strip(a, &s) && s.row.n_groups == 0 && s.supplied.is_to) {
         char *name = s.row.name;
         s.row = s.before;
         s.row.name = name;
     }
-    if (!rosterside_has_room(a, &s, c->items_max)) {
+    if (!roster_side_has_room(a, &s, c->items_max)) {
         apply_refuse(a, "over-quota");
         return;
     }
-    rosterside_save(a, &s);
+    roster_side_save(a, &s);
 }
 
 /* ---- Subscriptions ---------------------------------------------------------------------- */
@@ -153,14 +153,14 @@ static void roster_show(struct apply *a, struct span user, struct span contact,
 
 /* Applies an outbound stanza to the sender's side. Returns true if it is routed to the
  * contact. */
-static bool roster_send(struct rosterside *s, Store__SubscribeKind kind)
+static bool roster_send(struct roster_side *s, Store__SubscribeKind kind)
 {
-    const enum rostertable_state state = rostertable_of_row(&s->row);
-    const struct rostertable_move move = rostertable_out(state, kind);
+    const enum roster_table_state state = roster_table_of_row(&s->row);
+    const struct roster_table_move move = roster_table_out(state, kind);
 
     if (s->is_outside)
         return true;
-    rostertable_to_row(move.state, &s->row);
+    roster_table_to_row(move.state, &s->row);
     if (move.state != state && (s->row.is_pending_out || s->row.is_from))
         s->row.is_listed = true;
     if (kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK)
@@ -176,10 +176,10 @@ static bool roster_send(struct rosterside *s, Store__SubscribeKind kind)
 
 /* Applies an inbound stanza to side s. Returns true if it must be delivered. Sets *ret_grant if
  * the server answers it with `subscribed` itself. */
-static bool roster_receive(struct rosterside *s, Store__SubscribeKind kind, bool *ret_grant)
+static bool roster_receive(struct roster_side *s, Store__SubscribeKind kind, bool *ret_grant)
 {
-    const enum rostertable_state state = rostertable_of_row(&s->row);
-    const struct rostertable_move move = rostertable_in(state, kind);
+    const enum roster_table_state state = roster_table_of_row(&s->row);
+    const struct roster_table_move move = roster_table_in(state, kind);
 
     *ret_grant = move.is_answered && !s->is_outside;
     if (s->is_outside)
@@ -191,12 +191,12 @@ static bool roster_receive(struct rosterside *s, Store__SubscribeKind kind, bool
         *ret_grant = true;
         return false;
     }
-    rostertable_to_row(move.state, &s->row);
+    roster_table_to_row(move.state, &s->row);
     return move.is_passed;
 }
 
 /* Answers the requester on behalf of the contact. */
-static void roster_answer(struct apply *a, struct rosterside *asker, Store__SubscribeKind kind)
+static void roster_answer(struct apply *a, struct roster_side *asker, Store__SubscribeKind kind)
 {
     bool is_granted = false;
 
@@ -208,13 +208,13 @@ static void roster_answer(struct apply *a, struct rosterside *asker, Store__Subs
 
 /* Applies a routed stanza to the contact's side. Returns false if it is refused; nothing may be
  * written then. */
-static bool roster_deliver(struct apply *a, struct rosterside *from, struct rosterside *to,
+static bool roster_deliver(struct apply *a, struct roster_side *from, struct roster_side *to,
                            Store__SubscribeKind kind, ProtobufCBinaryData body)
 {
     bool is_granted = false;
     const bool is_shown = roster_receive(to, kind, &is_granted);
 
-    if (rosterside_is_only_pending(&to->row) && !rosterside_is_only_pending(&to->before) &&
+    if (roster_side_is_only_pending(&to->row) && !roster_side_is_only_pending(&to->before) &&
         apply_counters(a, to->user)->pending_count >= APPLIER_PENDING_MAX)
         return false;
     if (is_shown && kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK && body.len <= ROSTER_BODY_MAX)
@@ -228,12 +228,12 @@ static bool roster_deliver(struct apply *a, struct rosterside *from, struct rost
 
 /* Pre-approves the request for the contact. If the contact's roster is full, the request is
  * delivered as usual. */
-static void roster_approve(struct apply *a, struct rosterside *theirs, uint32_t items_max)
+static void roster_approve(struct apply *a, struct roster_side *theirs, uint32_t items_max)
 {
-    struct rosterside approved = *theirs;
+    struct roster_side approved = *theirs;
 
     approved.row.is_approved = approved.row.is_listed = true;
-    if (!theirs->row.is_from && rosterside_has_room(a, &approved, items_max))
+    if (!theirs->row.is_from && roster_side_has_room(a, &approved, items_max))
         *theirs = approved;
 }
 
@@ -278,16 +278,16 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
         apply_refuse(a, refusal);
         return;
     }
-    struct rosterside mine = rosterside_load(a, from, to);
+    struct roster_side mine = roster_side_load(a, from, to);
     if (is_ask ? mine.supplied.is_to
                : c->kind == STORE__SUBSCRIBE_KIND__SUBSCRIBE_GRANT && mine.supplied.is_from)
         return; /* a directory group supplies the subscription, which must end with it */
     const bool is_routed = roster_send(&mine, c->kind);
-    if (!rosterside_has_room(a, &mine, c->items_max)) {
+    if (!roster_side_has_room(a, &mine, c->items_max)) {
         apply_refuse(a, "over-quota");
         return;
     }
-    struct rosterside theirs = rosterside_load(a, to, from);
+    struct roster_side theirs = roster_side_load(a, to, from);
     const bool is_there = roster_contact_may_exist(a, to);
     const bool is_unreachable =
         is_routed && is_ask &&
@@ -306,8 +306,8 @@ void apply_roster_subscribe(struct apply *a, const Store__Subscribe *c)
             return;
         }
     }
-    rosterside_save(a, &mine);
-    rosterside_save(a, &theirs);
+    roster_side_save(a, &mine);
+    roster_side_save(a, &theirs);
     if (is_ask && !is_there && mine.row.is_pending_out && c->is_approved && !a->session &&
         apply_has_level(a, 2))
         apply_waiting_set(a, from, to, c->items_max ? c->items_max : ROSTER_ITEMS_MAX);
@@ -321,8 +321,8 @@ void apply_roster_user_created(struct apply *a, struct span user)
     for (size_t i = 0; i < count; i++) {
         const struct span other = list[i].user;
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-        struct rosterside asker = rosterside_load(a, other, user);
-        struct rosterside created = rosterside_load(a, user, other);
+        struct roster_side asker = roster_side_load(a, other, user);
+        struct roster_side created = roster_side_load(a, user, other);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's block list */
         if (!asker.row.is_pending_out || apply_is_blocked(a, other, user))
             continue;
@@ -330,19 +330,19 @@ void apply_roster_user_created(struct apply *a, struct span user)
         if (!roster_deliver(a, &asker, &created, STORE__SUBSCRIBE_KIND__SUBSCRIBE_ASK,
                             (ProtobufCBinaryData){0}))
             continue;
-        rosterside_save(a, &asker);
-        rosterside_save(a, &created);
+        roster_side_save(a, &asker);
+        roster_side_save(a, &created);
     }
 }
 
 /* ---- Removal ---------------------------------------------------------------------------- */
 
 /* RFC 6121, 2.5.2: sends `unsubscribe` and `unsubscribed` to the contact of a removed item. */
-static void roster_part(struct apply *a, const struct rosterside *mine,
-                        struct rosterside *theirs)
+static void roster_part(struct apply *a, const struct roster_side *mine,
+                        struct roster_side *theirs)
 {
     const ProtobufCBinaryData nothing = {0};
-    struct rosterside asker = *mine; /* a scratch copy: neither stanza is answered */
+    struct roster_side asker = *mine; /* a scratch copy: neither stanza is answered */
 
     if (mine->before.is_to || mine->before.is_pending_out)
         (void)roster_deliver(a, &asker, theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_CANCEL,
@@ -351,7 +351,7 @@ static void roster_part(struct apply *a, const struct rosterside *mine,
         (void)roster_deliver(a, &asker, theirs, STORE__SUBSCRIBE_KIND__SUBSCRIBE_DENY, nothing);
 }
 
-static void roster_clear(struct rosterside *s)
+static void roster_clear(struct roster_side *s)
 {
     store__roster_row__init(&s->row);
 }
@@ -370,7 +370,7 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
-    struct rosterside mine = rosterside_load(a, user, contact);
+    struct roster_side mine = roster_side_load(a, user, contact);
     if (mine.supplied.is_listed && !mine.row.is_listed) {
         apply_refuse(a, "not-allowed");
         return;
@@ -382,11 +382,11 @@ void apply_roster_remove(struct apply *a, const Store__RosterRemove *c)
     roster_clear(&mine);
     if (!span_equal(user, contact) && roster_contact_may_exist(a, contact)) {
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-        struct rosterside theirs = rosterside_load(a, contact, user);
+        struct roster_side theirs = roster_side_load(a, contact, user);
         roster_part(a, &mine, &theirs);
-        rosterside_save(a, &theirs);
+        roster_side_save(a, &theirs);
     }
-    rosterside_save(a, &mine);
+    roster_side_save(a, &mine);
 }
 
 /* The user's stored rows, without the one that lists the directory groups. */
@@ -408,13 +408,13 @@ static void roster_delete_rows(struct apply *a, struct span user, bool is_told)
     for (size_t i = 0; i < list.count; i++) {
         const struct span contact = keyspace_text_at(list.rows[i].key, 1);
         const enum routing realm = apply_realm(a, contact);
-        struct rosterside mine = rosterside_load(a, user, contact);
+        struct roster_side mine = roster_side_load(a, user, contact);
         if (is_told && (realm == ROUTING_COMPONENT || realm == ROUTING_PEER)) {
             /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-            struct rosterside theirs = rosterside_load(a, contact, user);
+            struct roster_side theirs = roster_side_load(a, contact, user);
             roster_part(a, &mine, &theirs);
         }
-        rosterside_mention(a, &mine, false);
+        roster_side_mention(a, &mine, false);
         apply_delete_key(a, KEYSPACE_ROSTER, list.rows[i].key);
     }
 }
@@ -428,9 +428,9 @@ void apply_roster_forget(struct apply *a, struct span user)
     for (size_t i = 0; i < list.count; i++) {
         const struct span other = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-        struct rosterside theirs = rosterside_load(a, other, user);
+        struct roster_side theirs = roster_side_load(a, other, user);
         roster_clear(&theirs);
-        rosterside_save(a, &theirs);
+        roster_side_save(a, &theirs);
     }
 
     roster_delete_rows(a, user, true);
@@ -452,13 +452,13 @@ void apply_roster_rename_contact(struct apply *a, struct span from, struct span 
     for (size_t i = 0; i < list.count; i++) {
         const struct span other = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
         /* NOLINTNEXTLINE(readability-suspicious-call-argument): the other side's rows */
-        struct rosterside former = rosterside_load(a, other, from);
-        struct rosterside renamed = rosterside_load(a, other, to);
+        struct roster_side former = roster_side_load(a, other, from);
+        struct roster_side renamed = roster_side_load(a, other, to);
         renamed.row = former.row;
         renamed.is_touched = true;
         roster_clear(&former);
-        rosterside_save(a, &former);
-        rosterside_save(a, &renamed);
+        roster_side_save(a, &former);
+        roster_side_save(a, &renamed);
     }
 }
 
@@ -473,18 +473,18 @@ void apply_roster_name_changed(struct apply *a, struct span contact)
 
     for (size_t i = 0; i < list.count; i++) {
         const struct span user = span_from(keyspace_text_at(list.rows[i].key, 1), 1);
-        struct rosterside side = rosterside_load(a, user, contact);
+        struct roster_side side = roster_side_load(a, user, contact);
         side.is_touched = !side.row.name[0];
-        rosterside_save(a, &side);
+        roster_side_save(a, &side);
     }
 }
 
 /* Another server cannot follow a rename. Ends the former address's subscriptions, asks again
  * from the new one, and pre-approves the contact's request. */
-static void roster_ask_again(struct apply *a, struct span from, struct rosterside *renamed)
+static void roster_ask_again(struct apply *a, struct span from, struct roster_side *renamed)
 {
-    struct rosterside former = *renamed;
-    struct rosterside theirs = rosterside_load(a, renamed->contact, from);
+    struct roster_side former = *renamed;
+    struct roster_side theirs = roster_side_load(a, renamed->contact, from);
     Store__RosterRow *row = &renamed->row;
 
     former.user = from;
@@ -508,12 +508,12 @@ void apply_roster_rename_own(struct apply *a, struct span from, struct span to)
             apply_unpack(a, &store__roster_row__descriptor, list.rows[i].value);
         if (!row)
             return;
-        struct rosterside s = {.user = from,
-                               .contact = keyspace_text_at(list.rows[i].key, 1),
-                               .before = *row,
-                               .row = *row};
+        struct roster_side s = {.user = from,
+                                .contact = keyspace_text_at(list.rows[i].key, 1),
+                                .before = *row,
+                                .row = *row};
         const uint32_t mark = row->is_pending_out ? apply_waiting_get(a, from, s.contact) : 0;
-        rosterside_mention(a, &s, false);
+        roster_side_mention(a, &s, false);
         apply_delete_key(a, KEYSPACE_ROSTER, list.rows[i].key);
         s.user = to;
         if (span_equal(s.contact, to))
@@ -521,8 +521,8 @@ void apply_roster_rename_own(struct apply *a, struct span from, struct span to)
         else if (apply_realm(a, s.contact) == ROUTING_COMPONENT ||
                  apply_peer_of(a, s.contact) == ROUTING_FEDERATION)
             roster_ask_again(a, from, &s);
-        rosterside_count(a, &s);
-        if (!rosterside_is_kept(a, &s.row))
+        roster_side_count(a, &s);
+        if (!roster_side_is_kept(a, &s.row))
             continue;
         keyspace_pair(&a->key, a->group, to, s.contact);
         apply_put(a, KEYSPACE_ROSTER, &s.row.base);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Rosters and subscriptions. When both users are local, one command changes both sides (RFC
- * 6121, 3 and Appendix A; the table is in rostertable.h). A component keeps its own side and is
- * notified by a SUBSCRIPTION feed row, as users are; a peer cluster through its queue.
+ * 6121, 3 and Appendix A; the table is in roster_table.h). A component keeps its own side and
+ * is notified by a SUBSCRIPTION feed row, as users are; a peer cluster through its queue.
  *
  * A request from a blocked JID is answered with `unsubscribed`, like one to an unknown account,
  * so the two cannot be distinguished. */

@@ -6,7 +6,7 @@
 #include "replication/apply/apply_object.h"
 #include "replication/apply/chat/apply_archive.h"
 #include "replication/apply/chat/apply_message.h"
-#include "replication/apply/chat/apply_roomrow.h"
+#include "replication/apply/chat/apply_room_row.h"
 #include "replication/apply/chat/apply_session.h"
 #include "replication/apply/peer/apply_homes.h"
 #include "replication/apply/user/apply_account.h"
@@ -70,7 +70,7 @@ void apply_users_forget_remote(struct apply *a, struct span user)
     apply_roster_forget(a, user);
     apply_block_rename_in_lists(a, user, SPAN_NONE);
     apply_pubsub_forget(a, user);
-    apply_roomrow_forget(a, user);
+    apply_room_row_forget(a, user);
     keyspace_text(&a->key, a->group, user);
     const bool is_in_archives = apply_has_prefix(a, KEYSPACE_MENTIONS);
     if ((is_in_archives || apply_address_has_history(a, user)) &&
@@ -317,7 +317,7 @@ static void directory_erase(struct apply *a, char *name, const Store__UserRow *f
     apply_item_forget(a, user);
     apply_pubsub_forget(a, user);
     if (is_everywhere)
-        apply_roomrow_forget(a, user);
+        apply_room_row_forget(a, user);
     apply_object_user_removed(a, user);
     apply_counters_delete(a, user);
     keyspace_text(&a->key, a->group, user);

@@ -42,7 +42,7 @@ int load_hub_init(struct load_hub *hub, const char *ca, const char *domain, bool
     *hub = (struct load_hub){.epoll = epoll_create1(EPOLL_CLOEXEC),
                              .tls = SSL_CTX_new(TLS_client_method()),
                              .domain = domain,
-                             .scratch = mem_zeroed(1, sizeof(struct scratchbio)),
+                             .scratch = mem_zeroed(1, sizeof(struct scratch_bio)),
                              .events = events,
                              .now_us = load_hub_clock_us()};
     if (!hub->tls || hub->epoll < 0)
@@ -80,7 +80,7 @@ SSL *load_hub_ssl(struct load_hub *hub)
     SSL *ssl = SSL_new(hub->tls);
     if (!ssl)
         abort(); /* out of memory */
-    BIO *bio = scratchbio_new(hub->scratch);
+    BIO *bio = scratch_bio_new(hub->scratch);
     SSL_set_bio(ssl, bio, bio);
     SSL_set_connect_state(ssl);
     (void)SSL_set_tlsext_host_name(ssl, hub->domain);

@@ -8,7 +8,7 @@
 #include <openssl/ssl.h>
 #include <stdint.h>
 
-#include "base/net/scratchbio.h"
+#include "base/net/scratch_bio.h"
 
 struct load_line;
 
@@ -29,7 +29,7 @@ struct load_hub {
     const char *group;      /* negotiated in the last TLS handshake; NULL before the first */
     bool has_tickets;       /* lines resume their last TLS session */
     uint32_t resumed_count; /* handshakes that did */
-    struct scratchbio *scratch;
+    struct scratch_bio *scratch;
     const struct load_hub_events *events;
     struct load_line **lines, **dirty;
     size_t line_count, dirty_count;

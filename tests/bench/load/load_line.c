@@ -138,7 +138,7 @@ static bool line_send_scratch(struct load_line *line)
         strbuf_add(&line->wire, strbuf_span(output));
     else if (output->size > 0)
         is_open = line_send(line, strbuf_span(output));
-    scratchbio_clear(line->hub->scratch);
+    scratch_bio_clear(line->hub->scratch);
     return is_open;
 }
 
@@ -155,7 +155,7 @@ void load_line_flush(struct load_line *line)
         return;
     size_t written = 0;
     if (SSL_write_ex(line->ssl, line->out.data, line->out.size, &written) != 1) {
-        scratchbio_clear(line->hub->scratch);
+        scratch_bio_clear(line->hub->scratch);
         line_broken(line, ERR_TLS);
         return;
     }
@@ -252,7 +252,7 @@ void load_line_secure(struct load_line *line)
 
 static void line_decrypt(struct load_line *line)
 {
-    struct scratchbio *s = line->hub->scratch;
+    struct scratch_bio *s = line->hub->scratch;
     size_t size = 0;
     while (SSL_read_ex(line->ssl, s->plain, sizeof(s->plain), &size) == 1)
         if (!line_cut(line, span_of(s->plain, size)))
@@ -266,7 +266,7 @@ static void line_decrypt(struct load_line *line)
 
 static void line_readable(struct load_line *line)
 {
-    struct scratchbio *s = line->hub->scratch;
+    struct scratch_bio *s = line->hub->scratch;
     const ssize_t size = recv(line->fd, s->wire, sizeof(s->wire), 0);
     if (size < 0 && (errno == EAGAIN || errno == EINTR))
         return;

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "base/util/cleanup.h"
 #include "base/util/err.h"
 #include "replication/log/raftdb.h"
-#include "replication/replicaboot.h"
+#include "replication/startup_image.h"
 #include "replication/state/statedb.h"
 #include "replication/state/statedb_dir.h"
 #include "tests/sim/crash/crash_disk.h"
@@ -19,12 +19,12 @@
 struct judge_node {
     struct raftdb *raftdb;
     struct statedb *statedb;
-    struct replicaboot image;
+    struct startup_image image;
 };
 
 static void judge_close(struct judge_node *n)
 {
-    replicaboot_done(&n->image);
+    startup_image_done(&n->image);
     statedb_close(n->statedb);
     raftdb_close(n->raftdb);
 }
@@ -56,7 +56,7 @@ static int judge_start(const struct crash_judge *judge, const char *dir, uint32_
         rc = statedb_open(state.data, true, &n.statedb, why);
     if (rc == 0 && !crash_ledger_check_state(crash_ledger_digest(state.data), why))
         rc = ERR_CORRUPT;
-    return rc < 0 ? rc : replicaboot_load(n.raftdb, n.statedb, &n.image, why);
+    return rc < 0 ? rc : startup_image_load(n.raftdb, n.statedb, &n.image, why);
 }
 
 /* Cuts the power and restarts the machine, then does so again during or soon after that
@@ -120,7 +120,7 @@ static int judge_machine(const struct crash_judge *judge, uint32_t machine, stru
                           machine, i + 1, count, fault.data);
             return ERR_CORRUPT;
         }
-        if (dirtree_remove(judge->dir) < 0)
+        if (dir_tree_remove(judge->dir) < 0)
             abort();
     }
     return 0;

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/sys/dirtree.h"
+#include "base/sys/dir_tree.h"
 #include "tests/sim/crash/crash_journal.h"
 #include "tests/sim/crash/crash_judge.h"
 #include "tests/sim/crash/crash_ledger.h"
@@ -38,7 +38,7 @@ void sim_rocksdb_crash(const char *path, struct prng *prng)
 
 void sim_rocksdb_wipe(const char *path)
 {
-    (void)dirtree_remove(path);
+    (void)dir_tree_remove(path);
 }
 
 void sim_rocksdb_limit_space(const char *path, uint64_t size)
@@ -119,7 +119,7 @@ static int crash_run(const struct sim_config *config, struct sim_trace *ret_trac
     if (rc < 0 && config->is_told)
         (void)printf("the rebuilt disk is in %s\n", dir);
     else
-        (void)dirtree_remove(dir);
+        (void)dir_tree_remove(dir);
     *ret_trace = report.trace;
     all.states += rc == 0 ? LIFE_STATES : 0;
     all.items += crash_journal_count();

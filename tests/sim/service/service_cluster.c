@@ -4,7 +4,7 @@
 #include "base/sys/monoclock.h"
 #include "base/util/cleanup.h"
 #include "base/util/container_of.h"
-#include "cluster/ha/nodereport.h"
+#include "cluster/ha/health_report.h"
 #include "replication/replica.h"
 #include "replication/replicator.h"
 
@@ -21,7 +21,7 @@ static void service_cluster_broadcast_report(struct service_cluster *c,
                                              const struct cluster_report *report)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    nodereport_pack(report, monoclock_wall_us(), &bytes);
+    health_report_pack(report, monoclock_wall_us(), &bytes);
     for (size_t i = 0; i < c->view.row_count; i++)
         if (c->view.rows[i]->node_id != c->self)
             (void)links_send(*c->links, c->view.rows[i]->node_id, LINK_ORDINARY,
@@ -32,28 +32,28 @@ static void service_cluster_look_at_self(struct service_cluster *c, struct clust
 {
     struct replica_status status;
     replica_status(c->replica, &status);
-    nodereport_fill(&status, "", ret);
+    health_report_fill(&status, "", ret);
     c->commit_index = status.commit_index;
 }
 
 static void service_cluster_look_due(struct wheel_timer *timer, void *arg)
 {
     struct service_cluster *c = arg;
-    struct livemesh_node nodes[CLUSTER_NODES_MAX];
+    struct live_mesh_node nodes[CLUSTER_NODES_MAX];
     struct cluster_report own;
     const uint64_t now_ms = cluster_now_ms(c);
     replicator_look(sim_node_replicator(c->node), &c->group);
-    nodeview_read(&c->view, replica_view(c->replica), &c->group);
+    node_view_read(&c->view, replica_view(c->replica), &c->group);
     service_cluster_look_at_self(c, &own);
     leases_report(&c->leases, &c->view, *c->links, &c->group, &own, now_ms);
-    nodeview_report(&c->view, c->self, &own, 0, now_ms);
-    const size_t count = nodeview_live(&c->view, nodes);
-    const Store__NodeRow *self = nodeview_find(&c->view, c->self);
+    node_view_report(&c->view, c->self, &own, 0, now_ms);
+    const size_t count = node_view_live(&c->view, nodes);
+    const Store__NodeRow *self = node_view_find(&c->view, c->self);
     const uint64_t life =
-        livelink_incarnation(&c->live, own.epoch, own.leader_id, self ? self->epoch : 0);
-    livemesh_set_nodes(livelink_mesh(&c->live), life, nodes, count, now_ms);
+        live_link_incarnation(&c->live, own.epoch, own.leader_id, self ? self->epoch : 0);
+    live_mesh_set_nodes(live_link_mesh(&c->live), life, nodes, count, now_ms);
     leases_look(&c->leases, &c->view, *c->links, &c->group, c->replica, now_ms);
-    own.reached_count = nodeview_reached(&c->view, own.reached);
+    own.reached_count = node_view_reached(&c->view, own.reached);
     service_cluster_broadcast_report(c, &own);
     wheel_set(loop_wheel(c->loop), timer, now_ms + CLUSTER_LOOK_MS);
 }
@@ -69,11 +69,11 @@ static void service_cluster_report_received(struct service_cluster *c, uint64_t 
     struct cluster_report report;
     uint64_t now_us = 0;
     const uint64_t now_ms = cluster_now_ms(c);
-    if (nodereport_unpack(message, &report, &now_us) < 0)
+    if (health_report_unpack(message, &report, &now_us) < 0)
         return;
-    nodeview_report(&c->view, from, &report, 0, now_ms);
-    livemesh_heard_reached(livelink_mesh(&c->live), from, report.reached, report.reached_count,
-                           now_ms);
+    node_view_report(&c->view, from, &report, 0, now_ms);
+    live_mesh_heard_reached(live_link_mesh(&c->live), from, report.reached,
+                            report.reached_count, now_ms);
     if (leases_received(&c->leases, from, &report, c->commit_index, now_ms))
         service_cluster_hurry(c);
 }
@@ -86,7 +86,7 @@ void service_cluster_received(struct service_cluster *c, uint64_t from,
     if (c->is_closed)
         return; /* the process crashed while this thread was hung */
     if (channel == LINK_BATCH_STREAM)
-        livemesh_received(livelink_mesh(&c->live), from, message, cluster_now_ms(c));
+        live_mesh_received(live_link_mesh(&c->live), from, message, cluster_now_ms(c));
     else
         service_cluster_report_received(c, from, message);
 }
@@ -97,8 +97,9 @@ void service_cluster_link_changed(struct service_cluster *c, uint64_t peer, bool
     if (c->is_closed)
         return;
     const int rc = is_up ? 0 : is_refused ? UV_ECONNREFUSED : UV_ETIMEDOUT;
-    const bool is_news = nodeview_link(&c->view, peer, is_up, "");
-    livemesh_link_changed(livelink_mesh(&c->live), peer, is_up, is_refused, cluster_now_ms(c));
+    const bool is_news = node_view_link(&c->view, peer, is_up, "");
+    live_mesh_link_changed(live_link_mesh(&c->live), peer, is_up, is_refused,
+                           cluster_now_ms(c));
     if (leases_link(&c->leases, peer, rc) || is_news)
         service_cluster_hurry(c);
 }
@@ -108,20 +109,20 @@ void service_cluster_link_changed(struct service_cluster *c, uint64_t peer, bool
 static void service_cluster_post_came(struct message *m, void *owner)
 {
     struct service_cluster *c = owner;
-    livemesh_post(livelink_mesh(&c->live), CONTAINER_OF(m, struct cluster_post, message),
-                  cluster_now_ms(c));
+    live_mesh_post(live_link_mesh(&c->live), CONTAINER_OF(m, struct cluster_post, message),
+                   cluster_now_ms(c));
 }
 
 void service_cluster_post(struct service_cluster *c, struct cluster_post *post)
 {
     post->message.deliver = service_cluster_post_came;
-    post->message.discard = livelink_refuse;
+    post->message.discard = live_link_refuse;
     loop_reply(c->loop, &post->message);
 }
 
 void service_cluster_set_live(struct service_cluster *c, const struct cluster_live *live)
 {
-    livelink_set_live(&c->live, c->loop, live);
+    live_link_set_live(&c->live, c->loop, live);
 }
 
 /* ---- Lifecycle --------------------------------------------------------------------------- */
@@ -129,10 +130,10 @@ void service_cluster_set_live(struct service_cluster *c, const struct cluster_li
 void service_cluster_open(struct service_cluster *c)
 {
     loop_set_owner(c->loop, c);
-    c->view = (struct nodeview){.self = c->self};
+    c->view = (struct node_view){.self = c->self};
     c->leases = (struct leases){0};
     c->look = (struct wheel_timer){.expired = service_cluster_look_due, .arg = c};
-    livelink_open(&c->live, c->loop, c->links, c->self);
+    live_link_open(&c->live, c->loop, c->links, c->self);
     service_cluster_hurry(c);
 }
 
@@ -140,6 +141,6 @@ void service_cluster_close(struct service_cluster *c)
 {
     c->is_closed = true;
     wheel_cancel(loop_wheel(c->loop), &c->look);
-    livelink_close(&c->live);
-    nodeview_done(&c->view);
+    live_link_close(&c->live);
+    node_view_done(&c->view);
 }

@@ -8,8 +8,8 @@
 
 #include "cluster/cluster.h"
 #include "cluster/ha/leases.h"
-#include "cluster/ha/nodeview.h"
-#include "cluster/live/livelink.h"
+#include "cluster/ha/node_view.h"
+#include "cluster/live/live_link.h"
 #include "tests/sim/sim_node.h"
 
 struct service_cluster {
@@ -18,8 +18,8 @@ struct service_cluster {
     struct links **links;
     struct replica *replica;
     struct sim_node *node;
-    struct livelink live;
-    struct nodeview view;
+    struct live_link live;
+    struct node_view view;
     struct leases leases;
     struct replica_group group;
     uint64_t commit_index;

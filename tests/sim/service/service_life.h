@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One run of the whole service, determined by a seed. The nodes run the real node/im over the
- * real replication and cluster/livemesh. Devices chat, disconnect and resume elsewhere while
+ * real replication and cluster/live_mesh. Devices chat, disconnect and resume elsewhere while
  * faults are injected. After the faults end, every device must have all its messages, once and
  * in order, and the current presence of the others. service_judge.c checks that. */
 #pragma once

@@ -249,7 +249,7 @@ void loop_free(struct loop *loop)
     free(loop);
 }
 
-/* Only logwriter.c calls these, and sim_node.c does not use its thread. */
+/* Only log_writer.c calls these, and sim_node.c does not use its thread. */
 int loop_start(struct loop *loop)
 {
     (void)loop;

@@ -7,7 +7,7 @@
 #include "node/im/core/live_session.h"
 #include "node/im/core/session_state.h"
 #include "node/im/stream/order_barrier.h"
-#include "node/im/stream/sendmarks.h"
+#include "node/im/stream/send_marks.h"
 #include "node/im/sync/live_send.h"
 #include "replication/apply/applier.h"
 #include "replication/apply/apply.h"
@@ -178,14 +178,14 @@ void __wrap_apply_message_delivered(struct apply *a, struct span user, uint64_t 
     __real_apply_message_delivered(a, user, index);
 }
 
-void __real_sendmarks_add(struct sendmarks *m, const struct session *s, uint64_t seq,
-                          uint64_t message);
-void __wrap_sendmarks_add(struct sendmarks *m, const struct session *s, uint64_t seq,
-                          uint64_t message);
-void __wrap_sendmarks_add(struct sendmarks *m, const struct session *s, uint64_t seq,
-                          uint64_t message)
+void __real_send_marks_add(struct send_marks *m, const struct session *s, uint64_t seq,
+                           uint64_t message);
+void __wrap_send_marks_add(struct send_marks *m, const struct session *s, uint64_t seq,
+                           uint64_t message);
+void __wrap_send_marks_add(struct send_marks *m, const struct session *s, uint64_t seq,
+                           uint64_t message)
 {
-    __real_sendmarks_add(m, s, seq, message);
+    __real_send_marks_add(m, s, seq, message);
     if (alive == SERVICE_MUTANT_HASTY_BYTES)
         outbound_queue_marked((struct outbound_queue *)(uintptr_t)&s->outbound, seq);
 }

@@ -54,7 +54,7 @@ static void node_answered(struct proposal *p, void *arg)
         service_setup_answered(arg, p);
 }
 
-static void node_read_ready(struct readindex_read *read, void *arg)
+static void node_read_ready(struct read_index_read *read, void *arg)
 {
     (void)arg;
     service_replica_read_ready(read);
@@ -112,7 +112,7 @@ static void node_post(struct cluster_post *post, void *arg)
     if (n->is_running)
         service_cluster_post(&n->cluster, post);
     else
-        livelink_refuse(&post->message);
+        live_link_refuse(&post->message);
 }
 
 static void peer_opened(uint64_t to, uint64_t epoch, void *arg)

@@ -11,7 +11,7 @@
 #include "base/util/mem.h"
 #include "replication/commit_watch.h"
 #include "replication/raft/command.h"
-#include "replication/raft/proposalqueue.h"
+#include "replication/raft/proposal_queue.h"
 #include "replication/replicator.h"
 #include "replication/state/statedb.h"
 #include "tests/sim/service/service_mutant.h"
@@ -40,8 +40,8 @@ struct loop_call {
 
 /* The same for a read. */
 struct inquiry {
-    struct readindex_read read;
-    struct readindex_read *asker;
+    struct read_index_read read;
+    struct read_index_read *asker;
     struct replica *replica;
     struct inquiry *next;
 };
@@ -79,7 +79,7 @@ static void pending_call_answer(struct loop_call *e, int rc)
     e->asker = NULL;
     if (rc == 0)
         proposal_set_result(asker, e->proposal.result);
-    proposalqueue_answer(asker, rc);
+    proposal_queue_answer(asker, rc);
 }
 
 void service_replica_answered(struct proposal *p)
@@ -176,7 +176,7 @@ void replica_change(struct replica *r, enum consensus_event_type type, uint64_t 
 
 static void service_replica_read_end(struct message *m, void *owner)
 {
-    struct readindex_read *read = CONTAINER_OF(m, struct readindex_read, message);
+    struct read_index_read *read = CONTAINER_OF(m, struct read_index_read, message);
     read->ready(read, owner);
 }
 
@@ -187,7 +187,7 @@ static void read_has_no_home(struct message *m)
 
 static void inquiry_answer(struct inquiry *q, int rc)
 {
-    struct readindex_read *asker = q->asker;
+    struct read_index_read *asker = q->asker;
     struct inquiry **at = &q->replica->inquiries;
     while (*at != q)
         at = &(*at)->next;
@@ -199,12 +199,12 @@ static void inquiry_answer(struct inquiry *q, int rc)
     loop_reply(asker->home, &asker->message);
 }
 
-void service_replica_read_ready(struct readindex_read *read)
+void service_replica_read_ready(struct read_index_read *read)
 {
     inquiry_answer(CONTAINER_OF(read, struct inquiry, read), read->rc);
 }
 
-int replica_read(struct replica *r, struct readindex_read *read)
+int replica_read(struct replica *r, struct read_index_read *read)
 {
     if (r->is_closed)
         return ERR_CLOSED;

@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "replication/raft/readindex.h"
+#include "replication/raft/read_index.h"
 #include "replication/replica.h"
 #include "tests/sim/sim_node.h"
 
@@ -25,4 +25,4 @@ void service_replica_close(struct replica *r);
 /* Callbacks from the simulated node. */
 void service_replica_applied(struct replica *r, uint64_t index);
 void service_replica_answered(struct proposal *p);
-void service_replica_read_ready(struct readindex_read *read);
+void service_replica_read_ready(struct read_index_read *read);

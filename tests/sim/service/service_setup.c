@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "base/util/mem.h"
-#include "cluster/ha/voterplan.h"
+#include "cluster/ha/voter_plan.h"
 #include "replication/replicator.h"
 #include "tests/sim/service/service_core.h"
 
@@ -89,27 +89,27 @@ bool service_setup_is_done(const struct service *s)
     return s->setup_count > 0 && s->setup_done == s->setup_count;
 }
 
-static void setup_do(struct replicator *r, const struct voterplan_step *step)
+static void setup_do(struct replicator *r, const struct voter_plan_step *step)
 {
-    if (step->action == VOTERPLAN_ADD)
+    if (step->action == VOTER_PLAN_ADD)
         replicator_change(r, CONSENSUS_MEMBER_SET, step->node, MEMBERSHIP_STANDBY);
-    else if (step->action == VOTERPLAN_CATCH_UP)
+    else if (step->action == VOTER_PLAN_CATCH_UP)
         replicator_change(r, CONSENSUS_CATCH_UP, step->node, MEMBERSHIP_VOTER);
-    else if (step->action == VOTERPLAN_PROMOTE)
+    else if (step->action == VOTER_PLAN_PROMOTE)
         replicator_change(r, CONSENSUS_MEMBER_SET, step->node, MEMBERSHIP_VOTER);
 }
 
 static void plan_happens(struct sim_clock_event *event, void *arg)
 {
     struct service *s = arg;
-    struct voterplan_node table[SERVICE_NODES_MAX];
+    struct voter_plan_node table[SERVICE_NODES_MAX];
     struct replicator *r = sim_node_replicator(s->nodes[0].node);
     const struct membership members = *replicator_membership(r);
     struct replica_group group;
     size_t voters = 0;
     replicator_look(r, &group);
     for (size_t i = 0; i < s->node_count; i++)
-        table[i] = (struct voterplan_node){.id = s->ids[i], .group = "", .is_alive = true};
+        table[i] = (struct voter_plan_node){.id = s->ids[i], .group = "", .is_alive = true};
     for (size_t i = 0; i < group.member_count; i++) {
         table[group.members[i].id - 1].is_caught_up = group.members[i].is_caught_up;
         voters += group.members[i].role == MEMBERSHIP_VOTER;
@@ -121,13 +121,13 @@ static void plan_happens(struct sim_clock_event *event, void *arg)
     sim_clock_set(&s->clock, event, s->clock.now_us + PLAN_US);
     if (!group.is_leader)
         return;
-    const struct voterplan plan = {.nodes = table,
-                                   .node_count = s->node_count,
-                                   .members = &members,
-                                   .leader = 1,
-                                   .is_changing = group.is_changing,
-                                   .now_ms = s->clock.now_us / SIM_CLOCK_MS};
-    const struct voterplan_step step = voterplan_next(&plan);
+    const struct voter_plan plan = {.nodes = table,
+                                    .node_count = s->node_count,
+                                    .members = &members,
+                                    .leader = 1,
+                                    .is_changing = group.is_changing,
+                                    .now_ms = s->clock.now_us / SIM_CLOCK_MS};
+    const struct voter_plan_step step = voter_plan_next(&plan);
     setup_do(r, &step);
 }
 

@@ -66,7 +66,7 @@ static void a_witness_preserves_the_majority(void **state)
     clusterworld_close(&w);
 }
 
-static void assert_refused(struct clusterworld *w, size_t at, const struct jointoken *token,
+static void assert_refused(struct clusterworld *w, size_t at, const struct join_token *token,
                            const char *says)
 {
     clusterworld_join(w, at, token);
@@ -78,7 +78,7 @@ static void a_refused_join_gives_the_reason(void **state)
 {
     (void)state;
     struct clusterworld w;
-    struct jointoken token, other;
+    struct join_token token, other;
     clusterworld_open(&w);
     (void)snprintf(w.nodes[2].name, sizeof(w.nodes[2].name), "n1"); /* already in use */
     (void)snprintf(w.nodes[3].name, sizeof(w.nodes[3].name),
@@ -125,7 +125,7 @@ static void nodes_stop_while_a_join_is_pending(void **state)
 {
     (void)state;
     struct clusterworld w;
-    struct jointoken token;
+    struct join_token token;
     struct cluster_join join;
     clusterworld_open(&w);
     for (size_t i = 0; i < 3; i++)

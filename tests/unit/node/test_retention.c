@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Retention with a real store: messages older than archive.days are deleted, and no others. */
 #include "base/sys/monoclock.h"
-#include "cluster/transfer/filestore.h"
+#include "cluster/transfer/file_store.h"
 #include "node/retention.h"
 #include "node/upload_expiry.h"
 #include "replication/read/read_archive.h"
@@ -247,20 +247,20 @@ static void rooms_and_compliance_records_have_their_own_retention(void **state)
 /* Stores a file whose ID repeats a digit, and sends its URL to a user. */
 static void share_file(char digit, const char *to)
 {
-    const struct filestore_label label = {.size = 1, .created_us = monoclock_wall_us()};
-    struct filestore_draft draft;
+    const struct file_store_label label = {.size = 1, .created_us = monoclock_wall_us()};
+    struct file_store_draft draft;
     char url[64] = "/upload/", *id = url + strlen(url);
-    memset(id, digit, FILESTORE_ID_SIZE);
-    assert_int_equal(filestore_create(world.dir.path, span_text(id), &label, &draft), 0);
-    assert_int_equal(filestore_write(&draft, 0, SPAN("x")), 0);
-    assert_int_equal(filestore_finish(&draft), 0);
+    memset(id, digit, FILE_STORE_ID_SIZE);
+    assert_int_equal(file_store_create(world.dir.path, span_text(id), &label, &draft), 0);
+    assert_int_equal(file_store_write(&draft, 0, SPAN("x")), 0);
+    assert_int_equal(file_store_finish(&draft), 0);
     commit_message(to, url, false);
 }
 
 static bool has_file(unsigned digit)
 {
     struct strbuf entries = {0};
-    assert_int_equal(filestore_list(world.dir.path, digit * 0x11, &entries), 0);
+    assert_int_equal(file_store_list(world.dir.path, digit * 0x11, &entries), 0);
     const bool has = entries.size > 0;
     strbuf_done(&entries);
     return has;

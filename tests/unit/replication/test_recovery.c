@@ -34,9 +34,9 @@ static void write_log(struct world *w, struct span entries, bool is_alone)
     for (uint64_t id = SELF; id <= (is_alone ? SELF : SELF + OTHERS); id++)
         (void)membership_set(&m, id, MEMBERSHIP_VOTER);
     membership_format(&m, &members);
-    assert_int_equal(raftdb_write_vote(db, &(struct logrecord_vote){.term = 4, .voted_for = 2}),
-                     0);
-    struct logrecord record = {
+    assert_int_equal(
+        raftdb_write_vote(db, &(struct log_record_vote){.term = 4, .voted_for = 2}), 0);
+    struct log_record record = {
         .term = 1, .type = CONSENSUS_CHANGE, .payload = strbuf_span(&members)};
     raftdb_batch_put(db, ++w->last_index, &record);
     record.type = CONSENSUS_COMMAND;

@@ -13,10 +13,10 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
-#include "replication/raft/peermessage.h"
+#include "replication/raft/raft_rpc.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
-#include "replication/state/statecheck.h"
+#include "replication/state/state_check.h"
 #include "replication/state/statedb.h"
 #include "tests/support/tempdir.h"
 
@@ -360,10 +360,10 @@ static void a_diverged_state_stops_the_replica_permanently(void **state)
     struct tempdir *dir = *state;
     const struct replica_config config = config_of(dir->path);
     struct replica *r = replica_of(&config);
-    assert_int_equal(propose_range(r, 1, STATECHECK_EVERY + 99, -1).rc, 0);
+    assert_int_equal(propose_range(r, 1, STATE_CHECK_EVERY + 99, -1).rc, 0);
     struct replica_status status;
     replica_status(r, &status);
-    assert_int_equal(status.check_index, STATECHECK_EVERY);
+    assert_int_equal(status.check_index, STATE_CHECK_EVERY);
 
     Store__StateVerdict verdict = STORE__STATE_VERDICT__INIT;
     Store__Command command = STORE__COMMAND__INIT;
@@ -519,13 +519,13 @@ static void the_receive_queue_has_a_size_limit(void **state)
     struct replica *r = replica_of(&config);
     struct holdup holdup = {
         .message = {.deliver = holdup_happens, .discard = holdup_never_happens}};
-    char *const bytes = mem_zeroed(PEERMESSAGE_SIZE_MAX + 1, 1);
-    const struct span mail = span_of(bytes, PEERMESSAGE_SIZE_MAX);
+    char *const bytes = mem_zeroed(RAFT_RPC_SIZE_MAX + 1, 1);
+    const struct span mail = span_of(bytes, RAFT_RPC_SIZE_MAX);
     assert_int_equal(replica_receive(r, 2, span_of(bytes, mail.size + 1)), ERR_TOO_BIG);
     loop_reply(replica_loop(r), &holdup.message);
     while (!atomic_cell_get(&holdup.has_begun))
         uv_sleep(1);
-    for (int i = 0; i < REPLICA_MAIL_SIZE_MAX / PEERMESSAGE_SIZE_MAX; i++)
+    for (int i = 0; i < REPLICA_MAIL_SIZE_MAX / RAFT_RPC_SIZE_MAX; i++)
         assert_int_equal(replica_receive(r, 2, mail), 0);
     assert_int_equal(replica_receive(r, 2, span_of(bytes, 1)), ERR_FULL);
     atomic_cell_set(&holdup.is_over, true);

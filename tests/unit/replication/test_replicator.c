@@ -11,7 +11,7 @@ static void a_single_node_serves_proposals_and_reads(void **state)
     (void)state;
     struct world *w = world_new(1);
     struct call call = {.order = 0};
-    struct readindex_read read = {.rc = OPEN};
+    struct read_index_read read = {.rc = OPEN};
     assert_true(is_up(&w->nodes[0]));
     assert_int_equal(replicator_found(w->nodes[0].replicator), ERR_EXISTS);
     propose(&w->nodes[0], &call);
@@ -149,7 +149,7 @@ static void a_lost_batch_is_resent(void **state)
     (void)state;
     struct world *w = world_new(2);
     struct call calls[3] = {{.order = 0}};
-    w->lost_kind = PEERMESSAGE_PROPOSE;
+    w->lost_kind = RAFT_RPC_PROPOSE;
     w->lost_count = 1;
     propose(&w->nodes[1], &calls[0]);
     world_pass(w, 10);
@@ -174,7 +174,7 @@ static void without_a_leader_requests_fail_after_two_seconds(void **state)
     (void)state;
     struct world *w = world_new(2);
     struct call sent = {.order = 0}, waiting = {.order = 0};
-    struct readindex_read read = {.rc = OPEN};
+    struct read_index_read read = {.rc = OPEN};
     w->nodes[0].is_cut_off = true;
     propose(&w->nodes[1], &sent);
     world_pass(w, 1200); /* the leader times out */
@@ -213,9 +213,8 @@ static void a_forged_proposer_is_ignored(void **state)
     const uint64_t next = forged.proposal.sequence + 1;
     command_propose(entry.data, 2, atomic_cell_get(&w->nodes[1].shared.epoch), next, next);
     const struct span span = strbuf_span(&entry);
-    const struct peermessage m = {
-        .kind = PEERMESSAGE_PROPOSE, .entries = &span, .entry_count = 1};
-    peermessage_format(&m, &bytes);
+    const struct raft_rpc m = {.kind = RAFT_RPC_PROPOSE, .entries = &span, .entry_count = 1};
+    raft_rpc_format(&m, &bytes);
     replicator_received(leader->replicator, 3, strbuf_span(&bytes));
     world_pass(w, 10);
     assert_int_equal(atomic_cell_get(&leader->shared.last_index), last);
@@ -272,14 +271,14 @@ static void a_leadership_transfer_delays_no_proposal(void **state)
 
 struct lost_case {
     const char *name;
-    enum peermessage_kind kind;
+    enum raft_rpc_kind kind;
 };
 
 static const struct lost_case lost_cases[] = {
-    {"a lost read index request is retried", PEERMESSAGE_READ_ASK},
-    {"a lost read index response is retried", PEERMESSAGE_READ_ANSWER},
-    {"a lost term request is retried", PEERMESSAGE_TERM_ASK},
-    {"a lost term response is retried", PEERMESSAGE_TERM_ANSWER},
+    {"a lost read index request is retried", RAFT_RPC_READ_ASK},
+    {"a lost read index response is retried", RAFT_RPC_READ_ANSWER},
+    {"a lost term request is retried", RAFT_RPC_TERM_ASK},
+    {"a lost term response is retried", RAFT_RPC_TERM_ANSWER},
 };
 
 /* The read is retried even while proposals keep succeeding. */
@@ -287,7 +286,7 @@ static void lost_read_messages_are_retried(void **state)
 {
     const struct lost_case *c = *state;
     struct world *w = world_new(2);
-    struct readindex_read read = {.rc = OPEN};
+    struct read_index_read read = {.rc = OPEN};
     struct call call = {.order = 0};
     w->lost_kind = c->kind;
     w->lost_count = 1;
@@ -311,7 +310,7 @@ static void a_restarted_node_uses_different_read_rounds(void **state)
     struct world *w = world_new(2);
     uint64_t rounds[2];
     for (uint64_t life = 0; life < 2; life++) {
-        struct readindex_read read = {.rc = OPEN};
+        struct read_index_read read = {.rc = OPEN};
         node_kill(&w->nodes[1]);
         node_start(w, 2, false, 1000 + life * 1000);
         world_pass(w, 2000);
@@ -376,11 +375,11 @@ static void a_verdict_on_the_old_state_ignores_a_new_snapshot(void **state)
     struct node *sick = &w->nodes[2];
     struct call call = {.order = 0};
     node_spoil(sick);
-    propose_many(w, &w->nodes[0], STATECHECK_EVERY);
+    propose_many(w, &w->nodes[0], STATE_CHECK_EVERY);
     Store__StateVerdict verdict = STORE__STATE_VERDICT__INIT;
     verdict.index = atomic_cell_get(&w->nodes[0].shared.check_index);
     verdict.hash = atomic_cell_get(&w->nodes[0].shared.check_hash);
-    assert_int_equal(verdict.index, STATECHECK_EVERY);
+    assert_int_equal(verdict.index, STATE_CHECK_EVERY);
     assert_int_equal(verdict.hash, atomic_cell_get(&w->nodes[1].shared.check_hash));
     assert_int_not_equal(verdict.hash, atomic_cell_get(&sick->shared.check_hash));
 

@@ -49,7 +49,7 @@ static void setup_trunk_answered(const struct telephony_remote_reply *reply, voi
 static void setup_ask_trunk(struct trunk_setup *setup)
 {
     CLEANUP(xml_builder_done) struct xml_builder arguments = {0};
-    struct webclient *client = telephony_sync_client(services_context_of(setup->call));
+    struct http_client *client = telephony_sync_client(services_context_of(setup->call));
 
     /* Both clusters usually share a CA. An update keeps a CA that was chosen later. */
     if (!setup->is_update) {

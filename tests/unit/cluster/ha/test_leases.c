@@ -2,7 +2,7 @@
 /* The nodes' observations of each other are recorded in the log. */
 #include "cluster/ha/leases.h"
 
-#include "cluster/ha/nodeview.h"
+#include "cluster/ha/node_view.h"
 #include "tests/support/clusterworld.h"
 
 /* Limit for a detection that takes 250 ms, plus an election if the leader died. It allows for a
@@ -91,7 +91,7 @@ static void a_node_marked_down_is_not_ready(void **state)
     (void)state;
     struct leases l = {.yielded_ms = 0};
     Store__NodeRow row = STORE__NODE_ROW__INIT;
-    struct nodeview view = {.self = 1, .rows = {&row}, .row_count = 1};
+    struct node_view view = {.self = 1, .rows = {&row}, .row_count = 1};
     const struct replica_group group = {.member_count = 1};
     struct cluster_report report = {.epoch = 1, .is_ready = true};
     struct clusterworld w;

@@ -2,7 +2,7 @@
 #include "tests/support/unit.h"
 
 #include "cluster/ha/member_cache.h"
-#include "cluster/pki/nodefile.h"
+#include "cluster/pki/node_file.h"
 #include "tests/support/tempdir.h"
 
 static const char *const here[] = {"192.0.2.1", "n1.example"};
@@ -59,7 +59,7 @@ static void the_cache_is_used_while_the_table_is_behind(void **state)
     assert_int_equal(member_cache_look(&b, 9, peers, 1), 1);
     member_cache_done(&b);
 
-    assert_int_equal(nodefile_read(dir.path, "peers", &text, &why), 1);
+    assert_int_equal(node_file_read(dir.path, "peers", &text, &why), 1);
     assert_string_equal(text.data, "3 1 192.0.2.1\n");
     strbuf_done(&text);
     strbuf_done(&why);

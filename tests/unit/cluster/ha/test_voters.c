@@ -7,7 +7,7 @@
 enum { SELF = 1, START_MS = 1000 };
 
 /* The next step for three voters, of which the third may be down, and one standby. */
-static struct voterplan_step look(struct voters *v, bool is_third_alive, uint64_t now_ms)
+static struct voter_plan_step look(struct voters *v, bool is_third_alive, uint64_t now_ms)
 {
     const struct voters_node nodes[] = {{.id = 1, .group = "", .is_alive = true},
                                         {.id = 2, .group = "", .is_alive = true},
@@ -26,17 +26,17 @@ static void a_dead_voter_has_a_grace_period(void **state)
 {
     (void)state;
     struct voters v = {.count = 0};
-    assert_int_equal(look(&v, true, START_MS).action, VOTERPLAN_NOTHING);
-    assert_int_equal(look(&v, false, 2ULL * START_MS).action, VOTERPLAN_NOTHING);
+    assert_int_equal(look(&v, true, START_MS).action, VOTER_PLAN_NOTHING);
+    assert_int_equal(look(&v, false, 2ULL * START_MS).action, VOTER_PLAN_NOTHING);
     assert_int_equal(look(&v, false, 2ULL * START_MS + VOTERS_GRACE_MS - 1).action,
-                     VOTERPLAN_NOTHING);
+                     VOTER_PLAN_NOTHING);
     assert_int_equal(look(&v, true, 3ULL * START_MS + VOTERS_GRACE_MS).action,
-                     VOTERPLAN_NOTHING);
+                     VOTER_PLAN_NOTHING);
     assert_int_equal(look(&v, false, 4ULL * START_MS + VOTERS_GRACE_MS).action,
-                     VOTERPLAN_NOTHING);
-    const struct voterplan_step step =
+                     VOTER_PLAN_NOTHING);
+    const struct voter_plan_step step =
         look(&v, false, 4ULL * START_MS + 2ULL * VOTERS_GRACE_MS);
-    assert_int_not_equal(step.action, VOTERPLAN_NOTHING);
+    assert_int_not_equal(step.action, VOTER_PLAN_NOTHING);
 }
 
 /* Unlike a node that has recovered, a new node need not first stay up for a while. */
@@ -51,10 +51,10 @@ static void a_new_node_votes_at_once(void **state)
         .member_count = 2,
         .members = {{1, MEMBERSHIP_VOTER, true}, {2, MEMBERSHIP_STANDBY, true}}};
     assert_int_equal(voters_next(&v, nodes, 2, &group, SELF, START_MS).action,
-                     VOTERPLAN_NOTHING);
+                     VOTER_PLAN_NOTHING);
     nodes[1].is_alive = true;
-    const struct voterplan_step step = voters_next(&v, nodes, 2, &group, SELF, START_MS + 1);
-    assert_int_equal(step.action, VOTERPLAN_PROMOTE);
+    const struct voter_plan_step step = voters_next(&v, nodes, 2, &group, SELF, START_MS + 1);
+    assert_int_equal(step.action, VOTER_PLAN_PROMOTE);
     assert_int_equal(step.node, 2);
 }
 
@@ -67,7 +67,7 @@ static void only_a_leader_plans(void **state)
     const struct replica_group group = {.member_count = 1,
                                         .members = {{2, MEMBERSHIP_VOTER, true}}};
     assert_int_equal(voters_next(&v, nodes, 2, &group, SELF, START_MS).action,
-                     VOTERPLAN_NOTHING);
+                     VOTER_PLAN_NOTHING);
 }
 
 int main(void)

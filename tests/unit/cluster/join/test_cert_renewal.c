@@ -7,16 +7,16 @@
 #include "tests/support/clusterworld.h"
 #include "tests/support/turnedwall.h"
 
-static void load(const struct clusterworld *w, size_t at, struct nodecert *ret_cert)
+static void load(const struct clusterworld *w, size_t at, struct node_cert *ret_cert)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    assert_int_equal(nodecert_load(w->nodes[at].dir.path, ret_cert, &why), 1);
+    assert_int_equal(node_cert_load(w->nodes[at].dir.path, ret_cert, &why), 1);
 }
 
 /* Whether the certificate on the node's disk is valid and not yet due for renewal. */
 static bool has_good_certificate(const struct clusterworld *w, size_t at)
 {
-    CLEANUP(nodecert_done) struct nodecert cert = {0};
+    CLEANUP(node_cert_done) struct node_cert cert = {0};
     const int64_t now_s = (int64_t)(monoclock_wall_us() / 1000000);
     int64_t from_s = 0, due_s = 0;
     load(w, at, &cert);
@@ -68,12 +68,12 @@ static void a_damaged_pair_is_replaced(void **state)
     struct clusterworld w;
     open_two(&w);
     clusterworld_stop(&w, 1);
-    CLEANUP(nodecert_done) struct nodecert cert = {0};
+    CLEANUP(node_cert_done) struct node_cert cert = {0};
     CLEANUP(strbuf_done) struct strbuf request = {0}, why = {0};
     load(&w, 1, &cert);
     strbuf_wipe(&cert.key);
     cluster_ca_request(&request, &cert.key);
-    assert_int_equal(nodecert_save(w.nodes[1].dir.path, &cert, &why), 0);
+    assert_int_equal(node_cert_save(w.nodes[1].dir.path, &cert, &why), 0);
     clusterworld_start(&w, 1);
     clusterworld_set(&w, 1, "healed", "1");
     assert_int_equal(w.rc, 0);
@@ -107,7 +107,7 @@ enum trust { FORMER_CA, FORMER_THEN_FRESH, FRESH_THEN_FORMER, FRESH_CA };
 /* Which CAs the node trusts. The first one signed its certificate. */
 static enum trust trust_of(const struct clusterworld *w, size_t at, const struct strbuf *fresh)
 {
-    CLEANUP(nodecert_done) struct nodecert cert = {0};
+    CLEANUP(node_cert_done) struct node_cert cert = {0};
     load(w, at, &cert);
     const char *found = strstr(cert.authority.data, fresh->data);
     if (!found)

@@ -9,7 +9,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/link/link_batch.h"
-#include "cluster/live/liveframe.h"
+#include "cluster/live/live_frame.h"
 #include "proto/rpc/rpc_message.h"
 
 static void protobuf_reads_what_we_write(void **state)
@@ -87,22 +87,22 @@ static void the_wire_format_is_stable(void **state)
     welcome.version = 1;
     welcome.epoch = 7;
     welcome.product = hello.product;
-    const struct liveframe frame = {.origin = 0x0102030405060708,
-                                    .target = 2,
-                                    .epoch = 9,
-                                    .run = 3,
-                                    .position = 70000,
-                                    .heard_epoch = 7,
-                                    .heard_run = 1,
-                                    .heard_position = 300,
-                                    .is_lost = true,
-                                    .messages = SPAN("\x12\x08presence")};
+    const struct live_frame frame = {.origin = 0x0102030405060708,
+                                     .target = 2,
+                                     .epoch = 9,
+                                     .run = 3,
+                                     .position = 70000,
+                                     .heard_epoch = 7,
+                                     .heard_run = 1,
+                                     .heard_position = 300,
+                                     .is_lost = true,
+                                     .messages = SPAN("\x12\x08presence")};
     struct strbuf forms[5] = {{0}}, text = {0};
     rpc_message_pack(&hello.base, &forms[0]);
     rpc_message_pack(&welcome.base, &forms[1]);
     link_batch_add(&forms[2], LINK_BATCH_STORE, SPAN("append"));
     link_batch_add(&forms[2], LINK_BATCH_LIVE, SPAN("presence"));
-    liveframe_format(&frame, &forms[3]);
+    live_frame_format(&frame, &forms[3]);
     link_batch_add(&forms[4], LINK_BATCH_STREAM, strbuf_span(&forms[3]));
     for (size_t i = 0; i < COUNT_OF(forms); i++) {
         for (size_t at = 0; at < forms[i].size; at++)

@@ -157,7 +157,7 @@ static void refusal(void **state)
         clustercert_ca_make(&ca, LINKWORLD_CLUSTER);
         clustercert_done(&n->cert);
         clustercert_make(&n->cert, &ca, LINKWORLD_CLUSTER, n == b ? "n2" : "n1", n->id);
-        const struct tlspem pem = clustercert_pem(&n->cert, n == b ? &ca : &w.ca);
+        const struct tls_pem pem = clustercert_pem(&n->cert, n == b ? &ca : &w.ca);
         assert_int_equal(links_set_credentials(n->links, &pem, &why), 0);
         clustercert_ca_done(&ca);
     } else {
@@ -250,19 +250,19 @@ static void join_case_holds(void **state)
     struct linkworld w;
     linkworld_open(&w);
     Grpc__Health__V1__HealthCheckRequest request = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
-    struct joincall_config config = {.loop = w.nodes[0].loop,
-                                     .addresses = addresses,
-                                     .address_count = 1,
-                                     .port = w.nodes[1].port,
-                                     .path = c->path,
-                                     .request = &request.base,
-                                     .deadline_ms = 5000};
+    struct join_call_config config = {.loop = w.nodes[0].loop,
+                                      .addresses = addresses,
+                                      .address_count = 1,
+                                      .port = w.nodes[1].port,
+                                      .path = c->path,
+                                      .request = &request.base,
+                                      .deadline_ms = 5000};
     memcpy(config.fingerprint, w.ca.fingerprint, sizeof(config.fingerprint));
     config.fingerprint[31] ^= c->has_wrong_fingerprint;
     if (c->is_closed)
         linkworld_stop(&w, 1);
-    struct joincall *call = NULL;
-    assert_int_equal(joincall_start(&config, linkworld_answered, &w, &call), 0);
+    struct join_call *call = NULL;
+    assert_int_equal(join_call_start(&config, linkworld_answered, &w, &call), 0);
     assert_int_equal(w.answers, 0);
     LINKWORLD_UNTIL(&w, w.answers == 1);
     assert_int_equal(w.status, c->want);
@@ -279,7 +279,7 @@ static void only_a_node_certificate_is_accepted(void **state)
     struct strbuf why = {0};
     struct clustercert admin;
     clustercert_make(&admin, &w.ca, NULL, "ops", 1);
-    struct tlspem pem = clustercert_pem(&admin, &w.ca);
+    struct tls_pem pem = clustercert_pem(&admin, &w.ca);
     assert_int_equal(links_set_credentials(w.nodes[0].links, &pem, &why), ERR_DENIED);
     assert_string_equal(why.data, "not a node certificate");
     pem.key = SPAN("none");

@@ -42,7 +42,7 @@ static void wire_received(struct http_exchange *x, struct span bytes, void *arg)
     w->came += bytes.size;
     w->finished += span_is_none(bytes);
     if (!w->takes_slowly)
-        httpmsg_consumed(x, bytes.size);
+        http_msg_consumed(x, bytes.size);
 }
 
 static void wire_cancelled(struct http_exchange *x, void *arg)
@@ -66,12 +66,12 @@ static void wire_ponged(void *arg)
 static void wire_open(struct wire *w)
 {
     *w = (struct wire){.takes_streams = true};
-    const struct httpmsg_events events = {.requested = wire_requested,
-                                          .opened = wire_opened,
-                                          .received = wire_received,
-                                          .cancelled = wire_cancelled,
-                                          .wrote = wire_wrote,
-                                          .arg = w};
+    const struct http_msg_events events = {.requested = wire_requested,
+                                           .opened = wire_opened,
+                                           .received = wire_received,
+                                           .cancelled = wire_cancelled,
+                                           .wrote = wire_wrote,
+                                           .arg = w};
     const struct h2_client_events own = {.wrote = wire_wrote, .ponged = wire_ponged, .arg = w};
     w->server = h2_session_new(BODY_MAX, &events);
     w->client = h2_client_new(&own);
@@ -107,11 +107,12 @@ static void request_received(struct h2_request *r, struct span bytes, void *arg)
     strbuf_add(&w->answer, bytes);
 }
 
-static void request_ended(struct h2_request *r, const struct httpmsg *answer, int rc, void *arg)
+static void request_ended(struct h2_request *r, const struct http_msg *answer, int rc,
+                          void *arg)
 {
     struct wire *w = arg;
     (void)r;
-    w->status = span_is(httpmsg_find(answer, ":status"), "200") ? 200 : -1;
+    w->status = span_is(http_msg_find(answer, ":status"), "200") ? 200 : -1;
     w->ended++;
     w->rc = rc;
 }
@@ -121,10 +122,10 @@ static const struct h2_request_events request_events = {.received = request_rece
 
 static struct h2_request *wire_request(struct wire *w)
 {
-    const struct httpmsg_field fields[] = {{SPAN(":method"), SPAN("POST")},
-                                           {SPAN(":scheme"), SPAN("https")},
-                                           {SPAN(":path"), SPAN("/x")},
-                                           {SPAN(":authority"), SPAN("n1")}};
+    const struct http_msg_field fields[] = {{SPAN(":method"), SPAN("POST")},
+                                            {SPAN(":scheme"), SPAN("https")},
+                                            {SPAN(":path"), SPAN("/x")},
+                                            {SPAN(":authority"), SPAN("n1")}};
     return h2_client_request(w->client, fields, 4, &request_events, w);
 }
 
@@ -142,17 +143,17 @@ static void a_body_is_taken_as_it_comes(void **state)
         wire_run(&w);
         assert_int_equal(w.came, 10 * i);
     }
-    httpmsg_head(w.open, 200, NULL, 0);
+    http_msg_head(w.open, 200, NULL, 0);
     wire_run(&w);
-    httpmsg_body(w.open, SPAN("so far "));
+    http_msg_body(w.open, SPAN("so far "));
     wire_run(&w);
     assert_string_equal(w.answer.data, "so far "); /* both directions are open */
     assert_int_equal(w.ended, 0);
     h2_client_finish(r);
     wire_run(&w);
     assert_int_equal(w.finished, 1);
-    httpmsg_body(w.open, SPAN("done"));
-    httpmsg_end(w.open, NULL, 0);
+    http_msg_body(w.open, SPAN("done"));
+    http_msg_end(w.open, NULL, 0);
     wire_run(&w);
     assert_int_equal(w.ended, 1);
     assert_int_equal(w.rc, 0);
@@ -175,7 +176,7 @@ static void the_window_opens_with_what_was_consumed(void **state)
     wire_run(&w);
     assert_int_equal(w.came, window);
     assert_int_equal(h2_client_queued(r), 2 * window);
-    httpmsg_consumed(w.open, window);
+    http_msg_consumed(w.open, window);
     wire_run(&w);
     assert_int_equal(w.came, 2 * window);
     h2_client_cancel(r);
@@ -208,7 +209,7 @@ static void an_early_answer_stops_the_body(void **state)
     struct h2_request *r = wire_request(&w);
     h2_client_send(r, SPAN("one"));
     wire_run(&w);
-    httpmsg_answer(w.open, 200, "text/plain", SPAN("enough"));
+    http_msg_answer(w.open, 200, "text/plain", SPAN("enough"));
     h2_client_send(r, SPAN("two")); /* crosses it on the wire */
     wire_run(&w);
     assert_int_equal(w.ended, 1);
@@ -234,7 +235,7 @@ static void handlers_choose(void **state)
     wire_run(&w);
     assert_int_equal(w.requested, 1);
     assert_true(span_is(strbuf_span(&w.open->request.body), "whole"));
-    httpmsg_abort(w.open);
+    http_msg_abort(w.open);
     wire_run(&w);
     assert_int_equal(w.ended, 1);
     assert_int_equal(w.rc, ERR_PROTOCOL);
@@ -278,7 +279,7 @@ static void goodbyes_are_heard(void **state)
     assert_false(h2_client_is_done(w.client));
     h2_client_finish(r);
     wire_run(&w);
-    httpmsg_answer(w.open, 200, "text/plain", SPAN("last"));
+    http_msg_answer(w.open, 200, "text/plain", SPAN("last"));
     wire_run(&w);
     assert_int_equal(w.ended, 1);
     assert_true(h2_client_is_done(w.client));

@@ -24,7 +24,7 @@ static void pair_requested(struct http_exchange *x, void *arg)
     p->requested++;
     p->open = x;
     if (!p->is_held)
-        httpmsg_answer(x, 200, "text/plain", strbuf_span(&x->request.body));
+        http_msg_answer(x, 200, "text/plain", strbuf_span(&x->request.body));
 }
 
 static void pair_cancelled(struct http_exchange *x, void *arg)
@@ -44,10 +44,10 @@ static void pair_wrote(void *arg)
 static void pair_open(struct pair *p)
 {
     *p = (struct pair){0};
-    const struct httpmsg_events events = {.requested = pair_requested,
-                                          .cancelled = pair_cancelled,
-                                          .wrote = pair_wrote,
-                                          .arg = p};
+    const struct http_msg_events events = {.requested = pair_requested,
+                                           .cancelled = pair_cancelled,
+                                           .wrote = pair_wrote,
+                                           .arg = p};
     p->server = h2_session_new(BODY_MAX, &events);
     h2_peer_init(&p->peer);
 }
@@ -102,14 +102,14 @@ static void an_answer_may_come_later_in_pieces_with_trailers(void **state)
     h2_peer_request(&p.peer, "GET", "/", NULL, SPAN_NONE);
     assert_int_equal(pair_run(&p), 0);
     assert_non_null(p.open);
-    httpmsg_head(p.open, 200, NULL, 0);
+    http_msg_head(p.open, 200, NULL, 0);
     assert_int_equal(p.wrote, 1);
     assert_int_equal(pair_run(&p), 0);
-    httpmsg_body(p.open, SPAN("one "));
+    http_msg_body(p.open, SPAN("one "));
     assert_int_equal(pair_run(&p), 0);
-    httpmsg_body(p.open, SPAN("two"));
-    const struct httpmsg_field trailer = {SPAN("grpc-status"), SPAN("0")};
-    httpmsg_end(p.open, &trailer, 1);
+    http_msg_body(p.open, SPAN("two"));
+    const struct http_msg_field trailer = {SPAN("grpc-status"), SPAN("0")};
+    http_msg_end(p.open, &trailer, 1);
     assert_int_equal(pair_run(&p), 0);
     assert_string_equal(p.peer.answer.data, "one two");
     assert_non_null(strstr(p.peer.fields.data, "grpc-status: 0\n"));
@@ -127,7 +127,7 @@ static void a_large_answer_passes_flow_control(void **state)
     h2_peer_request(&p.peer, "GET", "/", NULL, SPAN_NONE);
     assert_int_equal(pair_run(&p), 0);
     char *large = mem_zeroed(1, 900000);
-    httpmsg_answer(p.open, 200, "x/y", span_of(large, 900000));
+    http_msg_answer(p.open, 200, "x/y", span_of(large, 900000));
     assert_int_equal(pair_run(&p), 0);
     assert_int_equal(p.peer.answer.size, 900000);
     free(large);
@@ -192,7 +192,7 @@ static void an_abort_resets_the_stream(void **state)
     p.is_held = true;
     h2_peer_request(&p.peer, "GET", "/", NULL, SPAN_NONE);
     assert_int_equal(pair_run(&p), 0);
-    httpmsg_abort(p.open);
+    http_msg_abort(p.open);
     assert_int_equal(pair_run(&p), 0);
     assert_int_equal(p.peer.error_code, NGHTTP2_INTERNAL_ERROR);
     assert_int_equal(p.cancelled, 0);
@@ -238,7 +238,7 @@ static void a_shut_session_ends_when_its_streams_have(void **state)
     h2_session_shut(p.server);
     assert_int_equal(pair_run(&p), 0);
     assert_false(h2_session_is_done(p.server));
-    httpmsg_answer(p.open, 200, "x/y", SPAN("z"));
+    http_msg_answer(p.open, 200, "x/y", SPAN("z"));
     assert_int_equal(pair_run(&p), 0);
     assert_true(h2_session_is_done(p.server));
     pair_close(&p);

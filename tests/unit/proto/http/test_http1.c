@@ -85,7 +85,7 @@ static void served_requested(struct http_exchange *x, void *arg)
     if (s->is_held)
         s->open = x;
     else
-        httpmsg_answer(x, 200, "text/plain", SPAN("hello"));
+        http_msg_answer(x, 200, "text/plain", SPAN("hello"));
 }
 
 static void served_cancelled(struct http_exchange *x, void *arg)
@@ -102,10 +102,10 @@ static void served_wrote(void *arg)
 
 static struct http1 *served_open(struct served *s)
 {
-    const struct httpmsg_events events = {.requested = served_requested,
-                                          .cancelled = served_cancelled,
-                                          .wrote = served_wrote,
-                                          .arg = s};
+    const struct http_msg_events events = {.requested = served_requested,
+                                           .cancelled = served_cancelled,
+                                           .wrote = served_wrote,
+                                           .arg = s};
     return http1_new(BODY_MAX, &events);
 }
 
@@ -149,7 +149,7 @@ static void an_endless_head_is_refused(void **state)
     struct strbuf out = {0}, in = {0};
     struct http1 *h = served_open(&s);
     strbuf_add_text(&in, "GET / HTTP/1.1\r\nX: ");
-    while (in.size <= HTTPMSG_HEAD_MAX)
+    while (in.size <= HTTP_MSG_HEAD_MAX)
         strbuf_add_byte(&in, 'a');
     assert_true(http1_receive(h, strbuf_span(&in)) < 0);
     http1_fetch(h, &out);
@@ -185,7 +185,7 @@ static void a_held_answer_holds_the_next_request_back(void **state)
                      0);
     assert_string_equal(s.log.data, "GET /a |");
     assert_true(http1_is_busy(h));
-    httpmsg_answer(s.open, 200, "text/plain", SPAN("1"));
+    http_msg_answer(s.open, 200, "text/plain", SPAN("1"));
     assert_string_equal(s.log.data, "GET /a |GET /b |");
     http1_free(h); /* with the second one open */
     assert_int_equal(s.cancelled, 1);
@@ -213,7 +213,7 @@ static void connection_close_ends_it(void **state)
 /* Also for what came while it was larger. */
 static void a_smaller_limit_holds(void **state)
 {
-    static char behind[HTTPMSG_HEAD_MAX + 64 * 1024 + BODY_MAX - 1];
+    static char behind[HTTP_MSG_HEAD_MAX + 64 * 1024 + BODY_MAX - 1];
     struct served s = {.is_held = true};
     struct http1 *h = served_open(&s);
     (void)state;
@@ -227,16 +227,16 @@ static void a_smaller_limit_holds(void **state)
 
 static void switcher_requested(struct http_exchange *x, void *arg)
 {
-    const struct httpmsg_field field = {SPAN("upgrade"), SPAN("x")};
+    const struct http_msg_field field = {SPAN("upgrade"), SPAN("x")};
     (void)arg;
-    httpmsg_head(x, 101, &field, 1);
-    httpmsg_end(x, NULL, 0);
+    http_msg_head(x, 101, &field, 1);
+    http_msg_end(x, NULL, 0);
 }
 
 /* What stands behind the request is the other protocol's, byte for byte. */
 static void an_answer_switches_protocols(void **state)
 {
-    const struct httpmsg_events events = {
+    const struct http_msg_events events = {
         .requested = switcher_requested, .cancelled = served_cancelled, .wrote = served_wrote};
     struct strbuf out = {0};
     struct http1 *h = http1_new(BODY_MAX, &events);
@@ -260,7 +260,7 @@ static bool taker_opened(struct http_exchange *x, void *arg)
 {
     struct served *s = arg;
     if (span_is(x->request.path, "/no"))
-        httpmsg_answer(x, 403, "text/plain", SPAN("no"));
+        http_msg_answer(x, 403, "text/plain", SPAN("no"));
     else if (span_is(x->request.path, "/take"))
         s->open = x;
     return s->open != NULL;
@@ -270,18 +270,18 @@ static void taker_received(struct http_exchange *x, struct span bytes, void *arg
 {
     struct served *s = arg;
     if (span_is_none(bytes))
-        httpmsg_answer(x, 201, "text/plain", SPAN("has it"));
+        http_msg_answer(x, 201, "text/plain", SPAN("has it"));
     strbuf_add(&s->log, bytes);
 }
 
 static struct http1 *taker_open(struct served *s)
 {
-    const struct httpmsg_events events = {.requested = served_requested,
-                                          .opened = taker_opened,
-                                          .received = taker_received,
-                                          .cancelled = served_cancelled,
-                                          .wrote = served_wrote,
-                                          .arg = s};
+    const struct http_msg_events events = {.requested = served_requested,
+                                           .opened = taker_opened,
+                                           .received = taker_received,
+                                           .cancelled = served_cancelled,
+                                           .wrote = served_wrote,
+                                           .arg = s};
     return http1_new(BODY_MAX, &events);
 }
 
@@ -337,19 +337,19 @@ static void a_body_that_breaks_off_is_cancelled(void **state)
 /* The length is named, so pieces leave at once, and the next request is served behind them. */
 static void an_answer_goes_out_in_pieces(void **state)
 {
-    const struct httpmsg_field fields[] = {{SPAN("content-length"), SPAN("6")}};
+    const struct http_msg_field fields[] = {{SPAN("content-length"), SPAN("6")}};
     struct served s = {.is_held = true};
     struct strbuf out = {0};
     struct http1 *h = served_open(&s);
     (void)state;
     assert_int_equal(http1_receive(h, SPAN("GET /a HTTP/1.1\r\n" HOST "\r\n")), 0);
-    httpmsg_head(s.open, 200, fields, 1);
-    httpmsg_body(s.open, SPAN("abc"));
+    http_msg_head(s.open, 200, fields, 1);
+    http_msg_body(s.open, SPAN("abc"));
     http1_fetch(h, &out);
     assert_string_equal(out.data, "HTTP/1.1 200 OK\r\ncontent-length: 6\r\n\r\nabc");
     strbuf_clear(&out);
-    httpmsg_body(s.open, SPAN("def"));
-    httpmsg_end(s.open, NULL, 0);
+    http_msg_body(s.open, SPAN("def"));
+    http_msg_end(s.open, NULL, 0);
     http1_fetch(h, &out);
     assert_string_equal(out.data, "def");
     assert_false(http1_is_done(h) || http1_is_busy(h));
@@ -369,11 +369,11 @@ static void what_never_has_a_body_has_no_length(void **state)
         struct http1 *h = served_open(&s);
         assert_int_equal(
             http1_receive(h, SPAN("GET / HTTP/1.1\r\n" HOST "Connection: close\r\n\r\n")), 0);
-        httpmsg_head(s.open, statuses[i], NULL, 0);
-        httpmsg_end(s.open, NULL, 0);
+        http_msg_head(s.open, statuses[i], NULL, 0);
+        http_msg_end(s.open, NULL, 0);
         http1_fetch(h, &out);
         strbuf_printf(&want, "HTTP/1.1 %d %s\r\nconnection: close\r\n\r\n", statuses[i],
-                      httpmsg_reason(statuses[i]));
+                      http_msg_reason(statuses[i]));
         assert_string_equal(out.data, want.data);
         http1_free(h);
         strbuf_done(&out);

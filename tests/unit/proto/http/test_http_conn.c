@@ -9,7 +9,7 @@ static void conn_answer(struct http_exchange *x, void *arg)
 {
     int *version = arg;
     *version = x->version;
-    httpmsg_answer(x, 200, "text/plain", SPAN("ok"));
+    http_msg_answer(x, 200, "text/plain", SPAN("ok"));
 }
 
 static void conn_cancel(struct http_exchange *x, void *arg)
@@ -25,10 +25,10 @@ static void conn_wrote_nothing(void *arg)
 static int conn_serve(struct span in, size_t cut, struct span alpn)
 {
     int version = 0;
-    const struct httpmsg_events events = {.requested = conn_answer,
-                                          .cancelled = conn_cancel,
-                                          .wrote = conn_wrote_nothing,
-                                          .arg = &version};
+    const struct http_msg_events events = {.requested = conn_answer,
+                                           .cancelled = conn_cancel,
+                                           .wrote = conn_wrote_nothing,
+                                           .arg = &version};
     struct http_conn *c = http_conn_new(100, alpn, &events);
     struct strbuf out = {0};
     if (http_conn_receive(c, span_first(in, cut)) == 0)
@@ -63,10 +63,10 @@ static void a_shut_idle_connection_is_done(void **state)
 {
     (void)state;
     int version = 0;
-    const struct httpmsg_events events = {.requested = conn_answer,
-                                          .cancelled = conn_cancel,
-                                          .wrote = conn_wrote_nothing,
-                                          .arg = &version};
+    const struct http_msg_events events = {.requested = conn_answer,
+                                           .cancelled = conn_cancel,
+                                           .wrote = conn_wrote_nothing,
+                                           .arg = &version};
     struct http_conn *c = http_conn_new(100, SPAN_NONE, &events);
     assert_false(http_conn_is_done(c));
     assert_false(http_conn_is_busy(c));

@@ -23,18 +23,18 @@ static const struct response_case {
     {"changed", "GET", "if-none-match", "W/\"0\"", 200, "page", "4"},
 };
 
-static void check_head(struct http_exchange *x, int status, const struct httpmsg_field *fields,
+static void check_head(struct http_exchange *x, int status, const struct http_msg_field *fields,
                        size_t count)
 {
     const struct response_case *t = x->user;
-    struct httpmsg head = {0};
+    struct http_msg head = {0};
     for (size_t i = 0; i < count; i++)
-        assert_int_equal(httpmsg_add(&head, fields[i].name, fields[i].value), 0);
+        assert_int_equal(http_msg_add(&head, fields[i].name, fields[i].value), 0);
     assert_int_equal(status, t->status);
-    assert_true(span_is(httpmsg_find(&head, "content-length"), t->length));
-    assert_true(span_is(httpmsg_find(&head, "content-security-policy"), "sandbox"));
-    assert_int_equal(httpmsg_count(&head, "content-encoding"), strcmp(t->body, "gz") == 0);
-    httpmsg_done(&head);
+    assert_true(span_is(http_msg_find(&head, "content-length"), t->length));
+    assert_true(span_is(http_msg_find(&head, "content-security-policy"), "sandbox"));
+    assert_int_equal(http_msg_count(&head, "content-encoding"), strcmp(t->body, "gz") == 0);
+    http_msg_done(&head);
 }
 
 static void response_case_holds(void **state)
@@ -43,13 +43,13 @@ static void response_case_holds(void **state)
     const struct http_exchange_ops ops = {.head = check_head};
     struct http_exchange x = {
         .request = {.method = span_text(t->method)}, .ops = &ops, .user = *state};
-    assert_int_equal(httpmsg_add(&x.request, span_text(t->field), span_text(t->value)), 0);
+    assert_int_equal(http_msg_add(&x.request, span_text(t->field), span_text(t->value)), 0);
     assert_null(static_file_find(files, SPAN("/missing")));
     const struct span body =
         static_file_begin(&x, static_file_find(files, SPAN("/")), SPAN("sandbox"));
     assert_true(x.is_head_sent);
     assert_true(span_is(body, t->body));
-    httpmsg_done(&x.request);
+    http_msg_done(&x.request);
 }
 
 int main(void)

@@ -234,11 +234,11 @@ static void the_greeting(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT_OF(greetings); i++) {
         const struct greeting_case *c = &greetings[i];
-        CLEANUP(httpmsg_done) struct httpmsg m = {.method = span_text(c->method)};
+        CLEANUP(http_msg_done) struct http_msg m = {.method = span_text(c->method)};
         CLEANUP(strbuf_done) struct strbuf accept = {0};
         for (size_t k = 0; k + 1 < COUNT_OF(c->fields) && c->fields[k]; k += 2)
             assert_int_equal(
-                httpmsg_add(&m, span_text(c->fields[k]), span_text(c->fields[k + 1])), 0);
+                http_msg_add(&m, span_text(c->fields[k]), span_text(c->fields[k + 1])), 0);
         const int status = websocket_greet(&m, "xmpp", &accept);
         if (status != c->wanted ||
             (status == 0 && !span_is(strbuf_span(&accept), "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=")))

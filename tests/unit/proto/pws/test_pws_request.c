@@ -79,14 +79,14 @@ static void requests_get_their_error_codes(void **state)
 {
     (void)state;
     for (const struct row *row = rows; row < rows + sizeof(rows) / sizeof(rows[0]); row++) {
-        CLEANUP(httpmsg_done) struct httpmsg m = {.method = span_text(row->method)};
+        CLEANUP(http_msg_done) struct http_msg m = {.method = span_text(row->method)};
         struct pws_request request;
-        httpmsg_add_body(&m, span_text(row->body));
+        http_msg_add_body(&m, span_text(row->body));
         if (row->override)
             assert_int_equal(
-                httpmsg_add(&m, SPAN("Presence-Override"), span_text(row->override)), 0);
+                http_msg_add(&m, SPAN("Presence-Override"), span_text(row->override)), 0);
         if (row->expiry)
-            assert_int_equal(httpmsg_add(&m, SPAN("Presence-Expiry"), span_text(row->expiry)),
+            assert_int_equal(http_msg_add(&m, SPAN("Presence-Expiry"), span_text(row->expiry)),
                              0);
         const enum pws_error error =
             strcmp(row->path, "soap") == 0

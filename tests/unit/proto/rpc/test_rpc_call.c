@@ -22,7 +22,7 @@ static struct fake *fake_of(struct http_exchange *x)
     return CONTAINER_OF(x, struct fake, x);
 }
 
-static void fake_head(struct http_exchange *x, int status, const struct httpmsg_field *fields,
+static void fake_head(struct http_exchange *x, int status, const struct http_msg_field *fields,
                       size_t count)
 {
     (void)fields, (void)count;
@@ -34,7 +34,7 @@ static void fake_body(struct http_exchange *x, struct span bytes)
     strbuf_add(&fake_of(x)->body, bytes);
 }
 
-static void fake_end(struct http_exchange *x, const struct httpmsg_field *trailers,
+static void fake_end(struct http_exchange *x, const struct http_msg_field *trailers,
                      size_t count)
 {
     for (size_t i = 0; i < count; i++)
@@ -138,15 +138,15 @@ static void fake_fill(struct fake *f, const char *method, const char *path, cons
 {
     *f = (struct fake){.x = {.ops = &fake_ops, .version = 20}};
     f->x.request.method = span_text(method);
-    assert_int_equal(httpmsg_set_target(&f->x.request, span_text(path)), 0);
-    (void)httpmsg_add(&f->x.request, SPAN("content-type"), span_text(type));
+    assert_int_equal(http_msg_set_target(&f->x.request, span_text(path)), 0);
+    (void)http_msg_add(&f->x.request, SPAN("content-type"), span_text(type));
     if (te)
-        (void)httpmsg_add(&f->x.request, SPAN("te"), span_text(te));
+        (void)http_msg_add(&f->x.request, SPAN("te"), span_text(te));
 }
 
 static void fake_done(struct fake *f)
 {
-    httpmsg_done(&f->x.request);
+    http_msg_done(&f->x.request);
     strbuf_done(&f->body);
     strbuf_done(&f->trailers);
 }
@@ -158,7 +158,7 @@ static void call_case_holds(void **state)
     struct fake f;
     fake_fill(&f, t->method, t->path, t->type, t->te);
     if (t->coding)
-        (void)httpmsg_add(&f.x.request, SPAN("grpc-encoding"), span_text(t->coding));
+        (void)http_msg_add(&f.x.request, SPAN("grpc-encoding"), span_text(t->coding));
     strbuf_add(&f.x.request.body, span_of(t->body, t->body_size));
     rpc_call_begin(&host, &caller, &f.x);
     assert_true(f.is_over);
@@ -171,7 +171,7 @@ static struct rpc_call *later(struct fake *f)
 {
     const struct rpc_caller caller = {.role = RPC_ROLE_ANYONE};
     fake_fill(f, "POST", "/t/Later", GRPC, "trailers");
-    (void)httpmsg_add(&f->x.request, SPAN("grpc-timeout"), SPAN("5S"));
+    (void)http_msg_add(&f->x.request, SPAN("grpc-timeout"), SPAN("5S"));
     strbuf_add(&f->x.request.body, SPAN("\0\0\0\0\0"));
     kept = NULL;
     rpc_call_begin(&host, &caller, &f->x);

@@ -150,11 +150,11 @@ static void world_open(struct world *w, size_t piece)
 {
     *w = (struct world){.piece = piece};
     host.context = w;
-    const struct httpmsg_events events = {.requested = server_requested,
-                                          .opened = server_opened,
-                                          .received = server_received,
-                                          .cancelled = server_cancelled,
-                                          .wrote = wrote};
+    const struct http_msg_events events = {.requested = server_requested,
+                                           .opened = server_opened,
+                                           .received = server_received,
+                                           .cancelled = server_cancelled,
+                                           .wrote = wrote};
     const struct h2_client_events own = {.wrote = wrote};
     w->server = h2_session_new(1000, &events);
     w->client = h2_client_new(&own);

@@ -74,9 +74,9 @@ static void equivalence(void **state)
     (void)state;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(arena_done) struct arena arena = {0};
-        struct sipmsg_uri a, b;
-        assert_int_equal(sipmsg_uri_parse(span_text(rows[i].a), &arena, &a), 0);
-        assert_int_equal(sipmsg_uri_parse(span_text(rows[i].b), &arena, &b), 0);
+        struct sip_msg_uri a, b;
+        assert_int_equal(sip_msg_uri_parse(span_text(rows[i].a), &arena, &a), 0);
+        assert_int_equal(sip_msg_uri_parse(span_text(rows[i].b), &arena, &b), 0);
         if (sip_address_is_equivalent(&a, &b) != rows[i].is_equivalent)
             fail_msg("%s and %s", rows[i].a, rows[i].b);
     }

@@ -3,7 +3,7 @@
 
 #include "base/util/cleanup.h"
 #include "proto/sip/sip_framer.h"
-#include "proto/sip/sipmsg.h"
+#include "proto/sip/sip_msg.h"
 
 #define FIRST  "A sip:a SIP/2.0\r\nContent-Length: 6\r\n\r\n\r\n\r\nab"
 #define SECOND "B sip:a SIP/2.0\r\nX-Content-Length: 9\r\nL :\r\n 0\r\n\r\n"
@@ -57,7 +57,7 @@ static void endless_header(void **state)
 {
     CLEANUP(strbuf_done) struct strbuf stream = {0};
     (void)state;
-    while (stream.size <= SIPMSG_SIZE_MAX)
+    while (stream.size <= SIP_MSG_SIZE_MAX)
         strbuf_add_text(&stream, "X: y\r\n");
     for (size_t step = 1; step < 4 * stream.size; step *= 50) {
         CLEANUP(strbuf_done) struct strbuf got = {0};

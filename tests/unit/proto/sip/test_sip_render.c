@@ -33,10 +33,10 @@ static void response_heads(void **state)
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(strbuf_done) struct strbuf out = {0};
         const struct span status = SPAN("SIP/2.0 489 Bad Event\r\n");
-        struct sipmsg *request = NULL;
-        assert_int_equal(sipmsg_parse(span_text(rows[i].request), &request), 0);
+        struct sip_msg *request = NULL;
+        assert_int_equal(sip_msg_parse(span_text(rows[i].request), &request), 0);
         sip_render_response_head(&out, request, &response);
-        sipmsg_free(request);
+        sip_msg_free(request);
         assert_true(span_has_prefix(strbuf_span(&out), status));
         assert_string_equal(out.data + status.size, rows[i].want);
     }

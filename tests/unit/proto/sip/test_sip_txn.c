@@ -64,7 +64,7 @@ static void server_repeats_its_response(void **state)
 static bool is_same_transaction(const char *branch, struct span call_id)
 {
     CLEANUP(strbuf_done) struct strbuf one = {0}, other = {0};
-    struct sipmsg request = {.via.branch = span_text(branch), .call_id = SPAN("c1")};
+    struct sip_msg request = {.via.branch = span_text(branch), .call_id = SPAN("c1")};
     sip_txn_key(&one, &request);
     request.call_id = call_id;
     sip_txn_key(&other, &request);

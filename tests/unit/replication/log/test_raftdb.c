@@ -58,7 +58,7 @@ static struct raftdb *must_open(const struct fixture *f)
 static void append(struct raftdb *db, uint64_t index, uint64_t term, const char *text)
 {
     raftdb_batch_put(db, index,
-                     &(struct logrecord){.term = term, .type = 1, .payload = span_text(text)});
+                     &(struct log_record){.term = term, .type = 1, .payload = span_text(text)});
 }
 
 /* Writes a log of ENTRIES entries, each synced separately. */
@@ -67,7 +67,7 @@ static void fill(const struct fixture *f)
     struct raftdb *db = must_open(f);
     assert_true(raftdb_is_new(db));
     assert_int_equal(raftdb_found(db, 1, SPAN("membership")), 0);
-    assert_int_equal(raftdb_write_vote(db, &(struct logrecord_vote){3, 1}), 0);
+    assert_int_equal(raftdb_write_vote(db, &(struct log_record_vote){3, 1}), 0);
     for (uint64_t i = 2; i <= ENTRIES; i++) {
         append(db, i, 1 + i / 100, "some text that fills the log");
         assert_int_equal(raftdb_batch_commit(db), 0);
@@ -75,7 +75,7 @@ static void fill(const struct fixture *f)
     raftdb_close(db);
 }
 
-static void check_entry(uint64_t index, const struct logrecord *r, void *arg)
+static void check_entry(uint64_t index, const struct log_record *r, void *arg)
 {
     uint64_t *last = arg;
     assert_true(*last == 0 || index == *last + 1);
@@ -111,7 +111,7 @@ static void reads_back_what_was_written(void **state)
     assert_int_equal(boot.snapshot.index, 0);
 
     struct strbuf buffer = {0};
-    struct logrecord r;
+    struct log_record r;
     assert_int_equal(raftdb_read(db, 150, &buffer, &r), 0);
     assert_int_equal(r.term, 2);
     assert_true(span_is(r.payload, "some text that fills the log"));
@@ -143,12 +143,12 @@ static void compacts(void **state)
     struct fixture *f = *state;
     fill(f);
     struct raftdb *db = must_open(f);
-    const struct logrecord_snapshot snapshot = {.index = 150,
-                                                .term = 2,
-                                                .configuration_index = 1,
-                                                .first_index = 101,
-                                                .stamp_us = 77,
-                                                .configuration = SPAN("membership")};
+    const struct log_record_snapshot snapshot = {.index = 150,
+                                                 .term = 2,
+                                                 .configuration_index = 1,
+                                                 .first_index = 101,
+                                                 .stamp_us = 77,
+                                                 .configuration = SPAN("membership")};
     assert_int_equal(raftdb_compact(db, &snapshot), 0);
     raftdb_close(db);
     db = must_open(f);

@@ -17,7 +17,7 @@ static int set_up(void **state)
     desk = (struct desk){.proposer = {.node = 3, .epoch = 7}};
     for (size_t i = 0; i < PROPOSALS; i++) {
         proposal_fill_node_up(&desk.proposals[i], 3, "n3", 7, i + 1);
-        proposalqueue_push(&desk.proposer.waiting, &desk.proposals[i]);
+        proposal_queue_push(&desk.proposer.waiting, &desk.proposals[i]);
     }
     *state = &desk;
     return 0;

@@ -62,7 +62,7 @@ static void close_place(struct place *p)
 
 static void say_aside(const struct place *p)
 {
-    const struct logrecord_snapshot snapshot = {
+    const struct log_record_snapshot snapshot = {
         .index = 7, .term = 1, .first_index = 8, .configuration = SPAN("m")};
     raftdb_batch_install(p->raftdb, &snapshot);
     assert_int_equal(raftdb_batch_commit(p->raftdb), 0);

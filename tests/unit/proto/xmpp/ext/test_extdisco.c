@@ -38,8 +38,8 @@ static void wish_is_met(void **state)
 {
     const struct wish_case *t = *state;
     struct arena a = {0};
-    struct turnserver service, wanted;
-    assert_int_equal(turnserver_parse(SPAN("turn:t.example:99"), &service), 0);
+    struct turn_server service, wanted;
+    assert_int_equal(turn_server_parse(SPAN("turn:t.example:99"), &service), 0);
     assert_int_equal(extdisco_parse(xml_text_parse(&a, t->payload), &wanted), t->request);
     if (t->request != EXTDISCO_NONE)
         assert_int_equal(extdisco_is_wanted(&service, &wanted), t->is_wanted);
@@ -50,13 +50,13 @@ static void answer_has_credentials(void **state)
 {
     (void)state;
     struct arena a = {0};
-    struct turnserver_credentials credentials;
-    struct turnserver turn, stun;
+    struct turn_server_credentials credentials;
+    struct turn_server turn, stun;
     struct xml_node *answer = xml_node_new(&a, "services", "urn:xmpp:extdisco:2");
-    assert_int_equal(turnserver_parse(SPAN("turn:t.example"), &turn), 0);
-    assert_int_equal(turnserver_parse(SPAN("stun:t.example"), &stun), 0);
-    turnserver_make_credentials(SPAN("north wind"), SPAN("alice@example.com"),
-                                1800000000ULL * 1000000, &credentials);
+    assert_int_equal(turn_server_parse(SPAN("turn:t.example"), &turn), 0);
+    assert_int_equal(turn_server_parse(SPAN("stun:t.example"), &stun), 0);
+    turn_server_make_credentials(SPAN("north wind"), SPAN("alice@example.com"),
+                                 1800000000ULL * 1000000, &credentials);
     extdisco_add(&a, answer, &turn, &credentials);
     extdisco_add(&a, answer, &stun, NULL);
     xml_text_assert(

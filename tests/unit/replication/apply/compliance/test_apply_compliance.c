@@ -3,7 +3,7 @@
  * expire. */
 #include "tests/support/roomcase.h"
 
-#include "replication/apply/compliance/apply_keptfile.h"
+#include "replication/apply/compliance/apply_kept_file.h"
 #include "replication/read/read_compliance.h"
 #include "replication/state/statedb_core.h"
 #include "replication/state/statedb_disk.h"
@@ -360,11 +360,11 @@ static void downloads_and_invented_files_are_limited(void **state)
     for (int i = 0; i < 4; i++)
         download(i % 2 ? "::2" : "::1");
     assert_string_equal(rows_after(0), "::1>+ ::2>+");
-    for (int i = 0; i < 2 * APPLY_KEPTFILE_NEW_MAX; i++)
+    for (int i = 0; i < 2 * APPLY_KEPT_FILE_NEW_MAX; i++)
         strbuf_printf(&body, "/upload/%032x/a ", (unsigned)i);
     (void)apply(message(STORE_ALICE, STORE_BOB, body.data));
     assert_int_equal(read_compliance_row(store_view(s), s->index, &row), 1);
-    assert_int_equal(row->n_files, APPLY_KEPTFILE_NEW_MAX);
+    assert_int_equal(row->n_files, APPLY_KEPT_FILE_NEW_MAX);
     store__compliance_row__free_unpacked(row, NULL);
     strbuf_done(&body);
 }

@@ -4,7 +4,7 @@
 #include "tests/support/unit.h"
 
 #include "replication/apply/user/apply_roster.h"
-#include "replication/apply/user/rostertable.h"
+#include "replication/apply/user/roster_table.h"
 #include "tests/support/store.h"
 
 enum {
@@ -33,21 +33,21 @@ static Store__RosterRow roster_row(struct store *s, const char *user, const char
     return copy;
 }
 
-static enum rostertable_state roster_state(struct store *s, const char *user,
-                                           const char *contact)
+static enum roster_table_state roster_state(struct store *s, const char *user,
+                                            const char *contact)
 {
     const Store__RosterRow row = roster_row(s, user, contact);
-    return rostertable_of_row(&row);
+    return roster_table_of_row(&row);
 }
 
 /* The stanzas that bring alice into each state. a: subscribe, g: subscribed. Lower case is from
  * alice to bob, upper case from bob to alice. */
-static const char *const ways[ROSTERTABLE_STATES] = {"",    "a",  "A",   "aA",  "aG",
-                                                     "aGA", "Ag", "Aga", "AgaG"};
-static const enum rostertable_state mirror[ROSTERTABLE_STATES] = {
-    ROSTERTABLE_NONE,        ROSTERTABLE_NONE_IN, ROSTERTABLE_NONE_OUT,
-    ROSTERTABLE_NONE_OUT_IN, ROSTERTABLE_FROM,    ROSTERTABLE_FROM_OUT,
-    ROSTERTABLE_TO,          ROSTERTABLE_TO_IN,   ROSTERTABLE_BOTH,
+static const char *const ways[ROSTER_TABLE_STATES] = {"",    "a",  "A",   "aA",  "aG",
+                                                      "aGA", "Ag", "Aga", "AgaG"};
+static const enum roster_table_state mirror[ROSTER_TABLE_STATES] = {
+    ROSTER_TABLE_NONE,        ROSTER_TABLE_NONE_IN, ROSTER_TABLE_NONE_OUT,
+    ROSTER_TABLE_NONE_OUT_IN, ROSTER_TABLE_FROM,    ROSTER_TABLE_FROM_OUT,
+    ROSTER_TABLE_TO,          ROSTER_TABLE_TO_IN,   ROSTER_TABLE_BOTH,
 };
 
 static void roster_bring(struct store *s, const char *way)
@@ -63,7 +63,7 @@ static void roster_bring(struct store *s, const char *way)
 static void both_rosters_change_correctly_in_every_state(void **state)
 {
     (void)state;
-    for (enum rostertable_state from = ROSTERTABLE_NONE; from < ROSTERTABLE_STATES; from++) {
+    for (enum roster_table_state from = ROSTER_TABLE_NONE; from < ROSTER_TABLE_STATES; from++) {
         for (int kind = ASK; kind <= DENY; kind++) {
             struct store s;
             store_populate(&s);
@@ -72,10 +72,10 @@ static void both_rosters_change_correctly_in_every_state(void **state)
             assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), mirror[from]);
 
             (void)store_subscribe(&s, STORE_ALICE, STORE_BOB, kind);
-            struct rostertable_move out = rostertable_out(from, (Store__SubscribeKind)kind);
-            const struct rostertable_move in =
-                rostertable_in(mirror[from], (Store__SubscribeKind)kind);
-            const enum rostertable_state theirs = out.is_passed ? in.state : mirror[from];
+            struct roster_table_move out = roster_table_out(from, (Store__SubscribeKind)kind);
+            const struct roster_table_move in =
+                roster_table_in(mirror[from], (Store__SubscribeKind)kind);
+            const enum roster_table_state theirs = out.is_passed ? in.state : mirror[from];
             if (roster_state(&s, STORE_ALICE, STORE_BOB) != out.state ||
                 roster_state(&s, STORE_BOB, STORE_ALICE) != theirs)
                 fail_msg("state %d, kind %d", (int)from, kind);
@@ -134,8 +134,8 @@ static void preapproval_answers_at_once(void **state)
     (void)store_subscribe(&s, STORE_ALICE, STORE_BOB, ASK);
     assert_string_equal(store_feed(&s, s.index - 1),
                         "show:alice roster:alice roster:bob granted:bob");
-    assert_int_equal(roster_state(&s, STORE_ALICE, STORE_BOB), ROSTERTABLE_TO);
-    assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), ROSTERTABLE_FROM);
+    assert_int_equal(roster_state(&s, STORE_ALICE, STORE_BOB), ROSTER_TABLE_TO);
+    assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), ROSTER_TABLE_FROM);
     store_close(&s);
 
     store_populate(&s);
@@ -143,7 +143,7 @@ static void preapproval_answers_at_once(void **state)
     (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, DENY); /* cancels the pre-approval */
     assert_false(roster_row(&s, STORE_BOB, STORE_ALICE).is_approved);
     (void)store_subscribe(&s, STORE_ALICE, STORE_BOB, ASK);
-    assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), ROSTERTABLE_NONE_IN);
+    assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), ROSTER_TABLE_NONE_IN);
     store_close(&s);
 }
 
@@ -160,7 +160,7 @@ static void requests_can_be_approved_automatically(void **state)
     (void)store_apply(&s, STORE_COMMAND(SUBSCRIBE, subscribe, &ask));
     assert_string_equal(store_feed(&s, s.index - 1),
                         "show:alice roster:alice roster:bob granted:bob");
-    assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), ROSTERTABLE_FROM);
+    assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), ROSTER_TABLE_FROM);
     assert_true(roster_row(&s, STORE_BOB, STORE_ALICE).is_listed);
     assert_false(roster_row(&s, STORE_BOB, STORE_ALICE).is_approved);
     store_close(&s);
@@ -177,8 +177,8 @@ static void blocked_and_absent_look_alike(void **state)
         const Store__Result r = store_subscribe(&s, STORE_ALICE, contacts[i], ASK);
         assert_int_equal(r.outcome, DONE);
         assert_string_equal(store_feed(&s, s.index - 1), "show:alice roster:alice");
-        assert_int_equal(roster_state(&s, STORE_ALICE, contacts[i]), ROSTERTABLE_NONE);
-        assert_int_equal(roster_state(&s, contacts[i], STORE_ALICE), ROSTERTABLE_NONE);
+        assert_int_equal(roster_state(&s, STORE_ALICE, contacts[i]), ROSTER_TABLE_NONE);
+        assert_int_equal(roster_state(&s, contacts[i], STORE_ALICE), ROSTER_TABLE_NONE);
         store_close(&s);
     }
 }
@@ -282,7 +282,7 @@ static void removal_ends_both_directions(void **state)
     assert_int_equal(roster_remove(&s, STORE_ALICE, STORE_BOB).outcome, DONE);
     assert_string_equal(store_feed(&s, s.index - 1),
                         "show:bob show:bob roster:bob revoked:bob roster:alice revoked:alice");
-    assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), ROSTERTABLE_NONE);
+    assert_int_equal(roster_state(&s, STORE_BOB, STORE_ALICE), ROSTER_TABLE_NONE);
     assert_true(roster_row(&s, STORE_BOB, STORE_ALICE).is_listed); /* bob's item stays */
     assert_false(roster_row(&s, STORE_ALICE, STORE_BOB).is_listed);
     /* An incoming request is not listed in the roster, so it cannot be removed from it. */
@@ -309,7 +309,7 @@ static void pending_requests_are_limited(void **state)
     strbuf_done(&key);
     assert_int_equal(store_subscribe(&s, STORE_ALICE, STORE_BOB, ASK).outcome, DONE);
     assert_string_equal(store_subscribe(&s, STORE_CAROL, STORE_BOB, ASK).reason, "over-quota");
-    assert_int_equal(roster_state(&s, STORE_CAROL, STORE_BOB), ROSTERTABLE_NONE);
+    assert_int_equal(roster_state(&s, STORE_CAROL, STORE_BOB), ROSTER_TABLE_NONE);
     (void)store_subscribe(&s, STORE_BOB, STORE_ALICE, DENY); /* frees a slot */
     assert_int_equal(store_subscribe(&s, STORE_CAROL, STORE_BOB, ASK).outcome, DONE);
     store_close(&s);
@@ -325,24 +325,24 @@ static void pending_requests_are_limited(void **state)
 static const struct abroad_case {
     const char *name, *from, *to;
     int kind;
-    enum rostertable_state before, after; /* Alice's subscription state */
+    enum roster_table_state before, after; /* Alice's subscription state */
     const char *feed;
 } abroad_cases[] = {
-    {"alice subscribes", STORE_ALICE, CONTACT, ASK, ROSTERTABLE_NONE, ROSTERTABLE_NONE_OUT,
+    {"alice subscribes", STORE_ALICE, CONTACT, ASK, ROSTER_TABLE_NONE, ROSTER_TABLE_NONE_OUT,
      "show:x roster:alice"},
-    {"the contact approves", CONTACT, STORE_ALICE, GRANT, ROSTERTABLE_NONE_OUT, ROSTERTABLE_TO,
-     "show:alice roster:alice"},
-    {"the contact subscribes", CONTACT, STORE_ALICE, ASK, ROSTERTABLE_TO, ROSTERTABLE_TO_IN,
+    {"the contact approves", CONTACT, STORE_ALICE, GRANT, ROSTER_TABLE_NONE_OUT,
+     ROSTER_TABLE_TO, "show:alice roster:alice"},
+    {"the contact subscribes", CONTACT, STORE_ALICE, ASK, ROSTER_TABLE_TO, ROSTER_TABLE_TO_IN,
      "show:alice"},
-    {"alice approves", STORE_ALICE, CONTACT, GRANT, ROSTERTABLE_TO_IN, ROSTERTABLE_BOTH,
+    {"alice approves", STORE_ALICE, CONTACT, GRANT, ROSTER_TABLE_TO_IN, ROSTER_TABLE_BOTH,
      "show:x roster:alice granted:alice"},
-    {"the contact subscribes again", CONTACT, STORE_ALICE, ASK, ROSTERTABLE_BOTH,
-     ROSTERTABLE_BOTH, "show:x"},
-    {"the contact unsubscribes", CONTACT, STORE_ALICE, CANCEL, ROSTERTABLE_BOTH, ROSTERTABLE_TO,
-     "show:alice roster:alice revoked:alice"},
-    {"alice unsubscribes", STORE_ALICE, CONTACT, CANCEL, ROSTERTABLE_TO, ROSTERTABLE_NONE,
+    {"the contact subscribes again", CONTACT, STORE_ALICE, ASK, ROSTER_TABLE_BOTH,
+     ROSTER_TABLE_BOTH, "show:x"},
+    {"the contact unsubscribes", CONTACT, STORE_ALICE, CANCEL, ROSTER_TABLE_BOTH,
+     ROSTER_TABLE_TO, "show:alice roster:alice revoked:alice"},
+    {"alice unsubscribes", STORE_ALICE, CONTACT, CANCEL, ROSTER_TABLE_TO, ROSTER_TABLE_NONE,
      "show:x roster:alice"},
-    {"the gateway itself", STORE_ALICE, GATE, ASK, ROSTERTABLE_NONE, ROSTERTABLE_NONE,
+    {"the gateway itself", STORE_ALICE, GATE, ASK, ROSTER_TABLE_NONE, ROSTER_TABLE_NONE,
      "show:gate.example roster:alice"},
 };
 
@@ -360,7 +360,7 @@ static void a_component_keeps_its_own_roster(void **state)
         if ((int)r.outcome != DONE || strcmp(feed, c->feed) != 0 ||
             roster_state(&s, STORE_ALICE, CONTACT) != c->after)
             fail_msg("%s: %s", c->name, feed);
-        assert_int_equal(roster_state(&s, CONTACT, STORE_ALICE), ROSTERTABLE_NONE);
+        assert_int_equal(roster_state(&s, CONTACT, STORE_ALICE), ROSTER_TABLE_NONE);
     }
     assert_true(roster_row(&s, STORE_ALICE, GATE).is_pending_out);
     store_close(&s);
@@ -435,11 +435,11 @@ static void an_approved_request_waits_for_the_account(void **state)
     assert_int_equal(store_rename(&s, STORE_ALICE, renamed).outcome, DONE);
 
     assert_int_equal(store_user(&s, late).outcome, DONE);
-    assert_int_equal(roster_state(&s, renamed, late), ROSTERTABLE_TO);
-    assert_int_equal(roster_state(&s, late, renamed), ROSTERTABLE_FROM);
-    assert_int_equal(roster_state(&s, STORE_BOB, late), ROSTERTABLE_NONE_OUT);
-    assert_int_equal(roster_state(&s, late, STORE_BOB), ROSTERTABLE_NONE);
-    assert_int_equal(roster_state(&s, late, STORE_CAROL), ROSTERTABLE_NONE);
+    assert_int_equal(roster_state(&s, renamed, late), ROSTER_TABLE_TO);
+    assert_int_equal(roster_state(&s, late, renamed), ROSTER_TABLE_FROM);
+    assert_int_equal(roster_state(&s, STORE_BOB, late), ROSTER_TABLE_NONE_OUT);
+    assert_int_equal(roster_state(&s, late, STORE_BOB), ROSTER_TABLE_NONE);
+    assert_int_equal(roster_state(&s, late, STORE_CAROL), ROSTER_TABLE_NONE);
     store_close(&s);
 }
 
@@ -454,8 +454,8 @@ static void waiting_requests_respect_the_limit_after_a_rename(void **state)
     ask_absent(&s, STORE_BOB, true);
 
     assert_int_equal(store_rename(&s, STORE_CAROL, late).outcome, DONE);
-    assert_int_equal(roster_state(&s, late, STORE_ALICE), ROSTERTABLE_FROM);
-    assert_int_equal(roster_state(&s, late, STORE_BOB), ROSTERTABLE_NONE_IN);
+    assert_int_equal(roster_state(&s, late, STORE_ALICE), ROSTER_TABLE_FROM);
+    assert_int_equal(roster_state(&s, late, STORE_BOB), ROSTER_TABLE_NONE_IN);
     store_close(&s);
 }
 

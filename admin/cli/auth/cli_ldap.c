@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* presencectl ldap preview, sync, status and cancel. */
+#include <stdio.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "admin/cli/core/cli_job.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/ldap.pb-c.h"
+
+#define LDAP_SERVICE "/presenced.admin.v1.LdapService/"
+
+static int ldapcli_sync(struct cli_command *command)
+{
+    Presenced__Admin__V1__LdapSyncRequest request =
+        PRESENCED__ADMIN__V1__LDAP_SYNC_REQUEST__INIT;
+    request.name = (char *)(uintptr_t)command->args[0];
+    request.dry_run = strcmp(command->verb->word, "preview") == 0;
+    request.confirm_disable = cli_command_flag(command, "confirm-disable") != NULL;
+    request.relink = cli_command_flag(command, "relink") != NULL;
+    return cli_job_submit(command, LDAP_SERVICE "Sync", &request.base);
+}
+
+static int ldapcli_cancel(struct cli_command *command)
+{
+    return cli_job_cancel_by(command, LDAP_SERVICE "CancelSync");
+}
+
+static int ldapcli_status(struct cli_command *command)
+{
+    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    request.name = (char *)(uintptr_t)command->args[0];
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__LdapSyncStatus *status =
+        cli_command_call(command, LDAP_SERVICE "GetSyncStatus", &request.base,
+                         &presenced__admin__v1__ldap_sync_status__descriptor, &exit_code);
+    if (!status || cli_command_print(command, status))
+        return exit_code;
+    char room[CLI_OUTPUT_CELL];
+    (void)printf("state:         %s\n", status->state);
+    (void)printf("last success:  %s\n", status->last_success_us
+                                            ? cli_output_time(room, status->last_success_us)
+                                            : "never");
+    (void)printf("next sync:     %s\n", status->next_sync_us
+                                            ? cli_output_time(room, status->next_sync_us)
+                                            : "not scheduled");
+    if (!status->job)
+        return exit_code;
+    CLEANUP(strbuf_done) struct strbuf counts = {0};
+    cli_job_counts(status->job, &counts);
+    (void)printf("job:           %s\nprogress:      %u of %u entries: %s\n", status->job->name,
+                 status->job->processed, status->job->total, counts.data);
+    cli_output_line("message:       %s", status->job->message);
+    return exit_code;
+}
+
+static const struct cli_flag ldapcli_sync_flags[] = {
+    {"confirm-disable", NULL, "Disable missing users even beyond the directory's limit.", NULL},
+    {"relink", NULL, "Let a new entry take over the missing user with its user ID.", NULL},
+    CLI_JOB_NO_WAIT,
+    {0},
+};
+
+static const struct cli_verb ldapcli_verbs[] = {
+    {"ldap", "preview", "NAME", "Show what a sync of a directory would change.", 0, 1, 1,
+     .run = ldapcli_sync, .flags = ldapcli_sync_flags + 1},
+    {"ldap", "sync", "NAME", "Sync the users of a directory now.", 0, 1, 1, .run = ldapcli_sync,
+     .flags = ldapcli_sync_flags},
+    {"ldap", "status", "NAME", "Show the last and the next sync of a directory.", 0, 1, 1,
+     .run = ldapcli_status},
+    {"ldap", "cancel", "NAME", "Stop the sync of a directory.", 0, 1, 1, .run = ldapcli_cancel},
+};
+
+const struct cli_verb_table cli_ldap_verbs = CLI_VERBS(ldapcli_verbs);

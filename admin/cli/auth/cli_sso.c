@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/auth/cli_sso.h"
+
+#include <poll.h>
+#include <stdio.h>
+
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/sso.pb-c.h"
+
+#define SERVICE "/presenced.admin.v1.SsoService/"
+
+enum { SSO_POLL_MS = 250 };
+
+static int sso_run_export(struct cli_command *command)
+{
+    Presenced__Admin__V1__ExportSsoMetadataRequest request =
+        PRESENCED__ADMIN__V1__EXPORT_SSO_METADATA_REQUEST__INIT;
+    const bool is_saml = strcmp(command->verb->word, "metadata") == 0;
+    request.renew = cli_command_flag(command, "renew") != NULL;
+    int exit_code = request.renew ? cli_command_confirm(command, "replace the SAML", "key") : 0;
+    if (exit_code)
+        return exit_code;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__SsoMetadata *answer =
+        cli_command_call(command, SERVICE "ExportMetadata", &request.base,
+                         &presenced__admin__v1__sso_metadata__descriptor, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    if (is_saml)
+        (void)puts(answer->metadata);
+    for (size_t i = 0; !is_saml && i < answer->n_redirect_uris; i++)
+        (void)puts(answer->redirect_uris[i]);
+    return exit_code;
+}
+
+static int sso_print_test(struct cli_command *command,
+                          const Presenced__Admin__V1__SsoTest *test)
+{
+    const bool has_passed = strcmp(test->state, "passed") == 0;
+    if (!cli_command_print(command, test)) {
+        for (struct span rest = span_text(test->attributes); rest.size > 0;
+             rest = span_from(rest, span_index(rest, '\n') + 1))
+            cli_output_line("  %.*s", (int)span_index(rest, '\n'), rest.ptr);
+        if (has_passed)
+            cli_output_line("passed: logged in as %s", test->user);
+    }
+    if (!has_passed)
+        cli_output_error(NULL, "the test login failed: %s",
+                         test->reason[0] ? test->reason : "nobody logged in within 10 minutes");
+    return has_passed ? CLI_EXIT_OK : CLI_EXIT_REFUSED;
+}
+
+static int sso_run_test(struct cli_command *command)
+{
+    const ProtobufCMessageDescriptor *type = &presenced__admin__v1__sso_test__descriptor;
+    Presenced__Admin__V1__SsoTestRequest request = PRESENCED__ADMIN__V1__SSO_TEST_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    request.provider = (char *)(uintptr_t)command->args[0];
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__SsoTest *started =
+        cli_command_call(command, SERVICE "StartTest", &request.base, type, &exit_code);
+    if (!started)
+        return exit_code;
+    if (cli_command_flag(command, "no-wait")) {
+        if (!cli_command_print(command, started))
+            (void)puts(started->url);
+        return exit_code;
+    }
+    (void)fprintf(stderr, "Open this in a browser and log in:\n%s\n", started->url);
+    for (;; (void)poll(NULL, 0, SSO_POLL_MS)) {
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__SsoTest *test =
+            cli_command_call(command, SERVICE "GetTest", &request.base, type, &exit_code);
+        if (!test)
+            return exit_code;
+        if (strcmp(test->state, "waiting") != 0)
+            return sso_print_test(command, test);
+    }
+}
+
+static const struct cli_flag sso_metadata_flags[] = {
+    {"renew", .help = "Replace the key; logins fail until the provider has the new metadata."},
+    {0},
+};
+
+static const struct cli_flag sso_test_flags[] = {
+    {"no-wait", .help = "Only print the URL; idp list shows the result."},
+    {0},
+};
+
+static const struct cli_verb sso_verbs[] = {
+    {"idp", "test", "NAME [--no-wait]", "Try a login at an identity provider, in a browser.",
+     .args_min = 1, .args_max = 1, .run = sso_run_test, .flags = sso_test_flags},
+    {"sso", "metadata", "[--renew [--yes]]", "Print this cluster's SAML metadata.",
+     CLI_OPTION_YES, .run = sso_run_export, .flags = sso_metadata_flags},
+    {"sso", "redirect-uris", "", "Print the redirect URIs for an OpenID Connect provider.",
+     .run = sso_run_export},
+};
+
+const struct cli_verb_table cli_sso_verbs = CLI_VERBS(sso_verbs);

@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cluster/cli_backup.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "admin/cli/cluster/cli_target.h"
+#include "admin/cli/core/cli_backupfile.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+
+#define SERVICE "/presenced.admin.v1.BackupService/"
+
+void cli_backup_close(struct cli_backupfile **f)
+{
+    cli_backupfile_close(*f);
+}
+
+/* ---- Progress and summary ---------------------------------------------------------------- */
+
+void cli_backup_advance(struct cli_backup_progress *p, uint64_t done)
+{
+    char room[CLI_OUTPUT_CELL];
+    p->done = done;
+    const uint64_t percent = p->size ? p->done * 100 / p->size : 100;
+    if (percent + 1 == p->shown || isatty(STDERR_FILENO) != 1)
+        return;
+    p->shown = percent + 1;
+    (void)fprintf(stderr, "\r\033[K%s: %llu %% of %s%s", p->what, (unsigned long long)percent,
+                  cli_output_bytes(room, p->size), percent == 100 ? "\r\033[K" : "");
+}
+
+void cli_backup_print_summary(const struct cli_command *command, const char *what,
+                              const Presenced__Admin__V1__Backup *backup)
+{
+    char time[CLI_OUTPUT_CELL], size[CLI_OUTPUT_CELL];
+    Presenced__Admin__V1__Backup brief = *backup;
+    brief.n_file_sizes = 0;
+    brief.manifest.len = 0;
+    if (backup->is_alone)
+        cli_output_error("compare with the other nodes, if there are any",
+                         "no leader: the backup contains only this node's local state");
+    if (cli_command_print(command, &brief))
+        return;
+    (void)printf("%s %s: %s as of entry %llu, %s, %llu users, %s\n", command->args[0], what,
+                 backup->domain, (unsigned long long)backup->index,
+                 cli_output_time(time, backup->taken_us), (unsigned long long)backup->users,
+                 cli_output_bytes(size, backup->size));
+}
+
+/* ---- Backup ----------------------------------------------------------------------------- */
+
+static int backup_count_users(struct cli_command *command, uint64_t *ret_count)
+{
+    int exit_code = CLI_EXIT_OK;
+    Presenced__Admin__V1__CountUsersRequest request =
+        PRESENCED__ADMIN__V1__COUNT_USERS_REQUEST__INIT;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__UserCounts *counts =
+        cli_command_call(command, "/presenced.admin.v1.UserService/Count", &request.base,
+                         &presenced__admin__v1__user_counts__descriptor, &exit_code);
+    *ret_count = counts ? counts->registered : 0;
+    return exit_code;
+}
+
+static int backup_add_about(struct cli_backupfile *file,
+                            const Presenced__Admin__V1__Backup *backup)
+{
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    const size_t size = presenced__admin__v1__backup__get_packed_size(backup);
+    presenced__admin__v1__backup__pack(backup, (uint8_t *)strbuf_reserve(&bytes, size));
+    bytes.size = size;
+    return cli_backupfile_add(file, strbuf_span(&bytes), false);
+}
+
+/* Copies one file of the node's checkpoint into the backup. */
+static int backup_add_file(struct cli_command *command, struct cli_backupfile *file,
+                           const Presenced__Admin__V1__Backup *backup, uint32_t place,
+                           struct cli_backup_progress *progress)
+{
+    int exit_code = CLI_EXIT_OK;
+    for (uint64_t offset = 0; offset < backup->file_sizes[place] && exit_code == CLI_EXIT_OK;) {
+        Presenced__Admin__V1__ReadBackupRequest request =
+            PRESENCED__ADMIN__V1__READ_BACKUP_REQUEST__INIT;
+        request.id = backup->id;
+        request.file = place;
+        request.offset = offset;
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__BackupPiece *piece =
+            cli_command_call(command, SERVICE "Read", &request.base,
+                             &presenced__admin__v1__backup_piece__descriptor, &exit_code);
+        if (!piece)
+            break;
+        exit_code = cli_backupfile_add(file, span_of(piece->data.data, piece->data.len), false);
+        offset += piece->data.len;
+        cli_backup_advance(progress, progress->done + piece->data.len);
+    }
+    return exit_code;
+}
+
+static int backup_write(struct cli_command *command, struct cli_backupfile *file,
+                        const Presenced__Admin__V1__Backup *backup)
+{
+    struct cli_backup_progress progress = {.what = "backup", .size = backup->size};
+    int exit_code = backup_add_about(file, backup);
+    for (uint32_t i = 0; i < backup->n_file_sizes && exit_code == CLI_EXIT_OK; i++)
+        exit_code = backup_add_file(command, file, backup, i, &progress);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_backupfile_add(file, SPAN(""), true);
+    return exit_code == CLI_EXIT_OK ? cli_backupfile_finish(file) : exit_code;
+}
+
+int cli_backup_make(struct cli_command *command)
+{
+    CLEANUP(strbuf_wipe) struct strbuf passphrase = {0};
+    CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
+    uint64_t users = 0;
+    if (strcmp(command->args[0], "-") == 0) {
+        cli_output_error("name a file; ./- is a file with that name",
+                         "a backup cannot be written to standard output");
+        return CLI_EXIT_USAGE;
+    }
+    int exit_code = cli_backupfile_passphrase(command, &passphrase);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_backupfile_create(command->args[0], strbuf_span(&passphrase), &file);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = backup_count_users(command, &users);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    Presenced__Admin__V1__OpenBackupRequest request =
+        PRESENCED__ADMIN__V1__OPEN_BACKUP_REQUEST__INIT;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Backup *backup =
+        cli_command_call(command, SERVICE "Open", &request.base,
+                         &presenced__admin__v1__backup__descriptor, &exit_code);
+    if (!backup)
+        return exit_code;
+    backup->users = users;
+    exit_code = backup_write(command, file, backup);
+    if (exit_code == CLI_EXIT_OK)
+        cli_backup_print_summary(command, "written", backup);
+    return exit_code;
+}
+
+/* ---- Verify ----------------------------------------------------------------------------- */
+
+int cli_backup_open(const struct cli_command *command, struct cli_backupfile **ret_file)
+{
+    CLEANUP(strbuf_wipe) struct strbuf passphrase = {0};
+    const int exit_code = cli_backupfile_passphrase(command, &passphrase);
+    return exit_code == CLI_EXIT_OK
+               ? cli_backupfile_open(command->args[0], strbuf_span(&passphrase), ret_file)
+               : exit_code;
+}
+
+int cli_backup_check(struct cli_backupfile *file)
+{
+    struct cli_backup_progress progress = {.what = "verify",
+                                           .size = cli_backupfile_about(file)->size};
+    struct span bytes;
+    int exit_code = CLI_EXIT_OK;
+    do {
+        exit_code = cli_backupfile_next(file, &bytes);
+        if (exit_code == CLI_EXIT_OK)
+            cli_backup_advance(&progress, progress.done + bytes.size);
+    } while (exit_code == CLI_EXIT_OK && bytes.size > 0);
+    return exit_code;
+}
+
+static int backup_verify_target(struct cli_command *command)
+{
+    CLEANUP(cli_target_close) struct cli_target *target = NULL;
+    int exit_code = cli_target_open(command, &target);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_target_verify(target);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    cli_target_print(target);
+    cli_backup_print_summary(command, "verified", cli_target_about(target));
+    return CLI_EXIT_OK;
+}
+
+const struct cli_flag cli_backup_verify_flags[] = {
+    CLI_TARGET_BACKUP_FLAG, CLI_TARGET_FLAGS, {0}};
+
+int cli_backup_verify(struct cli_command *command)
+{
+    if (cli_target_is_target(command))
+        return backup_verify_target(command);
+    CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
+    int exit_code = cli_backup_open(command, &file);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_backup_check(file);
+    if (exit_code == CLI_EXIT_OK)
+        cli_backup_print_summary(command, "verified", cli_backupfile_about(file));
+    return exit_code;
+}

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cluster/cli_cluster.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "base/util/cleanup.h"
+
+#define SERVICE "/presenced.admin.v1.ClusterService/"
+
+int cli_cluster_init(struct cli_command *command)
+{
+    if (!command->domain) {
+        cli_output_error("presencectl cluster init --domain example.com",
+                         "the domain is missing");
+        return CLI_EXIT_USAGE;
+    }
+    Presenced__Admin__V1__ClusterInitRequest request =
+        PRESENCED__ADMIN__V1__CLUSTER_INIT_REQUEST__INIT;
+    request.domain = (char *)(uintptr_t)command->domain;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ClusterInitResponse *answer =
+        cli_command_call(command, SERVICE "Initialize", &request.base,
+                         &presenced__admin__v1__cluster_init_response__descriptor, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    (void)printf("cluster %s initialised on %s\n", answer->domain, answer->node_name);
+    return CLI_EXIT_OK;
+}
+
+/* ---- Status ----------------------------------------------------------------------------- */
+
+static const char *status_role(const Presenced__Admin__V1__NodeStatus *node)
+{
+    if (node->is_leader)
+        return "leader";
+    return strcmp(node->role, "witness") == 0 ? node->role : node->vote;
+}
+
+/* Time since the last contact with a node, by the clock of the reporting node. */
+static const char *status_heard(char *room, uint64_t heard_us, uint64_t now_us)
+{
+    if (heard_us == 0)
+        return "never";
+    return cli_output_duration(room, now_us > heard_us ? (now_us - heard_us) / 1000000 : 0);
+}
+
+static const char *status_clock(char *room, int64_t ahead_ms)
+{
+    const bool is_small = ahead_ms > -1000 && ahead_ms < 1000;
+    (void)snprintf(room, CLI_OUTPUT_CELL, is_small ? "%+.0f ms" : "%+.1f s",
+                   (double)ahead_ms / (is_small ? 1 : 1000));
+    return room;
+}
+
+static void status_row(struct cli_table *table,
+                       const Presenced__Admin__V1__ClusterStatus *status,
+                       const Presenced__Admin__V1__NodeStatus *node)
+{
+    static const char *const healths[] = {"?", "ok", "DEGRADED", "DOWN"};
+    const char *health = (unsigned)node->health < 4 ? healths[node->health] : "?";
+    const bool is_heard = node->heard_us != 0; /* otherwise only its name is known */
+    const uint64_t capacity = node->capacity ? node->capacity->total : 0;
+    char room[12][CLI_OUTPUT_CELL];
+    const char *cells[] = {
+        node->name,
+        health,
+        status_role(node),
+        is_heard ? cli_output_number(room[0], node->term) : "",
+        is_heard ? cli_output_number(room[1], node->trails_by) : "",
+        status_heard(room[2], node->heard_us, status->now_us),
+        is_heard ? status_clock(room[3], node->clock_ahead_ms) : "",
+        is_heard ? cli_output_bytes(room[4], node->disk_free) : "",
+        is_heard ? cli_output_number(room[5], node->sessions) : "",
+        capacity ? cli_output_number(room[11], capacity) : "",
+        node->version,
+        node->address,
+        node->is_drained && strcmp(node->state, "Idle") == 0 ? "Idle (drained)" : node->state,
+        /* columns of -o wide */
+        node->group,
+        cli_output_number(room[6], node->commit_index),
+        cli_output_number(room[7], node->applied_index),
+        cli_output_number(room[8], node->epoch),
+        cli_output_duration(room[9], node->up_seconds),
+        cli_output_bytes(room[10], node->store_size),
+        node->reason,
+    };
+    cli_output_row(table, cells);
+}
+
+/* Prints the nodes' reasons that the summary line omits, capacity alarms and topology notes. */
+static void status_print_words(const Presenced__Admin__V1__ClusterStatus *status)
+{
+    for (size_t i = 0; i < status->n_nodes; i++) {
+        const Presenced__Admin__V1__NodeStatus *node = status->nodes[i];
+        if (node->reason[0] && !strstr(status->reason, node->reason))
+            (void)printf("%s: %s\n", node->name, node->reason);
+        if (node->state_reason[0])
+            (void)printf("%s: %s: %s\n", node->name, node->state, node->state_reason);
+    }
+    for (size_t i = 0; i < status->n_capacity_alarms; i++)
+        (void)printf("capacity alarm: %s\n      %s\n", status->capacity_alarms[i]->text,
+                     status->capacity_alarms[i]->hint);
+    cli_cluster_print_notes(status);
+}
+
+void cli_cluster_print_notes(const Presenced__Admin__V1__ClusterStatus *status)
+{
+    for (size_t i = 0; i < status->n_notes; i++) {
+        (void)printf("note: %s\n", status->notes[i]->text);
+        if (status->notes[i]->hint[0])
+            (void)printf("      %s\n", status->notes[i]->hint);
+    }
+}
+
+Presenced__Admin__V1__ClusterStatus *cli_cluster_ask(struct cli_command *command, int *ret_exit)
+{
+    const Presenced__Admin__V1__GetClusterStatusRequest request =
+        PRESENCED__ADMIN__V1__GET_CLUSTER_STATUS_REQUEST__INIT;
+    return cli_command_call(command, SERVICE "GetStatus", &request.base,
+                            &presenced__admin__v1__cluster_status__descriptor, ret_exit);
+}
+
+int cli_cluster_status(struct cli_command *command)
+{
+    static const char *const headers[] = {
+        "NODE",       "HEALTH",    "ROLE",      ">TERM",   ">LAG",    ">CONTACT", ">CLOCK",
+        ">DISK FREE", ">SESSIONS", ">CAPACITY", "VERSION", "ADDRESS", "STATE",    "GROUP",
+        ">COMMITTED", ">APPLIED",  ">STARTS",   ">UP",     ">STORE",  "FINDING"};
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+    if (!status)
+        return exit_code;
+    const bool is_text = !cli_command_print(command, status);
+    if (is_text) {
+        struct cli_table *table =
+            cli_output_table(headers, command->format == CLI_WIDE ? 20 : 13);
+        for (size_t i = 0; i < status->n_nodes; i++)
+            status_row(table, status, status->nodes[i]);
+        cli_output_print(table);
+        status_print_words(status);
+    }
+    if (!status->is_degraded)
+        return CLI_EXIT_OK;
+    if (is_text)
+        cli_output_error(status->hint, "degraded: %s", status->reason);
+    return CLI_EXIT_DEGRADED;
+}

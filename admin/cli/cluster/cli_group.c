@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "admin/cli/cluster/cli_cluster.h"
+#include "base/sys/settings.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+
+#define SERVICE "/presenced.admin.v1.GroupService/"
+#define NODES   "/presenced.admin.v1.NodeService/"
+
+static const char *const group_modes[] = {"?", "balanced", "active-standby", "manual"};
+
+/* ---- group add, group set --------------------------------------------------------------- */
+
+struct group_options {
+    uint64_t fallback_ms;
+};
+static const struct settings_key group_keys[] = {
+    SETTINGS_DURATION(struct group_options, fallback_ms, "fallback", "5m", "1s", "7d",
+                      "How long a node must be healthy before automatic fallback."),
+};
+static const struct settings_table group_table = {.keys = group_keys, .key_count = 1};
+
+/* Returns 0 or an exit code. */
+static int group_read_mode(const char *text, Presenced__Admin__V1__GroupMode *ret_mode)
+{
+    for (int i = 1; text && i < 4; i++)
+        if (strcmp(strcmp(text, "none") == 0 ? "manual" : text, group_modes[i]) == 0)
+            *ret_mode = (Presenced__Admin__V1__GroupMode)i;
+    if (!text || *ret_mode != 0)
+        return 0;
+    cli_output_error("balanced, active-standby or manual", "\"%s\" is not a valid mode", text);
+    return CLI_EXIT_USAGE;
+}
+
+static int group_read_ha(const char *text,
+                         Presenced__Admin__V1__GroupRequest__Switch *ret_switch)
+{
+    if (!text)
+        return 0;
+    if (strcmp(text, "on") != 0 && strcmp(text, "off") != 0) {
+        cli_output_error("on or off", "--ha: \"%s\" is not a valid value", text);
+        return CLI_EXIT_USAGE;
+    }
+    *ret_switch = strcmp(text, "on") == 0 ? PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__ON
+                                          : PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__OFF;
+    return 0;
+}
+
+static int group_read_fallback(const char *text, int64_t *ret_seconds)
+{
+    struct group_options options;
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    if (!text)
+        return 0;
+    if (strcmp(text, "manual") == 0 || strcmp(text, "never") == 0) {
+        *ret_seconds = -1;
+        return 0;
+    }
+    if (settings_set(&group_table, &options, SPAN("fallback"), span_text(text), &why) < 0) {
+        cli_output_error("--fallback 5m, or manual", "--fallback: %s", why.data);
+        return CLI_EXIT_USAGE;
+    }
+    *ret_seconds = (int64_t)(options.fallback_ms / 1000);
+    return 0;
+}
+
+static void group_print(const Presenced__Admin__V1__Group *const *groups, size_t count)
+{
+    static const char *const headers[] = {"GROUP", "MODE",  "HA",    "FALLBACK",
+                                          "NODE",  "STATE", "REASON"};
+    struct cli_table *table = cli_output_table(headers, 7);
+    for (size_t i = 0; i < count; i++) {
+        const Presenced__Admin__V1__Group *group = groups[i];
+        char room[CLI_OUTPUT_CELL];
+        const char *fallback =
+            group->fallback_seconds < 0
+                ? "manual"
+                : cli_output_duration(room, (uint64_t)group->fallback_seconds);
+        for (size_t k = 0; k < group->n_nodes; k++) {
+            const bool is_first = k == 0;
+            const char *cells[] = {
+                is_first ? group->name : "",
+                is_first && (unsigned)group->mode < 4 ? group_modes[group->mode] : "",
+                !is_first      ? ""
+                : group->is_ha ? "on"
+                               : "off",
+                is_first ? fallback : "",
+                group->nodes[k]->name,
+                group->nodes[k]->state,
+                group->nodes[k]->state_reason,
+            };
+            cli_output_row(table, cells);
+        }
+    }
+    cli_output_print(table);
+}
+
+static int group_send(struct cli_command *command, const char *path)
+{
+    Presenced__Admin__V1__GroupRequest request = PRESENCED__ADMIN__V1__GROUP_REQUEST__INIT;
+    request.name = (char *)(uintptr_t)command->args[0];
+    request.nodes = (char **)(uintptr_t)&command->args[1];
+    request.n_nodes = command->arg_count - 1;
+    int exit_code = group_read_mode(command->mode, &request.mode);
+    if (exit_code == 0)
+        exit_code = group_read_ha(command->ha, &request.ha);
+    if (exit_code == 0)
+        exit_code = group_read_fallback(command->fallback, &request.fallback_seconds);
+    if (exit_code != 0)
+        return exit_code;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Group *answer = cli_command_call(
+        command, path, &request.base, &presenced__admin__v1__group__descriptor, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    (void)printf(
+        "group %s: %s%s%s\n", answer->name, answer->n_nodes ? answer->nodes[0]->name : "",
+        answer->n_nodes > 1 ? " and " : "", answer->n_nodes > 1 ? answer->nodes[1]->name : "");
+    if (answer->warning[0])
+        (void)printf("note: %s\n      add a third node, or a witness: presencectl node token\n",
+                     answer->warning);
+    return CLI_EXIT_OK;
+}
+
+int cli_group_add(struct cli_command *command)
+{
+    return group_send(command, SERVICE "Create");
+}
+
+int cli_group_set(struct cli_command *command)
+{
+    return group_send(command, SERVICE "Change");
+}
+
+/* ---- group list, group remove ----------------------------------------------------------- */
+
+int cli_group_list(struct cli_command *command)
+{
+    const Presenced__Admin__V1__ListGroupsRequest request =
+        PRESENCED__ADMIN__V1__LIST_GROUPS_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ListGroupsResponse *answer =
+        cli_command_call(command, SERVICE "List", &request.base,
+                         &presenced__admin__v1__list_groups_response__descriptor, &exit_code);
+    if (answer && !cli_command_print(command, answer))
+        group_print((const Presenced__Admin__V1__Group *const *)answer->groups,
+                    answer->n_groups);
+    return exit_code;
+}
+
+int cli_group_remove(struct cli_command *command)
+{
+    const char *name = command->args[0];
+    const int refused = cli_command_confirm(command, "remove group", name);
+    if (refused != 0)
+        return refused;
+    Presenced__Admin__V1__RemoveGroupRequest request =
+        PRESENCED__ADMIN__V1__REMOVE_GROUP_REQUEST__INIT;
+    request.name = (char *)(uintptr_t)name;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__RemoveGroupResponse *answer =
+        cli_command_call(command, SERVICE "Remove", &request.base,
+                         &presenced__admin__v1__remove_group_response__descriptor, &exit_code);
+    if (answer && !cli_command_print(command, answer))
+        (void)printf("group %s removed; its nodes remain in the cluster\n", name);
+    return exit_code;
+}
+
+/* ---- node failover, fallback, recover, drain; node events ------------------------------- */
+
+int cli_node_order(struct cli_command *command,
+                   Presenced__Admin__V1__OrderNodeRequest__Order order, const char *says)
+{
+    Presenced__Admin__V1__OrderNodeRequest request =
+        PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__INIT;
+    request.name = (char *)(uintptr_t)command->args[0];
+    request.order = order;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__OrderNodeResponse *answer =
+        cli_command_call(command, NODES "Order", &request.base,
+                         &presenced__admin__v1__order_node_response__descriptor, &exit_code);
+    if (answer && says && !cli_command_print(command, answer))
+        (void)printf("%s: %s\n", command->args[0], says);
+    return exit_code;
+}
+
+int cli_node_failover(struct cli_command *command)
+{
+    return cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FAILOVER,
+                          "its users move to the other node of its group until node fallback");
+}
+
+int cli_node_recover(struct cli_command *command)
+{
+    return cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__RECOVER,
+                          "its group retries the failed transition");
+}
+
+int cli_node_events(struct cli_command *command)
+{
+    static const char *const headers[] = {"TIME", "NODE", "FROM", "TO", "REASON", "BY"};
+    Presenced__Admin__V1__ListNodeEventsRequest request =
+        PRESENCED__ADMIN__V1__LIST_NODE_EVENTS_REQUEST__INIT;
+    if (command->arg_count > 0)
+        request.name = (char *)(uintptr_t)command->args[0];
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ListNodeEventsResponse *answer = cli_command_call(
+        command, NODES "ListEvents", &request.base,
+        &presenced__admin__v1__list_node_events_response__descriptor, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    struct cli_table *table = cli_output_table(headers, 6);
+    for (size_t i = 0; i < answer->n_events; i++) {
+        const Presenced__Admin__V1__NodeEvent *event = answer->events[i];
+        char room[CLI_OUTPUT_CELL];
+        const char *cells[] = {cli_output_time(room, event->time_us),
+                               event->node,
+                               event->from,
+                               event->to,
+                               event->reason,
+                               event->by};
+        cli_output_row(table, cells);
+    }
+    cli_output_print(table);
+    return CLI_EXIT_OK;
+}

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cluster/cli_install.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <limits.h>
+#include <netdb.h>
+#include <openssl/x509v3.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "admin/cli/core/cli_client.h"
+#include "admin/cli/core/cli_output.h"
+#include "base/net/tls_pem.h"
+#include "base/util/cleanup.h"
+
+#define INSTALL_FOLDER "/etc/presenced"
+#define INSTALL_USER   "presenced"
+
+enum { INSTALL_FILE_MAX = 1 << 20, INSTALL_PATH_SIZE = 128 };
+
+/* ---- Checks ----------------------------------------------------------------------------- */
+
+/* IPv4 comes first, as when the node reads its file. */
+static int install_resolve(struct cli_install *node)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found = NULL;
+    const int rc = getaddrinfo(node->host, NULL, &hints, &found);
+    if (rc != 0) {
+        cli_output_error("add this machine's name to DNS", "cannot resolve %s: %s", node->host,
+                         gai_strerror(rc));
+        return CLI_EXIT_REFUSED;
+    }
+    const struct addrinfo *first = found;
+    for (const struct addrinfo *a = found; first->ai_family != AF_INET && a; a = a->ai_next)
+        first = a->ai_family == AF_INET ? a : first;
+    (void)getnameinfo(first->ai_addr, first->ai_addrlen, node->address, sizeof(node->address),
+                      NULL, 0, NI_NUMERICHOST);
+    freeaddrinfo(found);
+    if (strcmp(node->address, "127.0.1.1") != 0 || strcmp(node->host, node->address) == 0)
+        return CLI_EXIT_OK;
+    /* Debian's installer writes that line on a machine without a fixed address. */
+    cli_output_error("put this machine's own address into that line of /etc/hosts",
+                     "%s resolves to 127.0.1.1, which no other machine can reach", node->host);
+    return CLI_EXIT_REFUSED;
+}
+
+/* The caller frees the leaf. NULL after an error, which is in why. */
+static X509 *install_load(const struct cli_install *node, struct strbuf *why)
+{
+    SSL_CTX *context = SSL_CTX_new(TLS_server_method());
+    X509 *leaf =
+        context && tls_pem_load_files(node->cert_file, node->key_file, context, why) == 0
+            ? X509_dup(SSL_CTX_get0_certificate(context))
+            : NULL;
+    SSL_CTX_free(context);
+    return leaf;
+}
+
+bool cli_install_covers(const struct cli_install *node, const char *host)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    X509 *leaf = install_load(node, &why);
+    const bool is_covered = leaf && (X509_check_host(leaf, host, 0, 0, NULL) == 1 ||
+                                     X509_check_ip_asc(leaf, host, 0) == 1);
+    X509_free(leaf);
+    return is_covered;
+}
+
+int cli_install_check(struct cli_install *node)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    X509 *leaf = install_load(node, &why);
+    const bool is_loaded = leaf != NULL;
+    const bool has_expired = leaf && X509_cmp_current_time(X509_get0_notAfter(leaf)) < 0;
+
+    X509_free(leaf);
+    if (!is_loaded)
+        cli_output_error(NULL, "%s", strbuf_span(&why).ptr);
+    else if (has_expired)
+        cli_output_error(NULL, "%s has expired", node->cert_file);
+    else if (!node->is_witness && !cli_install_covers(node, node->host))
+        cli_output_error("name the node as its certificate does",
+                         "%s does not cover %s, so clients would refuse it", node->cert_file,
+                         node->host);
+    else
+        return install_resolve(node);
+    return CLI_EXIT_REFUSED;
+}
+
+/* ---- Files ------------------------------------------------------------------------------ */
+
+void cli_install_node_file(const struct cli_install *node, struct strbuf *out)
+{
+    strbuf_printf(out, "# All keys: presenced.yaml(5).\nname: \"%s\"\n%s%s", node->name,
+                  node->is_witness ? "role: witness\n" : "",
+                  node->is_telephony ? "kind: telephony\n" : "");
+    strbuf_printf(out,
+                  "addresses: [\"%s\"]\ntls:\n  cert: " INSTALL_FOLDER "/%s.pem\n"
+                  "  key: " INSTALL_FOLDER "/%s.key\n",
+                  node->host, node->name, node->name);
+    if (!node->is_console_local)
+        strbuf_printf(out, "listeners:\n  admin: {address: \"%s\"}\n", node->address);
+}
+
+static const char *install_path(char room[INSTALL_PATH_SIZE], const struct cli_install *node,
+                                const char *suffix)
+{
+    (void)snprintf(room, INSTALL_PATH_SIZE, INSTALL_FOLDER "/%s%s", node->name, suffix);
+    return room;
+}
+
+/* Returns false with errno set. */
+static bool install_read(const char *path, struct strbuf *out)
+{
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    ssize_t size = -1;
+    while (fd >= 0 && out->size <= INSTALL_FILE_MAX &&
+           (size = read(fd, strbuf_reserve(out, 4096), 4096)) > 0)
+        out->size += (size_t)size;
+    const int error = size > 0 ? EFBIG : errno;
+    if (fd >= 0)
+        (void)close(fd);
+    errno = error;
+    return size == 0;
+}
+
+/* Replaces the file at once, because a running node watches it. */
+static bool install_write(const char *path, struct span content, gid_t group, mode_t mode)
+{
+    char temporary[] = INSTALL_FOLDER "/.setup-XXXXXX";
+    const int fd = mkostemp(temporary, O_CLOEXEC);
+    const bool is_written = fd >= 0 &&
+                            write(fd, content.ptr, content.size) == (ssize_t)content.size &&
+                            fchown(fd, 0, group) == 0 && fchmod(fd, mode) == 0 &&
+                            fsync(fd) == 0 && rename(temporary, path) == 0;
+    if (!is_written)
+        cli_output_error(NULL, "cannot write %s: %s", path, strerror(errno));
+    if (fd >= 0 && !is_written)
+        (void)unlink(temporary);
+    if (fd >= 0)
+        (void)close(fd);
+    return is_written;
+}
+
+static bool install_copy(const char *from, const char *to, gid_t group)
+{
+    CLEANUP(strbuf_wipe) struct strbuf content = {0};
+    if (!install_read(from, &content)) {
+        cli_output_error(NULL, "cannot read %s: %s", from, strerror(errno));
+        return false;
+    }
+    /* One file may hold both the certificate and the key. */
+    const bool is_secret = memmem(content.data, content.size, "PRIVATE KEY", 11) != NULL;
+    return install_write(to, strbuf_span(&content), group, is_secret ? 0640 : 0644);
+}
+
+/* ---- Programs --------------------------------------------------------------------------- */
+
+/* Runs a program, as `user` unless that is NULL, with its output on standard error. */
+static bool install_execute(const char *const *argv, const struct passwd *user)
+{
+    int status = 0;
+    (void)fflush(NULL);
+    const pid_t child = fork();
+    if (child == 0) {
+        if (dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 &&
+            (!user || (initgroups(user->pw_name, user->pw_gid) == 0 &&
+                       setgid(user->pw_gid) == 0 && setuid(user->pw_uid) == 0)))
+            (void)execvp(argv[0], (char *const *)(uintptr_t)argv);
+        cli_output_error(NULL, "cannot run %s: %s", argv[0], strerror(errno));
+        _exit(1);
+    }
+    return child > 0 && waitpid(child, &status, 0) == child && status == 0;
+}
+
+/* Uses the server that was installed beside this program. */
+static bool install_check_file(const char *file, const struct passwd *user)
+{
+    CLEANUP(strbuf_done) struct strbuf program = {0};
+    char self[PATH_MAX] = "";
+    const char *slash =
+        readlink("/proc/self/exe", self, sizeof(self) - 1) > 0 ? strrchr(self, '/') : NULL;
+    strbuf_printf(&program, "%.*spresenced", slash ? (int)(slash - self) + 1 : 0, self);
+    return install_execute((const char *[]){program.data, "--check-config", file, NULL}, user);
+}
+
+static int install_start(const struct cli_install *node)
+{
+    CLEANUP(strbuf_done) struct strbuf unit = {0}, hint = {0};
+    strbuf_printf(&unit, "presenced@%s", node->name);
+    if (install_execute(
+            (const char *[]){"systemctl", "--quiet", "enable", "--now", unit.data, NULL}, NULL))
+        return CLI_EXIT_OK;
+    strbuf_printf(&hint, "journalctl -u %s; then repeat this command", unit.data);
+    cli_output_error(hint.data, "%s did not start", unit.data);
+    return CLI_EXIT_REFUSED;
+}
+
+int cli_install_run(const struct cli_install *node)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0}, former = {0};
+    char file[INSTALL_PATH_SIZE], cert[INSTALL_PATH_SIZE], key[INSTALL_PATH_SIZE];
+    const struct passwd *user = getpwnam(INSTALL_USER);
+
+    if (!user) {
+        cli_output_error("systemd-sysusers; systemd-tmpfiles --create presenced.conf",
+                         "there is no user " INSTALL_USER);
+        return CLI_EXIT_REFUSED;
+    }
+    cli_install_node_file(node, &text);
+    const bool is_new =
+        !install_read(install_path(file, node, ".yaml"), &former) && errno == ENOENT;
+    if (!is_new && !span_equal(strbuf_span(&text), strbuf_span(&former))) {
+        cli_output_error("edit that file and restart the node, or remove it",
+                         "%s exists and has other settings", file);
+        return CLI_EXIT_REFUSED;
+    }
+    const bool had_cert = access(install_path(cert, node, ".pem"), F_OK) == 0,
+               had_key = access(install_path(key, node, ".key"), F_OK) == 0;
+    if (install_copy(node->key_file, key, user->pw_gid) &&
+        install_copy(node->cert_file, cert, user->pw_gid) &&
+        install_write(file, strbuf_span(&text), user->pw_gid, 0644) &&
+        install_check_file(file, user))
+        return install_start(node);
+    if (is_new)
+        (void)unlink(file);
+    if (!had_cert)
+        (void)unlink(cert);
+    if (!had_key)
+        (void)unlink(key);
+    cli_output_error("correct the cause and repeat this command", "the node was not set up");
+    return CLI_EXIT_REFUSED;
+}

@@ -1,0 +1,311 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "admin/cli/cluster/cli_cluster.h"
+#include "admin/cli/core/cli_transport.h"
+#include "base/sys/monoclock.h"
+#include "base/sys/settings.h"
+#include "base/util/cleanup.h"
+
+#define SERVICE "/presenced.admin.v1.NodeService/"
+
+enum {
+    ADDRESSES_MAX = 8,
+    TOKEN_LINE_SIZE = 256, /* a token has 87 characters */
+    LOOK_MS = 200,
+    STUCK_MS = 60000, /* report an error after this long without progress */
+};
+
+/* ---- node token ------------------------------------------------------------------------- */
+
+struct token_options {
+    uint64_t valid_ms;
+};
+static const struct settings_key token_keys[] = {
+    SETTINGS_DURATION(struct token_options, valid_ms, "valid", "1h", "1s", "30d",
+                      "How long a token is valid."),
+};
+static const struct settings_table token_table = {.keys = token_keys, .key_count = 1};
+
+int cli_node_token(struct cli_command *command)
+{
+    struct token_options options;
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    settings_reset(&token_table, &options);
+    if (command->valid && settings_set(&token_table, &options, SPAN("valid"),
+                                       span_text(command->valid), &why) < 0) {
+        cli_output_error("presencectl node token --valid 2h", "--valid: %s", why.data);
+        return CLI_EXIT_USAGE;
+    }
+    Presenced__Admin__V1__CreateNodeTokenRequest request =
+        PRESENCED__ADMIN__V1__CREATE_NODE_TOKEN_REQUEST__INIT;
+    request.valid_seconds = options.valid_ms / 1000;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__NodeToken *answer =
+        cli_command_call(command, SERVICE "CreateToken", &request.base,
+                         &presenced__admin__v1__node_token__descriptor, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    /* Only the token on standard output, for scripts. */
+    char until[CLI_OUTPUT_CELL];
+    (void)printf("%s\n", answer->token);
+    (void)fflush(stdout);
+    (void)fprintf(stderr,
+                  "The token admits one node and expires at %s. On the new node:\n"
+                  "  presencectl node join %s --token TOKEN\n",
+                  cli_output_time(until, answer->expires_us),
+                  answer->n_addresses ? answer->addresses[0] : "ADDRESS");
+    return CLI_EXIT_OK;
+}
+
+/* ---- node join -------------------------------------------------------------------------- */
+
+struct join_place {
+    char *addresses[ADDRESSES_MAX];
+    char text[ADDRESSES_MAX][INET6_ADDRSTRLEN];
+    size_t count;
+    uint32_t port;
+};
+
+/* Resolves HOST[:PORT] locally, on the new node's machine. Returns 0 or an exit code. */
+static int join_find(const char *where, struct join_place *ret_place)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_family = AF_UNSPEC};
+    struct cli_transport_place place;
+    struct addrinfo *found = NULL;
+    cli_transport_split(where, "7500", &place);
+    char *end = NULL;
+    const unsigned long port = strtoul(place.port, &end, 10);
+    if (port == 0 || port > UINT16_MAX || *end) {
+        cli_output_error("the default is 7500; see listeners.link.port in node.yaml",
+                         "\"%s\" is not a valid port", place.port);
+        return CLI_EXIT_USAGE;
+    }
+    const int rc = getaddrinfo(place.host, NULL, &hints, &found);
+    if (rc != 0) {
+        cli_output_error("give the address of any node of the cluster", "cannot resolve %s: %s",
+                         place.host, gai_strerror(rc));
+        return CLI_EXIT_USAGE;
+    }
+    *ret_place = (struct join_place){.port = (uint32_t)port};
+    for (const struct addrinfo *a = found; a && ret_place->count < ADDRESSES_MAX;
+         a = a->ai_next) {
+        char *text = ret_place->text[ret_place->count];
+        if (getnameinfo(a->ai_addr, a->ai_addrlen, text, INET6_ADDRSTRLEN, NULL, 0,
+                        NI_NUMERICHOST) == 0)
+            ret_place->addresses[ret_place->count++] = text;
+    }
+    freeaddrinfo(found);
+    return 0;
+}
+
+/* Any local user can read the command line, so "--token -" reads from standard input. */
+static const char *join_token(const struct cli_command *command, char room[TOKEN_LINE_SIZE])
+{
+    if (!command->token || strcmp(command->token, "-") != 0)
+        return command->token;
+    return fgets(room, TOKEN_LINE_SIZE, stdin) ? room : "";
+}
+
+struct join_progress {
+    char line[400]; /* as last shown */
+    bool is_terminal;
+    uint64_t moved_ms;
+    uint64_t received; /* of a snapshot, at the last look */
+};
+
+static void progress_show(struct join_progress *p, const char *line)
+{
+    if (strcmp(p->line, line) == 0)
+        return;
+    p->moved_ms = monoclock_ms();
+    (void)snprintf(p->line, sizeof(p->line), "%s", line);
+    (void)fprintf(stderr, p->is_terminal ? "\r\033[K%s" : "%s\n", line);
+}
+
+static const Presenced__Admin__V1__NodeStatus *
+join_self(const Presenced__Admin__V1__ClusterStatus *status)
+{
+    for (size_t i = 0; i < status->n_nodes; i++)
+        if (strcmp(status->nodes[i]->name, status->node_name) == 0)
+            return status->nodes[i];
+    return NULL;
+}
+
+/* The entries that the node lacks of those that the others last reported as committed. */
+static uint64_t join_lag(const Presenced__Admin__V1__ClusterStatus *status,
+                         const Presenced__Admin__V1__NodeStatus *self)
+{
+    uint64_t commit_index = self->applied_index;
+    for (size_t i = 0; i < status->n_nodes; i++)
+        if (status->nodes[i] != self && status->nodes[i]->commit_index > commit_index)
+            commit_index = status->nodes[i]->commit_index;
+    return commit_index - self->applied_index;
+}
+
+/* The node is ready once it has caught up, is healthy and votes. It stays a standby, and is
+ * ready as such, if the cluster already has an odd number of voters, at least three. */
+static bool join_is_ready(const Presenced__Admin__V1__ClusterStatus *status,
+                          const Presenced__Admin__V1__NodeStatus *self)
+{
+    size_t voters = 0;
+    for (size_t i = 0; i < status->n_nodes; i++)
+        voters += strcmp(status->nodes[i]->vote, "voter") == 0;
+    return status->is_initialised && join_lag(status, self) == 0 &&
+           self->health == PRESENCED__ADMIN__V1__NODE_STATUS__HEALTH__OK &&
+           (strcmp(self->vote, "voter") == 0 || (voters >= 3 && voters % 2 == 1));
+}
+
+static void join_describe(const Presenced__Admin__V1__ClusterStatus *status,
+                          const Presenced__Admin__V1__NodeStatus *self, char line[400])
+{
+    const uint64_t lag = join_lag(status, self);
+    /* Without data, the node is waiting for a snapshot, and the reason says so. */
+    if (lag > 0 && status->is_initialised && !self->snapshot)
+        (void)snprintf(line, 400, "catching up: %llu log entries remaining",
+                       (unsigned long long)lag);
+    else if (self->reason[0])
+        (void)snprintf(line, 400, "%.300s", self->reason);
+    else
+        (void)snprintf(line, 400, "%s: caught up, waiting to become a voter",
+                       status->node_name);
+}
+
+int cli_node_wait_until_joined(struct cli_command *command)
+{
+    struct join_progress progress = {.is_terminal = isatty(STDERR_FILENO) == 1,
+                                     .moved_ms = monoclock_ms()};
+    for (;;) {
+        int exit_code = CLI_EXIT_OK;
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+        if (!status)
+            return exit_code;
+        const Presenced__Admin__V1__NodeStatus *self = join_self(status);
+        if (self && join_is_ready(status, self)) {
+            if (progress.is_terminal)
+                (void)fputs("\r\033[K", stderr);
+            if (!cli_command_print(command, status)) {
+                (void)printf("%s is ready: %s, one of %zu nodes of %s\n", self->name,
+                             self->vote, status->n_nodes, status->domain);
+                cli_cluster_print_notes(status);
+            }
+            return CLI_EXIT_OK;
+        }
+        if (self && self->snapshot && self->snapshot->received != progress.received) {
+            progress.received =
+                self->snapshot->received; /* the line may be the same for long */
+            progress.moved_ms = monoclock_ms();
+        }
+        if (monoclock_ms() - progress.moved_ms > STUCK_MS) {
+            if (progress.is_terminal)
+                (void)fputc('\n', stderr);
+            cli_output_error("presencectl cluster status",
+                             "the node has joined but is not ready");
+            return CLI_EXIT_DEGRADED;
+        }
+        char line[400] = "waiting for the cluster";
+        if (self)
+            join_describe(status, self, line);
+        progress_show(&progress, line);
+        const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+int cli_node_join(struct cli_command *command)
+{
+    char room[TOKEN_LINE_SIZE] = "";
+    struct join_place place;
+    const char *token = join_token(command, room);
+    if (!token || !token[0]) {
+        cli_output_error("create one on a node of the cluster: presencectl node token",
+                         "the token is missing");
+        return CLI_EXIT_USAGE;
+    }
+    int exit_code = join_find(command->args[0], &place);
+    if (exit_code != 0)
+        return exit_code;
+    Presenced__Admin__V1__JoinNodeRequest request =
+        PRESENCED__ADMIN__V1__JOIN_NODE_REQUEST__INIT;
+    request.addresses = place.addresses;
+    request.n_addresses = place.count;
+    request.port = place.port;
+    request.token = (char *)(uintptr_t)token;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__JoinNodeResponse *answer =
+        cli_command_call(command, SERVICE "Join", &request.base,
+                         &presenced__admin__v1__join_node_response__descriptor, &exit_code);
+    explicit_bzero(room, sizeof(room));
+    if (!answer)
+        return exit_code;
+    if (command->format == CLI_TABLE || command->format == CLI_WIDE)
+        (void)fprintf(stderr, "%s was admitted to the cluster %s\n", answer->node_name,
+                      answer->domain);
+    return cli_node_wait_until_joined(command);
+}
+
+/* ---- node list, node remove ------------------------------------------------------------- */
+
+int cli_node_list(struct cli_command *command)
+{
+    static const char *const headers[] = {"NODE",    "ROLE",   ">PORT",   "GROUP",
+                                          "VERSION", "JOINED", ">STARTS", "ADDRESSES"};
+    const Presenced__Admin__V1__ListNodesRequest request =
+        PRESENCED__ADMIN__V1__LIST_NODES_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ListNodesResponse *answer =
+        cli_command_call(command, SERVICE "List", &request.base,
+                         &presenced__admin__v1__list_nodes_response__descriptor, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    struct cli_table *table = cli_output_table(headers, 8);
+    for (size_t i = 0; i < answer->n_nodes; i++) {
+        const Presenced__Admin__V1__Node *node = answer->nodes[i];
+        CLEANUP(strbuf_done) struct strbuf addresses = {0};
+        char room[3][CLI_OUTPUT_CELL];
+        for (size_t k = 0; k < node->n_addresses; k++)
+            strbuf_printf(&addresses, "%s%s", k ? " " : "", node->addresses[k]);
+        const char *cells[] = {
+            node->name,
+            node->role,
+            cli_output_number(room[0], node->port),
+            node->group,
+            node->version,
+            cli_output_time(room[1], node->joined_us),
+            cli_output_number(room[2], node->epoch),
+            addresses.data ? addresses.data : "",
+        };
+        cli_output_row(table, cells);
+    }
+    cli_output_print(table);
+    return CLI_EXIT_OK;
+}
+
+int cli_node_remove(struct cli_command *command)
+{
+    const char *name = command->args[0];
+    const int refused = cli_command_confirm(command, "remove node", name);
+    if (refused != 0)
+        return refused;
+    Presenced__Admin__V1__RemoveNodeRequest request =
+        PRESENCED__ADMIN__V1__REMOVE_NODE_REQUEST__INIT;
+    request.name = (char *)(uintptr_t)name;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__RemoveNodeResponse *answer =
+        cli_command_call(command, SERVICE "Remove", &request.base,
+                         &presenced__admin__v1__remove_node_response__descriptor, &exit_code);
+    if (!answer || cli_command_print(command, answer))
+        return exit_code;
+    (void)printf("node %s removed; its data_dir cannot be reused\n", name);
+    return CLI_EXIT_OK;
+}

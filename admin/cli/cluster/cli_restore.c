@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* presencectl cluster restore: decrypts a backup and sends its checkpoint to a new node. */
+#include "admin/cli/cli_verbs.h"
+#include "admin/cli/cluster/cli_backup.h"
+#include "admin/cli/cluster/cli_restored.h"
+#include "admin/cli/cluster/cli_target.h"
+#include "base/util/cleanup.h"
+
+#define SERVICE "/presenced.admin.v1.BackupService/"
+
+enum { RESTORE_PIECE = 512 << 10 }; /* bytes; a request is limited to 1 MiB */
+
+/* Makes one restore call. On failure prints the error and returns NULL. */
+static Presenced__Admin__V1__RestoreState *restore_call(struct cli_command *command,
+                                                        const char *path,
+                                                        const ProtobufCMessage *request,
+                                                        int *ret_exit)
+{
+    return cli_command_call(command, path, request,
+                            &presenced__admin__v1__restore_state__descriptor, ret_exit);
+}
+
+/* Uploads the part of `bytes` that the node lacks. `from` is their offset in the whole
+ * backup. */
+static int restore_send(struct cli_command *command, struct span bytes, uint64_t from,
+                        Presenced__Admin__V1__RestoreState **state)
+{
+    int exit_code = CLI_EXIT_OK;
+    while (*state && !(*state)->is_over && (*state)->received < from + bytes.size) {
+        if ((*state)->received < from) {
+            cli_output_error("start the restore again",
+                             "the node has lost part of the uploaded backup");
+            return CLI_EXIT_REFUSED;
+        }
+        const struct span rest = span_from(bytes, (size_t)((*state)->received - from));
+        const struct span next = span_first(rest, RESTORE_PIECE);
+        Presenced__Admin__V1__RestorePiece piece = PRESENCED__ADMIN__V1__RESTORE_PIECE__INIT;
+        piece.cluster_id = (*state)->cluster_id;
+        piece.data =
+            (ProtobufCBinaryData){.len = next.size, .data = (uint8_t *)(uintptr_t)next.ptr};
+        Presenced__Admin__V1__RestoreState *former = *state;
+        *state = restore_call(command, SERVICE "ContinueRestore", &piece.base, &exit_code);
+        cli_command_release(&former);
+    }
+    return exit_code;
+}
+
+static int restore_files(struct cli_command *command, struct cli_backupfile *file)
+{
+    const Presenced__Admin__V1__Backup *backup = cli_backupfile_about(file);
+    struct cli_backup_progress progress = {.what = "restore", .size = backup->size};
+    struct span bytes = SPAN("");
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__RestoreState *state =
+        restore_call(command, cli_restored_begin_method(command), &backup->base, &exit_code);
+    while (exit_code == CLI_EXIT_OK && !state->is_over) {
+        const uint64_t from = progress.done;
+        exit_code = cli_backupfile_next(file, &bytes);
+        if (exit_code == CLI_EXIT_OK && bytes.size == 0) {
+            cli_output_error("start the restore again",
+                             "the node expects more data than the backup contains");
+            return CLI_EXIT_REFUSED;
+        }
+        if (exit_code == CLI_EXIT_OK)
+            exit_code = restore_send(command, bytes, from, &state);
+        cli_backup_advance(&progress, from + bytes.size);
+    }
+    return exit_code;
+}
+
+struct restore_stream {
+    struct cli_command *command;
+    Presenced__Admin__V1__RestoreState **state;
+    struct cli_backup_progress progress;
+};
+
+static int restore_forward(struct span bytes, uint64_t offset, void *arg)
+{
+    struct restore_stream *stream = arg;
+    cli_backup_advance(&stream->progress, offset + bytes.size);
+    return restore_send(stream->command, bytes, offset, stream->state);
+}
+
+/* Reads the backup only once, since it may be large and far away. The uploads go first, because
+ * the cluster starts with the last byte of the database. */
+static int restore_target(struct cli_command *command)
+{
+    CLEANUP(cli_target_close) struct cli_target *target = NULL;
+    int exit_code = cli_target_open(command, &target);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    const Presenced__Admin__V1__Backup *backup = cli_target_about(target);
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__RestoreState *state =
+        restore_call(command, cli_restored_begin_method(command), &backup->base, &exit_code);
+    struct restore_stream stream = {.command = command,
+                                    .state = &state,
+                                    .progress = {.what = "restore", .size = backup->size}};
+    if (exit_code == CLI_EXIT_OK && !state->is_over)
+        exit_code = cli_target_send_uploads(target);
+    while (exit_code == CLI_EXIT_OK && !state->is_over)
+        exit_code = cli_target_read(target, state->received, restore_forward, &stream);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    cli_target_print(target);
+    return cli_restored_report(command, backup);
+}
+
+/* Reads a file twice, verifying it first, so that no part of a damaged backup is uploaded. */
+int cli_restore_run(struct cli_command *command)
+{
+    if (cli_target_is_target(command))
+        return restore_target(command);
+    CLEANUP(cli_backup_close) struct cli_backupfile *checked = NULL;
+    CLEANUP(cli_backup_close) struct cli_backupfile *file = NULL;
+    int exit_code = cli_backup_open(command, &checked);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_backup_check(checked);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_backup_open(command, &file);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = restore_files(command, file);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_restored_report(command, cli_backupfile_about(file));
+    return exit_code;
+}

@@ -1,0 +1,295 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/cluster/cli_setup.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "admin/cli/cluster/cli_cluster.h"
+#include "admin/cli/cluster/cli_install.h"
+#include "base/util/cleanup.h"
+#include "proto/auth/address.h"
+#include "proto/rpc/rpc_status.h"
+
+#define SETUP_LABEL "abcdefghijklmnopqrstuvwxyz0123456789-"
+
+enum { SETUP_HOST_MAX = 253, SETUP_NAME_SIZE = 64 };
+
+struct setup {
+    struct cli_command *command;
+    struct cli_install node;
+    const char *admin, *join;
+    char host[SETUP_HOST_MAX + 1], name[SETUP_NAME_SIZE];
+    struct address_part domain;
+    char secret[CLI_PASSWORD_SIZE]; /* the admin's password, or the join token */
+};
+
+/* ---- The command line ------------------------------------------------------------------- */
+
+/* Returns NULL or what is wrong. */
+static const char *setup_read_names(struct setup *s)
+{
+    const char *given = s->command->args[0], *name = cli_command_flag(s->command, "name");
+    const size_t size = strlen(given);
+
+    for (size_t i = 0; i < size && i < SETUP_HOST_MAX; i++)
+        s->host[i] = (char)tolower((unsigned char)given[i]);
+    if (size == 0 || strspn(s->host, SETUP_LABEL ".:") != size)
+        return "HOST is not a host name or an IP address";
+    if (s->host[size - 1] == '.')
+        s->host[size - 1] = '\0';
+    if (!name && (strchr(s->host, ':') || strspn(s->host, "0123456789.") == size))
+        return "a node with an IP address needs --name";
+    const size_t length = name ? strlen(name) : strcspn(s->host, ".");
+    name = name ? name : s->host;
+    if (length == 0 || length >= SETUP_NAME_SIZE || strspn(name, SETUP_LABEL) != length ||
+        name[0] == '-')
+        return "a node's name has up to 63 of a-z, 0-9 and '-'";
+    memcpy(s->name, name, length);
+    return NULL;
+}
+
+static const char *setup_read_options(struct setup *s)
+{
+    const struct cli_command *command = s->command;
+    struct span domain;
+
+    s->admin = cli_command_flag(command, "admin");
+    s->join = cli_command_flag(command, "join");
+    s->node = (struct cli_install){
+        .host = s->host,
+        .name = s->name,
+        .cert_file = cli_command_flag(command, "cert"),
+        .key_file = cli_command_flag(command, "key"),
+        .is_witness = cli_command_flag(command, "witness") != NULL,
+        .is_telephony = cli_command_flag(command, "telephony") != NULL,
+        .is_console_local = cli_command_flag(command, "local-console") != NULL};
+    if (!s->node.cert_file || !s->node.key_file)
+        return "--cert and --key are required";
+    if (s->join && (command->domain || s->admin))
+        return "a node that joins gets its domain and its users from the cluster";
+    if (!s->join && (command->token || s->node.is_witness))
+        return "--token and --witness need --join";
+    if (!s->join && (!command->domain || !s->admin))
+        return "give --domain and --admin for a new cluster, or --join";
+    if (!s->join && address_domain(span_text(command->domain), &s->domain, &domain) < 0)
+        return "--domain is not a domain";
+    if (command->format == CLI_JSON || command->format == CLI_YAML)
+        return "setup has only text output";
+    return setup_read_names(s);
+}
+
+static int setup_read_secret(struct setup *s)
+{
+    const char *token = s->command->token;
+
+    if (!s->join)
+        return cli_command_password(s->command, s->admin, s->secret);
+    if (token && strcmp(token, "-") != 0) {
+        (void)snprintf(s->secret, sizeof(s->secret), "%s", token);
+        return CLI_EXIT_OK;
+    }
+    if (isatty(STDIN_FILENO))
+        (void)fputs("Token (from presencectl node token on a node of the cluster): ", stderr);
+    if (fgets(s->secret, sizeof(s->secret), stdin) && s->secret[0] != '\n')
+        return CLI_EXIT_OK;
+    cli_output_error("create one on a node of the cluster: presencectl node token",
+                     "the token is missing");
+    return CLI_EXIT_USAGE;
+}
+
+/* ---- The cluster ------------------------------------------------------------------------ */
+
+/* Returns an exit code. What an earlier run has created is no error. */
+static int setup_call(const struct setup *s, const char *path, const void *request,
+                      const ProtobufCMessageDescriptor *type)
+{
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+
+    cli_client_call(s->command->client, path, request, type, &reply);
+    if (reply.status == RPC_STATUS_ALREADY_EXISTS)
+        (void)printf("%s exists already, and keeps its password\n", s->admin);
+    if (reply.status == RPC_STATUS_OK || reply.status == RPC_STATUS_ALREADY_EXISTS)
+        return CLI_EXIT_OK;
+    cli_output_error(reply.hint.size ? reply.hint.data : "correct it and repeat this command",
+                     "%s", strbuf_span(&reply.message).ptr);
+    return CLI_EXIT_REFUSED;
+}
+
+static int setup_add_admin(struct setup *s)
+{
+    Presenced__Admin__V1__CreateUserRequest user =
+        PRESENCED__ADMIN__V1__CREATE_USER_REQUEST__INIT;
+    Presenced__Admin__V1__SetUserRoleRequest role =
+        PRESENCED__ADMIN__V1__SET_USER_ROLE_REQUEST__INIT;
+
+    user.user = role.user = (char *)(uintptr_t)s->admin;
+    user.password = s->secret;
+    role.role = (char *)(uintptr_t) "admin";
+    const int exit_code = setup_call(s, "/presenced.admin.v1.UserService/Create", &user,
+                                     &presenced__admin__v1__user__descriptor);
+    return exit_code != CLI_EXIT_OK
+               ? exit_code
+               : setup_call(s, "/presenced.admin.v1.UserService/SetRole", &role,
+                            &presenced__admin__v1__user__descriptor);
+}
+
+static void setup_add_url(const struct setup *s, const char *rest, struct strbuf *out)
+{
+    strbuf_printf(out, strchr(s->host, ':') ? "https://[%s]:%s" : "https://%s:%s", s->host,
+                  rest);
+}
+
+static bool setup_has_upload_url(const struct setup *s)
+{
+    Presenced__Admin__V1__GetSettingRequest request =
+        PRESENCED__ADMIN__V1__GET_SETTING_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+
+    request.name = (char *)(uintptr_t) "upload.url";
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Setting *setting =
+        cli_command_call(s->command, "/presenced.admin.v1.SettingService/Get", &request.base,
+                         &presenced__admin__v1__setting__descriptor, &exit_code);
+    return setting && setting->value[0];
+}
+
+/* Links to uploaded files name upload.DOMAIN, which any node serves. If the certificate lacks
+ * that name, they name this node. */
+static int setup_place_uploads(const struct setup *s)
+{
+    CLEANUP(strbuf_done) struct strbuf shared = {0}, url = {0};
+    Presenced__Admin__V1__SetSettingRequest setting =
+        PRESENCED__ADMIN__V1__SET_SETTING_REQUEST__INIT;
+
+    strbuf_printf(&shared, "upload.%s", s->domain.bytes);
+    if (s->node.is_telephony || cli_install_covers(&s->node, shared.data) ||
+        setup_has_upload_url(s))
+        return CLI_EXIT_OK;
+    setup_add_url(s, "5443", &url);
+    setting.name = (char *)(uintptr_t) "upload.url";
+    setting.value = url.data;
+    (void)printf("the certificate does not cover %s, so upload.url is set to %s\n", shared.data,
+                 url.data);
+    return setup_call(s, "/presenced.admin.v1.SettingService/Set", &setting,
+                      &presenced__admin__v1__setting__descriptor);
+}
+
+static int setup_enter_cluster(struct setup *s)
+{
+    struct cli_command *command = s->command;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+
+    if (!status)
+        return exit_code;
+    if (status->is_initialised &&
+        (s->join ? status->n_nodes < 2 : strcmp(status->domain, s->domain.bytes) != 0)) {
+        cli_output_error("to discard it, stop the node and empty its data_dir",
+                         "%s already has a cluster, for %s", s->name, status->domain);
+        return CLI_EXIT_REFUSED;
+    }
+    if (status->is_initialised) {
+        (void)printf("%s is already a node of %s\n", s->name, status->domain);
+        exit_code = s->join ? cli_node_wait_until_joined(command) : setup_place_uploads(s);
+    } else if (s->join) {
+        command->args[0] = s->join;
+        command->token = s->secret;
+        exit_code = cli_node_join(command);
+    } else {
+        exit_code = cli_cluster_init(command);
+        if (exit_code == CLI_EXIT_OK)
+            exit_code = setup_place_uploads(s);
+    }
+    return exit_code != CLI_EXIT_OK || s->join ? exit_code : setup_add_admin(s);
+}
+
+static void setup_print_next_steps(const struct setup *s)
+{
+    CLEANUP(strbuf_done) struct strbuf console = {0}, chat = {0};
+
+    setup_add_url(s, "9443/", &console);
+    setup_add_url(s, "5443/chat/", &chat);
+    if (s->node.is_witness)
+        return;
+    (void)printf("Console:  %s",
+                 s->node.is_console_local ? "https://127.0.0.1:9443/" : console.data);
+    (void)printf(s->admin ? " (log in as %s)\n" : "%s\n", s->admin ? s->admin : "");
+    if (!s->node.is_telephony)
+        (void)printf("Web chat: %s\n", chat.data);
+    if (!s->join && !s->node.is_telephony && !cli_install_covers(&s->node, s->domain.bytes))
+        (void)printf("warning: the certificate does not cover %s; XMPP clients other than the "
+                     "web chat will refuse it\n",
+                     s->domain.bytes);
+    (void)printf("Next: presencectl dns prints the DNS records, and presencectl check what is "
+                 "still missing.\n");
+}
+
+static int setup_run_steps(struct setup *s)
+{
+    CLEANUP(strbuf_done) struct strbuf why = {0}, hint = {0};
+    struct cli_command *command = s->command;
+
+    int exit_code = cli_install_check(&s->node);
+    if (exit_code == CLI_EXIT_OK && geteuid() != 0) {
+        cli_output_error("use sudo", "setup must run as root");
+        exit_code = CLI_EXIT_REFUSED;
+    }
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = setup_read_secret(s);
+    if (exit_code == CLI_EXIT_OK)
+        exit_code = cli_install_run(&s->node);
+    if (exit_code != CLI_EXIT_OK)
+        return exit_code;
+    (void)snprintf(command->socket, sizeof(command->socket), "/run/presenced/%s/admin.sock",
+                   s->name);
+    command->where.socket = command->socket;
+    command->client = cli_client_open(&command->where, &why, &hint);
+    if (!command->client) {
+        cli_output_error(hint.data, "%s", strbuf_span(&why).ptr);
+        return CLI_EXIT_UNREACHABLE;
+    }
+    exit_code = setup_enter_cluster(s);
+    cli_client_free(STEAL(command->client));
+    if (exit_code == CLI_EXIT_OK)
+        setup_print_next_steps(s);
+    return exit_code;
+}
+
+static int setup_run(struct cli_command *command)
+{
+    struct setup s = {.command = command};
+    const char *wrong = setup_read_options(&s);
+
+    if (wrong) {
+        cli_output_error("presencectl setup --help", "%s", wrong);
+        return CLI_EXIT_USAGE;
+    }
+    const int exit_code = setup_run_steps(&s);
+    explicit_bzero(s.secret, sizeof(s.secret));
+    command->token = NULL;
+    return exit_code;
+}
+
+static const struct cli_flag setup_flags[] = {
+    {"cert", "FILE", "The node's certificate and its chain, PEM. It must cover HOST.", NULL},
+    {"key", "FILE", "Its private key, PEM.", NULL},
+    {"admin", "USER", "With --domain: the first administrator; asks for a password.", NULL},
+    {"join", "HOST[:PORT]", "Join this node's cluster; asks for a token unless --token.", NULL},
+    {"name", "NAME", "The node's name; default: the first label of HOST.", NULL},
+    {"witness", NULL, "The node votes but serves no clients.", NULL},
+    {"telephony", NULL, "The node belongs to a telephony cluster.", NULL},
+    {"local-console", NULL, "Serve the console and the admin API on loopback only.", NULL},
+    {0},
+};
+
+static const struct cli_verb setup_verb_rows[] = {
+    {"setup", "", "HOST --cert FILE --key FILE (--domain DOMAIN --admin USER | --join HOST)",
+     "Configure and start a node on this machine, and create or join a cluster.",
+     CLI_OPTION_OFFLINE | CLI_OPTION_DOMAIN | CLI_OPTION_TOKEN | CLI_OPTION_PASSWORD_STDIN, 1,
+     1, .run = setup_run, .flags = setup_flags},
+};
+
+const struct cli_verb_table cli_setup_verbs = CLI_VERBS(setup_verb_rows);

@@ -1,0 +1,234 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/core/cli_job.h"
+
+#include <poll.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "admin/cli/core/cli_pages.h"
+#include "base/util/cleanup.h"
+#include "proto/rpc/rpc_json.h"
+
+#define JOB_SERVICE "/presenced.admin.v1.JobService/"
+
+enum { CLI_JOB_POLL_MS = 100 };
+
+void cli_job_counts(const Presenced__Admin__V1__Job *job, struct strbuf *out)
+{
+    const struct {
+        uint32_t count;
+        const char *word;
+    } counts[] = {{job->created, "created"},     {job->updated, "updated"},
+                  {job->enabled, "enabled"},     {job->disabled, "disabled"},
+                  {job->unchanged, "unchanged"}, {job->warnings, "warnings"},
+                  {job->found, "found"},         {job->deleted, "deleted"}};
+    for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
+        if (counts[i].count > 0)
+            strbuf_printf(out, "%u %s, ", counts[i].count, counts[i].word);
+    strbuf_printf(out, "%u failed", job->failed);
+}
+
+static bool jobcli_is_table(const struct cli_command *command)
+{
+    return command->format == CLI_TABLE || command->format == CLI_WIDE;
+}
+
+static Presenced__Admin__V1__Job *jobcli_call(struct cli_command *command, const char *path,
+                                              const char *name, int *ret_exit)
+{
+    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    request.name = (char *)(uintptr_t)name;
+    return cli_command_call(command, path, &request.base,
+                            &presenced__admin__v1__job__descriptor, ret_exit);
+}
+
+Presenced__Admin__V1__Job *cli_job_await(struct cli_command *command, const char *id,
+                                         int *ret_exit)
+{
+    const bool shows_progress = isatty(STDERR_FILENO);
+    for (;;) {
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__Job *job = jobcli_call(command, JOB_SERVICE "Get", id, ret_exit);
+        if (shows_progress)
+            (void)fputs("\r\033[K", stderr);
+        if (!job && *ret_exit == CLI_EXIT_UNREACHABLE)
+            cli_output_error(NULL, "the job continues; on any node: presencectl job wait %s",
+                             id);
+        if (!job || job->finished_us)
+            return STEAL(job);
+        if (shows_progress)
+            (void)fprintf(stderr, "%s: %u of %u %.40s", job->state, job->processed,
+                          job->total > job->processed ? job->total : job->processed,
+                          job->message);
+        (void)poll(NULL, 0, CLI_JOB_POLL_MS);
+    }
+}
+
+/* Prints a line of the report, or appends it to a JSON array. */
+static void jobcli_print_line(const Presenced__Admin__V1__Job *job,
+                              const Presenced__Admin__V1__JobReportLine *line, void *arg)
+{
+    json_t *lines = arg;
+    const char *colon = line->subject[0] ? ": " : "";
+    if (lines)
+        (void)json_array_append_new(lines, rpc_json_of(&line->base));
+    else if (line->line)
+        cli_output_line("%s:%u: %s: %s%s%s", job->subject, line->line, line->kind,
+                        line->subject, colon, line->message);
+    else
+        cli_output_line("%s: %s%s%s", line->kind, line->subject, colon, line->message);
+}
+
+int cli_job_read_report(struct cli_command *command, const Presenced__Admin__V1__Job *job,
+                        cli_job_line_fn each, void *arg)
+{
+    Presenced__Admin__V1__JobReportRequest request =
+        PRESENCED__ADMIN__V1__JOB_REPORT_REQUEST__INIT;
+    CLEANUP(arena_done) struct arena arena = {0};
+    int exit_code = CLI_EXIT_OK;
+    request.name = job->name;
+    do {
+        CLEANUP(cli_command_release)
+        Presenced__Admin__V1__JobReport *page =
+            cli_command_call(command, JOB_SERVICE "GetReport", &request.base,
+                             &presenced__admin__v1__job_report__descriptor, &exit_code);
+        if (!page)
+            break;
+        for (size_t i = 0; i < page->n_lines; i++)
+            each(job, page->lines[i], arg);
+        request.page_token = arena_text(&arena, span_text(page->next_page_token));
+    } while (request.page_token[0]);
+    return exit_code;
+}
+
+static int jobcli_print(struct cli_command *command, const Presenced__Admin__V1__Job *job)
+{
+    json_t *lines = jobcli_is_table(command) ? NULL : json_array();
+    const int exit_code = cli_job_read_report(command, job, jobcli_print_line, lines);
+    if (exit_code != CLI_EXIT_OK) {
+        json_decref(lines);
+        return exit_code;
+    }
+    if (lines) {
+        json_t *document = rpc_json_of(&job->base);
+        (void)json_object_set_new(document, "report", lines);
+        cli_output_json(document, command->format);
+        return CLI_EXIT_OK;
+    }
+    CLEANUP(strbuf_done) struct strbuf counts = {0};
+    cli_job_counts(job, &counts);
+    if (job->omitted_lines)
+        (void)printf("%u more lines are not in the report\n", job->omitted_lines);
+    (void)printf("job %s %s%s: %u processed, %s\n", job->name, job->state,
+                 job->dry_run ? " (dry run, nothing was changed)" : "", job->processed,
+                 counts.data);
+    if (job->message[0])
+        cli_output_line("%s", job->message);
+    return CLI_EXIT_OK;
+}
+
+static int jobcli_wait_and_print(struct cli_command *command, const char *id)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *job = cli_job_await(command, id, &exit_code);
+    if (job)
+        exit_code = jobcli_print(command, job);
+    if (job && exit_code == CLI_EXIT_OK &&
+        (job->failed || strcmp(job->state, "succeeded") != 0))
+        return CLI_EXIT_REFUSED;
+    return exit_code;
+}
+
+int cli_job_follow(struct cli_command *command, const Presenced__Admin__V1__Job *job)
+{
+    if (!cli_command_flag(command, "no-wait"))
+        return jobcli_wait_and_print(command, job->name);
+    if (!cli_command_print(command, job))
+        (void)printf("%s\n", job->name);
+    return CLI_EXIT_OK;
+}
+
+int cli_job_submit(struct cli_command *command, const char *path,
+                   const ProtobufCMessage *request)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *job = cli_command_call(
+        command, path, request, &presenced__admin__v1__job__descriptor, &exit_code);
+    return job ? cli_job_follow(command, job) : exit_code;
+}
+
+int cli_job_wait(struct cli_command *command)
+{
+    return jobcli_wait_and_print(command, command->args[0]);
+}
+
+int cli_job_cancel_by(struct cli_command *command, const char *path)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *asked = jobcli_call(command, path, command->args[0], &exit_code);
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *job =
+        asked ? cli_job_await(command, asked->name, &exit_code) : NULL;
+    return job ? jobcli_print(command, job) : exit_code;
+}
+
+int cli_job_cancel(struct cli_command *command)
+{
+    return cli_job_cancel_by(command, JOB_SERVICE "Cancel");
+}
+
+int cli_job_show(struct cli_command *command)
+{
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__Job *job =
+        jobcli_call(command, JOB_SERVICE "Get", command->args[0], &exit_code);
+    if (!job)
+        return exit_code;
+    if (jobcli_is_table(command)) {
+        CLEANUP(strbuf_done) struct strbuf columns = {0};
+        char room[CLI_OUTPUT_CELL];
+        cli_output_line("%s of %s, submitted by %s at %s", job->type, job->subject,
+                        job->submitted_by, cli_output_time(room, job->submitted_us));
+        for (size_t i = 0; i < job->n_ignored_columns; i++)
+            strbuf_printf(&columns, "%s%s", i ? ", " : "", job->ignored_columns[i]);
+        if (columns.size)
+            cli_output_line("ignored columns: %s", columns.data);
+    }
+    return jobcli_print(command, job);
+}
+
+static void jobcli_add_rows(struct cli_table *table, const void *page)
+{
+    const Presenced__Admin__V1__JobList *list = page;
+    for (size_t i = 0; i < list->n_objects; i++) {
+        const Presenced__Admin__V1__Job *job = list->objects[i];
+        CLEANUP(strbuf_done) struct strbuf counts = {0};
+        char progress[CLI_OUTPUT_CELL];
+        strbuf_add_text(&counts, job->dry_run ? "dry run: " : "");
+        cli_job_counts(job, &counts);
+        (void)snprintf(progress, sizeof(progress), job->total ? "%u/%u" : "%u", job->processed,
+                       job->total);
+        cli_output_row(table, (const char *[]){job->name, job->type, job->subject, job->state,
+                                               progress, counts.data});
+    }
+}
+
+int cli_job_list(struct cli_command *command)
+{
+    static const char *const headers[] = {"JOB",   "TYPE",      "SUBJECT",
+                                          "STATE", ">PROGRESS", "RESULT"};
+    Presenced__Admin__V1__ListObjectsRequest request =
+        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT;
+    const struct cli_pages pages = {.path = JOB_SERVICE "List",
+                                    .request = &request.base,
+                                    .answer = &presenced__admin__v1__job_list__descriptor,
+                                    .name = "objects",
+                                    .headers = headers,
+                                    .header_count = sizeof(headers) / sizeof(headers[0]),
+                                    .add_rows = jobcli_add_rows};
+    return cli_pages_print(command, &pages);
+}

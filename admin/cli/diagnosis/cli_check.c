@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/diagnosis/cli_check.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/admin.pb-c.h"
+#include "proto/rpc/check_family.h"
+
+#define PASS PRESENCED__ADMIN__V1__FINDING__STATE__PASS
+#define WARN PRESENCED__ADMIN__V1__FINDING__STATE__WARN
+#define FAIL PRESENCED__ADMIN__V1__FINDING__STATE__FAIL
+
+const struct cli_flag cli_check_flags[] = {
+    {"local", NULL, "Check only the node that answers.", NULL},
+    {"only", "NODE", "Check only this node.", NULL},
+    {0},
+};
+
+void cli_check_explain(void)
+{
+    (void)printf("Families:\n");
+    for (size_t n = 0; check_family_at(n); n++)
+        (void)printf("  %-12s %s\n", check_family_at(n)->name, check_family_at(n)->help);
+    (void)printf("\n");
+}
+
+static const char *check_place(const Presenced__Admin__V1__Finding *finding)
+{
+    return finding->is_cluster_wide ? "cluster" : finding->node;
+}
+
+/* Prints one line per finding. Without -o wide, a passed finding is shown only if it is the
+ * first of its family. */
+static void check_print(const struct cli_command *command,
+                        const Presenced__Admin__V1__RunChecksResponse *answer)
+{
+    const char *family = "";
+    int width = 0;
+    for (size_t i = 0; i < answer->n_findings; i++)
+        if ((int)strlen(check_place(answer->findings[i])) > width)
+            width = (int)strlen(check_place(answer->findings[i]));
+    for (size_t i = 0; i < answer->n_findings; i++) {
+        const Presenced__Admin__V1__Finding *finding = answer->findings[i];
+        const bool is_new = strcmp(family, finding->family) != 0;
+        family = finding->family;
+        if (finding->state == PASS && !is_new && command->format != CLI_WIDE)
+            continue;
+        cli_output_line("%-11s %-5s %-*s  %s", is_new ? family : "",
+                        finding->state == PASS   ? "ok"
+                        : finding->state == WARN ? "WARN"
+                                                 : "FAIL",
+                        width, check_place(finding), finding->seen);
+        if (finding->fix[0])
+            cli_output_line("%*sfix: %s", 20 + width, "", finding->fix);
+    }
+}
+
+int cli_check_run(struct cli_command *command)
+{
+    Presenced__Admin__V1__RunChecksRequest request =
+        PRESENCED__ADMIN__V1__RUN_CHECKS_REQUEST__INIT;
+    request.families = (char **)(uintptr_t)command->args;
+    request.n_families = command->arg_count;
+    request.is_local = cli_command_flag(command, "local") != NULL;
+    if (cli_command_flag(command, "only"))
+        request.node = (char *)(uintptr_t)cli_command_flag(command, "only");
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__RunChecksResponse *answer =
+        cli_command_call(command, "/presenced.admin.v1.CheckService/Run", &request.base,
+                         &presenced__admin__v1__run_checks_response__descriptor, &exit_code);
+    if (!answer)
+        return exit_code;
+    size_t counts[4] = {0};
+    for (size_t i = 0; i < answer->n_findings; i++)
+        counts[(unsigned)answer->findings[i]->state & 3]++;
+    if (!cli_command_print(command, answer)) {
+        check_print(command, answer);
+        if (counts[PASS] == answer->n_findings)
+            (void)printf("All %zu checks passed.\n", answer->n_findings);
+        else
+            (void)printf("%zu checks: %zu passed, %zu warnings, %zu failed\n",
+                         answer->n_findings, counts[PASS], counts[WARN], counts[FAIL]);
+    }
+    return counts[PASS] == answer->n_findings ? CLI_EXIT_OK : CLI_EXIT_DEGRADED;
+}

@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/diagnosis/cli_diag.h"
+
+#include <stdio.h>
+
+#include "admin/cli/diagnosis/cli_bundle.h"
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+#include "presenced/admin/v1/diag.pb-c.h"
+
+#define SERVICE "/presenced.admin.v1.DiagService/"
+
+static int diag_report_silent(Presenced__Admin__V1__SilentNode *const *nodes, size_t count)
+{
+    (void)fflush(stdout);
+    for (size_t i = 0; i < count; i++)
+        cli_output_error(NULL, "%s did not answer: %s", nodes[i]->node, nodes[i]->reason);
+    return count > 0 ? CLI_EXIT_DEGRADED : CLI_EXIT_OK;
+}
+
+static void diag_print_expiries(const struct cli_command *command,
+                                const Presenced__Admin__V1__ExpiryList *list)
+{
+    static const char *const headers[] = {"EXPIRES", "STATE", "KIND",
+                                          "NODE",    "NAME",  "RENEWAL"};
+    static const char *const states[] = {"?", "valid", "EXPIRING", "EXPIRED"};
+    struct cli_table *table = cli_output_table(headers, command->format == CLI_WIDE ? 6 : 5);
+
+    for (size_t i = 0; i < list->n_expiries; i++) {
+        const Presenced__Admin__V1__Expiry *item = list->expiries[i];
+        char time[CLI_OUTPUT_CELL];
+        const char *cells[] = {cli_output_time(time, item->expires_us),
+                               states[(unsigned)item->state < 4 ? item->state : 0],
+                               item->kind,
+                               item->node[0] ? item->node : "cluster",
+                               item->name,
+                               item->renewal};
+        cli_output_row(table, cells);
+    }
+    cli_output_print(table);
+}
+
+static int diag_expiry(struct cli_command *command)
+{
+    const Presenced__Admin__V1__ListExpiriesRequest request =
+        PRESENCED__ADMIN__V1__LIST_EXPIRIES_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__ExpiryList *list =
+        cli_command_call(command, SERVICE "ListExpiries", &request.base,
+                         &presenced__admin__v1__expiry_list__descriptor, &exit_code);
+    if (!list)
+        return exit_code;
+    if (!cli_command_print(command, list))
+        diag_print_expiries(command, list);
+    return diag_report_silent(list->silent_nodes, list->n_silent_nodes);
+}
+
+static char *diag_flag(const struct cli_command *command, const char *name)
+{
+    const char *value = cli_command_flag(command, name);
+    return (char *)(uintptr_t)(value ? value : "");
+}
+
+static int diag_log(struct cli_command *command)
+{
+    Presenced__Admin__V1__ListLogsRequest request =
+        PRESENCED__ADMIN__V1__LIST_LOGS_REQUEST__INIT;
+    const char *limit = cli_command_flag(command, "limit");
+    uint64_t count = 0;
+    int exit_code = CLI_EXIT_OK;
+
+    if (limit && (decimal_u64(span_text(limit), &count) < 0 || count == 0)) {
+        cli_output_error(NULL, "--limit needs a positive number");
+        return CLI_EXIT_USAGE;
+    }
+    request.limit = count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
+    request.node = diag_flag(command, "only");
+    request.level = diag_flag(command, "level");
+    if (command->arg_count > 0)
+        request.text = (char *)(uintptr_t)command->args[0];
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__LogLineList *list =
+        cli_command_call(command, SERVICE "ListLogs", &request.base,
+                         &presenced__admin__v1__log_line_list__descriptor, &exit_code);
+    if (!list)
+        return exit_code;
+    for (size_t i = cli_command_print(command, list) ? 0 : list->n_lines; i-- > 0;) {
+        const Presenced__Admin__V1__LogLine *line = list->lines[i];
+        char time[CLI_OUTPUT_CELL];
+        cli_output_line("%s.%03u %s %-5s %s", cli_output_time(time, line->time_us),
+                        (unsigned)(line->time_us / 1000 % 1000), line->node, line->level,
+                        line->text);
+    }
+    return diag_report_silent(list->silent_nodes, list->n_silent_nodes);
+}
+
+static const struct cli_flag diag_log_flags[] = {
+    {"level", "LEVEL", "The least severe level to list: error, warn, info or debug.", NULL},
+    {"only", "NODE", "List only this node's lines.", NULL},
+    {"limit", "COUNT", "The number of lines; default 200, at most 5000.", NULL},
+    {0},
+};
+
+static const struct cli_verb diag_verb_rows[] = {
+    {"diag", "bundle", "[FILE]",
+     "Collect status, checks, configuration, metrics and logs of all nodes.", 0, 0, 1,
+     .run = cli_bundle_run},
+    {"diag", "expiry", "", "List the certificates and credentials that expire.", 0, 0, 0,
+     .run = diag_expiry},
+    {"log", "list", "[TEXT]", "List the recent log lines of all nodes.", 0, 0, 1,
+     .run = diag_log, .flags = diag_log_flags},
+};
+
+const struct cli_verb_table cli_diag_verbs = CLI_VERBS(diag_verb_rows);

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/telephony/cli_ils.h"
+
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/ils_admin.pb-c.h"
+#include "presenced/admin/v1/object.pb-c.h"
+
+#define SERVICE "/presenced.admin.v1.IlsClusterService/"
+
+static void cli_ils_print(const Presenced__Admin__V1__IlsClusterList *list)
+{
+    static const char *const headers[] = {"CLUSTER", "ROLE",   "HUB",          "STATUS",
+                                          "ADDRESS", ">USERS", "LAST CONTACT", "REASON"};
+    char users[CLI_OUTPUT_CELL], contact[CLI_OUTPUT_CELL];
+
+    if (list->n_clusters == 0) {
+        cli_output_line("ILS is off: %s", list->notice);
+        return;
+    }
+    struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
+    for (size_t i = 0; i < list->n_clusters; i++) {
+        const Presenced__Admin__V1__IlsClusterStatus *c = list->clusters[i];
+        cli_output_row(
+            table,
+            (const char *[]){
+                c->cluster_id, c->role, c->hub[0] ? c->hub : "-", c->status,
+                c->n_addresses ? c->addresses[0] : "-", cli_output_number(users, c->user_count),
+                c->last_contact_us ? cli_output_time(contact, c->last_contact_us) : "-",
+                c->reason[0] ? c->reason : "-"});
+    }
+    cli_output_print(table);
+}
+
+static int cli_ils_status(struct cli_command *command)
+{
+    const Presenced__Admin__V1__ListIlsClustersRequest request =
+        PRESENCED__ADMIN__V1__LIST_ILS_CLUSTERS_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__IlsClusterList *list =
+        cli_command_call(command, command->verb->data, &request.base,
+                         &presenced__admin__v1__ils_cluster_list__descriptor, &exit_code);
+
+    if (!list)
+        return exit_code;
+    if (!cli_command_print(command, list))
+        cli_ils_print(list);
+    for (size_t i = 0; i < list->n_clusters; i++)
+        if (list->clusters[i]->reason[0])
+            return CLI_EXIT_DEGRADED;
+    return CLI_EXIT_OK;
+}
+
+static int cli_ils_remove(struct cli_command *command)
+{
+    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    int exit_code = cli_command_confirm(command, "remove ILS cluster", command->args[0]);
+
+    if (exit_code)
+        return exit_code;
+    request.name = (char *)(uintptr_t)command->args[0];
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__IlsClusterStatus *removed =
+        cli_command_call(command, SERVICE "Remove", &request.base,
+                         &presenced__admin__v1__ils_cluster_status__descriptor, &exit_code);
+    if (removed && !cli_command_print(command, removed))
+        cli_output_line("ILS cluster %s removed", removed->cluster_id);
+    return exit_code;
+}
+
+static const struct cli_verb ils_verbs[] = {
+    {"ils", "status", "", "Show the ILS network; exit code 4 if a cluster is unreachable.",
+     .run = cli_ils_status, .data = SERVICE "List"},
+    {"ils", "sync", "", "Reconnect to the neighbouring ILS clusters and compare all data.",
+     .run = cli_ils_status, .data = SERVICE "Sync"},
+    {"ils", "remove", "CLUSTER [--yes]",
+     "On a hub: forget an unreachable cluster and its users.", CLI_OPTION_YES, 1, 1,
+     .run = cli_ils_remove},
+};
+
+const struct cli_verb_table cli_ils_verbs = CLI_VERBS(ils_verbs);

@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/cli/users/cli_login.h"
+
+#include <stdio.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/decimal.h"
+
+#define SERVICE "/presenced.admin.v1.LoginService/"
+
+const struct cli_flag cli_login_flags[] = {
+    {"user", "USER", "Only this user's. If there is none: names that contain it.", NULL},
+    {"failed", NULL, "Only failures.", NULL},
+    {"address", "ADDRESS", "Only from this IP address or network.", NULL},
+    {"limit", "NUMBER", "The most rows to print, up to 1000. Default: 100.", NULL},
+    {0},
+};
+
+static void login_warn_silent(Presenced__Admin__V1__SilentNode *const *nodes, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        cli_output_error(NULL, "warning: %s did not answer: %s", nodes[i]->node,
+                         nodes[i]->reason);
+}
+
+void cli_login_print(const struct cli_command *command,
+                     const Presenced__Admin__V1__LoginList *list, size_t max)
+{
+    static const char *const headers[] = {"TIME", "NAME",      "PROTOCOL", "ADDRESS",
+                                          "NODE", ">TIMES",    "RESULT",   "FIRST",
+                                          "USER", "MECHANISM", "ADVICE"};
+    struct cli_table *table = cli_output_table(headers, command->format == CLI_WIDE ? 11 : 7);
+
+    for (size_t i = 0; i < list->n_events && i < max; i++) {
+        const Presenced__Admin__V1__LoginEvent *e = list->events[i];
+        char room[3][CLI_OUTPUT_CELL];
+        cli_output_row(
+            table, (const char *[]){
+                       cli_output_time(room[0], e->time_us), e->name[0] ? e->name : e->account,
+                       e->protocol, e->address, e->node, cli_output_number(room[1], e->count),
+                       e->is_success ? "ok" : e->reason, cli_output_time(room[2], e->first_us),
+                       e->account, e->mechanism, e->advice});
+    }
+    cli_output_print(table);
+    for (size_t i = 0; i < list->n_throttles; i++)
+        cli_output_line("%s throttles %s after %u failures; the next attempt waits %u s",
+                        list->throttles[i]->node, list->throttles[i]->address,
+                        list->throttles[i]->failures, list->throttles[i]->wait_seconds);
+    login_warn_silent(list->silent_nodes, list->n_silent_nodes);
+}
+
+int cli_login_list(struct cli_command *command)
+{
+    Presenced__Admin__V1__ListLoginsRequest request =
+        PRESENCED__ADMIN__V1__LIST_LOGINS_REQUEST__INIT;
+    const char *user = cli_command_flag(command, "user"),
+               *address = cli_command_flag(command, "address");
+    const char *limit = cli_command_flag(command, "limit");
+    int exit_code = CLI_EXIT_OK;
+
+    if (limit && (decimal_u32(span_text(limit), &request.limit) < 0 || request.limit == 0)) {
+        cli_output_error(NULL, "--limit must be a positive number");
+        return CLI_EXIT_USAGE;
+    }
+    request.user = user ? (char *)(uintptr_t)user : request.user;
+    request.address = address ? (char *)(uintptr_t)address : request.address;
+    request.failed_only = cli_command_flag(command, "failed") != NULL;
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__LoginList *list =
+        cli_command_call(command, SERVICE "List", &request.base,
+                         &presenced__admin__v1__login_list__descriptor, &exit_code);
+    if (!list || cli_command_print(command, list))
+        return exit_code;
+    cli_login_print(command, list, SIZE_MAX);
+    if (list->has_more)
+        cli_output_error("use --limit, --user or --address", "older logins are left out");
+    return CLI_EXIT_OK;
+}
+
+int cli_login_unblock(struct cli_command *command)
+{
+    Presenced__Admin__V1__UnblockLoginRequest request =
+        PRESENCED__ADMIN__V1__UNBLOCK_LOGIN_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+
+    request.user = (char *)(uintptr_t)command->args[0];
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__UnblockLoginResponse *answer =
+        cli_command_call(command, SERVICE "Unblock", &request.base,
+                         &presenced__admin__v1__unblock_login_response__descriptor, &exit_code);
+    if (!answer)
+        return exit_code;
+    if (!cli_command_print(command, answer)) {
+        for (size_t i = 0; i < answer->n_lifted; i++)
+            cli_output_line("%s is unblocked on %s for %s", answer->user,
+                            answer->lifted[i]->node, answer->lifted[i]->address);
+        if (answer->n_lifted == 0)
+            cli_output_line("%s was not throttled", answer->user);
+    }
+    login_warn_silent(answer->silent_nodes, answer->n_silent_nodes);
+    return answer->n_silent_nodes ? CLI_EXIT_DEGRADED : CLI_EXIT_OK;
+}

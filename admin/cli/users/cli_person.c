@@ -1,0 +1,276 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `presencectl user show`: PersonService/Get, and the lists that have a filter by user. */
+#include <stdio.h>
+
+#include "admin/cli/cli_verbs.h"
+#include "admin/cli/core/cli_object.h"
+#include "admin/cli/users/cli_login.h"
+#include "base/util/cleanup.h"
+#include "presenced/admin/v1/calendar.pb-c.h"
+#include "presenced/admin/v1/push.pb-c.h"
+#include "presenced/admin/v1/sip.pb-c.h"
+#include "proto/rpc/object/object_value.h"
+#include "proto/rpc/rpc_json.h"
+#include "proto/rpc/rpc_status.h"
+
+#define API "/presenced.admin.v1."
+
+enum { PERSON_LOGIN_ROWS = 15 };
+
+typedef Presenced__Admin__V1__PersonDetails person_details;
+
+static void person_line(const char *label, const char *text)
+{
+    if (text[0])
+        cli_output_line("%-11s %s", label, text);
+}
+
+/* ---- The parts that have calls of their own --------------------------------------------- */
+
+static void person_print_sessions(const void *answer)
+{
+    const Presenced__Admin__V1__ListSessionsResponse *list = answer;
+    char since[CLI_OUTPUT_CELL];
+    for (size_t i = 0; i < list->n_sessions; i++) {
+        const Presenced__Admin__V1__Session *s = list->sessions[i];
+        cli_output_line("session     %s: %s on %s%s%s, since %s", s->resource,
+                        s->is_online ? "online" : "disconnected", s->node,
+                        s->address[0] ? " from " : "", s->address,
+                        cli_output_time(since, s->since_us));
+    }
+}
+
+static void person_print_registrations(const void *answer)
+{
+    const Presenced__Admin__V1__SipRecordList *list = answer;
+    for (size_t i = 0; i < list->n_records; i++) {
+        const Presenced__Admin__V1__SipRecord *r = list->records[i];
+        cli_output_line("sip device  %s on %s from %s (%s)",
+                        r->user_agent[0] ? r->user_agent : r->contact, r->node, r->source,
+                        r->transport);
+    }
+}
+
+static void person_print_push(const void *answer)
+{
+    const Presenced__Admin__V1__PushDeviceList *list = answer;
+    for (size_t i = 0; i < list->n_devices; i++) {
+        const Presenced__Admin__V1__PushDevice *d = list->devices[i];
+        cli_output_line("push device %s by %s%s%s", d->resource,
+                        d->app[0] ? d->app : d->service, d->last_error[0] ? ": " : "",
+                        d->last_error);
+    }
+}
+
+static void person_print_publications(const void *answer)
+{
+    const Presenced__Admin__V1__SipRecordList *list = answer;
+    for (size_t i = 0; i < list->n_records; i++)
+        cli_output_line("phone       %s, from %s", list->records[i]->state,
+                        list->records[i]->source);
+}
+
+static void person_print_calendar(const void *answer)
+{
+    const Presenced__Admin__V1__CalendarUser *c = answer;
+    cli_output_line("calendar    %s, from %s%s%s", c->state, c->server, c->error[0] ? ": " : "",
+                    c->error);
+}
+
+static void person_print_rooms(const void *answer)
+{
+    const Presenced__Admin__V1__ListRoomsResponse *list = answer;
+    for (size_t i = 0; i < list->n_rooms; i++) {
+        const Presenced__Admin__V1__RoomRelation *relation = list->rooms[i]->relation;
+        if (relation)
+            cli_output_line("room        %s: affiliation %s%s", list->rooms[i]->room,
+                            relation->affiliation, relation->is_present ? ", present" : "");
+    }
+    if (list->next_page_token[0])
+        person_line("room", "and more: presencectl room list --user USER");
+}
+
+/* NOLINTBEGIN(bugprone-macro-parentheses): parts of names */
+#define PERSON_CALL(path_, in, out)                                                            \
+    API path_, &presenced__admin__v1__##in##__descriptor,                                      \
+        &presenced__admin__v1__##out##__descriptor
+/* NOLINTEND(bugprone-macro-parentheses) */
+
+static const struct person_part {
+    const char *key;  /* in the JSON output */
+    const char *list; /* the response's key that becomes its value; NULL: the whole response */
+    const char *path;
+    const ProtobufCMessageDescriptor *request, *response;
+    void (*print)(const void *answer);
+} person_parts[] = {
+    {"xmppSessions", "sessions",
+     PERSON_CALL("SessionService/List", list_sessions_request, list_sessions_response),
+     person_print_sessions},
+    {"sipRegistrations", "records",
+     PERSON_CALL("SipService/ListRegistrations", list_sip_request, sip_record_list),
+     person_print_registrations},
+    {"pushDevices", "devices",
+     PERSON_CALL("PushDeviceService/ListOfUser", push_devices_request, push_device_list),
+     person_print_push},
+    {"phonePresence", "records",
+     PERSON_CALL("SipService/ListPublications", list_sip_request, sip_record_list),
+     person_print_publications},
+    {"calendar", NULL,
+     PERSON_CALL("CalendarService/GetUser", calendar_user_request, calendar_user),
+     person_print_calendar},
+    {"rooms", "rooms", PERSON_CALL("RoomService/List", list_rooms_request, list_rooms_response),
+     person_print_rooms},
+};
+
+/* Prints a part, or adds it to the document. One that this cluster or this caller cannot have
+ * is left out. */
+static void person_add_part(struct cli_command *command, const struct person_part *part,
+                            const person_details *p, json_t *document)
+{
+    CLEANUP(arena_done) struct arena arena = {0};
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    ProtobufCMessage *request = object_value_new(part->request, &arena);
+    const bool is_calendar = part->print == person_print_calendar;
+
+    if (is_calendar && !(p->entry->calendar_presence && p->has_history))
+        return;
+    *(char **)object_value_at(request, "user") = p->account->user;
+    cli_client_call(command->client, part->path, request, part->response, &reply);
+    if (reply.status == RPC_STATUS_OK && document) {
+        json_t *answer = rpc_json_of(reply.answer);
+        (void)json_object_set(document, part->key,
+                              part->list ? json_object_get(answer, part->list) : answer);
+        json_decref(answer);
+    } else if (reply.status == RPC_STATUS_OK) {
+        part->print(reply.answer);
+    } else if (is_calendar || (reply.status != RPC_STATUS_PERMISSION_DENIED &&
+                               reply.status != RPC_STATUS_FAILED_PRECONDITION)) {
+        cli_output_error(NULL, "warning: %s: %s", part->key, strbuf_span(&reply.message).ptr);
+    }
+}
+
+/* ---- The account and its entry ---------------------------------------------------------- */
+
+static void person_print_list(const char *label, char *const *items, size_t count,
+                              const char *separator)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    for (size_t i = 0; i < count; i++)
+        strbuf_printf(&text, "%s%s", i ? separator : "", items[i]);
+    person_line(label, strbuf_span(&text).ptr);
+}
+
+static void person_print_entry(const person_details *p)
+{
+    const Presenced__Admin__V1__EndUser *e = p->entry;
+    char time[CLI_OUTPUT_CELL];
+
+    person_line("user ID", e->name);
+    person_line("mail", e->mail);
+    person_line("URI", e->directory_uri);
+    person_line("UPN", e->user_principal_name);
+    person_line("title", e->title);
+    person_line("department", e->department);
+    person_line("telephone", e->telephone_number);
+    person_line("mobile", e->mobile_number);
+    person_line("home phone", e->home_number);
+    person_line("pager", e->pager_number);
+    if (p->ldap)
+        cli_output_line("source      LDAP directory %s, last synced %s", p->ldap->directory,
+                        p->ldap->synced_us ? cli_output_time(time, p->ldap->synced_us)
+                                           : "never");
+    else
+        person_line("source", "local");
+    person_line("home node", p->home_node[0] ? p->home_node : "none");
+    for (size_t i = 0; i < p->n_lines; i++)
+        cli_output_line("line        %s %s", p->lines[i]->number, p->lines[i]->state);
+}
+
+/* p: NULL from a node of an earlier release. */
+static void person_print(const Presenced__Admin__V1__User *user, const person_details *p)
+{
+    char time[CLI_OUTPUT_CELL];
+
+    person_line("user", user->user);
+    person_line("state", p ? p->login->state : user->is_disabled ? "disabled" : "active");
+    person_line("login", p ? p->login->text : "");
+    person_line("next step", p ? p->login->hint : "");
+    person_line("name", user->name);
+    person_line("role", user->role[0] ? user->role : "none");
+    if (p)
+        person_print_entry(p);
+    person_line("created", cli_output_time(time, user->created_us));
+    person_line("last seen",
+                user->last_seen_us ? cli_output_time(time, user->last_seen_us) : "never");
+    person_print_list("mechanisms", user->mechanisms, user->n_mechanisms, " ");
+    (void)printf("contacts    %u\nwaiting     %u messages\n", user->contacts,
+                 user->waiting_messages);
+    person_line("archive", user->archive);
+    person_print_list("teams", user->teams, user->n_teams, ", ");
+    (void)printf("sessions    %u\n", user->sessions);
+}
+
+static void person_print_history(const struct cli_command *command, const person_details *p)
+{
+    if (!p->history) {
+        person_line("logins", "need the role helpdesk");
+        return;
+    }
+    if (p->history->n_events == 0)
+        person_line("logins", "none since the nodes started; for a mistyped name: presencectl "
+                              "login list --failed");
+    else
+        (void)puts("\nRecent logins:");
+    if (p->history->n_events > 0 || p->history->n_silent_nodes > 0)
+        cli_login_print(command, p->history,
+                        command->format == CLI_WIDE ? SIZE_MAX : PERSON_LOGIN_ROWS);
+}
+
+/* Serves a node of an earlier release, and prints the error if the user cannot be read. */
+static int person_show_account(struct cli_command *command)
+{
+    Presenced__Admin__V1__GetUserRequest request = PRESENCED__ADMIN__V1__GET_USER_REQUEST__INIT;
+    int exit_code = CLI_EXIT_OK;
+
+    request.user = (char *)(uintptr_t)command->args[0];
+    CLEANUP(cli_command_release)
+    Presenced__Admin__V1__User *user =
+        cli_command_call(command, API "UserService/Get", &request.base,
+                         &presenced__admin__v1__user__descriptor, &exit_code);
+    if (user && !cli_command_print(command, user))
+        person_print(user, NULL);
+    return exit_code;
+}
+
+int cli_person_show(struct cli_command *command)
+{
+    Presenced__Admin__V1__GetPersonRequest request =
+        PRESENCED__ADMIN__V1__GET_PERSON_REQUEST__INIT;
+    CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
+    json_t *document = NULL;
+
+    if (cli_command_flag(command, "entry"))
+        return cli_object_show(command);
+    request.user = (char *)(uintptr_t)command->args[0];
+    cli_client_call(command->client, API "PersonService/Get", &request.base,
+                    &presenced__admin__v1__person_details__descriptor, &reply);
+    const person_details *p = (const person_details *)reply.answer;
+    if (reply.status != RPC_STATUS_OK || !p->account || !p->entry || !p->login)
+        return person_show_account(command);
+    if (command->format > CLI_WIDE) { /* the account's keys are at the top level */
+        json_t *details = rpc_json_of(&p->base);
+        document = rpc_json_of(&p->account->base);
+        (void)json_object_del(details, "account");
+        (void)json_object_update_missing(document, details);
+        json_decref(details);
+    } else {
+        person_print(p->account, p);
+    }
+    for (size_t i = 0; i < sizeof(person_parts) / sizeof(person_parts[0]); i++)
+        person_add_part(command, &person_parts[i], p, document);
+    if (document)
+        cli_output_json(document, command->format);
+    else
+        person_print_history(command, p);
+    return CLI_EXIT_OK;
+}

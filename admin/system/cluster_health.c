@@ -1,0 +1,289 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "admin/system/cluster_health.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster/ha/observed_state.h"
+#include "cluster/services/core/services_propose.h"
+
+static void word_set(char *room, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+static void word_set(char *room, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(room, CLUSTER_HEALTH_TEXT_SIZE, format, arguments);
+    va_end(arguments);
+}
+
+/* "12 s", "3 min", "2 h", "5 days". */
+static const char *duration_format(char room[32], uint64_t ms)
+{
+    static const struct {
+        uint64_t ms;
+        const char *name;
+    } units[] = {{86400000, "days"}, {3600000, "h"}, {60000, "min"}, {1000, "s"}};
+    size_t i = 0;
+    while (i < 3 && ms < 2 * units[i].ms)
+        i++;
+    (void)snprintf(room, 32, "%" PRIu64 " %s", ms / units[i].ms, units[i].name);
+    return room;
+}
+
+/* ---- One node --------------------------------------------------------------------------- */
+
+/* The node has sent no heartbeat for too long. */
+static void judge_silent(const struct cluster_node *node, struct cluster_health_node *ret)
+{
+    char room[32];
+    ret->state = CLUSTER_HEALTH_DOWN;
+    if (node->silent_ms == UINT64_MAX)
+        word_set(ret->why.text, "no heartbeat yet");
+    else
+        word_set(ret->why.text, "no heartbeat for %s",
+                 duration_format(room, node->silent_ms < 1000 ? 1000 : node->silent_ms));
+    if (node->why[0] && !node->is_up) {
+        const size_t size = strlen(ret->why.text);
+        (void)snprintf(ret->why.text + size, CLUSTER_HEALTH_TEXT_SIZE - size, ": %s",
+                       node->why);
+    }
+    word_set(ret->why.hint, "restart %s; if it is permanently lost: presencectl node remove %s",
+             node->name, node->name);
+}
+
+/* The node is marked down in the log but sends heartbeats: it is stalled, or has just
+ * returned. */
+static void judge_declared(const struct cluster_node *node, struct cluster_health_node *ret)
+{
+    const struct cluster_report *report = &node->report;
+    ret->state = CLUSTER_HEALTH_DOWN;
+    word_set(ret->why.text, "%s",
+             report->trouble[0] ? report->trouble : "still marked as down");
+    word_set(ret->why.hint, "%s", report->trouble[0] ? report->hint : "wait a moment");
+}
+
+/* up_ms: the uptime of this node, which bounds how long it can have waited for a heartbeat. */
+static void judge_node(const struct cluster_node *node, uint64_t up_ms,
+                       struct cluster_health_node *ret)
+{
+    const bool is_unheard = node->silent_ms == UINT64_MAX;
+    const struct cluster_report *report = &node->report;
+    const bool is_late = node->clock_ahead_ms < 0;
+    const int64_t apart_ms = is_late ? -node->clock_ahead_ms : node->clock_ahead_ms;
+
+    if (node->is_removed && !node->is_self) {
+        ret->state = CLUSTER_HEALTH_DEGRADED;
+        word_set(ret->why.text, "removed, but still in the Raft configuration");
+        word_set(ret->why.hint, "wait a moment");
+        return;
+    }
+    if (!node->is_self && ((is_unheard ? up_ms : node->silent_ms) > CLUSTER_HEALTH_SILENT_MS ||
+                           (node->is_down && !node->is_up))) {
+        judge_silent(node, ret);
+        return;
+    }
+    if (node->is_down) {
+        judge_declared(node, ret);
+        return;
+    }
+    ret->state = CLUSTER_HEALTH_DEGRADED;
+    if (!node->is_up && !node->is_self) {
+        word_set(ret->why.text, "no link%s%s", node->why[0] ? ": " : "", node->why);
+        word_set(ret->why.hint, "check whether %s is running", node->name);
+    } else if (is_unheard && !node->is_self) {
+        word_set(ret->why.text, "no heartbeat yet");
+        word_set(ret->why.hint, "wait a moment");
+    } else if (report->trouble[0]) {
+        word_set(ret->why.text, "%s", report->trouble);
+        word_set(ret->why.hint, "%s", report->hint);
+    } else if (!node->is_member) {
+        word_set(ret->why.text, "joining: not yet in the Raft configuration");
+        word_set(ret->why.hint, "wait a moment");
+    } else if (ret->trails_by > CLUSTER_HEALTH_BEHIND_MAX) {
+        word_set(ret->why.text, "%" PRIu64 " log entries behind", ret->trails_by);
+        word_set(ret->why.hint,
+                 "wait for it to catch up; if it never does, its disk is too slow");
+    } else if (apart_ms > CLUSTER_HEALTH_CLOCK_MS) {
+        word_set(ret->why.text, "its clock is %.1f s %s", (double)apart_ms / 1000,
+                 is_late ? "late" : "ahead");
+        word_set(ret->why.hint, "run a time service such as chrony on every node");
+    } else {
+        ret->state = CLUSTER_HEALTH_OK;
+    }
+}
+
+/* ---- The cluster ------------------------------------------------------------------------- */
+
+static bool judge_has_quorum(const struct cluster_health *h)
+{
+    return h->voters_up * 2 > h->voter_count || h->voter_count == 0;
+}
+
+static void judge_votes(const struct cluster_node *nodes, size_t count,
+                        struct cluster_health *h)
+{
+    for (size_t i = 0; i < count; i++) {
+        h->voter_count += nodes[i].is_voter;
+        h->voters_up += nodes[i].is_voter && observed_state_answers(&nodes[i]);
+    }
+}
+
+/* Without a leader, the worst problem is which voters are missing. */
+static void judge_no_leader(const struct cluster_node *nodes, size_t count,
+                            struct cluster_health *h)
+{
+    char names[CLUSTER_HEALTH_TEXT_SIZE / 2] = "";
+    size_t size = 0;
+    h->is_degraded = true;
+    h->is_quorum_lost = observed_state_lacks_quorum(nodes, count);
+    if (!h->is_quorum_lost) {
+        word_set(h->worst.text, "no leader: changes are refused");
+        word_set(h->worst.hint, "wait a moment; presencectl check shows what is missing");
+        return;
+    }
+    for (size_t i = 0; i < count && size < sizeof(names); i++)
+        if (nodes[i].is_voter && !observed_state_answers(&nodes[i]))
+            size += (size_t)snprintf(names + size, sizeof(names) - size, "%s%s",
+                                     size ? " " : "", nodes[i].name);
+    word_set(h->worst.text, "no quorum: %zu of %zu voters %s up, changes are refused",
+             h->voters_up, h->voter_count, h->voters_up == 1 ? "is" : "are");
+    word_set(h->worst.hint, "restart: %s; " SERVICES_PROPOSE_RECOVERY_HINT, names);
+    for (size_t i = 0; i < count; i++) /* node remove needs a quorum */
+        if (!observed_state_answers(&nodes[i]))
+            word_set(h->nodes[i].why.hint, "restart %s; " SERVICES_PROPOSE_RECOVERY_HINT,
+                     nodes[i].name);
+}
+
+static void judge_worst(const struct cluster_node *nodes, size_t count,
+                        struct cluster_health *h)
+{
+    size_t worst = 0;
+    for (size_t i = 1; i < count; i++)
+        if (h->nodes[i].state > h->nodes[worst].state)
+            worst = i;
+    if (count == 0 || h->nodes[worst].state == CLUSTER_HEALTH_OK)
+        return;
+    const struct cluster_health_node *node = &h->nodes[worst];
+    h->is_degraded = true;
+    if (count == 1)
+        h->worst = node->why;
+    else
+        word_set(h->worst.text, "%s%s: %.300s", nodes[worst].name,
+                 node->state == CLUSTER_HEALTH_DOWN ? " is down" : "", node->why.text);
+    word_set(h->worst.hint, "%s", node->why.hint);
+}
+
+/* A replaced node joins under a new ID, so it is no longer in its group. */
+static bool judge_groups(const struct cluster_node *nodes, size_t count,
+                         struct cluster_health_word *ret)
+{
+    const struct cluster_node *single = NULL, *outside = NULL;
+    for (size_t i = 0; i < count; i++) {
+        size_t group_size = 0;
+        if (nodes[i].is_removed || nodes[i].is_witness)
+            continue;
+        for (size_t k = 0; k < count; k++)
+            group_size += !nodes[k].is_removed && strcmp(nodes[k].group, nodes[i].group) == 0;
+        if (!nodes[i].group[0])
+            outside = &nodes[i];
+        else if (group_size == 1)
+            single = &nodes[i];
+    }
+    if (!single || !outside)
+        return false;
+    word_set(ret->text, "%s is in no redundancy group, and %s has no backup in group %s",
+             outside->name, single->name, single->group);
+    word_set(ret->hint, "presencectl group set %s %s %s", single->group, outside->name,
+             single->name);
+    return true;
+}
+
+static void judge_build(const struct cluster_node *nodes, size_t count,
+                        struct cluster_health *h)
+{
+    size_t left = 0;
+    for (size_t i = 0; i < count; i++)
+        left += !nodes[i].is_removed;
+    if (left == 2) {
+        struct cluster_health_word *note = &h->notes[h->note_count++];
+        word_set(note->text, CLUSTER_HEALTH_PAIR_TEXT);
+        word_set(note->hint, "%sadd a third node, or a witness%s",
+                 judge_has_quorum(h) ? "" : "when both are up, ",
+                 judge_has_quorum(h) ? ": presencectl node token" : "");
+    }
+    if (judge_has_quorum(h) && judge_groups(nodes, count, &h->ungrouped))
+        h->notes[h->note_count++] = h->ungrouped;
+    for (size_t i = 0; i < count && h->note_count < CLUSTER_HEALTH_NOTES_MAX; i++)
+        if (nodes[i].is_witness) {
+            struct cluster_health_word *note = &h->notes[h->note_count++];
+            word_set(note->text, "%s is a witness: it votes but serves no clients",
+                     nodes[i].name);
+            return;
+        }
+}
+
+static void judge_restart(const struct cluster_node *nodes, size_t count,
+                          struct cluster_health *h)
+{
+    word_set(h->restart_blocker, "%s", h->worst.text);
+    for (size_t i = 0; i < count && !h->restart_blocker[0]; i++) {
+        if (failover_is_taken_out(nodes[i].state))
+            word_set(h->restart_blocker, "%s is drained", nodes[i].name);
+        else if (nodes[i].state != FAILOVER_NORMAL && nodes[i].state != FAILOVER_UNKNOWN &&
+                 nodes[i].state != FAILOVER_BACKUP && nodes[i].state != FAILOVER_TAKING_OVER)
+            word_set(h->restart_blocker, "%s is in the state %s", nodes[i].name,
+                     failover_state_text(nodes[i].state));
+    }
+}
+
+void cluster_health_judge(const struct cluster_node *nodes, size_t count, bool has_leader,
+                          struct cluster_health *ret_health)
+{
+    uint64_t commit = 0, up_ms = 0;
+    memset(ret_health, 0, sizeof(*ret_health));
+    for (size_t i = 0; i < count; i++) {
+        if (nodes[i].report.commit_index > commit)
+            commit = nodes[i].report.commit_index;
+        if (nodes[i].is_self)
+            up_ms = nodes[i].report.up_seconds * 1000;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const uint64_t applied = nodes[i].report.applied_index;
+        /* Reports are up to a second old, and much is committed in a second. So use the node's
+         * own lag figure, unless the node is silent. */
+        ret_health->nodes[i].trails_by = nodes[i].report.behind;
+        if (nodes[i].silent_ms > CLUSTER_HEALTH_SILENT_MS && nodes[i].silent_ms != UINT64_MAX &&
+            commit > applied)
+            ret_health->nodes[i].trails_by = commit - applied;
+        judge_node(&nodes[i], up_ms, &ret_health->nodes[i]);
+    }
+    judge_votes(nodes, count, ret_health);
+    if (has_leader || count < 2)
+        judge_worst(nodes, count, ret_health);
+    else
+        judge_no_leader(nodes, count, ret_health);
+    judge_build(nodes, count, ret_health);
+    judge_restart(nodes, count, ret_health);
+}
+
+bool cluster_health_can_spare(const struct cluster_node *nodes, size_t count, const char *name)
+{
+    size_t voter_count = 0, voters_up = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (!nodes[i].is_voter || strcmp(nodes[i].name, name) == 0)
+            continue;
+        voter_count++;
+        voters_up += observed_state_answers(&nodes[i]);
+    }
+    return voters_up * 2 > voter_count;
+}
+
+const char *cluster_health_vote(const struct cluster_node *node)
+{
+    if (node->is_removed)
+        return "leaving";
+    return node->is_voter ? "voter" : node->is_member ? "standby" : "joining";
+}

@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/ha/node_view.h"
+
+#include <stdio.h>
+
+#include "base/net/dial.h"
+#include "base/util/cleanup.h"
+#include "base/util/mem.h"
+#include "replication/read/read.h"
+#include "replication/read/read_group.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+static void node_view_forget_rows(struct node_view *v)
+{
+    for (size_t i = 0; i < v->row_count; i++)
+        store__node_row__free_unpacked(v->rows[i], NULL);
+    v->row_count = 0;
+    for (size_t i = 0; i < v->group_count; i++)
+        store__group_row__free_unpacked(v->groups[i], NULL);
+    v->group_count = 0;
+}
+
+void node_view_done(struct node_view *v)
+{
+    node_view_forget_rows(v);
+}
+
+static const struct replica_member *node_view_member(const struct replica_group *group,
+                                                     uint64_t id)
+{
+    for (size_t i = 0; i < group->member_count; i++)
+        if (group->members[i].id == id)
+            return &group->members[i];
+    return NULL;
+}
+
+struct node_view_reading {
+    struct node_view *view;
+    const struct replica_group *group;
+};
+
+static bool node_view_take_row(const Store__NodeRow *row, void *arg)
+{
+    const struct node_view_reading *r = arg;
+    struct node_view *v = r->view;
+    if (row->is_removed && row->node_id != v->self && !node_view_member(r->group, row->node_id))
+        return true;
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    const size_t size = store__node_row__get_packed_size(row);
+    store__node_row__pack(row, (uint8_t *)strbuf_reserve(&bytes, size));
+    v->rows[v->row_count++] = store__node_row__unpack(NULL, size, (const uint8_t *)bytes.data);
+    return v->row_count < CLUSTER_NODES_MAX;
+}
+
+static bool node_view_take_group(const Store__GroupRow *row, void *arg)
+{
+    struct node_view *v = arg;
+    CLEANUP(strbuf_done) struct strbuf bytes = {0};
+    const size_t size = store__group_row__get_packed_size(row);
+    store__group_row__pack(row, (uint8_t *)strbuf_reserve(&bytes, size));
+    v->groups[v->group_count++] =
+        store__group_row__unpack(NULL, size, (const uint8_t *)bytes.data);
+    return v->group_count < CLUSTER_NODES_MAX;
+}
+
+void node_view_read(struct node_view *v, const struct statedb_view *view,
+                    const struct replica_group *group)
+{
+    struct node_view_reading reading = {.view = v, .group = group};
+    node_view_forget_rows(v);
+    (void)read_node_table(view, node_view_take_row, &reading);
+    (void)read_group_table(view, node_view_take_group, v);
+}
+
+const Store__NodeRow *node_view_find(const struct node_view *v, uint64_t id)
+{
+    for (size_t i = 0; i < v->row_count; i++)
+        if (v->rows[i]->node_id == id)
+            return v->rows[i];
+    return NULL;
+}
+
+bool node_view_has_left(const struct node_view *v, const struct statedb_view *view, uint64_t id)
+{
+    Store__NodeRow *row = NULL;
+    if (node_view_find(v, id) || read_node(view, id, &row) != 1)
+        return false;
+    const bool is_removed = row->is_removed;
+    store__node_row__free_unpacked(row, NULL);
+    return is_removed;
+}
+
+bool node_view_is_lost(const struct statedb_view *view, uint64_t id)
+{
+    Store__NodeRow *row = NULL;
+    const bool is_lost = read_node(view, id, &row) == 1 && row->is_lost;
+    store__node_row__free_unpacked(row, NULL);
+    return is_lost;
+}
+
+const Store__GroupRow *node_view_group(const struct node_view *v, uint64_t node_id)
+{
+    for (size_t i = 0; i < v->group_count; i++)
+        for (size_t k = 0; k < v->groups[i]->n_node_ids; k++)
+            if (v->groups[i]->node_ids[k] == node_id)
+                return v->groups[i];
+    return NULL;
+}
+
+/* Falls back to the group name that nodes put in their own row before group rows existed. */
+static const char *node_view_group_name(const struct node_view *v, const Store__NodeRow *row)
+{
+    const Store__GroupRow *group = node_view_group(v, row->node_id);
+    return group ? group->name : row->group;
+}
+
+const struct node_view_sighting *node_view_sighting(const struct node_view *v, uint64_t id)
+{
+    for (size_t i = 0; i < v->sighting_count; i++)
+        if (v->sightings[i].id == id)
+            return &v->sightings[i];
+    return NULL;
+}
+
+static struct node_view_sighting *node_view_see(struct node_view *v, uint64_t id)
+{
+    const struct node_view_sighting *seen = node_view_sighting(v, id);
+    size_t at = v->sighting_count;
+    if (seen)
+        return &v->sightings[seen - v->sightings];
+    if (at < CLUSTER_NODES_MAX)
+        v->sighting_count++;
+    else /* reuse the entry of a node that has left the cluster */
+        for (at = 0; at < CLUSTER_NODES_MAX - 1 && node_view_find(v, v->sightings[at].id);)
+            at++;
+    v->sightings[at] = (struct node_view_sighting){.id = id};
+    return &v->sightings[at];
+}
+
+bool node_view_link(struct node_view *v, uint64_t id, bool is_up, const char *why)
+{
+    struct node_view_sighting *seen = node_view_see(v, id);
+    const bool is_news =
+        seen->is_up != is_up || strncmp(seen->why, why, sizeof(seen->why) - 1) != 0;
+    seen->is_up = is_up;
+    (void)snprintf(seen->why, sizeof(seen->why), "%s", is_up ? "" : why);
+    return is_news;
+}
+
+void node_view_report(struct node_view *v, uint64_t id, const struct cluster_report *report,
+                      int64_t clock_ahead_ms, uint64_t now_ms)
+{
+    struct node_view_sighting *seen = node_view_see(v, id);
+    seen->report = *report;
+    seen->clock_ahead_ms = clock_ahead_ms;
+    seen->heard_ms = now_ms;
+}
+
+uint64_t node_view_known_index(const struct node_view *v)
+{
+    uint64_t known = UINT64_MAX;
+    for (size_t i = 0; i < v->row_count; i++) {
+        const struct node_view_sighting *seen = node_view_sighting(v, v->rows[i]->node_id);
+        const uint64_t applied = seen ? seen->report.applied_index : 0;
+        if (v->rows[i]->node_id != v->self && !v->rows[i]->is_removed && applied < known)
+            known = applied;
+    }
+    return known;
+}
+
+uint64_t node_view_commit_index(const struct node_view *v, uint64_t id)
+{
+    const struct node_view_sighting *seen = node_view_sighting(v, id);
+    return seen ? seen->report.commit_index : 0;
+}
+
+size_t node_view_peers(const struct node_view *v,
+                       struct links_peer ret_peers[CLUSTER_NODES_MAX])
+{
+    size_t count = 0;
+    for (size_t i = 0; i < v->row_count; i++) {
+        const Store__NodeRow *row = v->rows[i];
+        if (row->node_id == v->self)
+            continue;
+        ret_peers[count++] = (struct links_peer){
+            .id = row->node_id,
+            .addresses = (const char *const *)row->addresses,
+            .address_count =
+                row->n_addresses < DIAL_ADDRESSES_MAX ? row->n_addresses : DIAL_ADDRESSES_MAX,
+            .port = (uint16_t)row->port};
+    }
+    return count;
+}
+
+size_t node_view_live(const struct node_view *v,
+                      struct live_mesh_node ret_nodes[CLUSTER_NODES_MAX])
+{
+    size_t count = 0;
+    for (size_t i = 0; i < v->row_count; i++) {
+        const Store__NodeRow *row = v->rows[i];
+        const struct node_view_sighting *seen = node_view_sighting(v, row->node_id);
+        if (!row->is_removed)
+            ret_nodes[count++] = (struct live_mesh_node){
+                .id = row->node_id,
+                .is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS,
+                .is_up = seen && seen->is_up};
+    }
+    return count;
+}
+
+size_t node_view_reached(const struct node_view *v, uint64_t ret_ids[CLUSTER_NODES_MAX])
+{
+    size_t count = 0;
+    for (size_t i = 0; i < v->sighting_count; i++)
+        if (v->sightings[i].is_up)
+            ret_ids[count++] = v->sightings[i].id;
+    return count;
+}
+
+size_t node_view_voters(const struct node_view *v,
+                        struct voters_node ret_nodes[CLUSTER_NODES_MAX])
+{
+    for (size_t i = 0; i < v->row_count; i++) {
+        const Store__NodeRow *row = v->rows[i];
+        const struct node_view_sighting *seen = node_view_sighting(v, row->node_id);
+        ret_nodes[i] =
+            (struct voters_node){.id = row->node_id,
+                                 .group = node_view_group_name(v, row),
+                                 .is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS,
+                                 .is_removed = row->is_removed,
+                                 .is_alive = row->node_id == v->self || (seen && seen->is_up)};
+    }
+    return v->row_count;
+}
+
+size_t node_view_checks(const struct node_view *v, const struct replica_group *group,
+                        struct divergence_report ret_reports[CLUSTER_NODES_MAX])
+{
+    for (size_t i = 0; i < v->sighting_count; i++) {
+        const struct node_view_sighting *seen = &v->sightings[i];
+        const struct replica_member *member = node_view_member(group, seen->id);
+        ret_reports[i] = (struct divergence_report){
+            .node = seen->id,
+            .index = seen->report.check_index,
+            .hash = seen->report.check_hash,
+            .is_standby = !member || member->role != MEMBERSHIP_VOTER};
+    }
+    return v->sighting_count;
+}
+
+static void node_view_release(struct shared_ref_value *value)
+{
+    free(value);
+}
+
+static void node_view_describe(const struct node_view *v, const Store__NodeRow *row,
+                               const struct replica_group *group, uint64_t now_ms,
+                               struct cluster_node *ret)
+{
+    const struct node_view_sighting *seen = node_view_sighting(v, row->node_id);
+    const struct replica_member *member = node_view_member(group, row->node_id);
+    *ret = (struct cluster_node){.id = row->node_id,
+                                 .is_witness = row->role == STORE__NODE_ROLE__NODE_WITNESS,
+                                 .is_self = row->node_id == v->self,
+                                 .is_removed = row->is_removed,
+                                 .is_down = row->is_down,
+                                 .state = (enum failover_state)row->condition,
+                                 .state_reason = (enum failover_reason)row->reason,
+                                 .state_us = row->condition_us,
+                                 .is_member = member != NULL,
+                                 .is_voter = member && member->role == MEMBERSHIP_VOTER,
+                                 .is_up = row->node_id == v->self || (seen && seen->is_up),
+                                 .silent_ms = UINT64_MAX};
+    (void)snprintf(ret->name, sizeof(ret->name), "%.63s", row->name);
+    (void)snprintf(ret->group, sizeof(ret->group), "%s", node_view_group_name(v, row));
+    (void)snprintf(ret->address, sizeof(ret->address), "%.45s",
+                   row->n_addresses ? row->addresses[0] : "");
+    (void)snprintf(ret->host, sizeof(ret->host), "%.45s", row->client_address);
+    if (!seen)
+        return;
+    memcpy(ret->why, seen->why, sizeof(ret->why));
+    ret->report = seen->report;
+    ret->clock_ahead_ms = seen->clock_ahead_ms;
+    if (seen->heard_ms)
+        ret->silent_ms = now_ms - seen->heard_ms;
+}
+
+struct cluster_nodes *node_view_picture(const struct node_view *v,
+                                        const struct replica_group *group, uint64_t now_ms)
+{
+    struct cluster_nodes *nodes = mem_zeroed(1, sizeof(*nodes));
+    shared_ref_value_init(&nodes->value, node_view_release);
+    for (size_t i = 0; i < v->sighting_count; i++) {
+        const struct cluster_report *report = &v->sightings[i].report;
+        if (report->commit_index > nodes->commit_index)
+            nodes->commit_index = report->commit_index;
+        if (v->sightings[i].id == v->self)
+            nodes->own = *report;
+    }
+    for (size_t i = 0; i < v->row_count; i++)
+        if (!v->rows[i]->is_removed || node_view_member(group, v->rows[i]->node_id))
+            node_view_describe(v, v->rows[i], group, now_ms, &nodes->nodes[nodes->count++]);
+    return nodes;
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* This node's view of all nodes: the node table, link states and each node's last report. From
+ * these it builds the status for other threads (struct cluster_nodes), the list of nodes to
+ * connect to and the input of voters.h.
+ *
+ * Plain data of the cluster thread; zeroed is ready. */
+#pragma once
+
+#include "cluster/ha/cluster_status.h"
+#include "cluster/ha/divergence.h"
+#include "cluster/ha/voters.h"
+#include "cluster/link/links.h"
+#include "cluster/live/live_mesh.h"
+#include "presenced/store/v1/store.pb-c.h"
+
+struct statedb_view;
+
+/* Observations of a node, in addition to its row. */
+struct node_view_sighting {
+    uint64_t id;
+    bool is_up; /* our link to it */
+    char why[CLUSTER_TEXT_SIZE];
+    uint64_t heard_ms; /* last report; 0: none */
+    int64_t clock_ahead_ms;
+    struct cluster_report report;
+};
+
+struct node_view {
+    uint64_t self;
+    Store__NodeRow *rows[CLUSTER_NODES_MAX];
+    size_t row_count;
+    Store__GroupRow *groups[CLUSTER_NODES_MAX];
+    size_t group_count;
+    struct node_view_sighting sightings[CLUSTER_NODES_MAX];
+    size_t sighting_count;
+};
+
+void node_view_done(struct node_view *v);
+
+/* Reloads the node table: current nodes, this node, and removed nodes that are still in the
+ * Raft group. Other removed nodes are skipped, since their number is unbounded. */
+void node_view_read(struct node_view *v, const struct statedb_view *view,
+                    const struct replica_group *group);
+const Store__NodeRow *node_view_find(const struct node_view *v, uint64_t id); /* NULL: none */
+const Store__GroupRow *node_view_group(const struct node_view *v,
+                                       uint64_t node_id); /* the same */
+/* Whether the node was removed and its vote is no longer needed. */
+bool node_view_has_left(const struct node_view *v, const struct statedb_view *view,
+                        uint64_t id);
+
+/* Records a link's state; true if it changed. */
+bool node_view_link(struct node_view *v, uint64_t id, bool is_up, const char *why);
+
+/* Records a node's report. */
+void node_view_report(struct node_view *v, uint64_t id, const struct cluster_report *report,
+                      int64_t clock_ahead_ms, uint64_t now_ms);
+
+/* The last log entry that all other nodes report as applied; 0 while one is not reporting,
+ * UINT64_MAX if there are no others. */
+uint64_t node_view_known_index(const struct node_view *v);
+
+/* The observations of a node, or NULL. */
+const struct node_view_sighting *node_view_sighting(const struct node_view *v, uint64_t id);
+
+/* The commit index that a node last reported; 0: none. */
+uint64_t node_view_commit_index(const struct node_view *v, uint64_t id);
+
+/* Whether the node was declared lost (ClusterRecover). */
+bool node_view_is_lost(const struct statedb_view *view, uint64_t id);
+
+/* The nodes to connect to, including removed ones still in the Raft group, whose votes may be
+ * needed. Returns the count; borrowed from the view. */
+size_t node_view_peers(const struct node_view *v,
+                       struct links_peer ret_peers[CLUSTER_NODES_MAX]);
+
+/* The nodes that take part in live messages, including this one. */
+size_t node_view_live(const struct node_view *v,
+                      struct live_mesh_node ret_nodes[CLUSTER_NODES_MAX]);
+/* Ids of the nodes that we have a link to. */
+size_t node_view_reached(const struct node_view *v, uint64_t ret_ids[CLUSTER_NODES_MAX]);
+
+size_t node_view_voters(const struct node_view *v,
+                        struct voters_node ret_nodes[CLUSTER_NODES_MAX]);
+
+/* The state hashes that the nodes report. */
+size_t node_view_checks(const struct node_view *v, const struct replica_group *group,
+                        struct divergence_report ret_reports[CLUSTER_NODES_MAX]);
+
+/* Builds a new status, with one reference. */
+struct cluster_nodes *node_view_picture(const struct node_view *v,
+                                        const struct replica_group *group, uint64_t now_ms);

@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/ha/voter_plan.h"
+
+#include <assert.h>
+#include <string.h>
+
+/* A set of nodes is a uint32_t: bit i stands for nodes[i]. */
+_Static_assert(VOTER_PLAN_NODES_MAX <= 32, "a bit for each node");
+
+enum { VOTER_PLAN_VOTERS_MAX = 5, VOTER_PLAN_SPREAD_FROM = 5 /* nodes */ };
+
+static const struct voter_plan_step voter_plan_nothing = {VOTER_PLAN_NOTHING, 0};
+
+/* ---- Node properties --------------------------------------------------------------------- */
+
+static const struct voter_plan_node *voter_plan_find(const struct voter_plan *p, uint64_t id)
+{
+    for (size_t i = 0; i < p->node_count; i++)
+        if (p->nodes[i].id == id)
+            return &p->nodes[i];
+    return NULL;
+}
+
+static bool voter_plan_is_voter(const struct voter_plan *p, uint64_t id)
+{
+    const struct membership_member *m = membership_find(p->members, id);
+    return m && m->role == MEMBERSHIP_VOTER;
+}
+
+static bool voter_plan_is_alive(const struct voter_plan *p, uint64_t id)
+{
+    const struct voter_plan_node *node = voter_plan_find(p, id);
+    return id == p->leader || (node && node->is_alive);
+}
+
+/* Whether the node is a live full node, which has the state and can become leader. */
+static bool voter_plan_is_copy(const struct voter_plan *p, uint64_t id)
+{
+    const struct voter_plan_node *node = voter_plan_find(p, id);
+    return node && !node->is_witness && voter_plan_is_alive(p, id);
+}
+
+static bool voter_plan_is_gone(const struct voter_plan *p, const struct voter_plan_node *node)
+{
+    return !voter_plan_is_alive(p, node->id) && node->since_ms != 0 &&
+           p->now_ms - node->since_ms >= p->grace_ms;
+}
+
+/* Whether the node is reliable enough to vote. The grace and settle times keep a flapping node
+ * from causing membership changes. */
+static bool voter_plan_is_sound(const struct voter_plan *p, const struct voter_plan_node *node)
+{
+    if (voter_plan_is_voter(p, node->id))
+        return !voter_plan_is_gone(p, node);
+    return node->is_alive &&
+           (node->since_ms == 0 || p->now_ms - node->since_ms >= p->settle_ms);
+}
+
+/* ---- Choosing the voters ----------------------------------------------------------------- */
+
+static bool voter_plan_is_candidate(const struct voter_plan *p,
+                                    const struct voter_plan_node *node)
+{
+    return !node->is_removed &&
+           (voter_plan_is_voter(p, node->id) || voter_plan_is_sound(p, node));
+}
+
+static size_t voter_plan_size(uint32_t set)
+{
+    return (size_t)__builtin_popcount(set);
+}
+
+/* How many nodes of the set are in this node's redundancy group; 0 if it has none. */
+static size_t voter_plan_count_group(const struct voter_plan *p, uint32_t set,
+                                     const struct voter_plan_node *node)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < p->node_count && node->group[0]; i++)
+        count += (set >> i & 1) && strcmp(p->nodes[i].group, node->group) == 0;
+    return count;
+}
+
+static size_t voter_plan_count_sound(const struct voter_plan *p, uint32_t set)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < p->node_count; i++)
+        count += (set >> i & 1) && voter_plan_is_sound(p, &p->nodes[i]);
+    return count;
+}
+
+/* Higher is better. In order of importance: reliable, a full node, already a voter, the
+ * leader. */
+static unsigned voter_plan_rank(const struct voter_plan *p, const struct voter_plan_node *node)
+{
+    return (unsigned)voter_plan_is_sound(p, node) << 3 | (unsigned)!node->is_witness << 2 |
+           (unsigned)voter_plan_is_voter(p, node->id) << 1 | (node->id == p->leader);
+}
+
+static bool voter_plan_is_better(const struct voter_plan *p, uint32_t chosen,
+                                 const struct voter_plan_node *a,
+                                 const struct voter_plan_node *b)
+{
+    const unsigned rank_a = voter_plan_rank(p, a), rank_b = voter_plan_rank(p, b);
+    if (rank_a != rank_b)
+        return rank_a > rank_b;
+    const size_t group_a = voter_plan_count_group(p, chosen, a);
+    const size_t group_b = voter_plan_count_group(p, chosen, b);
+    return group_a != group_b ? group_a < group_b : a->id < b->id;
+}
+
+/* The best `count` candidates, at most group_max per group; fewer if there are not enough. */
+static uint32_t voter_plan_choose(const struct voter_plan *p, size_t count, size_t group_max)
+{
+    uint32_t chosen = 0;
+
+    while (voter_plan_size(chosen) < count) {
+        const struct voter_plan_node *best = NULL;
+        for (size_t i = 0; i < p->node_count; i++) {
+            const struct voter_plan_node *node = &p->nodes[i];
+            if (!(chosen >> i & 1) && voter_plan_is_candidate(p, node) &&
+                voter_plan_count_group(p, chosen, node) < group_max &&
+                (!best || voter_plan_is_better(p, chosen, node, best)))
+                best = node;
+        }
+        if (!best)
+            break;
+        chosen |= (uint32_t)1 << (best - p->nodes);
+    }
+    return chosen;
+}
+
+/* Chooses voters so that no redundancy group has a majority, using fewer voters if necessary.
+ * Returns the empty set if that would put an unreliable voter in place of a reliable one. */
+static uint32_t voter_plan_spread(const struct voter_plan *p, uint32_t unspread)
+{
+    const size_t sound = voter_plan_count_sound(p, unspread);
+
+    for (size_t count = voter_plan_size(unspread); count >= 3; count -= 2) {
+        const uint32_t chosen = voter_plan_choose(p, count, (count - 1) / 2);
+        if (voter_plan_size(chosen) == count &&
+            voter_plan_count_sound(p, chosen) >= (sound < count ? sound : count))
+            return chosen;
+    }
+    return 0;
+}
+
+static uint32_t voter_plan_goal(const struct voter_plan *p)
+{
+    size_t nodes = 0, count = 0;
+
+    for (size_t i = 0; i < p->node_count; i++) {
+        nodes += !p->nodes[i].is_removed;
+        count += voter_plan_is_candidate(p, &p->nodes[i]);
+    }
+    if (count > VOTER_PLAN_VOTERS_MAX)
+        count = VOTER_PLAN_VOTERS_MAX;
+    if (count > 2 && count % 2 == 0)
+        count--;
+    const uint32_t best = voter_plan_choose(p, count, SIZE_MAX);
+    const uint32_t spread = nodes >= VOTER_PLAN_SPREAD_FROM ? voter_plan_spread(p, best) : best;
+    return spread ? spread : best;
+}
+
+static bool voter_plan_is_goal(const struct voter_plan *p, uint32_t goal, uint64_t id)
+{
+    const struct voter_plan_node *node = voter_plan_find(p, id);
+    return node && (goal >> (node - p->nodes) & 1);
+}
+
+/* ---- Steps ------------------------------------------------------------------------------ */
+
+/* Whether the live voters are a majority after removing the voter `without` (0: none). */
+static bool voter_plan_has_quorum(const struct voter_plan *p, uint64_t without)
+{
+    size_t voters = 0, living = 0;
+
+    for (size_t i = 0; i < p->members->count; i++) {
+        const struct membership_member *m = &p->members->members[i];
+        if (m->role != MEMBERSHIP_VOTER || m->id == without)
+            continue;
+        voters++;
+        living += voter_plan_is_alive(p, m->id);
+    }
+    return living > voters / 2;
+}
+
+/* Whether a voter other than `without` is a live full node. */
+static bool voter_plan_has_copy(const struct voter_plan *p, uint64_t without)
+{
+    for (size_t i = 0; i < p->members->count; i++) {
+        const struct membership_member *m = &p->members->members[i];
+        if (m->role == MEMBERSHIP_VOTER && m->id != without && voter_plan_is_copy(p, m->id))
+            return true;
+    }
+    return false;
+}
+
+static bool voter_plan_can_leave(const struct voter_plan *p, uint64_t id)
+{
+    return id != p->leader && voter_plan_has_quorum(p, id) &&
+           (!voter_plan_is_copy(p, id) || voter_plan_has_copy(p, id));
+}
+
+/* The successor for a leader that is a witness or was removed: a live full voter, preferably
+ * one that has caught up. */
+static const struct voter_plan_node *voter_plan_successor(const struct voter_plan *p,
+                                                          uint32_t goal)
+{
+    const struct voter_plan_node *successor = NULL;
+    unsigned successor_rank = 0;
+
+    for (size_t i = 0; i < p->node_count; i++) {
+        const struct voter_plan_node *node = &p->nodes[i];
+        const unsigned rank = 1 + (unsigned)node->is_caught_up * 2 + (goal >> i & 1);
+        if (node->id != p->leader && !node->is_removed && voter_plan_is_voter(p, node->id) &&
+            voter_plan_is_copy(p, node->id) && rank > successor_rank) {
+            successor = node;
+            successor_rank = rank;
+        }
+    }
+    return successor;
+}
+
+/* Removes non-voters that are no longer in the node table, and adds new nodes as standbys. */
+static struct voter_plan_step voter_plan_tidy(const struct voter_plan *p)
+{
+    for (size_t i = 0; i < p->members->count; i++) {
+        const struct membership_member *m = &p->members->members[i];
+        const struct voter_plan_node *node = voter_plan_find(p, m->id);
+        if (m->role != MEMBERSHIP_VOTER && (!node || node->is_removed))
+            return (struct voter_plan_step){VOTER_PLAN_REMOVE, m->id};
+    }
+    for (size_t i = 0; i < p->node_count; i++) {
+        const struct membership_member *m = membership_find(p->members, p->nodes[i].id);
+        if (!p->nodes[i].is_removed && (!m || m->role == MEMBERSHIP_SPARE))
+            return (struct voter_plan_step){VOTER_PLAN_ADD, p->nodes[i].id};
+    }
+    return voter_plan_nothing;
+}
+
+/* The next node to promote, preferably one that has caught up; NULL if there is none. */
+static const struct voter_plan_node *voter_plan_choose_promotee(const struct voter_plan *p,
+                                                                uint32_t goal)
+{
+    const struct voter_plan_node *promotee = NULL;
+
+    for (size_t i = 0; i < p->node_count; i++) {
+        const struct voter_plan_node *node = &p->nodes[i];
+        if ((goal >> i & 1) && !voter_plan_is_voter(p, node->id) &&
+            (!promotee || (node->is_caught_up && !promotee->is_caught_up)))
+            promotee = node;
+    }
+    return promotee;
+}
+
+/* Demotes or removes a voter that is not in the goal set, dead ones first. If the quorum
+ * depends on all of those, it demotes a dead voter of the goal set instead. */
+static struct voter_plan_step voter_plan_drop(const struct voter_plan *p, uint32_t goal)
+{
+    uint64_t leaving = 0, dead = 0;
+    bool is_blocked = false;
+
+    for (size_t i = 0; i < p->members->count; i++) {
+        const struct membership_member *m = &p->members->members[i];
+        const struct voter_plan_node *node = voter_plan_find(p, m->id);
+        if (m->role != MEMBERSHIP_VOTER)
+            continue;
+        if (voter_plan_is_goal(p, goal, m->id))
+            dead = voter_plan_is_gone(p, node) ? m->id : dead;
+        else if (!voter_plan_can_leave(p, m->id))
+            is_blocked = is_blocked || m->id != p->leader;
+        else if (leaving == 0 || !voter_plan_is_alive(p, m->id))
+            leaving = m->id;
+    }
+    if (leaving == 0)
+        leaving = is_blocked ? dead : 0;
+    if (leaving == 0)
+        return voter_plan_nothing;
+    const struct voter_plan_node *node = voter_plan_find(p, leaving);
+    const bool is_ours = node && !node->is_removed;
+    return (struct voter_plan_step){is_ours ? VOTER_PLAN_DEMOTE : VOTER_PLAN_REMOVE, leaving};
+}
+
+struct voter_plan_step voter_plan_next(const struct voter_plan *p)
+{
+    assert(p->node_count <= VOTER_PLAN_NODES_MAX);
+    if (p->is_changing || !voter_plan_has_quorum(p, 0))
+        return voter_plan_nothing;
+    const uint32_t goal = voter_plan_goal(p);
+
+    const struct voter_plan_node *leader = voter_plan_find(p, p->leader);
+    if (!leader || leader->is_witness || leader->is_removed) {
+        const struct voter_plan_node *successor = voter_plan_successor(p, goal);
+        if (successor && successor->is_caught_up)
+            return (struct voter_plan_step){VOTER_PLAN_TRANSFER, successor->id};
+        if (successor) /* about to catch up: another step would only delay the transfer */
+            return voter_plan_nothing;
+    }
+    struct voter_plan_step step = voter_plan_tidy(p);
+    if (step.action != VOTER_PLAN_NOTHING)
+        return step;
+
+    const struct voter_plan_node *promotee = voter_plan_choose_promotee(p, goal);
+    if (promotee && !promotee->is_caught_up)
+        return (struct voter_plan_step){VOTER_PLAN_CATCH_UP, promotee->id};
+    /* To move a vote, demote first and then promote. The voter count is even in between, but
+     * only briefly, because the new voter has already caught up. */
+    if (!promotee || membership_voter_count(p->members) >= voter_plan_size(goal)) {
+        step = voter_plan_drop(p, goal);
+        if (step.action != VOTER_PLAN_NOTHING)
+            return step;
+    }
+    return promotee ? (struct voter_plan_step){VOTER_PLAN_PROMOTE, promotee->id}
+                    : voter_plan_nothing;
+}

@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The link handshake: checks that two nodes belong to one cluster and selects the protocol
+ * version. Pure. */
+#pragma once
+
+#include <presenced/link/v1/link.pb-c.h>
+#include <stdint.h>
+
+#include "base/util/strbuf.h"
+#include "cluster/pki/node_subject.h"
+
+/* Supported protocol versions. A change that older nodes can ignore raises the second; an
+ * incompatible one eventually raises both. Tests build nodes with other values. */
+#ifndef LINK_HELLO_OLDEST
+#define LINK_HELLO_OLDEST 1
+#define LINK_HELLO_NEWEST 1
+#endif
+enum { LINK_HELLO_VERSION_MIN = LINK_HELLO_OLDEST, LINK_HELLO_VERSION_MAX = LINK_HELLO_NEWEST };
+
+/* This node's identity. */
+struct link_hello_self {
+    struct node_subject name;
+    uint64_t epoch;               /* of this incarnation; 0: none yet */
+    const char *product;          /* "presenced 1.2.3" */
+    const char *kind;             /* "central" or "telephony"; NULL: not stated */
+    const char *const *addresses; /* where others reach us */
+    size_t address_count;
+    uint16_t port;
+};
+
+/* Whether nodes of these kinds may be in one cluster. A kind that is NULL or empty fits any. */
+bool link_hello_kinds_match(const char *ours, const char *theirs);
+
+/* Fills in our Hello; borrows self. */
+void link_hello_fill(const struct link_hello_self *self, Link__Hello *ret_hello);
+
+/* Checks another node's Hello; name comes from its certificate. Returns the protocol version;
+ * or ERR_FOREIGN, ERR_DENIED or ERR_PROTOCOL, and an error message in why. */
+int link_hello_check(const struct link_hello_self *self, const struct node_subject *name,
+                     const Link__Hello *hello, struct strbuf *ret_why);

@@ -1,0 +1,384 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/link/link_server.h"
+
+#include <openssl/x509.h>
+#include <stdio.h>
+
+#include "base/net/listener.h"
+#include "base/net/tls_context.h"
+#include "base/sys/log.h"
+#include "base/util/cleanup.h"
+#include "base/util/container_of.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/link/node_client.h"
+#include "cluster/link/rpc_conn.h"
+#include "proto/rpc/rpc_call.h"
+#include "proto/rpc/rpc_message.h"
+
+/* A caller with a node certificate that has not sent Hello yet. It may call only Greet. */
+enum { ROLE_UNGREETED = RPC_ROLE_VIEWER };
+
+struct link_server {
+    struct link_server_config config;
+    struct tls_context *tls;
+    struct listener *listener;
+    uint16_t port;
+    struct rpc_method *methods; /* own_methods, then those of config.table */
+    struct rpc_table table;
+    struct rpc_host host;
+    struct rpc_conn_list conns;
+    size_t call_count;
+    bool is_closing;
+    struct message end;
+};
+
+struct link_server_conn {
+    struct rpc_conn rpc; /* caller.node_id is 0 without a node certificate */
+    struct node_subject name;
+    uint64_t epoch;
+    uint32_t ping_count;   /* ping intervals since the connection was accepted */
+    uint32_t missed_count; /* ping intervals since the last input */
+    bool is_joiner, is_carrying;
+};
+
+/* ---- Greet and Carry ------------------------------------------------------------------ */
+
+static struct link_server *caller_server(const struct link_server_conn *c)
+{
+    return c->rpc.list->server;
+}
+
+static bool caller_is_node(const struct rpc_conn *c)
+{
+    return c->caller.role == (enum rpc_role)LINK_SERVER_ROLE_NODE;
+}
+
+/* The node's open connection, other than `but`. */
+static struct link_server_conn *caller_of_node(const struct link_server *s, uint64_t node_id,
+                                               const struct rpc_conn *but)
+{
+    struct rpc_conn *c = LIST_FIRST(&s->conns.open);
+    while (c && (c == but || c->caller.node_id != node_id || !caller_is_node(c) ||
+                 rpc_conn_is_closing(c)))
+        c = LIST_NEXT(c, entry);
+    return CONTAINER_OF_OR_NULL(c, struct link_server_conn, rpc);
+}
+
+static const struct {
+    enum rpc_status status;
+    const char *why;
+} refusals[] = {
+    [LINK_SERVER_REMOVED] = {RPC_STATUS_PERMISSION_DENIED, "was removed from the cluster"},
+    [LINK_SERVER_LOST] = {RPC_STATUS_ABORTED, "was removed by a lost-majority recovery"},
+};
+
+/* Whether to accept the node's Hello. If not, the call has failed. */
+static bool caller_admits(struct link_server_conn *c, struct rpc_call *call,
+                          const Link__Hello *hello, int *ret_version)
+{
+    const struct link_server_config *config = &caller_server(c)->config;
+    CLEANUP(strbuf_done) struct strbuf why = {0};
+    const int version = link_hello_check(config->self, &c->name, hello, &why);
+    const enum link_server_verdict verdict =
+        version > 0 ? config->events->judge(hello->node_id, config->arg) : LINK_SERVER_WELCOME;
+    const struct link_server_conn *other =
+        caller_of_node(caller_server(c), hello->node_id, &c->rpc);
+    if (version < 0)
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL, "%s", why.data);
+    else if (verdict != LINK_SERVER_WELCOME)
+        rpc_call_fail(call, refusals[verdict].status, NULL, "%s %s", c->name.name,
+                      refusals[verdict].why);
+    else if (other && other->epoch > hello->epoch &&
+             other->missed_count < LINK_SERVER_DOUBTFUL_PINGS)
+        rpc_call_fail(call, RPC_STATUS_PERMISSION_DENIED, NULL,
+                      "%s is already connected with a newer epoch", c->name.name);
+    else
+        *ret_version = version;
+    return version > 0 && *ret_version > 0;
+}
+
+static void method_greet(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    struct link_server_conn *c = call->caller.line;
+    const struct link_server_config *config = &caller_server(c)->config;
+    const Link__Hello *hello = (const void *)request;
+    int version = 0;
+    if (!caller_admits(c, call, hello, &version))
+        return;
+    struct link_server_conn *other = caller_of_node(caller_server(c), hello->node_id, &c->rpc);
+    if (other)
+        rpc_conn_abort(&other->rpc);
+    c->epoch = hello->epoch;
+    c->rpc.caller.role = (enum rpc_role)LINK_SERVER_ROLE_NODE;
+    Link__Welcome welcome = LINK__WELCOME__INIT;
+    welcome.version = (uint32_t)version;
+    welcome.epoch = config->self->epoch;
+    welcome.product = (char *)(uintptr_t)config->self->product;
+    config->events->greeted(hello, config->arg);
+    rpc_call_finish(call, &welcome.base);
+}
+
+static void carry_gone(struct rpc_call *call)
+{
+    rpc_call_finish(call, NULL);
+}
+
+static void method_carry(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    struct link_server_conn *c = call->caller.line;
+    (void)request;
+    if (c->is_carrying) { /* each stream can buffer a large incomplete message */
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS, NULL,
+                      "only one Carry call is allowed per connection");
+        return;
+    }
+    c->is_carrying = true;
+    call->user = c; /* the call ends before its connection does */
+    call->gone = carry_gone;
+}
+
+static void method_carry_received(struct rpc_call *call, struct span parcel)
+{
+    const struct link_server_conn *c = call->caller.line;
+    const struct link_server_config *config = &caller_server(c)->config;
+    if (span_is_none(parcel)) {
+        const Link__CarryResponse response = LINK__CARRY_RESPONSE__INIT;
+        rpc_call_finish(call, &response.base);
+        return;
+    }
+    struct cursor in = cursor_of(parcel.ptr, parcel.size);
+    enum link_batch_channel channel;
+    struct span message;
+    int rc = 0;
+    while (!rpc_conn_is_closing(&c->rpc) &&
+           (rc = link_batch_next(&in, &channel, &message)) == 1)
+        config->events->received(call->caller.node_id, channel, message, config->arg);
+    if (rc < 0)
+        rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "malformed Parcel");
+}
+
+static const struct rpc_method own_methods[] = {
+    {.path = "/presenced.link.v1.LinkService/Greet",
+     .in = &link__hello__descriptor,
+     .out = &link__welcome__descriptor,
+     .role = (enum rpc_role)ROLE_UNGREETED,
+     .handle = method_greet},
+    {.path = "/presenced.link.v1.LinkService/Carry",
+     .in = &link__parcel__descriptor,
+     .out = &link__carry_response__descriptor,
+     .kind = RPC_KIND_CLIENT_STREAM,
+     .role = (enum rpc_role)LINK_SERVER_ROLE_NODE,
+     .handle = method_carry,
+     .received = method_carry_received,
+     .message_max = LINK_BATCH_SIZE_MAX},
+};
+enum { OWN_METHODS = sizeof(own_methods) / sizeof(own_methods[0]) };
+
+/* ---- Calls ---------------------------------------------------------------------------- */
+
+static void link_server_end(struct link_server *s);
+
+static void link_server_deadline_passed(struct wheel_timer *timer, void *arg)
+{
+    (void)timer;
+    rpc_call_expire(arg);
+}
+
+static void link_server_call_began(struct rpc_call *call, void *arg)
+{
+    struct link_server *s = arg;
+    struct wheel_timer *deadline = arena_zeroed(&call->arena, sizeof(*deadline));
+    *deadline = (struct wheel_timer){.expired = link_server_deadline_passed, .arg = call};
+    call->host_data = deadline;
+    s->call_count++;
+    if (call->timeout_ms)
+        wheel_set(loop_wheel(s->config.loop), deadline,
+                  loop_now_ms(s->config.loop) + call->timeout_ms);
+}
+
+static void link_server_call_ended(struct rpc_call *call, enum rpc_status status, void *arg)
+{
+    struct link_server *s = arg;
+    (void)status;
+    wheel_cancel(loop_wheel(s->config.loop), call->host_data);
+    if (call->method->handle == method_carry && call->user)
+        ((struct link_server_conn *)call->user)->is_carrying = false;
+    s->call_count--;
+    link_server_end(s);
+}
+
+/* ---- Connections ---------------------------------------------------------------------- */
+
+static bool caller_is_unauthenticated(const struct rpc_conn *other, const struct rpc_conn *c)
+{
+    (void)c;
+    return !caller_is_node(other);
+}
+
+static bool caller_is_joiner(const struct rpc_conn *other, const struct rpc_conn *c)
+{
+    (void)c;
+    return CONTAINER_OF(other, struct link_server_conn, rpc)->is_joiner;
+}
+
+static size_t caller_identify(struct rpc_conn *rpc)
+{
+    struct link_server_conn *c = CONTAINER_OF(rpc, struct link_server_conn, rpc);
+    X509 *certificate = bytestream_peer_certificate(rpc->io.stream);
+    c->is_joiner = !certificate || node_subject_read(certificate, &c->name) < 0;
+    X509_free(certificate);
+    rpc->caller.role = (enum rpc_role)LINK_SERVER_ROLE_JOINER;
+    if (!c->is_joiner) {
+        rpc->caller.role = (enum rpc_role)ROLE_UNGREETED;
+        rpc->caller.node_id = c->name.node_id;
+    }
+    (void)snprintf(rpc->caller.name, sizeof(rpc->caller.name), "%s",
+                   c->is_joiner ? "guest" : c->name.name);
+    rpc_conn_limit(rpc, LINK_SERVER_JOINERS_MAX, caller_is_joiner);
+    return c->is_joiner ? LINK_SERVER_JOINER_BODY_MAX
+                        : RPC_MESSAGE_SIZE_MAX + RPC_FRAME_PREFIX_SIZE;
+}
+
+static void caller_received(struct rpc_conn *rpc)
+{
+    CONTAINER_OF(rpc, struct link_server_conn, rpc)->missed_count = 0;
+}
+
+static void caller_ping_interval_passed(struct rpc_conn *rpc)
+{
+    struct link_server_conn *c = CONTAINER_OF(rpc, struct link_server_conn, rpc);
+    if (++c->missed_count > LINK_SERVER_SILENT_PINGS ||
+        (++c->ping_count > LINK_SERVER_JOINER_PINGS && c->is_joiner))
+        rpc_conn_abort(rpc);
+    else
+        rpc_conn_set_deadline(rpc, caller_server(c)->config.ping_ms);
+}
+
+static void caller_closed(struct rpc_conn *c, int rc)
+{
+    struct link_server *s = c->list->server;
+    log_debug("link: inbound connection closed", LOG_STR("caller", c->caller.name), LOG_RC(rc));
+    listener_release(s->listener);
+    link_server_end(s);
+}
+
+static const struct rpc_conn_type caller_type = {.size = sizeof(struct link_server_conn),
+                                                 .identify = caller_identify,
+                                                 .received = caller_received,
+                                                 .expired = caller_ping_interval_passed,
+                                                 .closed = caller_closed};
+
+static void link_server_accepted(int fd, const struct sockaddr_storage *peer, void *arg)
+{
+    struct link_server *s = arg;
+    struct rpc_conn *c = NULL;
+    (void)peer;
+    const int rc = rpc_conn_accept(&s->conns, fd, s->config.ping_ms, &c);
+    if (rc < 0) {
+        log_debug("link: cannot open a connection", LOG_RC(rc));
+        listener_release(s->listener);
+        return;
+    }
+    /* A flood never evicts a node. The oldest goes: it has had the most time to authenticate.
+     */
+    rpc_conn_limit(c, LINK_SERVER_UNAUTHENTICATED_MAX, caller_is_unauthenticated);
+    (void)rpc_conn_start_tls(c, s->tls);
+}
+
+/* ---- The server ----------------------------------------------------------------------- */
+
+static void link_server_ended(struct message *self, void *owner)
+{
+    struct link_server *s = CONTAINER_OF(self, struct link_server, end);
+    (void)owner;
+    const struct link_server_events *events = s->config.events;
+    void *arg = s->config.arg;
+    free(s->methods);
+    free(s);
+    events->closed(arg);
+}
+
+static void link_server_end_discarded(struct message *self)
+{
+    struct link_server *s = CONTAINER_OF(self, struct link_server, end);
+    free(s->methods);
+    free(s);
+}
+
+/* Called when a connection or call has ended; the last one completes the close. */
+static void link_server_end(struct link_server *s)
+{
+    if (!s->is_closing || !LIST_EMPTY(&s->conns.open) || s->call_count > 0)
+        return;
+    s->is_closing = false; /* once */
+    s->end =
+        (struct message){.deliver = link_server_ended, .discard = link_server_end_discarded};
+    loop_later(s->config.loop, &s->end);
+}
+
+int link_server_open(const struct link_server_config *config, struct link_server **ret_server)
+{
+    const struct listener_limits limits = {.connections_max = LINK_SERVER_CONNECTIONS_MAX,
+                                           .accepts_per_second = LINK_SERVER_ACCEPTS_MAX};
+    CLEANUP(mem_release) struct link_server *s = mem_zeroed(1, sizeof(*s));
+    s->config = *config;
+    if (!s->config.ping_ms)
+        s->config.ping_ms = NODE_CLIENT_PING_MS;
+    const int rc = listener_open(config->loop, config->address, config->port, &limits,
+                                 link_server_accepted, s, &s->listener);
+    if (rc < 0)
+        return rc;
+    s->port = listener_port(s->listener);
+    const size_t count = config->table ? config->table->count : 0;
+    s->methods = mem_zeroed(OWN_METHODS + count, sizeof(*s->methods));
+    memcpy(s->methods, own_methods, sizeof(own_methods));
+    if (count > 0)
+        memcpy(s->methods + OWN_METHODS, config->table->methods, count * sizeof(*s->methods));
+    s->table = (struct rpc_table){.methods = s->methods, .count = OWN_METHODS + count};
+    s->host = (struct rpc_host){.table = &s->table,
+                                .context = config->context,
+                                .began = link_server_call_began,
+                                .ended = link_server_call_ended,
+                                .arg = s};
+    s->conns = (struct rpc_conn_list){
+        .type = &caller_type, .loop = config->loop, .host = &s->host, .server = s};
+    *ret_server = STEAL(s);
+    return 0;
+}
+
+void link_server_set_tls(struct link_server *s, struct tls_context *tls)
+{
+    s->tls = tls;
+}
+
+uint16_t link_server_port(const struct link_server *s)
+{
+    return s->port;
+}
+
+bool link_server_is_called_by(const struct link_server *s, uint64_t node_id)
+{
+    return caller_of_node(s, node_id, NULL) != NULL;
+}
+
+void link_server_review(struct link_server *s)
+{
+    LIST_EACH (c, &s->conns.open, entry)
+        if (caller_is_node(c) &&
+            s->config.events->judge(c->caller.node_id, s->config.arg) != LINK_SERVER_WELCOME)
+            rpc_conn_abort(c);
+}
+
+void link_server_cut(struct link_server *s)
+{
+    rpc_conn_abort_all(&s->conns);
+}
+
+void link_server_close(struct link_server *s)
+{
+    listener_close(s->listener);
+    link_server_cut(s);
+    s->is_closing = true;
+    link_server_end(s);
+}

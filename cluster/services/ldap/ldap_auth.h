@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* LDAP authentication: checks the password of a synchronized user by a simple bind (RFC 4513).
+ *
+ * A check searches for the user ID as the manager, with an escaped filter, and binds as the DN
+ * it finds, over pooled connections (ldap_pool.h). If the user's directory has no such entry,
+ * the other directories are searched for its LDAP ID, because it may have moved since the last
+ * sync. A password is sent at most once, because directories count wrong ones and lock the
+ * account. Checks run on threads of their own, so a hung server delays only other checks. The
+ * configuration is read from the replicated LdapAuthentication objects for each check.
+ *
+ * Threads: one instance per process, shared by all loops. A request belongs to the loop that
+ * started it. */
+#pragma once
+
+#include <stdbool.h>
+
+#include "base/util/span.h"
+
+struct ldap_auth;         /* opaque */
+struct ldap_auth_request; /* opaque */
+struct loop;
+struct statedb_view;
+
+enum { LDAP_AUTH_DEADLINE_MS = 10000 }; /* maximum from ldap_auth_check() to its callback */
+
+enum ldap_auth_result {
+    LDAP_AUTH_ACCEPTED,
+    LDAP_AUTH_REJECTED,       /* wrong or empty password, or no single entry for the user */
+    LDAP_AUTH_UNAVAILABLE,    /* no server answered in time, manager bind failed, queue full */
+    LDAP_AUTH_NOT_CONFIGURED, /* LDAP authentication is not enabled for the user's directory */
+};
+
+/* Fields of the user's directory entry. They are copied. */
+struct ldap_auth_user {
+    const char *user_id;
+    const char *ldap_directory;
+    const char *ldap_id;
+};
+
+typedef void (*ldap_auth_done_fn)(enum ldap_auth_result result, void *arg);
+
+/* Starts the threads. Returns 0 or a negative error. */
+int ldap_auth_new(struct ldap_auth **ret_auth);
+
+/* Interrupts the checks in progress and ends the threads. The loops of the requests must still
+ * exist, but may be stopped. Accepts NULL. */
+void ldap_auth_free(struct ldap_auth *auth);
+
+/* Whether users of this LDAP directory authenticate by bind. NULL: whether any users do. */
+bool ldap_auth_is_enabled(const struct statedb_view *view, const char *ldap_directory);
+
+/* Starts a check; call it on `loop`. The view must outlive it. The password is copied, and
+ * wiped after use. `done` is called once on `loop`, never from inside this call; the request is
+ * invalid from then on. */
+struct ldap_auth_request *ldap_auth_check(struct ldap_auth *auth, struct loop *loop,
+                                          const struct statedb_view *view,
+                                          const struct ldap_auth_user *user,
+                                          struct span password, ldap_auth_done_fn done,
+                                          void *arg);
+
+/* `done` will not be called. Cancel every open request before its loop ends. */
+void ldap_auth_cancel(struct ldap_auth_request *request);

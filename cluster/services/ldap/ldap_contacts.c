@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/ldap/ldap_contacts.h"
+
+#include "base/util/cleanup.h"
+#include "cluster/services/directory/directory_profile.h"
+#include "cluster/services/ldap/ldap_teams.h"
+#include "replication/read/read_contact_group.h"
+
+enum {
+    CONTACTS_PRESENCE_MAX = 1000,  /* default of group_presence_max */
+    CONTACTS_STEP_COMPARED = 5000, /* members */
+};
+
+static uint64_t contacts_id(const Presenced__Admin__V1__LdapDirectory *directory,
+                            const char *name)
+{
+    CLEANUP(strbuf_done) struct strbuf text = {0};
+    strbuf_printf(&text, "%s\n%s", directory->name, name);
+    return ldap_teams_digest(text.data) | 1; /* never 0 */
+}
+
+Store__ContactGroupChange *
+ldap_contacts_change(const Presenced__Admin__V1__LdapDirectory *directory, const char *name,
+                     size_t user_max, struct arena *arena)
+{
+    Store__ContactGroupChange *change =
+        object_value_new(&store__contact_group_change__descriptor, arena);
+    change->id = contacts_id(directory, name);
+    change->options = object_value_new(&store__contact_group_options__descriptor, arena);
+    change->options->name = arena_text(arena, span_text(name));
+    change->options->directory = directory->name;
+    change->options->is_shared = change->options->has_presence = true;
+    change->options->is_open = directory->enterprise_groups;
+    change->joining = arena_zeroed(arena, user_max * sizeof(void *));
+    change->leaving = arena_zeroed(arena, user_max * sizeof(char *));
+    return change;
+}
+
+void ldap_contacts_join(Store__ContactGroupChange *change, char *user, char *name,
+                        struct arena *arena)
+{
+    Store__ContactGroupMember *member =
+        object_value_new(&store__contact_group_member__descriptor, arena);
+    member->user = user;
+    member->name = name;
+    change->joining[change->n_joining++] = member;
+}
+
+void ldap_contacts_send(struct job_run *run, const char *subject,
+                        Store__ContactGroupChange *change)
+{
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE;
+    command.contact_group_change = change;
+    job_run_send(run, (struct job_item){0, subject, NULL}, &command);
+}
+
+/* ---- Groups that the directory has ------------------------------------------------------ */
+
+struct contacts_step {
+    struct ldap_sync *sync;
+    bool has_names; /* the directory supplies roster names, so none is stored */
+    size_t compared, changed;
+};
+
+struct contacts_leavers {
+    struct hashmap staying;
+    Store__ContactGroupChange *change;
+    size_t max;
+    struct arena *arena;
+};
+
+static bool contacts_note_leaver(struct span user, struct span name, void *arg)
+{
+    struct contacts_leavers *leavers = arg;
+    Store__ContactGroupChange *change = leavers->change;
+    (void)name;
+    if (change->n_leaving == leavers->max)
+        return false;
+    if (!hashmap_find(&leavers->staying, user))
+        change->leaving[change->n_leaving++] = arena_text(leavers->arena, user);
+    return true;
+}
+
+/* Returns false if more members may have to leave. */
+static bool contacts_send_leavers(struct contacts_step *step,
+                                  const struct ldap_fetch_group *group, uint32_t member_count)
+{
+    struct ldap_sync *s = step->sync;
+    const size_t max =
+        member_count < READ_CONTACT_GROUP_STEP_MAX ? member_count : READ_CONTACT_GROUP_STEP_MAX;
+    struct contacts_leavers leavers = {
+        .change = ldap_contacts_change(s->source.directory, group->name, max, &s->run->scratch),
+        .max = max,
+        .arena = &s->run->scratch};
+    for (size_t i = 0; i < group->user_count; i++) {
+        char *address = ldap_teams_address(s, group->users[i]);
+        if (address)
+            (void)hashmap_set(&leavers.staying, span_text(address), address);
+    }
+    (void)read_contact_group_users(s->run->view, READ_CONTACT_GROUP_MEMBERS, leavers.change->id,
+                                   contacts_note_leaver, &leavers);
+    hashmap_done(&leavers.staying);
+    leavers.change->options = NULL;
+    if (leavers.change->n_leaving > 0)
+        ldap_contacts_send(s->run, group->name, leavers.change);
+    step->changed += leavers.change->n_leaving;
+    return leavers.change->n_leaving < READ_CONTACT_GROUP_STEP_MAX;
+}
+
+static void contacts_compare_member(const struct contacts_step *step,
+                                    Store__ContactGroupChange *change,
+                                    struct ldap_fetch_user *entry)
+{
+    struct job_run *run = step->sync->run;
+    char *address = ldap_teams_address(step->sync, entry), *stored = NULL;
+    const char *name = step->has_names ? NULL : entry->values[LDAP_SCHEMA_DISPLAY_NAME];
+    Store__UserContactGroupsRow *groups = NULL;
+    if (!address)
+        return;
+    name = name ? name : "";
+    const bool is_member = read_contact_group_member(run->view, change->id, span_text(address),
+                                                     &run->scratch, &stored) == 1;
+    if (is_member && strcmp(stored, name) == 0)
+        return;
+    if (!is_member && read_contact_group_of(run->view, span_text(address), &groups) == 1 &&
+        groups->n_member_of >= READ_CONTACT_GROUP_MEMBER_OF_MAX)
+        job_run_report(run, (struct job_item){0, address, NULL}, "warning",
+                       "a user is in at most %d contact groups. Not added to %s",
+                       READ_CONTACT_GROUP_MEMBER_OF_MAX, change->options->name);
+    else
+        ldap_contacts_join(change, address, (char *)(uintptr_t)name, &run->scratch);
+    store__user_contact_groups_row__free_unpacked(groups, NULL);
+}
+
+/* Sends the options and the next members, if they differ from the stored group, which may be
+ * NULL. */
+static void contacts_send_members(struct contacts_step *step,
+                                  const struct ldap_fetch_group *group,
+                                  const Store__ContactGroupRow *stored)
+{
+    struct ldap_sync *s = step->sync;
+    const Presenced__Admin__V1__LdapDirectory *directory = s->source.directory;
+    const size_t left = group->user_count - s->member_position;
+    const size_t count =
+        left < READ_CONTACT_GROUP_STEP_MAX ? left : READ_CONTACT_GROUP_STEP_MAX;
+    Store__ContactGroupChange *change =
+        ldap_contacts_change(directory, group->name, count, &s->run->scratch);
+    Store__ContactGroupOptions *options = change->options;
+    /* An incomplete result says nothing about the size. */
+    options->has_presence =
+        group->user_count <= (directory->group_presence_max ? directory->group_presence_max
+                                                            : CONTACTS_PRESENCE_MAX) &&
+        (!s->fetch.is_incomplete || (stored && stored->options->has_presence));
+    options->is_shared = options->has_presence && directory->shared_contact_groups;
+    if (stored && stored->options->is_shared && !options->has_presence)
+        job_run_report(s->run, (struct job_item){0, group->dn, NULL}, "warning",
+                       "no longer shared: its %zu members exceed group_presence_max",
+                       group->user_count);
+    for (size_t i = 0; i < count; i++)
+        contacts_compare_member(step, change, group->users[s->member_position++]);
+    step->compared += count;
+    step->changed += change->n_joining;
+    if (change->n_joining > 0 || !stored || stored->options->is_open != options->is_open ||
+        stored->options->is_shared != options->is_shared ||
+        stored->options->has_presence != options->has_presence)
+        ldap_contacts_send(s->run, group->name, change);
+}
+
+/* Returns true when the group is complete. */
+static bool contacts_sync_group(struct contacts_step *step,
+                                const struct ldap_fetch_group *group)
+{
+    struct ldap_sync *s = step->sync;
+    const Presenced__Admin__V1__LdapDirectory *directory = s->source.directory;
+    const uint64_t id = contacts_id(directory, group->name);
+    Store__ContactGroupRow *stored = NULL;
+    if (!group->is_team || strcmp(group->name, LDAP_TEAMS_PERSONAL) == 0 ||
+        !(directory->enterprise_groups ||
+          (directory->shared_contact_groups && group->user_count > 1)))
+        return true;
+    (void)hashmap_set(&s->contact_group_ids, span_of(&id, sizeof(id)), s);
+    (void)read_contact_group(s->run->view, id, &stored);
+    if (!stored || s->member_position > 0 || s->fetch.is_incomplete ||
+        contacts_send_leavers(step, group, stored->member_count))
+        contacts_send_members(step, group, stored);
+    store__contact_group_row__free_unpacked(stored, NULL);
+    return s->member_position == group->user_count;
+}
+
+bool ldap_contacts_apply(struct ldap_sync *s)
+{
+    if (!s->stores_groups_once || s->run->job->dry_run)
+        return true;
+    struct contacts_step step = {.sync = s,
+                                 .has_names = directory_profile_roster_mode(s->run->view) !=
+                                              CLUSTER_SETTINGS_VISIBILITY_OFF};
+    while (s->position < s->fetch.group_count && step.compared < CONTACTS_STEP_COMPARED &&
+           step.changed < READ_CONTACT_GROUP_STEP_MAX && !job_run_is_full(s->run)) {
+        if (!contacts_sync_group(&step, s->fetch.groups[s->position]))
+            return false;
+        s->position++;
+        s->member_position = 0;
+    }
+    return s->position == s->fetch.group_count;
+}
+
+/* ---- Groups that are gone or closed ----------------------------------------------------- */
+
+struct contacts_outsiders {
+    struct job_run *run;
+    Store__ContactGroupChange *change;
+};
+
+static bool contacts_note_outsider(struct span user, struct span name, void *arg)
+{
+    const struct contacts_outsiders *outsiders = arg;
+    Store__ContactGroupChange *change = outsiders->change;
+    struct job_run *run = outsiders->run;
+    char *unused = NULL;
+    (void)name;
+    if (read_contact_group_member(run->view, change->id, user, &run->scratch, &unused) == 0)
+        change->leaving[change->n_leaving++] = arena_text(&run->scratch, user);
+    return change->n_leaving < READ_CONTACT_GROUP_STEP_MAX;
+}
+
+/* Takes a closed group from the next watchers who are not members. Returns their number. */
+static size_t contacts_send_outsiders(struct job_run *run, uint64_t id, const char *name)
+{
+    char *leaving[READ_CONTACT_GROUP_STEP_MAX];
+    Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
+    change.id = id;
+    change.leaving = leaving;
+    (void)read_contact_group_users(run->view, READ_CONTACT_GROUP_WATCHERS, id,
+                                   contacts_note_outsider,
+                                   &(struct contacts_outsiders){run, &change});
+    if (change.n_leaving > 0)
+        ldap_contacts_send(run, name, &change);
+    return change.n_leaving;
+}
+
+static bool contacts_withdraw_group(uint64_t id, const Store__ContactGroupRow *row, void *arg)
+{
+    struct contacts_step *step = arg;
+    struct ldap_sync *s = step->sync;
+    Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
+    if (strcmp(row->options->directory, s->source.directory->name) != 0)
+        return true;
+    if (!s->fetch.is_incomplete &&
+        !hashmap_find(&s->contact_group_ids, span_of(&id, sizeof(id)))) {
+        change.id = id;
+        change.is_removed = true;
+        ldap_contacts_send(s->run, row->options->name, &change);
+        step->changed += 1 + row->member_count + row->watcher_count;
+    } else if (!row->options->is_open && row->watcher_count > 0) {
+        step->changed += contacts_send_outsiders(s->run, id, row->options->name);
+    }
+    return step->changed < READ_CONTACT_GROUP_STEP_MAX && !job_run_is_full(s->run);
+}
+
+bool ldap_contacts_remove(struct ldap_sync *s)
+{
+    struct contacts_step step = {.sync = s};
+    if (s->stores_groups_once && !s->run->job->dry_run)
+        (void)read_contact_group_search(s->run->view, SPAN(""), contacts_withdraw_group, &step);
+    return step.changed == 0;
+}

@@ -1,0 +1,328 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/ldap/ldap_groups.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "cluster/services/config/cluster_settings.h"
+#include "cluster/services/directory/directory_profile.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/ldap/ldap_teams.h"
+#include "replication/apply/user/apply_team.h"
+#include "replication/read/read.h"
+#include "replication/read/read_team.h"
+
+enum {
+    GROUPS_PER_CONTACT = 64, /* groups of a roster item */
+    GROUPS_STEP_USERS = 250,
+    GROUPS_STEP_TEAMS = 1000,
+};
+
+/* A short list of names. */
+struct groups_names {
+    char *names[GROUPS_PER_CONTACT];
+    size_t count;
+    const struct ldap_fetch_user *entry; /* the contact that has these groups */
+};
+
+static bool groups_names_have(char *const *names, size_t count, const char *name)
+{
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(names[i], name) == 0)
+            return true;
+    return false;
+}
+
+static void groups_names_add(struct groups_names *list, const char *name)
+{
+    if (list->count < GROUPS_PER_CONTACT && !groups_names_have(list->names, list->count, name))
+        list->names[list->count++] = (char *)(uintptr_t)name;
+}
+
+/* ---- Teams ---------------------------------------------------------------------------- */
+
+/* The team changes of one step, by team name. */
+struct groups_step {
+    struct ldap_sync *sync;
+    struct hashmap leaving, joining;
+    char *current[APPLY_TEAM_TEAMS_MAX]; /* teams of the current user */
+    size_t current_count, teams_max;
+    uint32_t roster_max;
+};
+
+static void groups_note_member(struct groups_step *step, struct hashmap *changes,
+                               const char *team, char *address)
+{
+    struct arena *arena = &step->sync->run->scratch;
+    Store__TeamChange *change = hashmap_find(changes, span_text(team));
+    if (!change) {
+        change = object_value_new(&store__team_change__descriptor, arena);
+        change->team = arena_text(arena, span_text(team));
+        change->joining = change->leaving =
+            arena_zeroed(arena, GROUPS_STEP_USERS * sizeof(char *));
+        (void)hashmap_set(changes, span_text(team), change);
+    }
+    change->joining[changes == &step->joining ? change->n_joining++ : change->n_leaving++] =
+        address;
+}
+
+static bool groups_note_current(struct span team, void *arg)
+{
+    struct groups_step *step = arg;
+    step->current[step->current_count++] = arena_text(&step->sync->run->scratch, team);
+    return step->current_count < APPLY_TEAM_TEAMS_MAX;
+}
+
+static bool groups_is_member(const struct ldap_fetch_user *entry, const char *team)
+{
+    for (const struct ldap_fetch_link *link = entry->groups; link; link = link->next) {
+        const struct ldap_fetch_group *group = link->item;
+        if (group->is_team && strcmp(group->name, team) == 0)
+            return true;
+    }
+    return false;
+}
+
+static int groups_compare(const void *left, const void *right)
+{
+    const struct ldap_fetch_group *a = *(void *const *)left, *b = *(void *const *)right;
+    if (a->user_count != b->user_count)
+        return a->user_count < b->user_count ? -1 : 1;
+    return strcmp(a->name, b->name);
+}
+
+/* Adds the user to at most `room` teams. Groups with fewer members come first, because they say
+ * more about a user. */
+static void groups_join_teams(struct groups_step *step, const struct ldap_fetch_user *entry,
+                              char *address, size_t room)
+{
+    struct job_run *run = step->sync->run;
+    CLEANUP(strbuf_done) struct strbuf left_out = {0};
+    size_t count = 0;
+    for (const struct ldap_fetch_link *link = entry->groups; link; link = link->next)
+        count++;
+    const struct ldap_fetch_group **groups =
+        arena_zeroed(&run->scratch, count * sizeof(void *));
+    count = 0;
+    for (const struct ldap_fetch_link *link = entry->groups; link; link = link->next) {
+        const struct ldap_fetch_group *group = link->item;
+        if (group->is_team &&
+            !groups_names_have(step->current, step->current_count, group->name))
+            groups[count++] = group;
+    }
+    qsort(groups, count, sizeof(void *), groups_compare);
+    for (size_t i = 0; i < count; i++)
+        if (i < room)
+            groups_note_member(step, &step->joining, groups[i]->name, address);
+        else
+            strbuf_printf(&left_out, "%s%s", i > room ? ", " : "", groups[i]->name);
+    if (count > room)
+        job_run_report(
+            run, (struct job_item){0, address, NULL}, "warning",
+            "a user is in at most %zu teams; narrow the group filter. Not added to %zu: %s",
+            step->teams_max, count - room, left_out.data);
+}
+
+static void groups_sync_teams(struct groups_step *step, const struct ldap_fetch_user *entry,
+                              char *address)
+{
+    struct ldap_sync *s = step->sync;
+    step->current_count = 0;
+    (void)read_team_of(s->run->view, span_text(address), groups_note_current, step);
+    size_t count = step->current_count;
+    for (size_t i = 0; i < step->current_count && !s->fetch.is_incomplete; i++) {
+        if (groups_is_member(entry, step->current[i]) ||
+            !ldap_teams_has(&s->teams, step->current[i]))
+            continue;
+        groups_note_member(step, &step->leaving, step->current[i], address);
+        count--;
+    }
+    groups_join_teams(step, entry, address,
+                      count < step->teams_max ? step->teams_max - count : 0);
+}
+
+static void groups_send_teams(struct job_run *run, struct hashmap *changes)
+{
+    void *change = NULL;
+    for (size_t at = 0; hashmap_next(changes, &at, NULL, &change);) {
+        Store__Command command = STORE__COMMAND__INIT;
+        command.body_case = STORE__COMMAND__BODY_TEAM_CHANGE;
+        command.team_change = change;
+        job_run_send(run, (struct job_item){0, command.team_change->team, NULL}, &command);
+    }
+    hashmap_done(changes);
+}
+
+/* ---- Contact lists -------------------------------------------------------------------- */
+
+struct groups_roster {
+    struct groups_step *step;
+    char *user;
+    bool has_names;        /* the directory supplies roster names, so none is stored */
+    struct hashmap wanted; /* contact's address -> struct groups_names */
+    struct arena arena;
+};
+
+static void groups_put_contact(struct groups_roster *r, struct span contact,
+                               Store__RosterRow row, struct groups_names *groups)
+{
+    struct job_run *run = r->step->sync->run;
+    Store__RosterPut put = STORE__ROSTER_PUT__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    row.groups = groups->names;
+    row.n_groups = groups->count;
+    put.user = r->user;
+    put.contact = arena_text(&run->scratch, contact);
+    put.row = &row;
+    put.items_max = r->step->roster_max;
+    command.body_case = STORE__COMMAND__BODY_ROSTER_PUT;
+    command.roster_put = &put;
+    job_run_send(run, (struct job_item){0, r->user, NULL}, &command);
+}
+
+/* Removes a contact, unless the contact has this user in a personal group: removal cancels both
+ * subscriptions. */
+static bool groups_remove_contact(struct groups_roster *r, struct span contact)
+{
+    struct ldap_sync *s = r->step->sync;
+    Store__RosterRow *other = NULL;
+    if (read_roster_item(s->run->view, contact, span_text(r->user), &other) == 1) {
+        bool is_kept = false;
+        for (size_t i = 0; i < other->n_groups; i++)
+            is_kept = is_kept || !ldap_teams_has(&s->contact_groups, other->groups[i]);
+        store__roster_row__free_unpacked(other, NULL);
+        if (is_kept)
+            return false;
+    }
+    Store__RosterRemove remove = STORE__ROSTER_REMOVE__INIT;
+    Store__Command command = STORE__COMMAND__INIT;
+    remove.user = r->user;
+    remove.contact = arena_text(&s->run->scratch, contact);
+    command.body_case = STORE__COMMAND__BODY_ROSTER_REMOVE;
+    command.roster_remove = &remove;
+    job_run_send(s->run, (struct job_item){0, r->user, NULL}, &command);
+    return true;
+}
+
+/* Whether the contact is a user of this directory. The user may have added other contacts to a
+ * group with the same name. */
+static bool groups_is_synced(const struct ldap_sync *s, struct span contact)
+{
+    Presenced__Admin__V1__EndUser *user = NULL;
+    return directory_user_by_address(s->run->view, contact, &s->run->scratch, &user) == 1 &&
+           strcasecmp(user->ldap_directory, s->source.directory->name) == 0;
+}
+
+static bool groups_sync_contact(struct span contact, const Store__RosterRow *stored, void *arg)
+{
+    struct groups_roster *r = arg;
+    const struct ldap_sync *s = r->step->sync;
+    const struct groups_names *wanted = hashmap_remove(&r->wanted, contact);
+    struct groups_names groups = {0};
+    for (size_t i = 0; i < stored->n_groups; i++) {
+        const char *name = stored->groups[i];
+        if (s->fetch.is_incomplete || !ldap_teams_has(&s->contact_groups, name) ||
+            (wanted && groups_names_have(wanted->names, wanted->count, name)) ||
+            (!wanted && !groups_is_synced(s, contact)))
+            groups_names_add(&groups, name);
+    }
+    const size_t kept = groups.count;
+    Store__RosterRow row = *stored;
+    if (wanted && stored->is_listed && stored->n_groups == 0)
+        groups_names_add(&groups, LDAP_TEAMS_PERSONAL);
+    for (size_t i = 0; wanted && i < wanted->count; i++)
+        groups_names_add(&groups, wanted->names[i]);
+    /* An earlier sync may have stored the name, which would then never change. */
+    const bool drops_name =
+        wanted && r->has_names && row.name[0] &&
+        strcmp(row.name, wanted->entry->values[LDAP_SCHEMA_DISPLAY_NAME]) == 0;
+    if (drops_name)
+        row.name = arena_text(&r->arena, SPAN(""));
+    if (kept == stored->n_groups && groups.count == kept && !drops_name &&
+        (!wanted || (row.is_to && row.is_from)))
+        return true;
+    if (wanted) {
+        row.is_listed = row.is_to = row.is_from = true;
+        row.is_pending_in = row.is_pending_out = row.is_approved = false;
+    }
+    if (groups.count > 0 || !groups_remove_contact(r, contact))
+        groups_put_contact(r, contact, row, &groups);
+    return true;
+}
+
+static void groups_want_members(struct groups_roster *r, const struct ldap_fetch_group *group)
+{
+    struct ldap_sync *s = r->step->sync;
+    for (size_t i = 0; group->is_shared && i < group->user_count; i++) {
+        const char *contact = ldap_teams_address(s, group->users[i]);
+        if (!contact || contact == r->user)
+            continue;
+        struct groups_names *names = hashmap_find(&r->wanted, span_text(contact));
+        if (!names && hashmap_count(&r->wanted) < r->step->roster_max) {
+            names = arena_zeroed(&r->arena, sizeof(*names));
+            names->entry = group->users[i];
+            (void)hashmap_set(&r->wanted, span_text(contact), names);
+        }
+        if (names)
+            groups_names_add(names, group->name);
+    }
+}
+
+/* Returns the number of contacts that it compared. */
+static size_t groups_sync_roster(struct groups_step *step, const struct ldap_fetch_user *entry,
+                                 char *address)
+{
+    struct groups_roster r = {.step = step,
+                              .user = address,
+                              .has_names =
+                                  directory_profile_roster_mode(step->sync->run->view) !=
+                                  CLUSTER_SETTINGS_VISIBILITY_OFF};
+    for (const struct ldap_fetch_link *link = entry->groups; link; link = link->next)
+        groups_want_members(&r, link->item);
+    const size_t count = hashmap_count(&r.wanted);
+    const int rc =
+        read_roster(step->sync->run->view, span_text(address), groups_sync_contact, &r);
+    struct span contact;
+    void *item = NULL;
+    for (size_t at = 0; rc == 0 && hashmap_next(&r.wanted, &at, &contact, &item);) {
+        struct groups_names *names = item;
+        Store__RosterRow row = STORE__ROSTER_ROW__INIT;
+        row.is_listed = row.is_to = row.is_from = true;
+        if (!r.has_names)
+            row.name = (char *)(uintptr_t)names->entry->values[LDAP_SCHEMA_DISPLAY_NAME];
+        groups_put_contact(&r, contact, row, names);
+    }
+    hashmap_done(&r.wanted);
+    arena_done(&r.arena);
+    return count;
+}
+
+bool ldap_groups_apply(struct ldap_sync *s)
+{
+    if (hashmap_count(&s->teams) == 0 || s->run->job->dry_run)
+        return true;
+    struct cluster_settings settings;
+    cluster_settings_get(&settings, s->run->view);
+    struct groups_step step = {.sync = s,
+                               .teams_max = s->has_level_2 ? APPLY_TEAM_TEAMS_MAX
+                                                           : APPLY_TEAM_LEVEL_1_TEAMS_MAX,
+                               .roster_max = settings.roster_max};
+    size_t compared = 0;
+    for (size_t n = 0;
+         n < GROUPS_STEP_USERS && s->position < s->fetch.user_count &&
+         compared < 10 * (size_t)LDAP_SYNC_STEP_USERS && !job_run_is_full(s->run) &&
+         hashmap_count(&step.joining) + hashmap_count(&step.leaving) < GROUPS_STEP_TEAMS;
+         n++) {
+        struct ldap_fetch_user *entry = s->fetch.users[s->position++];
+        char *address = ldap_teams_address(s, entry);
+        if (address)
+            groups_sync_teams(&step, entry, address);
+        compared += address ? step.current_count : 0;
+        if (address && hashmap_count(&s->contact_groups) > 0)
+            compared += groups_sync_roster(&step, entry, address);
+    }
+    groups_send_teams(s->run, &step.leaving); /* first, to free team slots */
+    groups_send_teams(s->run, &step.joining);
+    return s->position == s->fetch.user_count;
+}

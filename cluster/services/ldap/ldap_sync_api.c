@@ -1,0 +1,191 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/ldap/ldap_sync_api.h"
+
+#include "base/sys/monoclock.h"
+#include "base/util/cleanup.h"
+#include "cluster/services/core/services_context.h"
+#include "cluster/services/core/services_propose.h"
+#include "cluster/services/jobs/job_api.h"
+#include "cluster/services/ldap/ldap_migration.h"
+#include "cluster/services/ldap/ldap_schedule.h"
+#include "cluster/services/ldap/ldap_sync.h"
+#include "cluster/services/object/object_rpc.h"
+#include "replication/read/read_node.h"
+#include "replication/replica.h"
+
+static char *sync_lock(const Presenced__Admin__V1__LdapDirectory *directory, bool is_dry_run,
+                       struct arena *arena)
+{
+    CLEANUP(strbuf_done) struct strbuf lock = {0};
+    strbuf_printf(&lock, "%s/%s", is_dry_run ? "preview" : "sync", directory->uuid);
+    return arena_text(arena, strbuf_span(&lock));
+}
+
+/* The directory's sync or preview that has not ended, or NULL. */
+static Presenced__Admin__V1__Job *
+sync_active(const struct statedb_view *view,
+            const Presenced__Admin__V1__LdapDirectory *directory, bool is_dry_run,
+            struct arena *arena)
+{
+    Presenced__Admin__V1__Job *job = NULL;
+    const struct span lock = span_text(sync_lock(directory, is_dry_run, arena));
+    return object_store_find(view, &kinds_ldap_job, "lock", lock, arena, &job) == 1 ? job
+                                                                                    : NULL;
+}
+
+/* Returns the ID of the new job. */
+static const char *sync_stage(struct object_batch *batch, const struct statedb_view *view,
+                              const Presenced__Admin__V1__LdapDirectory *directory,
+                              const Presenced__Admin__V1__LdapSyncRequest *ask, const char *by)
+{
+    Presenced__Admin__V1__Job *job =
+        job_store_new(ldap_sync_type.name, directory->name, by, &batch->arena);
+    job->dry_run = ask->dry_run;
+    job->lock = sync_lock(directory, ask->dry_run, &batch->arena);
+    job->checkpoint->directory_uuid = directory->uuid;
+    job->checkpoint->confirm_disable = ask->confirm_disable;
+    job->checkpoint->relink = ask->relink;
+    (void)job_store_put(batch, job);
+    if (!ask->dry_run) {
+        Presenced__Admin__V1__LdapSyncState *state =
+            ldap_sync_state(view, directory, &batch->arena);
+        state->last_job = job->name;
+        state->last_start_us = job->submitted_us;
+        (void)object_batch_put(batch, &kinds_ldap_sync_state, state, OBJECT_BATCH_PUT);
+    }
+    return job->name;
+}
+
+void ldap_sync_api_sync(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__LdapSyncRequest *ask = (const void *)request;
+    const struct statedb_view *view = job_api_view(call);
+    const Presenced__Admin__V1__LdapDirectory *directory =
+        view ? object_rpc_read(call, &kinds_ldap_directory, ask->name) : NULL;
+    struct ldap_source source;
+    if (!directory)
+        return;
+    if (!ask->dry_run && ldap_source_load(view, ask->name, &call->arena, &source) &&
+        !source.is_sync_enabled) {
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION,
+                      "presencectl ldapsystem update --sync-enabled", "LDAP sync is disabled");
+        return;
+    }
+    Presenced__Admin__V1__Job *active =
+        sync_active(view, directory, ask->dry_run, &call->arena);
+    if (active) {
+        const bool is_sync = strcmp(active->type, ldap_sync_type.name) == 0;
+        rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS,
+                      is_sync ? "presencectl job wait, or ldap cancel" : "presencectl job wait",
+                      "job %s is %s %s", active->name,
+                      is_sync ? "already reading" : "migrating the shared groups of",
+                      directory->name);
+        return;
+    }
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    job_api_submit(call, &batch, sync_stage(&batch, view, directory, ask, call->caller.name));
+}
+
+static const Presenced__Admin__V1__LdapDirectory *sync_directory_of(struct rpc_call *call)
+{
+    const Presenced__Admin__V1__ObjectRequest *ask = (const void *)call->request;
+    return job_api_view(call) ? object_rpc_read(call, &kinds_ldap_directory, ask->name) : NULL;
+}
+
+void ldap_sync_api_cancel(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__LdapDirectory *directory = sync_directory_of(call);
+    (void)request;
+    if (!directory)
+        return;
+    Presenced__Admin__V1__Job *job =
+        sync_active(job_api_view(call), directory, false, &call->arena);
+    if (!job)
+        job = sync_active(job_api_view(call), directory, true, &call->arena);
+    if (job)
+        job_api_cancel_job(call, job);
+    else
+        rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
+                      "no sync of %s is in progress", directory->name);
+}
+
+void ldap_sync_api_status(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Presenced__Admin__V1__LdapDirectory *directory = sync_directory_of(call);
+    (void)request;
+    if (!directory)
+        return;
+    const struct statedb_view *view = job_api_view(call);
+    const Presenced__Admin__V1__LdapSyncState *state =
+        ldap_sync_state(view, directory, &call->arena);
+    Presenced__Admin__V1__LdapSyncStatus status = PRESENCED__ADMIN__V1__LDAP_SYNC_STATUS__INIT;
+    status.name = directory->name;
+    status.last_success_us = state->last_success_us;
+    status.next_sync_us = ldap_schedule_next_us(directory, state->last_start_us);
+    status.job = job_store_read(view, state->last_job, &call->arena);
+    const char *word =
+        state->last_success_us >= state->last_start_us ? JOB_SUCCEEDED : JOB_FAILED;
+    if (status.job) {
+        job_api_present(call, status.job);
+        word = status.job->state;
+    }
+    status.state = (char *)(uintptr_t)(state->last_start_us ? word : "never");
+    rpc_call_finish(call, &status.base);
+}
+
+/* A sync that was not stored is still due at the next tick. */
+static void sync_ignore_result(int rc, const Store__Result *result, void *arg)
+{
+    (void)rc;
+    (void)result;
+    (void)arg;
+}
+
+/* The job takes the lock of the directory's syncs. Returns whether it is due. */
+static bool sync_start_migration(struct services_context *services,
+                                 const Presenced__Admin__V1__LdapDirectory *directory)
+{
+    const struct statedb_view *view = replica_view(services->replica);
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    const Presenced__Admin__V1__LdapSyncState *state =
+        ldap_sync_state(view, directory, &batch.arena);
+    if (state->n_contact_groups + state->n_contact_group_digests == 0 ||
+        !read_node_has_level(view, 2) || sync_active(view, directory, false, &batch.arena))
+        return false;
+    Presenced__Admin__V1__Job *job =
+        job_store_new(ldap_migration_type.name, directory->name, "upgrade", &batch.arena);
+    job->lock = sync_lock(directory, false, &batch.arena);
+    job->checkpoint->directory_uuid = directory->uuid;
+    (void)job_store_put(&batch, job);
+    services_propose_for(services, object_batch_command(&batch), sync_ignore_result, NULL);
+    return true;
+}
+
+static bool sync_start_if_due(const void *object, void *arg)
+{
+    static const Presenced__Admin__V1__LdapSyncRequest plain =
+        PRESENCED__ADMIN__V1__LDAP_SYNC_REQUEST__INIT;
+    const Presenced__Admin__V1__LdapDirectory *directory = object;
+    struct services_context *services = arg;
+    const struct statedb_view *view = replica_view(services->replica);
+    CLEANUP(object_batch_done) struct object_batch batch = {0};
+    struct ldap_source source;
+    if (sync_start_migration(services, directory) || !directory->first_sync_time[0])
+        return true;
+    const uint64_t due_us = ldap_schedule_next_us(
+        directory, ldap_sync_state(view, directory, &batch.arena)->last_start_us);
+    if (due_us == 0 || due_us > wallclock_us() ||
+        sync_active(view, directory, false, &batch.arena) ||
+        !ldap_source_load(view, directory->name, &batch.arena, &source) ||
+        !source.is_sync_enabled)
+        return true;
+    (void)sync_stage(&batch, view, directory, &plain, "schedule");
+    services_propose_for(services, object_batch_command(&batch), sync_ignore_result, NULL);
+    return true;
+}
+
+void ldap_sync_api_start_due(struct services_context *services)
+{
+    (void)object_store_list(replica_view(services->replica), &kinds_ldap_directory, SPAN(""),
+                            SPAN(""), sync_start_if_due, services);
+}

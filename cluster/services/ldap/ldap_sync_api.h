@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* LdapService (ldap.proto), and the start of scheduled syncs. Admin loop only. */
+#pragma once
+
+#include "proto/rpc/rpc_call.h"
+
+struct services_context;
+
+void ldap_sync_api_sync(struct rpc_call *call, const ProtobufCMessage *request);
+void ldap_sync_api_cancel(struct rpc_call *call, const ProtobufCMessage *request);
+void ldap_sync_api_status(struct rpc_call *call, const ProtobufCMessage *request);
+
+/* Submits a sync for each directory that is due and not being synced. On the leader. */
+void ldap_sync_api_start_due(struct services_context *services);

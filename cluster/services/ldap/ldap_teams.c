@@ -1,0 +1,336 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/ldap/ldap_teams.h"
+
+#include <openssl/sha.h>
+#include <strings.h>
+
+#include "base/util/cleanup.h"
+#include "base/util/utf8.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/ldap/ldap_dn.h"
+#include "replication/apply/user/apply_team.h"
+#include "replication/read/read_node.h"
+#include "replication/read/read_team.h"
+
+enum {
+    TEAMS_NAME_CHARACTERS = 128,
+    TEAMS_LEVEL_1_COUNT = 4000, /* the state then holds names, not digests */
+    TEAMS_SHARED_MAX = 1000,    /* members of a group that is stored in each roster */
+    TEAMS_SAMPLE = 20,          /* members that tell which group a team belongs to */
+    TEAMS_STEP_GROUPS = 250,
+};
+
+/* The groups with one cn. */
+struct teams_rivals {
+    struct ldap_fetch_link *groups; /* in the order of the result */
+    struct ldap_fetch_link **tail;
+    const struct ldap_fetch_group *owner; /* of the plain name; NULL: none */
+    bool is_decided;
+};
+
+uint64_t ldap_teams_digest(const char *name)
+{
+    uint8_t hash[SHA256_DIGEST_LENGTH];
+    uint64_t digest = 0;
+    (void)SHA256((const uint8_t *)name, strlen(name), hash);
+    for (size_t i = 0; i < sizeof(digest); i++)
+        digest = digest << 8 | hash[i];
+    return digest;
+}
+
+static void teams_add(struct hashmap *names, const char *name)
+{
+    const uint64_t digest = ldap_teams_digest(name);
+    (void)hashmap_set(names, span_of(&digest, sizeof(digest)), (void *)(uintptr_t)name);
+}
+
+bool ldap_teams_has(const struct hashmap *names, const char *name)
+{
+    const uint64_t digest = ldap_teams_digest(name);
+    return hashmap_find(names, span_of(&digest, sizeof(digest))) != NULL;
+}
+
+/* ---- The stored names ----------------------------------------------------------------- */
+
+/* One list of an LdapSyncState, in both of its forms. */
+struct teams_list {
+    char ***names;
+    uint64_t **digests;
+    size_t *name_count, *digest_count;
+};
+
+#define TEAMS_LIST(state, names, digests)                                                      \
+    (struct teams_list)                                                                        \
+    {                                                                                          \
+        &(state)->names, &(state)->digests, &(state)->n_##names, &(state)->n_##digests         \
+    }
+
+/* Submitting a sync stores the state, so only a preview may find none. */
+static Presenced__Admin__V1__LdapSyncState *teams_state(struct ldap_sync *s)
+{
+    Presenced__Admin__V1__LdapSyncState *state = NULL;
+    const int rc =
+        object_store_read(s->run->view, &kinds_ldap_sync_state,
+                          span_text(s->source.directory->uuid), &s->run->scratch, &state);
+    return rc == 1 ? state : NULL;
+}
+
+static void teams_load(struct arena *arena, struct teams_list list, struct hashmap *names)
+{
+    static char unknown[] = "";
+    for (size_t i = 0; i < *list.name_count && i < TEAMS_LEVEL_1_COUNT; i++)
+        teams_add(names, arena_text(arena, span_text((*list.names)[i])));
+    for (size_t i = 0; i < *list.digest_count && i < LDAP_FETCH_GROUPS_MAX; i++)
+        (void)hashmap_set(names, span_of(*list.digests + i, sizeof(uint64_t)), unknown);
+}
+
+void ldap_teams_load_shared(Presenced__Admin__V1__LdapSyncState *state, struct hashmap *names,
+                            struct arena *arena)
+{
+    teams_load(arena, TEAMS_LIST(state, contact_groups, contact_group_digests), names);
+}
+
+static void teams_save(struct ldap_sync *s, struct teams_list list, const struct hashmap *names)
+{
+    struct span digest;
+    void *name = NULL;
+    *list.names = arena_zeroed(&s->run->scratch, hashmap_count(names) * sizeof(char *));
+    *list.digests = arena_zeroed(&s->run->scratch, hashmap_count(names) * sizeof(uint64_t));
+    *list.name_count = *list.digest_count = 0;
+    for (size_t at = 0; hashmap_next(names, &at, &digest, &name);)
+        if (s->has_level_2)
+            memcpy(*list.digests + (*list.digest_count)++, digest.ptr, sizeof(uint64_t));
+        else
+            (*list.names)[(*list.name_count)++] = name;
+}
+
+/* Stores the old and new names first, so that an interrupted sync loses none. */
+bool ldap_teams_store(struct ldap_sync *s)
+{
+    struct job_run *run = s->run;
+    if (!s->source.directory->sync_groups || run->job->dry_run)
+        return true;
+    Presenced__Admin__V1__LdapSyncState *state = teams_state(s);
+    if (!state)
+        return true;
+    teams_save(s, TEAMS_LIST(state, teams, team_digests), &s->teams);
+    teams_save(s, TEAMS_LIST(state, contact_groups, contact_group_digests), &s->contact_groups);
+    (void)object_batch_put(&run->batch, &kinds_ldap_sync_state, state, OBJECT_BATCH_PUT);
+    return true;
+}
+
+void ldap_teams_record(struct ldap_sync *s, Presenced__Admin__V1__LdapSyncState *state)
+{
+    CLEANUP(hashmap_done) struct hashmap teams = {0}, shared = {0};
+    if (!s->source.directory->sync_groups)
+        return;
+    for (size_t i = 0; i < s->fetch.group_count; i++) {
+        if (s->fetch.groups[i]->is_team)
+            teams_add(&teams, s->fetch.groups[i]->name);
+        if (s->fetch.groups[i]->is_shared)
+            teams_add(&shared, s->fetch.groups[i]->name);
+    }
+    teams_save(s, TEAMS_LIST(state, teams, team_digests), &teams);
+    teams_save(s, TEAMS_LIST(state, contact_groups, contact_group_digests), &shared);
+}
+
+char *ldap_teams_address(struct ldap_sync *s, struct ldap_fetch_user *entry)
+{
+    Presenced__Admin__V1__EndUser *user = NULL;
+    if (!entry->address) {
+        const bool is_synced =
+            entry->id &&
+            directory_user_by_field(s->run->view, "ldap_id", span_text(entry->id),
+                                    &s->run->scratch, &user) == 1 &&
+            strcasecmp(user->ldap_directory, s->source.directory->name) == 0;
+        entry->address = is_synced ? arena_text(&s->arena, span_text(user->address)) : "";
+    }
+    return entry->address[0] ? (char *)(uintptr_t)entry->address : NULL;
+}
+
+/* ---- Naming --------------------------------------------------------------------------- */
+
+static struct span teams_shorten(struct span text, size_t characters)
+{
+    size_t size = 0;
+    for (; size < text.size; size++)
+        if (((uint8_t)text.ptr[size] & 0xc0U) != 0x80 && characters-- == 0)
+            break;
+    return span_first(text, size);
+}
+
+static struct span teams_plain_name(const struct ldap_fetch_group *group)
+{
+    return teams_shorten(span_text(group->name), TEAMS_NAME_CHARACTERS);
+}
+
+/* The group's name with its place, or with a digest of its DN if that is too long or is a cn.
+ */
+static const char *teams_qualified_name(struct ldap_sync *s,
+                                        const struct ldap_fetch_group *group)
+{
+    enum { DIGEST_CHARACTERS = 11 };
+    const char *base = s->source.directory->group_search_base;
+    CLEANUP(strbuf_done) struct strbuf name = {0};
+    strbuf_printf(&name, "%s (", group->name);
+    ldap_dn_path(group->dn, base[0] ? base : s->source.search_base, &name);
+    strbuf_add_byte(&name, ')');
+    const struct span text = strbuf_span(&name);
+    const struct teams_rivals *taken = hashmap_find(&s->group_names, text);
+    bool is_good = (!taken || (!taken->groups && taken->owner == group)) &&
+                   utf8_is_valid(text) &&
+                   teams_shorten(text, TEAMS_NAME_CHARACTERS).size == text.size;
+    for (size_t i = 0; i < text.size; i++)
+        is_good = is_good && (uint8_t)text.ptr[i] >= ' ';
+    if (!is_good) {
+        strbuf_clear(&name);
+        strbuf_add(&name, teams_shorten(span_text(group->name),
+                                        TEAMS_NAME_CHARACTERS - DIGEST_CHARACTERS));
+        strbuf_printf(&name, " (%08x)", (unsigned)(ldap_teams_digest(group->dn) >> 32));
+    }
+    return arena_text(&s->run->scratch, strbuf_span(&name));
+}
+
+struct teams_probe {
+    struct span team;
+    size_t count;
+};
+
+static bool teams_count_match(struct span team, void *arg)
+{
+    struct teams_probe *probe = arg;
+    probe->count += span_equal(team, probe->team);
+    return true;
+}
+
+/* The share, in percent, of some of the group's members that are in the team of its cn. */
+static size_t teams_share(struct ldap_sync *s, const struct ldap_fetch_group *group)
+{
+    struct teams_probe probe = {.team = teams_plain_name(group)};
+    size_t n = 0;
+    for (; n < group->user_count && n < TEAMS_SAMPLE; n++) {
+        const char *address = ldap_teams_address(s, group->users[n]);
+        if (address)
+            (void)read_team_of(s->run->view, span_text(address), teams_count_match, &probe);
+    }
+    return n ? 100 * probe.count / n : 0;
+}
+
+/* The plain name goes to the only group that has no qualified name yet. Of several, it goes to
+ * the one whose members are in that team. */
+static void teams_decide(struct ldap_sync *s, struct teams_rivals *rivals)
+{
+    size_t best = 0;
+    rivals->is_decided = true;
+    for (const struct ldap_fetch_link *link = rivals->groups; link; link = link->next) {
+        const struct ldap_fetch_group *group = link->item;
+        if (ldap_teams_has(&s->teams, teams_qualified_name(s, group)))
+            continue;
+        const size_t share = rivals->groups->next ? teams_share(s, group) : 1;
+        rivals->owner = share > best ? group : rivals->owner;
+        best = share > best ? share : best;
+    }
+    if (!s->has_level_2 && rivals->groups) /* as an older leader would decide */
+        rivals->owner = rivals->groups->item;
+}
+
+bool ldap_teams_begin(struct ldap_sync *s)
+{
+    struct job_run *run = s->run;
+    if (!s->source.directory->sync_groups)
+        return true;
+    s->has_level_2 = read_node_has_level(run->view, 2);
+    Presenced__Admin__V1__LdapSyncState *state = teams_state(s);
+    if (state) {
+        teams_load(&s->arena, TEAMS_LIST(state, teams, team_digests), &s->teams);
+        ldap_teams_load_shared(state, &s->contact_groups, &s->arena);
+    }
+    s->stores_groups_once = s->has_level_2 && hashmap_count(&s->contact_groups) == 0;
+    for (size_t i = 0; i < s->fetch.group_count; i++) {
+        struct ldap_fetch_group *group = s->fetch.groups[i];
+        if (group->user_count == 0 || !group->name[0])
+            continue;
+        struct teams_rivals *rivals = hashmap_find(&s->group_names, teams_plain_name(group));
+        if (!rivals) {
+            rivals = arena_zeroed(&s->arena, sizeof(*rivals));
+            rivals->tail = &rivals->groups;
+            (void)hashmap_set(&s->group_names, teams_plain_name(group), rivals);
+        }
+        *rivals->tail = arena_zeroed(&s->arena, sizeof(struct ldap_fetch_link));
+        (*rivals->tail)->item = group;
+        rivals->tail = &(*rivals->tail)->next;
+    }
+    return true;
+}
+
+/* Replaces the group's name with its team's. False if the group is reported and skipped. */
+static bool teams_choose_name(struct ldap_sync *s, struct ldap_fetch_group *group)
+{
+    const struct job_item item = {0, group->dn, NULL};
+    const struct span plain = teams_plain_name(group);
+    struct teams_rivals *rivals = hashmap_find(&s->group_names, plain);
+    if (!rivals) {
+        job_run_report(s->run, item, "warning", "skipped: the group has no name (cn)");
+        return false;
+    }
+    if (!rivals->is_decided)
+        teams_decide(s, rivals);
+    if (!s->has_level_2 &&
+        (rivals->owner != group || plain.size > APPLY_TEAM_LEVEL_1_NAME_MAX ||
+         s->team_count >= TEAMS_LEVEL_1_COUNT)) {
+        job_run_report(
+            s->run, item, "warning",
+            "skipped: until all nodes are upgraded, there are at most %d teams, with "
+            "unique names (cn) of at most %d bytes",
+            TEAMS_LEVEL_1_COUNT, APPLY_TEAM_LEVEL_1_NAME_MAX);
+        return false;
+    }
+    const bool is_cut = group->name[plain.size] != '\0';
+    group->name = arena_text(
+        &s->arena, rivals->owner == group ? plain : span_text(teams_qualified_name(s, group)));
+    if (rivals->owner != group) {
+        struct teams_rivals *taken = arena_zeroed(&s->arena, sizeof(*taken));
+        taken->owner = group;
+        if (!hashmap_find(&s->group_names, span_text(group->name)))
+            (void)hashmap_set(&s->group_names, span_text(group->name), taken);
+    }
+    if (is_cut)
+        job_run_report(s->run, item, "warning", "cn was shortened to %d characters",
+                       TEAMS_NAME_CHARACTERS);
+    else if (rivals->owner != group && !ldap_teams_has(&s->teams, group->name))
+        job_run_report(s->run, item, "warning",
+                       "another group has the same cn, so the team is named %s", group->name);
+    return true;
+}
+
+static void teams_classify(struct ldap_sync *s, struct ldap_fetch_group *group)
+{
+    if (group->user_count == 0 || !teams_choose_name(s, group))
+        return;
+    group->is_team = true;
+    s->team_count++;
+    teams_add(&s->teams, group->name);
+    if (s->run->job->dry_run)
+        job_run_report(s->run, (struct job_item){0, group->name, NULL}, "team", "%zu members",
+                       group->user_count);
+    if (!s->source.directory->shared_contact_groups ||
+        (s->stores_groups_once && strcmp(group->name, LDAP_TEAMS_PERSONAL) != 0))
+        return;
+    group->is_shared =
+        group->user_count <= TEAMS_SHARED_MAX && strcmp(group->name, LDAP_TEAMS_PERSONAL) != 0;
+    if (group->is_shared)
+        teams_add(&s->contact_groups, group->name);
+    else
+        job_run_report(s->run, (struct job_item){0, group->dn, NULL}, "warning",
+                       "not shared: a contact group has at most %d members and is not named %s",
+                       TEAMS_SHARED_MAX, LDAP_TEAMS_PERSONAL);
+}
+
+bool ldap_teams_name(struct ldap_sync *s)
+{
+    for (size_t n = 0; n < TEAMS_STEP_GROUPS && s->position < s->fetch.group_count &&
+                       !job_run_is_full(s->run);
+         n++)
+        teams_classify(s, s->fetch.groups[s->position++]);
+    return s->position == s->fetch.group_count;
+}

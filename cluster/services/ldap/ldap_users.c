@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/services/ldap/ldap_users.h"
+
+#include <strings.h>
+
+#include "base/util/err.h"
+#include "cluster/services/directory/directory_address.h"
+#include "cluster/services/directory/directory_user.h"
+#include "cluster/services/ldap/ldap_photos.h"
+#include "cluster/services/ldap/ldap_rename.h"
+#include "cluster/services/ldap/ldap_values.h"
+#include "cluster/services/object/object_edit.h"
+#include "proto/rpc/object/object_rules.h"
+#include "replication/read/read_peer.h"
+
+static bool ldap_users_is_ours(const struct ldap_sync *s,
+                               const Presenced__Admin__V1__EndUser *user)
+{
+    return strcasecmp(user->ldap_directory, s->source.directory->name) == 0;
+}
+
+static bool ldap_users_is_missing(const struct ldap_sync *s,
+                                  const Presenced__Admin__V1__EndUser *user)
+{
+    return ldap_users_is_ours(s, user) && !s->fetch.is_incomplete &&
+           !hashmap_find(&s->fetch.users_by_id, span_text(user->ldap_id));
+}
+
+/* ---- Users who have left -------------------------------------------------------------- */
+
+struct ldap_users_scan {
+    struct ldap_sync *sync;
+    size_t count;
+};
+
+static bool ldap_users_visit(const void *object, void *arg)
+{
+    const Presenced__Admin__V1__EndUser *user = object;
+    struct ldap_users_scan *scan = arg;
+    struct ldap_sync *s = scan->sync;
+    struct job_run *run = s->run;
+    if (++scan->count == LDAP_SYNC_STEP_USERS)
+        job_run_set_cursor(run, user->address);
+    s->active_count += ldap_users_is_ours(s, user) && !user->disabled;
+    const struct ldap_fetch_user *entry =
+        hashmap_find(&s->fetch.users_by_id, span_text(user->ldap_id));
+    const bool is_known = ldap_users_is_ours(s, user) && (entry || !s->fetch.is_incomplete);
+    const bool is_renamed =
+        (is_known || (user->ldap_missing && !entry)) && ldap_rename_note_user(s, user, entry);
+    if (is_known)
+        ldap_values_note_user(s, user, entry, is_renamed);
+    else if (entry && !user->ldap_missing) /* it has moved here, or is in both directories */
+        ldap_lookup_add(&s->lookup, &s->lookup.ids, user->ldap_id, user->ldap_directory);
+    if (!ldap_users_is_missing(s, user) ||
+        hashmap_find(&s->by_user_id,
+                     span_text(object_rules_fold(span_text(user->name), &run->scratch))))
+        return scan->count < LDAP_SYNC_STEP_USERS;
+    if (!user->disabled) {
+        struct ldap_fetch_link *link = arena_zeroed(&s->arena, sizeof(*link));
+        *link = (struct ldap_fetch_link){s->missing,
+                                         arena_text(&s->arena, span_text(user->address))};
+        s->missing = link;
+        s->missing_count++;
+        ldap_lookup_add(&s->lookup, &s->lookup.ids, user->ldap_id, NULL);
+    } else if (user->ldap_missing && job_run_wrote(run, user->version)) {
+        run->job->disabled++; /* disabled before a leader change */
+    }
+    return scan->count < LDAP_SYNC_STEP_USERS;
+}
+
+bool ldap_users_find_missing(struct ldap_sync *s)
+{
+    struct job_run *run = s->run;
+    for (; run->job->checkpoint->relink && s->position < s->fetch.user_count; s->position++) {
+        const char *id = s->fetch.users[s->position]->values[LDAP_SCHEMA_USER_ID];
+        (void)hashmap_set(&s->by_user_id,
+                          span_text(object_rules_fold(span_text(id), &run->scratch)), s);
+    }
+    struct ldap_users_scan scan = {.sync = s};
+    const struct span after =
+        arena_copy(&run->scratch, span_text(run->job->checkpoint->cursor));
+    const int rc = directory_user_list(run->view, after, ldap_users_visit, &scan);
+    if (rc < 0) {
+        job_run_set_message(run, "the store cannot be read: %s", err_name(rc));
+        job_run_finish(run, JOB_FAILED);
+    }
+    return rc == 0 && scan.count < LDAP_SYNC_STEP_USERS;
+}
+
+bool ldap_users_disable(struct ldap_sync *s)
+{
+    struct job_run *run = s->run;
+    for (; s->missing && !job_run_is_full(run); s->missing = s->missing->next) {
+        Presenced__Admin__V1__EndUser *former = NULL;
+        if (directory_user_by_address(run->view, span_text(s->missing->item), &run->scratch,
+                                      &former) != 1 ||
+            former->disabled || !ldap_users_is_missing(s, former))
+            continue;
+        Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+        const char *directory = ldap_sync_moved_to(s, user->ldap_id);
+        if (directory)
+            user->ldap_directory = (char *)(uintptr_t)directory;
+        else
+            user->disabled = user->ldap_missing = true;
+        uint32_t *counter = directory ? &run->job->updated : &run->job->disabled;
+        (void)job_run_edit(run, (struct job_item){0, user->name, counter}, former, user);
+        if (!directory)
+            ldap_photos_remove(s, former);
+    }
+    return !s->missing;
+}
+
+/* ---- Entries -------------------------------------------------------------------------- */
+
+static bool ldap_users_is_usable(struct ldap_sync *s, const struct ldap_fetch_user *entry)
+{
+    const struct ldap_schema *schema = &s->fetch.schema;
+    const struct job_item item = {0, entry->dn, NULL};
+    if (!entry->id)
+        job_run_report(s->run, item, "error", "the entry has no %s", schema->id_attribute);
+    else if (entry->bad_values >> LDAP_SCHEMA_USER_ID & 1U)
+        job_run_report(s->run, item, "error", "%s is not UTF-8 text",
+                       schema->attributes[LDAP_SCHEMA_USER_ID]);
+    else if (!entry->values[LDAP_SCHEMA_USER_ID][0])
+        job_run_report(s->run, item, "error", "the entry has no %s",
+                       schema->attributes[LDAP_SCHEMA_USER_ID]);
+    else
+        return true;
+    return false;
+}
+
+static bool ldap_users_has_other_directory(const struct ldap_sync *s,
+                                           const Presenced__Admin__V1__EndUser *user)
+{
+    void *directory = NULL;
+    return user->ldap_directory[0] && !ldap_users_is_ours(s, user) &&
+           object_store_read(s->run->view, &kinds_ldap_directory,
+                             span_text(user->ldap_directory), &s->run->scratch,
+                             &directory) != 0;
+}
+
+/* Whether the user's directory is known not to have the user's entry any more. */
+static bool ldap_users_has_left_directory(const struct ldap_sync *s,
+                                          const Presenced__Admin__V1__EndUser *user)
+{
+    const struct ldap_lookup_query *query =
+        hashmap_find(&s->lookup.ids, span_text(user->ldap_id));
+    return user->ldap_missing || (query && !query->found && !query->is_unsure);
+}
+
+/* Finds the user of an entry (NULL: it is new). False if the entry is reported and skipped. */
+static bool ldap_users_match(struct ldap_sync *s, const struct ldap_fetch_user *entry,
+                             Presenced__Admin__V1__EndUser **ret_user)
+{
+    struct job_run *run = s->run;
+    const struct job_item item = {0, entry->dn, NULL};
+    Presenced__Admin__V1__EndUser *user = NULL;
+    int rc = directory_user_by_field(run->view, "ldap_id", span_text(entry->id), &run->scratch,
+                                     &user);
+    const bool is_same_entry = rc == 1;
+    if (rc == 0 && ldap_values_lacks_last_name(s, entry)) {
+        job_run_report(run, item, "warning", "skipped: the entry has no last name (%s)",
+                       s->fetch.schema.attributes[LDAP_SCHEMA_LAST_NAME]);
+        return false;
+    }
+    if (rc == 0)
+        rc = directory_user_by_id(run->view, span_text(entry->values[LDAP_SCHEMA_USER_ID]),
+                                  &run->scratch, &user);
+    *ret_user = rc == 1 ? user : NULL;
+    if (rc < 0)
+        job_run_report(run, item, "error", "the store cannot be read: %s", err_name(rc));
+    if (rc != 1)
+        return rc == 0;
+    if (ldap_users_has_other_directory(s, user) &&
+        !(is_same_entry && ldap_users_has_left_directory(s, user))) {
+        job_run_report(run, item, is_same_entry ? "warning" : "error",
+                       "user %s is synced from the directory %s", user->name,
+                       user->ldap_directory);
+        return false;
+    }
+    /* A local user becomes an LDAP user. A synced user is not reassigned to another person. */
+    const bool may_relink = run->job->checkpoint->relink &&
+                            (!ldap_users_is_ours(s, user) || ldap_users_is_missing(s, user));
+    if (is_same_entry || !user->ldap_id[0] || may_relink)
+        return true;
+    job_run_report(
+        run, item, "error",
+        "the user ID %s belongs to another LDAP entry. If that is gone, sync with --relink for "
+        "the same person, or else once more for a new account",
+        user->name);
+    return false;
+}
+
+/* Whether a peer cluster is home to a new user, for example after `user move`. */
+static bool ldap_users_is_at_peer(struct ldap_sync *s,
+                                  const Presenced__Admin__V1__EndUser *user)
+{
+    struct job_run *run = s->run;
+    const char *address = directory_address_derive(run->view, user, s->renames.uses_uri,
+                                                   s->domain, &run->scratch);
+
+    return address && read_peer_home(run->view, span_text(address));
+}
+
+static Presenced__Admin__V1__EndUser *
+ldap_users_merge(struct ldap_sync *s, const struct ldap_fetch_user *entry,
+                 const Presenced__Admin__V1__EndUser *former)
+{
+    struct arena *arena = &s->run->scratch;
+    Presenced__Admin__V1__EndUser *user = former
+                                              ? object_value_clone(former, arena)
+                                              : object_rules_new(&kinds_directory_user, arena);
+    ldap_values_fill(s, entry, former, user);
+    user->ldap_directory = s->source.directory->name;
+    user->ldap_id = (char *)(uintptr_t)entry->id;
+    if (user->ldap_missing)
+        user->disabled = user->ldap_missing = false;
+    if (!former && ldap_users_is_at_peer(s, user))
+        user->home_cluster = false;
+    else if (!former)
+        user->feature_group_template = s->source.directory->feature_group_template;
+    return user;
+}
+
+/* A preview has freed no name, so it cannot check the change of an entry that inherits one. */
+static void ldap_users_preview_heir(struct ldap_sync *s, const struct ldap_fetch_user *entry)
+{
+    struct job_run *run = s->run;
+    Presenced__Admin__V1__EndUser *user = NULL;
+    const bool exists = directory_user_by_field(run->view, "ldap_id", span_text(entry->id),
+                                                &run->scratch, &user) == 1;
+
+    job_run_report(run, (struct job_item){0, entry->values[LDAP_SCHEMA_USER_ID], NULL},
+                   exists ? "update" : "create", "with a name that another user gives up");
+    ++*(exists ? &run->job->updated : &run->job->created);
+}
+
+static void ldap_users_apply_entry(struct ldap_sync *s, const struct ldap_fetch_user *entry)
+{
+    struct job_run *run = s->run;
+    Presenced__Admin__V1__Job *job = run->job;
+    Presenced__Admin__V1__EndUser *former = NULL;
+    if (!ldap_users_is_usable(s, entry))
+        return;
+    if (job->dry_run && ldap_rename_inherits_name(s, entry)) {
+        ldap_users_preview_heir(s, entry);
+        return;
+    }
+    if (!ldap_users_match(s, entry, &former))
+        return;
+    Presenced__Admin__V1__EndUser *user = ldap_users_merge(s, entry, former);
+    struct job_item item = {0, user->name, &job->created};
+    const struct object_edit edit = {
+        .kind = &kinds_directory_user, .former = former, .object = user};
+    if (!former) {
+        user->uuid = job_run_uuid(run, span_text(entry->id));
+    } else if (!object_edit_is_unchanged(&edit)) {
+        /* The rules normalize some values, which may leave nothing to change. */
+        struct object_error error;
+        if (object_rules_check(edit.kind, user, &run->scratch, &error) &&
+            object_edit_is_unchanged(&edit)) {
+            job->unchanged++;
+            return;
+        }
+        item.counter = former->ldap_missing ? &job->enabled : &job->updated;
+    } else if (!job_run_wrote(run, former->version)) {
+        job->unchanged++;
+        return;
+    } else { /* applied before a leader change */
+        const bool was_created =
+            strcmp(former->uuid, job_run_uuid(run, span_text(entry->id))) == 0;
+        ++*(was_created ? &job->created : &job->updated);
+        return;
+    }
+    (void)job_run_edit(run, item, former, user);
+}
+
+bool ldap_users_apply(struct ldap_sync *s)
+{
+    for (size_t n = 0; n < LDAP_SYNC_STEP_USERS && s->position < s->fetch.user_count &&
+                       !job_run_is_full(s->run);
+         n++) {
+        ldap_users_apply_entry(s, s->fetch.users[s->position++]);
+        s->run->job->processed++;
+    }
+    return s->position == s->fetch.user_count;
+}

@@ -1,8 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* The `ldap` family of `presencectl check`: probes every server of every directory and of LDAP
- * authentication, and checks the result of the last sync. It blocks, on the check thread. */
-#pragma once
-
-#include "cluster/services/core/check_report.h"
-
-void ldapcheck_run(struct check_report *c);

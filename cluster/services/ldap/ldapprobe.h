@@ -1,9 +1,0 @@
-/* SPDX-License-Identifier: Apache-2.0 */
-/* The Test methods of LDAP directories and LDAP authentication. They connect to each server as
- * a sync or a login would, on the check thread. */
-#pragma once
-
-#include "proto/rpc/rpc_call.h"
-
-void ldapprobe_directory(struct rpc_call *call, const ProtobufCMessage *request);
-void ldapprobe_authentication(struct rpc_call *call, const ProtobufCMessage *request);

@@ -1,0 +1,341 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "cluster/transfer/file_service.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "base/event/loop.h"
+#include "base/util/container_of.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "cluster/ha/node_view.h"
+#include "cluster/link/link_context.h"
+#include "cluster/link/links.h"
+#include "proto/rpc/rpc_call.h"
+
+/* ---- File placement ---------------------------------------------------------------------- */
+
+/* FNV-1a with a final mix. It must be the same on every node and in every version. */
+static uint64_t file_service_weight(struct span id, uint64_t node)
+{
+    uint64_t hash = UINT64_C(0xcbf29ce484222325) ^ node;
+    for (size_t i = 0; i < id.size; i++)
+        hash = (hash ^ (unsigned char)id.ptr[i]) * UINT64_C(0x100000001b3);
+    hash ^= hash >> 32U;
+    return hash * UINT64_C(0x9e3779b97f4a7c15);
+}
+
+void file_service_order(struct span id, uint64_t *nodes, size_t count)
+{
+    for (size_t i = 1; i < count; i++) { /* insertion sort: there are few nodes */
+        const uint64_t node = nodes[i], weight = file_service_weight(id, node);
+        size_t at = i;
+        for (; at > 0 && file_service_weight(id, nodes[at - 1]) < weight; at--)
+            nodes[at] = nodes[at - 1];
+        nodes[at] = node;
+    }
+}
+
+/* The other reachable nodes that store files, which excludes witnesses. */
+static size_t file_service_nodes(const struct file_service *service, struct span id,
+                                 uint64_t ret_nodes[FILE_PULL_SOURCES_MAX])
+{
+    const struct node_view *view = service->view;
+    size_t count = 0;
+    for (size_t i = 0; i < view->row_count && *service->links; i++) {
+        const Store__NodeRow *row = view->rows[i];
+        if (row->node_id != view->self && row->role != STORE__NODE_ROLE__NODE_WITNESS &&
+            !row->is_removed && count < FILE_PULL_SOURCES_MAX &&
+            links_is_up(*service->links, row->node_id))
+            ret_nodes[count++] = row->node_id;
+    }
+    file_service_order(id, ret_nodes, count);
+    return count;
+}
+
+Link__FileLabel file_service_pack_label(char *id, const struct file_store_label *label)
+{
+    Link__FileLabel m = LINK__FILE_LABEL__INIT;
+    m.id = id;
+    m.size = label->size;
+    m.created_us = label->created_us;
+    m.origin = label->origin;
+    m.type = (char *)(uintptr_t)label->type;
+    return m;
+}
+
+int file_service_label(const Link__FileLabel *m, struct file_store_label *ret_label)
+{
+    struct file_store_label label = {
+        .size = m->size, .created_us = m->created_us, .origin = m->origin};
+    const size_t size = strlen(m->type);
+    if (m->size == 0 || size >= sizeof(label.type))
+        return ERR_PROTOCOL;
+    for (size_t i = 0; i < size; i++) /* it becomes an HTTP header */
+        if (m->type[i] < ' ' || m->type[i] > '~')
+            return ERR_PROTOCOL;
+    memcpy(label.type, m->type, size);
+    *ret_label = label;
+    return 0;
+}
+
+/* ---- Local requests ---------------------------------------------------------------------- */
+
+void file_service_read_node(struct file_pull_shared *shared, uint64_t node,
+                            const ProtobufCMessage *request, node_call_done_fn done, void *arg)
+{
+    struct links *links = *CONTAINER_OF(shared, struct file_service, pulls)->links;
+
+    if (links)
+        links_call(links, node, FILE_SERVICE_READ, request, FILE_PULL_PIECE_MS, done, arg);
+    else
+        done(&(struct node_call_answer){.status = RPC_STATUS_UNAVAILABLE}, arg);
+}
+
+static void ask_returned(struct message *self, void *owner)
+{
+    struct file_service_ask *ask = CONTAINER_OF(self, struct file_service_ask, message);
+    ask->answered(ask, owner);
+}
+
+static void ask_lost(struct message *self)
+{
+    (void)self; /* embedded in the requester, whose loop has stopped */
+}
+
+static void ask_answer(struct file_service_ask *ask, int rc)
+{
+    ask->rc = rc;
+    ask->message = (struct message){.deliver = ask_returned, .discard = ask_lost};
+    loop_reply(ask->home, &ask->message);
+}
+
+static void ask_refused(struct message *self)
+{
+    ask_answer(CONTAINER_OF(self, struct file_service_ask, message), ERR_CLOSED);
+}
+
+static void ask_fetched(int rc, void *arg)
+{
+    ask_answer(arg, rc);
+}
+
+static void ask_share(struct file_service_ask *ask);
+
+static void ask_shared(const struct node_call_answer *answer, void *arg)
+{
+    struct file_service_ask *ask = arg;
+    if (answer->status == RPC_STATUS_OK) {
+        ask_answer(ask, 0);
+    } else if (answer->status == RPC_STATUS_ALREADY_EXISTS) {
+        ask_answer(ask, ERR_EXISTS);
+    } else {
+        ask->node_at++;
+        ask_share(ask);
+    }
+}
+
+static void ask_share(struct file_service_ask *ask)
+{
+    struct links *links = *ask->service->links;
+    char id[FILE_STORE_ID_SIZE + 1] = "";
+    if (!links || ask->node_at == ask->node_count) {
+        ask_answer(ask, ERR_NOT_FOUND);
+        return;
+    }
+    memcpy(id, ask->id, sizeof(ask->id));
+    const Link__FileLabel label = file_service_pack_label(id, &ask->label);
+    links_call(links, ask->nodes[ask->node_at], FILE_SERVICE_COPY, &label.base,
+               FILE_SERVICE_COPY_MS, ask_shared, ask);
+}
+
+static void ask_arrived(struct message *self, void *owner)
+{
+    struct file_service_ask *ask = CONTAINER_OF(self, struct file_service_ask, message);
+    const struct span id = span_of(ask->id, sizeof(ask->id));
+    (void)owner;
+    ask->node_at = 0;
+    ask->node_count = file_service_nodes(ask->service, id, ask->nodes);
+    if (ask->op == FILE_SERVICE_SHARE) {
+        ask_share(ask);
+        return;
+    }
+    const int rc = file_pull_start(&ask->service->pulls, id, ask->nodes, ask->node_count,
+                                   ask_fetched, ask);
+    if (rc < 0)
+        ask_answer(ask, rc);
+}
+
+void file_service_ask(struct file_service *service, struct file_service_ask *ask)
+{
+    ask->service = service;
+    ask->message = (struct message){.deliver = ask_arrived, .discard = ask_refused};
+    loop_reply(service->pulls.loop, &ask->message);
+}
+
+/* ---- Requests from other nodes ----------------------------------------------------------- */
+
+struct file_job {
+    uv_work_t work;
+    struct rpc_call *call;
+    struct file_service *service;
+    char id[FILE_STORE_ID_SIZE + 1];
+    uint64_t offset;
+    unsigned folder;
+    struct file_store_label label, wanted;
+    struct strbuf piece;
+    bool is_pulled; /* fetch at most once */
+    int rc;
+};
+
+static struct file_job *file_job_new(struct rpc_call *call, const char *id)
+{
+    struct file_job *job = mem_zeroed(1, sizeof(*job));
+    job->call = call;
+    job->service = link_context_of(call)->files;
+    if (strlen(id) == FILE_STORE_ID_SIZE) /* otherwise the id stays empty and matches no file */
+        memcpy(job->id, id, FILE_STORE_ID_SIZE);
+    return job;
+}
+
+static void file_job_free(struct file_job *job)
+{
+    strbuf_done(&job->piece);
+    free(job);
+}
+
+static void file_job_fail(struct file_job *job)
+{
+    rpc_call_fail(job->call, rpc_status_of_err(job->rc), NULL, "the file is not available: %s",
+                  err_name(job->rc));
+    file_job_free(job);
+}
+
+static void file_job_read(uv_work_t *work)
+{
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
+    int fd = -1;
+    job->rc =
+        file_store_open(job->service->pulls.data_dir, span_text(job->id), &job->label, &fd);
+    if (job->rc < 0)
+        return;
+    char *room = strbuf_reserve(&job->piece, FILE_PULL_PIECE_SIZE);
+    const long size = file_store_read(fd, job->offset, room, FILE_PULL_PIECE_SIZE);
+    (void)close(fd);
+    job->piece.size = size > 0 ? (size_t)size : 0;
+    job->rc = size < 0 ? (int)size : 0;
+}
+
+static void file_job_read_done(uv_work_t *work, int status)
+{
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
+    Link__FilePiece piece = LINK__FILE_PIECE__INIT;
+    (void)status;
+    if (job->rc < 0) {
+        file_job_fail(job);
+        return;
+    }
+    Link__FileLabel label = file_service_pack_label(job->id, &job->label);
+    piece.label = &label;
+    piece.data = (ProtobufCBinaryData){job->piece.size, (uint8_t *)job->piece.data};
+    rpc_call_finish(job->call, &piece.base);
+    file_job_free(job);
+}
+
+void file_service_read(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Link__FileRequest *asked = (const Link__FileRequest *)request;
+    struct file_job *job = file_job_new(call, asked->id);
+    job->offset = asked->offset;
+    (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_read,
+                        file_job_read_done);
+}
+
+static void file_job_list(uv_work_t *work)
+{
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
+    job->rc = file_store_list(job->service->pulls.data_dir, job->folder, &job->piece);
+}
+
+static void file_job_listed(uv_work_t *work, int status)
+{
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
+    Link__FileList list = LINK__FILE_LIST__INIT;
+    (void)status;
+    if (job->rc < 0) {
+        file_job_fail(job);
+        return;
+    }
+    list.entries = (ProtobufCBinaryData){job->piece.size, (uint8_t *)job->piece.data};
+    rpc_call_finish(job->call, &list.base);
+    file_job_free(job);
+}
+
+void file_service_list(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    struct file_job *job = file_job_new(call, "");
+    job->folder = ((const Link__FileFolder *)request)->folder;
+    (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_list,
+                        file_job_listed);
+}
+
+/* Checks that the local file with this id is the same as the caller's. */
+static void file_job_compare(uv_work_t *work)
+{
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
+    int fd = -1;
+    job->rc =
+        file_store_open(job->service->pulls.data_dir, span_text(job->id), &job->label, &fd);
+    if (job->rc < 0)
+        return;
+    (void)close(fd);
+    if (!file_store_is_same(&job->label, &job->wanted))
+        job->rc = ERR_EXISTS;
+}
+
+static void file_job_compared(uv_work_t *work, int status);
+
+static void file_job_copied(int rc, void *arg)
+{
+    struct file_job *job = arg;
+    job->rc = rc;
+    job->is_pulled = true;
+    if (rc < 0 && rc != ERR_EXISTS)
+        file_job_fail(job);
+    else /* another upload with this id may have won the race */
+        (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_compare,
+                            file_job_compared);
+}
+
+static void file_job_compared(uv_work_t *work, int status)
+{
+    struct file_job *job = CONTAINER_OF(work, struct file_job, work);
+    const uint64_t caller = job->call->caller.node_id;
+    (void)status;
+    if (job->rc == 0) {
+        const Link__FileCopied copied = LINK__FILE_COPIED__INIT;
+        rpc_call_finish(job->call, &copied.base);
+        file_job_free(job);
+        return;
+    }
+    if (job->rc == ERR_NOT_FOUND && job->is_pulled)
+        job->rc = ERR_EXISTS; /* another upload with this id is being written */
+    else if (job->rc == ERR_NOT_FOUND)
+        job->rc = file_pull_start(&job->service->pulls, span_text(job->id), &caller, 1,
+                                  file_job_copied, job);
+    if (job->rc < 0)
+        file_job_fail(job);
+}
+
+void file_service_copy(struct rpc_call *call, const ProtobufCMessage *request)
+{
+    const Link__FileLabel *asked = (const Link__FileLabel *)request;
+    struct file_job *job = file_job_new(call, asked->id);
+    job->rc = file_service_label(asked, &job->wanted);
+    if (job->rc < 0)
+        file_job_fail(job);
+    else
+        (void)uv_queue_work(loop_uv(job->service->pulls.loop), &job->work, file_job_compare,
+                            file_job_compared);
+}

@@ -1,0 +1,338 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "node/im/stream/send_marks.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/event/loop.h"
+#include "base/util/container_of.h"
+#include "base/util/err.h"
+#include "base/util/mem.h"
+#include "node/im/core/im_worker.h"
+#include "node/im/core/session_state.h"
+#include "node/im/stream/session_output.h"
+#include "node/im/sync/live_send.h"
+#include "replication/read/read.h"
+#include "replication/replica.h"
+
+enum { RETRY_MS = 100 };
+
+/* The marks of one proposal. */
+struct send_marks_flight {
+    struct proposal proposal;
+    struct send_marks *marks;
+    size_t count;
+    struct send_marks_mark list[];
+};
+
+static void send_marks_propose(struct send_marks *m);
+
+static void send_marks_ask(struct send_marks *m)
+{
+    if (m->is_turn_asked || m->flight_count == SEND_MARKS_FLIGHTS_MAX || m->count == 0 ||
+        wheel_is_set(&m->retry))
+        return;
+    m->is_turn_asked = true;
+    loop_at_turn_end(m->worker->loop, &m->turn);
+}
+
+static void send_marks_turn(struct message *message, void *owner)
+{
+    (void)owner;
+    struct send_marks *m = CONTAINER_OF(message, struct send_marks, turn);
+    m->is_turn_asked = false;
+    send_marks_propose(m);
+}
+
+static void send_marks_turn_discard(struct message *message)
+{
+    struct send_marks *m = CONTAINER_OF(message, struct send_marks, turn);
+    m->is_turn_asked = false;
+}
+
+static void send_marks_retry(struct wheel_timer *t, void *arg)
+{
+    (void)t;
+    send_marks_propose(arg);
+}
+
+/* Handles the result for one mark. It is refused if its session was resumed or has ended; a
+ * resumed session requests it again under the new epoch. */
+static void send_marks_settle(struct im_worker *w, const struct send_marks_mark *mark,
+                              bool is_applied)
+{
+    struct session *s = hashmap_find(&w->sessions, span_of(mark->session_id, SESSION_ID_SIZE));
+    if (!s || s->live.epoch != mark->epoch || !is_applied)
+        return;
+    if (mark->is_reserved)
+        send_marks_unreserve(s);
+    else
+        outbound_queue_marked(&s->outbound, mark->seq);
+    session_output_pump(s);
+}
+
+static void send_marks_push(struct send_marks *m, const struct send_marks_mark *mark)
+{
+    if (m->count == m->capacity) {
+        m->capacity = m->capacity ? m->capacity * 2 : 64;
+        m->waiting = mem_resized(m->waiting, m->capacity, sizeof(*m->waiting));
+    }
+    m->waiting[m->count++] = *mark;
+}
+
+static void send_marks_flight_free(struct send_marks_flight *f)
+{
+    proposal_release(&f->proposal);
+    free(f);
+}
+
+/* Retries the marks after a delay. They may then follow newer marks, which is harmless. */
+static void send_marks_again(struct send_marks *m, const struct send_marks_flight *f)
+{
+    for (size_t i = 0; i < f->count; i++)
+        send_marks_push(m, &f->list[i]);
+    if (!wheel_is_set(&m->retry))
+        wheel_set(loop_wheel(m->worker->loop), &m->retry,
+                  im_worker_now_ms(m->worker) + RETRY_MS);
+}
+
+static void send_marks_answered(struct proposal *p, void *owner)
+{
+    (void)owner;
+    struct send_marks_flight *f = CONTAINER_OF(p, struct send_marks_flight, proposal);
+    struct send_marks *m = f->marks;
+    struct im_worker *w = m->worker;
+    w->pending--;
+    m->flight_count--;
+    if (p->rc == 0 || p->rc == ERR_CLOSED) {
+        for (size_t i = 0; i < f->count; i++) {
+            const bool is_applied = p->rc == 0 && i < p->result->n_rows &&
+                                    p->result->rows[i] == STORE__RESULT__OUTCOME__DONE;
+            send_marks_settle(w, &f->list[i], is_applied);
+        }
+    } else {
+        send_marks_again(m, f);
+    }
+    send_marks_flight_free(f);
+    send_marks_ask(m);
+    im_worker_settled(w);
+}
+
+/* Drops the marks of sessions that have ended, are resuming or have a new epoch. */
+static void send_marks_drop_stale(struct send_marks *m)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        const struct send_marks_mark *mark = &m->waiting[i];
+        const struct session *s =
+            hashmap_find(&m->worker->sessions, span_of(mark->session_id, SESSION_ID_SIZE));
+        if (s && s->live.epoch == mark->epoch && !s->is_resuming)
+            m->waiting[kept++] = *mark;
+    }
+    m->count = kept;
+}
+
+static struct send_marks_flight *send_marks_flight_new(struct send_marks *m)
+{
+    const size_t count = m->count < SEND_MARKS_BATCH_MAX ? m->count : SEND_MARKS_BATCH_MAX;
+    struct send_marks_flight *f = mem_zeroed(1, sizeof(*f) + count * sizeof(f->list[0]));
+    f->marks = m;
+    f->count = count;
+    memcpy(f->list, m->waiting, count * sizeof(f->list[0]));
+    m->count -= count;
+    memmove(m->waiting, m->waiting + count, m->count * sizeof(m->waiting[0]));
+    return f;
+}
+
+static void send_marks_fill(struct send_marks_flight *f)
+{
+    Store__SendMark *marks = mem_zeroed(f->count, sizeof(*marks));
+    Store__SendMark **list = (Store__SendMark **)mem_zeroed(f->count, sizeof(void *));
+    for (size_t i = 0; i < f->count; i++) {
+        store__send_mark__init(&marks[i]);
+        marks[i].session_id.data = (uint8_t *)f->list[i].session_id;
+        marks[i].session_id.len = SESSION_ID_SIZE;
+        marks[i].epoch = f->list[i].epoch;
+        marks[i].seq = f->list[i].seq;
+        marks[i].message = f->list[i].message;
+        marks[i].is_early = f->list[i].is_early;
+        marks[i].is_reserved = f->list[i].is_reserved;
+        list[i] = &marks[i];
+    }
+    Store__SendMarks batch = STORE__SEND_MARKS__INIT;
+    batch.n_marks = f->count;
+    batch.marks = list;
+    Store__Command command = STORE__COMMAND__INIT;
+    command.body_case = STORE__COMMAND__BODY_SEND_MARKS;
+    command.send_marks = &batch;
+    proposal_fill(&f->proposal, &command);
+    free((void *)list);
+    free(marks);
+}
+
+static void send_marks_propose(struct send_marks *m)
+{
+    struct im_worker *w = m->worker;
+    if (m->flight_count == SEND_MARKS_FLIGHTS_MAX)
+        return;
+    send_marks_drop_stale(m);
+    if (m->count == 0)
+        return;
+    struct send_marks_flight *f = send_marks_flight_new(m);
+    send_marks_fill(f);
+    f->proposal.home = w->loop;
+    f->proposal.answered = send_marks_answered;
+    const int rc = replica_propose(im_replica(w->im), &f->proposal);
+    if (rc < 0) {
+        if (rc != ERR_CLOSED)
+            send_marks_again(m, f);
+        send_marks_flight_free(f);
+        return;
+    }
+    m->flight_count++;
+    w->pending++;
+    send_marks_ask(m); /* marks may remain that did not fit the batch */
+}
+
+void send_marks_open(struct send_marks *m, struct im_worker *w)
+{
+    m->worker = w;
+    m->turn.deliver = send_marks_turn;
+    m->turn.discard = send_marks_turn_discard;
+    m->retry.expired = send_marks_retry;
+    m->retry.arg = m;
+}
+
+static void send_marks_add_to(struct send_marks *m, const struct session *s,
+                              struct send_marks_mark mark)
+{
+    mark.epoch = s->live.epoch;
+    memcpy(mark.session_id, s->live.id, SESSION_ID_SIZE);
+    send_marks_push(m, &mark);
+    send_marks_ask(m);
+}
+
+void send_marks_add(struct send_marks *m, const struct session *s, uint64_t seq,
+                    uint64_t message)
+{
+    send_marks_add_to(m, s, (struct send_marks_mark){.seq = seq, .message = message});
+}
+
+void send_marks_add_early(struct send_marks *m, const struct session *s, uint64_t seq,
+                          uint64_t message)
+{
+    send_marks_add_to(
+        m, s, (struct send_marks_mark){.seq = seq, .message = message, .is_early = true});
+}
+
+void send_marks_done(struct send_marks *m)
+{
+    wheel_cancel(loop_wheel(m->worker->loop), &m->retry);
+    free(m->waiting);
+    m->waiting = NULL;
+    m->count = m->capacity = 0;
+}
+
+/* ---- Reservations ----------------------------------------------------------------------- */
+
+struct send_marks_mark send_marks_reserve(struct session *s, struct packet *p)
+{
+    struct send_marks_reservation *r = &s->reservation;
+    struct send_marks_mark mark = {.epoch = s->live.epoch, .is_reserved = true};
+    memcpy(mark.session_id, s->live.id, SESSION_ID_SIZE);
+    if (s->live.epoch && !s->is_fenced && !r->was_degraded && !s->worker->outage.is_on &&
+        hashmap_count(&s->early.copies) == 0)
+        mark.seq = outbound_queue_reserve(&s->outbound);
+    if (mark.seq)
+        *r = (struct send_marks_reservation){.packet = packet_ref(p), .was_used = true};
+    return mark;
+}
+
+/* item: the one that gets the number, or NULL. */
+static void send_marks_end_reservation(struct session *s, struct outbound_queue_item *item)
+{
+    struct send_marks_reservation *r = &s->reservation;
+    outbound_queue_unreserve(&s->outbound, item);
+    packet_unref(r->packet);
+    r->packet = NULL;
+    r->item = NULL;
+}
+
+void send_marks_unreserve(struct session *s)
+{
+    send_marks_end_reservation(s, NULL);
+}
+
+/* The message that the store has marked with the reserved number, or 0. */
+static uint64_t send_marks_read_reserved(const struct session *s)
+{
+    return read_mark(im_view(s->worker->im), session_info_id(s), s->outbound.last_seq + 1);
+}
+
+static bool send_marks_is_reserved_for(const struct send_marks_reservation *r,
+                                       const struct outbound_queue_item *item)
+{
+    const struct packet *p = item->packet;
+    return p && (item->message || item->early) && !item->bounce && p->n == r->packet->n &&
+           memcmp(p->sender_id, r->packet->sender_id, PACKET_SENDER_SIZE) == 0;
+}
+
+void send_marks_queued(struct session *s, struct outbound_queue_item *item)
+{
+    struct send_marks_reservation *r = &s->reservation;
+    if (!r->item && send_marks_is_reserved_for(r, item))
+        r->item = item;
+    if (r->is_cancelling || s->outbound.is_frozen)
+        return;
+    if (item == r->item && item->message) {
+        /* No other entry can carry the reservation. Without it, the message gets a usual
+         * mark. */
+        item->is_marked = send_marks_read_reserved(s) == item->message;
+        send_marks_end_reservation(s, item->is_marked ? item : NULL);
+        return;
+    }
+    r->is_cancelling = true;
+    send_marks_add_to(
+        &s->worker->marks, s,
+        (struct send_marks_mark){.seq = s->outbound.last_seq + 1, .is_reserved = true});
+}
+
+void send_marks_release(struct im_worker *w, const struct send_marks_mark *mark)
+{
+    const struct span id = span_of(mark->session_id, SESSION_ID_SIZE);
+    struct session *s = hashmap_find(&w->sessions, id);
+    const struct live_session *l = s ? NULL : hashmap_find(&w->copies, id);
+    if (l && l->epoch == mark->epoch)
+        live_send_released(w, l, *mark);
+    if (!s || !s->reservation.packet || s->live.epoch != mark->epoch ||
+        s->outbound.last_seq + 1 != mark->seq)
+        return;
+    /* A cancellation in flight must not meet a later reservation. */
+    s->reservation.was_degraded = s->reservation.is_cancelling;
+    send_marks_unreserve(s);
+    session_output_pump(s);
+}
+
+bool send_marks_degrade(struct session *s)
+{
+    struct send_marks_reservation *r = &s->reservation;
+    if (!r->packet || s->outbound.is_frozen)
+        return true;
+    /* If the outcome of the message is known here, so is that of its mark. */
+    const bool is_free =
+        early_delivery_is_stored(s->worker, r->packet) && send_marks_read_reserved(s) == 0;
+    if (!is_free && !r->item) {
+        const uint64_t now_ms = im_worker_now_ms(s->worker);
+        if (r->degraded_ms == 0)
+            r->degraded_ms = now_ms;
+        return !s->outbound.backlog.head || now_ms - r->degraded_ms < SEND_MARKS_SPOOL_WAIT_MS;
+    }
+    r->was_degraded = r->is_cancelling = true;
+    struct outbound_queue_item *item = is_free ? NULL : r->item;
+    send_marks_end_reservation(s, item);
+    if (item && item->message) /* a cancellation in flight may remove its mark */
+        send_marks_add_early(&s->worker->marks, s, item->seq, item->message);
+    session_output_pump(s);
+    return true;
+}

@@ -1,0 +1,576 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_room_row.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/compliance/apply_holds.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_room_host.h"
+#include "replication/read/read_room.h"
+
+/* Messages deleted in the first step, and from level 2 on in each later one. */
+enum { ROOMROW_SWEEP_MAX = 1024, ROOMROW_SWEEP_LATER = 128 };
+enum { ROOMROW_EXPIRY_STEP = 64 }; /* tombstones */
+
+static struct span roomrow_id(ProtobufCBinaryData session_id)
+{
+    return span_of(session_id.data, session_id.len);
+}
+
+/* ---- Rooms ------------------------------------------------------------------------------ */
+
+static Store__RoomRow *roomrow_get(struct apply *a, struct span name)
+{
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, name);
+    return apply_get(a, KEYSPACE_ROOMS, &store__room_row__descriptor);
+}
+
+const Store__RoomTombstone *apply_room_row_tombstone(struct apply *a, struct span name)
+{
+    const Store__RoomRow *row = roomrow_get(a, name);
+    return row ? row->tombstone : NULL;
+}
+
+bool apply_room_row_find(struct apply *a, struct span name, struct apply_room_row *ret_room)
+{
+    Store__RoomRow *row = roomrow_get(a, name);
+
+    if (!row || row->tombstone)
+        return false;
+    *ret_room = (struct apply_room_row){name, row};
+    return true;
+}
+
+void apply_room_row_put(struct apply *a, const struct apply_room_row *room)
+{
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, room->name);
+    apply_put(a, KEYSPACE_ROOMS, &room->row->base);
+}
+
+static uint64_t roomrow_count(struct apply *a)
+{
+    keyspace_cluster(&a->key, a->group, 'r');
+    return apply_get_number(a, KEYSPACE_CLUSTER);
+}
+
+/* Deletes one step of a deleted room's messages. apply_room_row_trim() deletes the rest. */
+static void roomrow_sweep(struct apply *a, struct span name, uint64_t gone)
+{
+    const bool is_later = gone < a->index && apply_has_level(a, 2);
+    const bool is_clean =
+        apply_message_sweep(a, name, gone, is_later ? ROOMROW_SWEEP_LATER : ROOMROW_SWEEP_MAX);
+
+    keyspace_room_gone(&a->key, a->group, name);
+    if (is_clean)
+        apply_delete(a, KEYSPACE_CLUSTER);
+    else
+        apply_put_number(a, KEYSPACE_CLUSTER, gone);
+}
+
+bool apply_room_row_create(struct apply *a, struct span name, ProtobufCBinaryData secret,
+                           uint32_t rooms_max, struct apply_room_row *ret_room)
+{
+    const uint64_t count = roomrow_count(a);
+    Store__RoomRow *row = arena_zeroed(a->arena, sizeof(*row));
+
+    if (rooms_max && count >= rooms_max)
+        return false;
+    apply_put_number(a, KEYSPACE_CLUSTER, count + 1);
+    store__room_row__init(row);
+    row->config = arena_zeroed(a->arena, sizeof(*row->config));
+    store__room_config__init(row->config);
+    row->created_us = a->stamp_us;
+    row->created_index = row->config_index = a->index;
+    row->secret = secret;
+    *ret_room = (struct apply_room_row){name, row};
+    return true;
+}
+
+void apply_room_row_set_maker(struct apply *a, const struct apply_room_row *room,
+                              struct span user)
+{
+    Store__CountersRow *counters = apply_counters(a, user);
+
+    room->row->maker = apply_text(a, user);
+    counters->room_count++;
+    apply_counters_put(a, user, counters);
+}
+
+static void roomrow_forget_maker(struct apply *a, const struct apply_room_row *room)
+{
+    const struct span maker = span_text(room->row->maker);
+    Store__CountersRow *counters = maker.size ? apply_counters(a, maker) : NULL;
+
+    if (!counters || counters->room_count == 0) /* the creator was removed */
+        return;
+    counters->room_count--;
+    apply_counters_put(a, maker, counters);
+}
+
+static void roomrow_delete_members(struct apply *a, struct span name)
+{
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_MEMBER, name);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        keyspace_mention(&a->key, a->group, keyspace_text_at(rows.rows[i].key, 1),
+                         KEYSPACE_MENTION_ROOM, name);
+        apply_delete(a, KEYSPACE_MENTIONS);
+        apply_delete_key(a, KEYSPACE_ROOMS, rows.rows[i].key);
+    }
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_RESERVED, name);
+    apply_delete_prefix(a, KEYSPACE_ROOMS);
+}
+
+void apply_room_row_set_vcard(struct apply *a, const struct apply_room_row *room,
+                              const Store__RoomVcard *vcard)
+{
+    const bool had_vcard = room->row->has_vcard;
+
+    room->row->has_vcard = vcard && vcard->payload.len > 0;
+    room->row->avatar_hashes = room->row->has_vcard ? vcard->avatar_hashes : NULL;
+    room->row->n_avatar_hashes = room->row->has_vcard ? vcard->n_avatar_hashes : 0;
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_VCARD, room->name);
+    if (room->row->has_vcard)
+        apply_put(a, KEYSPACE_ROOMS, &vcard->base);
+    else if (had_vcard)
+        apply_delete(a, KEYSPACE_ROOMS);
+}
+
+static void roomrow_expiry_key(struct strbuf *key, uint32_t group, uint64_t until_us)
+{
+    keyspace_room(key, group, KEYSPACE_ROOM_TOMBSTONE, SPAN_NONE);
+    strbuf_add_u64be(key, until_us);
+}
+
+size_t apply_room_row_tombstone_count(struct apply *a)
+{
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_TOMBSTONE, SPAN_NONE);
+    return apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX).count;
+}
+
+/* Peers see it as a hidden room, so that their users' joins come here. */
+static void roomrow_put_tombstone(struct apply *a, const struct apply_room_row *room)
+{
+    const struct span name = room->name;
+    Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
+    Store__RoomRow row = STORE__ROOM_ROW__INIT;
+
+    config.is_hidden = true;
+    row.config = &config;
+    row.tombstone = room->row->tombstone;
+    row.secret = room->row->secret; /* a repeated migration recognizes its room by it */
+    apply_room_row_put(a, &(struct apply_room_row){name, &row});
+    roomrow_expiry_key(&a->key, a->group, row.tombstone->until_us);
+    strbuf_add(&a->key, name);
+    apply_put_bytes(a, KEYSPACE_ROOMS, SPAN(""));
+    apply_homes_room_changed(a, name, &row);
+}
+
+static void roomrow_expire_tombstones(struct apply *a)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+
+    roomrow_expiry_key(&upper, a->group, a->stamp_us);
+    roomrow_expiry_key(&a->key, a->group, 0);
+    const struct apply_list rows =
+        apply_list_range(a, KEYSPACE_ROOMS, strbuf_span(&upper), ROOMROW_EXPIRY_STEP);
+    for (size_t i = 0; i < rows.count; i++) {
+        const struct span name = span_from(rows.rows[i].key, upper.size);
+        const Store__RoomTombstone *tombstone = apply_room_row_tombstone(a, name);
+        if (tombstone && tombstone->until_us < a->stamp_us) { /* the name may be in use again */
+            apply_delete(a, KEYSPACE_ROOMS);
+            apply_homes_room_changed(a, name, NULL);
+        }
+        apply_delete_key(a, KEYSPACE_ROOMS, rows.rows[i].key);
+    }
+}
+
+void apply_room_row_delete(struct apply *a, const struct apply_room_row *room)
+{
+    apply_room_row_set_vcard(a, room, NULL);
+    roomrow_forget_maker(a, room);
+    if (room->row->member_count > 0)
+        roomrow_delete_members(a, room->name);
+    while (room->row->n_teams > 0)
+        apply_room_row_set_team(a, room, room->row->teams[0], false);
+    if (room->row->archive) {
+        keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, room->name);
+        apply_delete(a, KEYSPACE_MENTIONS);
+    }
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM, room->name);
+    apply_delete(a, KEYSPACE_ROOMS);
+    const uint64_t count = roomrow_count(a);
+    apply_put_number(a, KEYSPACE_CLUSTER, count > 0 ? count - 1 : 0);
+    roomrow_sweep(a, room->name, a->index);
+    if (room->row->tombstone)
+        roomrow_put_tombstone(a, room);
+    else if (!room->row->host_peer)
+        apply_homes_room_changed(a, room->name, NULL);
+}
+
+void apply_room_row_trim(struct apply *a)
+{
+    keyspace_cluster(&a->key, a->group, 'd');
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_CLUSTER, 1);
+
+    if (rows.count > 0)
+        roomrow_sweep(a, span_from(keyspace_text_at(rows.rows[0].key, 0), 1),
+                      keyspace_tail_u64(rows.rows[0].value, sizeof(uint64_t)));
+    roomrow_expire_tombstones(a);
+}
+
+bool apply_room_row_has_message(struct apply *a, struct span room, uint64_t index)
+{
+    keyspace_room_gone(&a->key, a->group, room);
+    if (index <= apply_get_number(a, KEYSPACE_CLUSTER))
+        return false;
+    keyspace_user_number(&a->key, a->group, room, index);
+    return apply_has(a, KEYSPACE_ARCHIVE);
+}
+
+/* ---- Members and outcasts ---------------------------------------------------------------- */
+
+Store__RoomMemberRow *apply_room_row_member(struct apply *a, struct span room,
+                                            struct span address)
+{
+    keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_MEMBER, room, address);
+    return apply_get(a, KEYSPACE_ROOMS, &store__room_member_row__descriptor);
+}
+
+bool apply_room_row_is_domain(struct apply *a, struct span address)
+{
+    return span_index(address, '@') == address.size && apply_has_level(a, 2);
+}
+
+bool apply_room_row_has_team_of(struct apply *a, struct span room, struct span user)
+{
+    const Store__CountersRow *counters = apply_counters(a, user);
+
+    for (size_t i = 0; i < counters->n_teams; i++) {
+        keyspace_mention(&a->key, a->group, span_text(counters->teams[i]),
+                         KEYSPACE_MENTION_TEAM_ROOM, room);
+        if (apply_has(a, KEYSPACE_MENTIONS))
+            return true;
+    }
+    return false;
+}
+
+void apply_room_row_set_team(struct apply *a, const struct apply_room_row *room,
+                             const char *team, bool is_member)
+{
+    Store__RoomRow *row = room->row;
+    char **teams = arena_zeroed(a->arena, (row->n_teams + 1) * sizeof(char *));
+    size_t count = 0;
+
+    for (size_t i = 0; i < row->n_teams; i++)
+        if (strcmp(row->teams[i], team) != 0)
+            teams[count++] = row->teams[i];
+    keyspace_mention(&a->key, a->group, span_text(team), KEYSPACE_MENTION_TEAM_ROOM,
+                     room->name);
+    if (is_member) {
+        teams[count++] = apply_text(a, span_text(team));
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    } else {
+        apply_delete(a, KEYSPACE_MENTIONS);
+    }
+    row->teams = teams;
+    row->n_teams = count;
+}
+
+/* The index makes retention visit the room later: its general trim passes held messages once.
+ */
+void apply_room_row_set_archive(struct apply *a, const struct apply_room_row *room,
+                                Store__ArchivePolicy *policy)
+{
+    apply_holds_changed(a, room->row->archive, policy, true);
+    room->row->archive = policy;
+    keyspace_mention(&a->key, a->group, SPAN(""), KEYSPACE_MENTION_POLICY, room->name);
+    apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+}
+
+Store__RoomAffiliation apply_room_row_affiliation(struct apply *a, struct span room,
+                                                  struct span address)
+{
+    const Store__RoomMemberRow *row = apply_room_row_member(a, room, address);
+
+    if (row)
+        return row->affiliation;
+    if (apply_room_row_has_team_of(a, room, address))
+        return ROOM_PRIVILEGE_MEMBER;
+    row = apply_room_row_member(a, room, routing_domain(address));
+    return row && read_room_is_for_domains(row->affiliation) && apply_has_level(a, 2)
+               ? row->affiliation
+               : ROOM_PRIVILEGE_NONE;
+}
+
+static bool roomrow_is_owner(const Store__RoomMemberRow *row)
+{
+    return row && row->affiliation == ROOM_PRIVILEGE_OWNER;
+}
+
+/* Changes an address's reserved nick from `former` to `nick`; empty means none. */
+static void roomrow_reserve(struct apply *a, struct span room, struct span address,
+                            const char *former, const char *nick)
+{
+    if (strcmp(former, nick) == 0)
+        return;
+    if (former[0]) {
+        keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(former));
+        apply_delete(a, KEYSPACE_ROOMS);
+    }
+    if (nick[0]) {
+        keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
+        apply_put_bytes(a, KEYSPACE_ROOMS, address);
+    }
+}
+
+void apply_room_row_put_member(struct apply *a, struct apply_room_row *room,
+                               struct span address, const Store__RoomMemberRow *member)
+{
+    const Store__RoomMemberRow *former = apply_room_row_member(a, room->name, address);
+    const bool is_there = member->affiliation != ROOM_PRIVILEGE_NONE;
+
+    room->row->member_count += (uint32_t)is_there - (uint32_t)(former != NULL);
+    room->row->owner_count +=
+        (uint32_t)roomrow_is_owner(member) - (uint32_t)roomrow_is_owner(former);
+    if (is_there)
+        apply_put(a, KEYSPACE_ROOMS, &member->base);
+    else if (former)
+        apply_delete(a, KEYSPACE_ROOMS);
+    roomrow_reserve(a, room->name, address, former ? former->nick : "",
+                    is_there ? member->nick : "");
+    if (is_there == (former != NULL))
+        return;
+    keyspace_mention(&a->key, a->group, address, KEYSPACE_MENTION_ROOM, room->name);
+    if (is_there)
+        apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
+    else
+        apply_delete(a, KEYSPACE_MENTIONS);
+}
+
+bool apply_room_row_is_reserved(struct apply *a, struct span room, const char *nick,
+                                struct span address)
+{
+    if (span_is(apply_default_domain(a), nick) && apply_has_level(a, 2))
+        return true;
+    keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_RESERVED, room, span_text(nick));
+    return apply_has(a, KEYSPACE_ROOMS) && !span_equal(strbuf_span(&a->value), address);
+}
+
+void apply_room_row_rename_member(struct apply *a, struct span user, struct span to)
+{
+    const Store__RoomMemberRow none = STORE__ROOM_MEMBER_ROW__INIT;
+
+    keyspace_text(&a->key, a->group, user);
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_ROOM);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_MENTIONS, SIZE_MAX);
+    for (size_t i = 0; i < rows.count; i++) {
+        struct apply_room_row room;
+        if (!apply_room_row_find(a, span_from(keyspace_text_at(rows.rows[i].key, 1), 1), &room))
+            continue;
+        const Store__RoomMemberRow *member = apply_room_row_member(a, room.name, user);
+        apply_room_row_put_member(a, &room, user, &none);
+        if (member && !span_is_none(to))
+            apply_room_row_put_member(a, &room, to, member);
+        if (!span_is_none(to) && span_is(user, room.row->maker))
+            room.row->maker = apply_text(a, to);
+        apply_room_row_put(a, &room);
+    }
+}
+
+void apply_room_row_forget(struct apply *a, struct span user)
+{
+    apply_room_row_rename_member(a, user, SPAN_NONE);
+}
+
+/* ---- Occupants -------------------------------------------------------------------------- */
+
+Store__RoomOccupantRow *apply_room_row_occupant(struct apply *a, struct span room,
+                                                ProtobufCBinaryData session_id)
+{
+    keyspace_room_occupant(&a->key, a->group, room, roomrow_id(session_id));
+    return apply_get(a, KEYSPACE_ROOMS, &store__room_occupant_row__descriptor);
+}
+
+/* Also sets a->key to the row's key. */
+static Store__RoomSessionRow *roomrow_session(struct apply *a, ProtobufCBinaryData session_id)
+{
+    keyspace_room_session(&a->key, a->group, roomrow_id(session_id));
+    Store__RoomSessionRow *row =
+        apply_get(a, KEYSPACE_ROOMS, &store__room_session_row__descriptor);
+    if (row)
+        return row;
+    row = arena_zeroed(a->arena, sizeof(*row));
+    store__room_session_row__init(row);
+    return row;
+}
+
+const Store__RoomSessionRow *apply_room_row_entered(struct apply *a,
+                                                    ProtobufCBinaryData session_id)
+{
+    return roomrow_session(a, session_id);
+}
+
+/* Also sets a->key to the row's key. */
+static Store__RoomNickRow *roomrow_nick(struct apply *a, struct span room, const char *nick)
+{
+    keyspace_room_text(&a->key, a->group, KEYSPACE_ROOM_NICK, room, span_text(nick));
+    Store__RoomNickRow *row = apply_get(a, KEYSPACE_ROOMS, &store__room_nick_row__descriptor);
+    if (row)
+        return row;
+    row = arena_zeroed(a->arena, sizeof(*row));
+    store__room_nick_row__init(row);
+    return row;
+}
+
+struct apply_room_row_list apply_room_row_by_nick(struct apply *a, struct span room,
+                                                  const char *nick)
+{
+    const Store__RoomNickRow *row = roomrow_nick(a, room, nick);
+    struct apply_room_row_list list = {0};
+
+    list.rows = arena_zeroed(a->arena, (row->n_session_ids + 1) * sizeof(void *));
+    for (size_t i = 0; i < row->n_session_ids; i++) {
+        Store__RoomOccupantRow *occupant =
+            apply_room_row_occupant(a, room, row->session_ids[i]);
+        if (occupant)
+            list.rows[list.count++] = occupant;
+    }
+    return list;
+}
+
+/* A remote user has no session rows. */
+static struct apply_room_row_list roomrow_by_remote_user(struct apply *a, struct span room,
+                                                         struct span user)
+{
+    struct apply_room_row_list list = apply_room_row_occupants(a, room);
+    const size_t count = list.count;
+
+    list.count = 0;
+    for (size_t i = 0; i < count; i++)
+        if (span_equal(apply_bare(span_text(list.rows[i]->address)), user))
+            list.rows[list.count++] = list.rows[i];
+    return list;
+}
+
+struct apply_room_row_list apply_room_row_by_user(struct apply *a, struct span room,
+                                                  struct span user)
+{
+    if (apply_peer_of(a, user))
+        return roomrow_by_remote_user(a, room, user);
+    keyspace_text(&a->key, a->group, user);
+    const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
+    struct apply_room_row_list list = {0};
+
+    list.rows = arena_zeroed(a->arena, (ids.count + 1) * sizeof(void *));
+    for (size_t i = 0; i < ids.count; i++) {
+        const struct span id = keyspace_tail(ids.rows[i].key, KEYSPACE_SESSION_SIZE);
+        Store__RoomOccupantRow *occupant = apply_room_row_occupant(
+            a, room, (ProtobufCBinaryData){id.size, (uint8_t *)(uintptr_t)id.ptr});
+        if (occupant)
+            list.rows[list.count++] = occupant;
+    }
+    return list;
+}
+
+struct apply_room_row_list apply_room_row_occupants(struct apply *a, struct span room)
+{
+    keyspace_room(&a->key, a->group, KEYSPACE_ROOM_OCCUPANT, room);
+    const struct apply_list rows = apply_list_prefix(a, KEYSPACE_ROOMS, SIZE_MAX);
+    struct apply_room_row_list list = {0};
+
+    list.rows = arena_zeroed(a->arena, (rows.count + 1) * sizeof(void *));
+    for (size_t i = 0; i < rows.count; i++) {
+        Store__RoomOccupantRow *occupant =
+            apply_unpack(a, &store__room_occupant_row__descriptor, rows.rows[i].value);
+        if (occupant)
+            list.rows[list.count++] = occupant;
+    }
+    return list;
+}
+
+void apply_room_row_put_occupant(struct apply *a, struct span room,
+                                 const Store__RoomOccupantRow *row)
+{
+    keyspace_room_occupant(&a->key, a->group, room, roomrow_id(row->session_id));
+    apply_put(a, KEYSPACE_ROOMS, &row->base);
+}
+
+static void roomrow_take_nick(struct apply *a, struct span room,
+                              const Store__RoomOccupantRow *occupant)
+{
+    Store__RoomNickRow *row = roomrow_nick(a, room, occupant->nick);
+    ProtobufCBinaryData *ids =
+        arena_zeroed(a->arena, (row->n_session_ids + 1) * sizeof(ids[0]));
+
+    for (size_t i = 0; i < row->n_session_ids; i++)
+        ids[i] = row->session_ids[i];
+    ids[row->n_session_ids++] = occupant->session_id;
+    row->session_ids = ids;
+    apply_put(a, KEYSPACE_ROOMS, &row->base);
+}
+
+static void roomrow_drop_nick(struct apply *a, struct span room,
+                              const Store__RoomOccupantRow *occupant)
+{
+    Store__RoomNickRow *row = roomrow_nick(a, room, occupant->nick);
+    size_t left = 0;
+
+    for (size_t i = 0; i < row->n_session_ids; i++)
+        if (!span_equal(roomrow_id(row->session_ids[i]), roomrow_id(occupant->session_id)))
+            row->session_ids[left++] = row->session_ids[i];
+    row->n_session_ids = left;
+    if (left > 0)
+        apply_put(a, KEYSPACE_ROOMS, &row->base);
+    else
+        apply_delete(a, KEYSPACE_ROOMS);
+}
+
+void apply_room_row_add_occupant(struct apply *a, struct apply_room_row *room,
+                                 const Store__RoomOccupantRow *row)
+{
+    Store__RoomSessionRow *session = roomrow_session(a, row->session_id);
+    char **rooms = arena_zeroed(a->arena, (session->n_rooms + 1) * sizeof(rooms[0]));
+
+    for (size_t i = 0; i < session->n_rooms; i++)
+        rooms[i] = session->rooms[i];
+    rooms[session->n_rooms++] = apply_text(a, room->name);
+    session->rooms = rooms;
+    apply_put(a, KEYSPACE_ROOMS, &session->base);
+    apply_room_row_put_occupant(a, room->name, row);
+    roomrow_take_nick(a, room->name, row);
+    room->row->occupant_count++;
+    apply_room_host_count(a, room, row, true);
+}
+
+void apply_room_row_rename_occupant(struct apply *a, struct span room,
+                                    Store__RoomOccupantRow *row, char *nick)
+{
+    roomrow_drop_nick(a, room, row);
+    row->nick = nick;
+    roomrow_take_nick(a, room, row);
+}
+
+void apply_room_row_remove_occupant(struct apply *a, struct apply_room_row *room,
+                                    const Store__RoomOccupantRow *row)
+{
+    Store__RoomSessionRow *session = roomrow_session(a, row->session_id);
+    size_t left = 0;
+
+    for (size_t i = 0; i < session->n_rooms; i++)
+        if (!span_is(room->name, session->rooms[i]))
+            session->rooms[left++] = session->rooms[i];
+    session->n_rooms = left;
+    if (left > 0)
+        apply_put(a, KEYSPACE_ROOMS, &session->base);
+    else
+        apply_delete(a, KEYSPACE_ROOMS);
+    keyspace_room_occupant(&a->key, a->group, room->name, roomrow_id(row->session_id));
+    apply_delete(a, KEYSPACE_ROOMS);
+    roomrow_drop_nick(a, room->name, row);
+    room->row->occupant_count--;
+    apply_room_host_count(a, room, row, false);
+}

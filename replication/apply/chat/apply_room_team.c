@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/chat/apply_room_team.h"
+
+#include "replication/apply/apply.h"
+#include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/room_privilege.h"
+#include "replication/apply/user/apply_team.h"
+
+static struct apply_list roomteam_rooms(struct apply *a, const char *team, size_t max)
+{
+    keyspace_text(&a->key, a->group, span_text(team));
+    strbuf_add_byte(&a->key, KEYSPACE_MENTION_TEAM_ROOM);
+    return apply_list_prefix(a, KEYSPACE_MENTIONS, max);
+}
+
+/* Gives an occupant the affiliation that its user has now. Returns whether that changed it. */
+static bool roomteam_refresh(struct apply *a, struct apply_room_row *room,
+                             Store__RoomOccupantRow *occupant)
+{
+    const Store__RoomAffiliation affiliation =
+        apply_room_row_affiliation(a, room->name, apply_bare(span_text(occupant->address)));
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    if (affiliation == occupant->affiliation)
+        return false;
+    const Store__RoomRole role =
+        room_privilege_role_after(room_privilege_of(occupant), affiliation, room->row->config);
+    if (role != ROOM_PRIVILEGE_OUTSIDE)
+        event.cause = STORE__ROOM_EVENT__CAUSE__RIGHTS;
+    else if (affiliation == ROOM_PRIVILEGE_OUTCAST)
+        event.cause = STORE__ROOM_EVENT__CAUSE__BANNED;
+    else
+        event.cause = STORE__ROOM_EVENT__CAUSE__UNAFFILIATED;
+    apply_occupant_change(a, room, occupant, affiliation, role, &event);
+    return true;
+}
+
+static void roomteam_refresh_all(struct apply *a, struct apply_room_row *room)
+{
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
+
+    for (size_t i = 0; i < occupants.count; i++)
+        (void)roomteam_refresh(a, room, occupants.rows[i]);
+}
+
+/* ---- A room changes its teams ------------------------------------------------------------ */
+
+static bool roomteam_is_among(const char *team, char *const *teams, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (strcmp(teams[i], team) == 0)
+            return true;
+    return false;
+}
+
+const char *apply_room_team_refusal(struct apply *a, const Store__RoomRow *row,
+                                    const Store__RoomChange *c)
+{
+    size_t count = 0;
+
+    if (c->n_added_teams > APPLY_ROOM_TEAM_TEAMS_MAX ||
+        c->n_removed_teams > APPLY_ROOM_TEAM_TEAMS_MAX)
+        return "too-many-teams";
+    for (size_t i = 0; i < row->n_teams; i++)
+        count += !roomteam_is_among(row->teams[i], c->removed_teams, c->n_removed_teams);
+    for (size_t i = 0; i < c->n_added_teams; i++) {
+        const char *team = c->added_teams[i];
+        if (!apply_team(a, team))
+            return "no-such-team";
+        if (roomteam_is_among(team, row->teams, row->n_teams))
+            continue;
+        if (roomteam_rooms(a, team, APPLY_ROOM_TEAM_ROOMS_MAX).count ==
+            APPLY_ROOM_TEAM_ROOMS_MAX)
+            return "too-many-rooms";
+        count++;
+    }
+    return count > APPLY_ROOM_TEAM_TEAMS_MAX ? "too-many-teams" : NULL;
+}
+
+void apply_room_team_set(struct apply *a, struct apply_room_row *room,
+                         const Store__RoomChange *c)
+{
+    for (size_t i = 0; i < c->n_added_teams; i++)
+        apply_room_row_set_team(a, room, c->added_teams[i], true);
+    for (size_t i = 0; i < c->n_removed_teams; i++)
+        apply_room_row_set_team(a, room, c->removed_teams[i], false);
+    if (c->n_added_teams + c->n_removed_teams > 0)
+        roomteam_refresh_all(a, room);
+}
+
+/* ---- A team changes ---------------------------------------------------------------------- */
+
+static void roomteam_follow_session(struct apply *a, ProtobufCBinaryData session_id)
+{
+    const Store__RoomSessionRow *entered = apply_room_row_entered(a, session_id);
+
+    for (size_t i = 0; i < entered->n_rooms; i++) {
+        struct apply_room_row room;
+        if (!apply_room_row_find(a, span_text(entered->rooms[i]), &room) || !room.row->n_teams)
+            continue;
+        Store__RoomOccupantRow *occupant = apply_room_row_occupant(a, room.name, session_id);
+        if (occupant && roomteam_refresh(a, &room, occupant))
+            apply_occupant_settle(a, &room);
+    }
+}
+
+static void roomteam_follow_users(struct apply *a, char *const *users, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        keyspace_text(&a->key, a->group, span_text(users[i]));
+        const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
+        for (size_t k = 0; k < ids.count; k++) {
+            const struct span id = keyspace_tail(ids.rows[k].key, KEYSPACE_SESSION_SIZE);
+            roomteam_follow_session(
+                a, (ProtobufCBinaryData){id.size, (uint8_t *)(uintptr_t)id.ptr});
+        }
+    }
+}
+
+static void roomteam_leave_rooms(struct apply *a, const char *team)
+{
+    const struct apply_list rows = roomteam_rooms(a, team, SIZE_MAX);
+
+    for (size_t i = 0; i < rows.count; i++) {
+        struct apply_room_row room;
+        if (!apply_room_row_find(a, span_from(keyspace_text_at(rows.rows[i].key, 1), 1), &room))
+            continue;
+        apply_room_row_set_team(a, &room, team, false);
+        roomteam_refresh_all(a, &room);
+        apply_occupant_settle(a, &room);
+    }
+}
+
+void apply_room_team_change_team(struct apply *a, const Store__TeamChange *c)
+{
+    apply_team_change(a, c);
+    if (a->result->outcome != STORE__RESULT__OUTCOME__DONE ||
+        roomteam_rooms(a, c->team, 1).count == 0)
+        return;
+    if (c->is_removed) {
+        roomteam_leave_rooms(a, c->team);
+        return;
+    }
+    roomteam_follow_users(a, c->joining, c->n_joining);
+    roomteam_follow_users(a, c->leaving, c->n_leaving);
+}

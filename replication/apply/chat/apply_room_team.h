@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Teams as members of rooms. A room names the team; its users have no rows in the room, and are
+ * members for as long as they are in the team. This module keeps the occupants up to date. */
+#pragma once
+
+#include "presenced/store/v1/store.pb-c.h"
+#include "replication/apply/chat/apply_room_row.h"
+
+enum {
+    APPLY_ROOM_TEAM_TEAMS_MAX = 100,  /* per room */
+    APPLY_ROOM_TEAM_ROOMS_MAX = 1000, /* per team; removing the team changes them all at once */
+};
+
+/* Why the command's teams cannot be added to the room, or NULL (apply_room.h). */
+const char *apply_room_team_refusal(struct apply *a, const Store__RoomRow *row,
+                                    const Store__RoomChange *c);
+
+/* Adds and removes the command's teams. The caller writes the room's row. */
+void apply_room_team_set(struct apply *a, struct apply_room_row *room,
+                         const Store__RoomChange *c);
+
+/* apply_team_change(), with its effects on the team's rooms. */
+void apply_room_team_change_team(struct apply *a, const Store__TeamChange *c);

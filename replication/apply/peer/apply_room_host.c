@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "replication/apply/peer/apply_room_host.h"
+
+#include "base/util/cleanup.h"
+#include "replication/apply/chat/apply_groupchat.h"
+#include "replication/apply/chat/apply_message.h"
+#include "replication/apply/chat/apply_occupant.h"
+#include "replication/apply/chat/apply_session.h"
+#include "replication/apply/peer/apply_federated_room.h"
+#include "replication/apply/peer/apply_homes.h"
+#include "replication/apply/peer/apply_inbound.h"
+#include "replication/apply/peer/apply_outbox.h"
+#include "replication/read/read_room.h"
+
+enum { ROOMHOST_HISTORY = 50 }; /* messages that a new mirror begins with */
+
+/* ---- Requests --------------------------------------------------------------------------- */
+
+static void roomhost_use_remote_session(struct apply *a, const char *address,
+                                        ProtobufCBinaryData id)
+{
+    const struct span full = span_text(address), bare = apply_bare(full);
+
+    a->session = arena_zeroed(a->arena, sizeof(*a->session));
+    store__session_row__init(a->session);
+    a->session->session_id = id;
+    a->session->user = apply_text(a, bare);
+    a->session->resource = apply_text(a, span_from(full, bare.size + 1));
+}
+
+void apply_room_host_act_for(struct apply *a, struct span room, const char *address)
+{
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room);
+    ProtobufCBinaryData id = {KEYSPACE_SESSION_SIZE,
+                              arena_zeroed(a->arena, KEYSPACE_SESSION_SIZE)};
+
+    for (size_t i = 0; i < occupants.count; i++)
+        if (strcmp(occupants.rows[i]->address, address) == 0)
+            id = occupants.rows[i]->session_id;
+    roomhost_use_remote_session(a, address, id);
+}
+
+static void roomhost_enter(struct apply *a, const Peering__RoomRequest *request,
+                           const Store__PeerLimits *limits)
+{
+    Store__RoomEnter enter = STORE__ROOM_ENTER__INIT;
+
+    enter.room = request->room;
+    enter.nick = request->nick;
+    enter.body = request->body;
+    enter.password = request->password;
+    enter.is_joining = request->is_joining;
+    enter.history = request->history;
+    enter.may_create = limits->may_create;
+    enter.secret = limits->secret;
+    enter.rooms_max = limits->rooms_max;
+    enter.occupants_max = limits->occupants_max;
+    enter.entered_max = limits->entered_max;
+    enter.made_max = limits->made_max;
+    apply_occupant_enter(a, &enter);
+}
+
+static void roomhost_send(struct apply *a, const Peering__RoomRequest *request,
+                          const Store__PeerLimits *limits, const char *refusal)
+{
+    Store__MessagePut put = apply_outbox_put(request->stanza);
+    Store__Origin origin = STORE__ORIGIN__INIT;
+
+    put.from = request->from;
+    put.room = request->room;
+    put.origin = &origin;
+    put.inbox_max = limits->inbox_max;
+    put.is_unarchived = limits->is_unarchived;
+    if (request->stanza->occupant) {
+        put.is_subject = request->stanza->occupant->is_subject;
+        put.only_role = request->stanza->occupant->only_role;
+    }
+    if (refusal || limits->is_messages_off)
+        apply_message_bounce(a, &put, refusal ? refusal : "service-unavailable");
+    else
+        apply_groupchat_put(a, &put);
+}
+
+static bool roomhost_is_ours(struct apply *a, struct span room)
+{
+    const struct span service = SPAN(READ_ROOM_SERVICE), domain = routing_domain(room);
+    return span_has_prefix(domain, service) &&
+           span_equal(span_from(domain, service.size), apply_default_domain(a)) &&
+           apply_peer_of(a, room) == 0;
+}
+
+void apply_room_host_request(struct apply *a, const Peering__RoomRequest *request,
+                             const Store__PeerLimits *limits)
+{
+    const struct span room = span_text(request->room);
+    const struct span id = span_of(request->session_id.data, request->session_id.len);
+    const char *refusal =
+        limits->is_rooms_off || !roomhost_is_ours(a, room) ? "no-such-room" : NULL;
+    Store__RoomLeave leave = STORE__ROOM_LEAVE__INIT;
+
+    if (id.size != KEYSPACE_SESSION_SIZE || !apply_is_bare(room)) {
+        apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
+        return;
+    }
+    const Store__RoomOccupantRow *known = apply_room_row_occupant(a, room, request->session_id);
+    if (apply_session_find(a, id) || (known && strcmp(known->address, request->from) != 0)) {
+        apply_refuse(a, APPLY_INBOUND_NOT_HOME);
+        return;
+    }
+    roomhost_use_remote_session(a, request->from, request->session_id);
+    leave.room = request->room;
+    leave.body = request->body;
+    if (request->stanza)
+        roomhost_send(a, request, limits, refusal);
+    else if (refusal)
+        apply_refuse(a, refusal);
+    else if (request->kind == PEERING__ROOM_REQUEST__KIND__ENTER)
+        roomhost_enter(a, request, limits);
+    else
+        apply_occupant_leave(a, &leave);
+}
+
+/* ---- Updates ---------------------------------------------------------------------------- */
+
+void apply_room_host_count(struct apply *a, const struct apply_room_row *room,
+                           const Store__RoomOccupantRow *occupant, bool is_entering)
+{
+    Store__RoomRow *row = room->row;
+    size_t at = 0;
+
+    if (!occupant->peer || row->host_peer)
+        return;
+    while (at < row->n_mirrors && row->mirrors[at]->peer != occupant->peer)
+        at++;
+    if (at == row->n_mirrors) {
+        Store__RoomMirror **all = arena_zeroed(a->arena, (at + 1) * sizeof(void *));
+        for (size_t i = 0; i < at; i++)
+            all[i] = row->mirrors[i];
+        all[at] = arena_zeroed(a->arena, sizeof(*all[at]));
+        store__room_mirror__init(all[at]);
+        all[at]->peer = occupant->peer;
+        row->mirrors = all;
+        row->n_mirrors++;
+    }
+    row->mirrors[at]->occupant_count += is_entering ? 1 : UINT32_MAX;
+}
+
+static Peering__RoomUpdate roomhost_update(struct apply *a, struct span room,
+                                           Peering__RoomUpdate__Kind kind)
+{
+    Peering__RoomUpdate update = PEERING__ROOM_UPDATE__INIT;
+    update.kind = kind;
+    update.room = apply_text(a, room);
+    return update;
+}
+
+static void roomhost_send_history(struct apply *a, const struct apply_room_row *room,
+                                  uint64_t peer)
+{
+    CLEANUP(strbuf_done) struct strbuf upper = {0};
+    Peering__RoomUpdate update =
+        roomhost_update(a, room->name, PEERING__ROOM_UPDATE__KIND__HISTORY);
+
+    keyspace_user_number(&upper, a->group, room->name, a->index + 1);
+    keyspace_user_number(&a->key, a->group, room->name, room->row->created_index);
+    const struct apply_list rows =
+        apply_list_last(a, KEYSPACE_ARCHIVE, strbuf_span(&upper), ROOMHOST_HISTORY);
+    for (size_t i = rows.count; i-- > 0;) {
+        const uint64_t index = keyspace_tail_u64(rows.rows[i].key, sizeof(index));
+        keyspace_number(&a->key, a->group, index);
+        const Store__MessageRow *message =
+            apply_get(a, KEYSPACE_MESSAGES, &store__message_row__descriptor);
+        if (!message || !message->room)
+            continue;
+        Peering__Stanza stanza = apply_outbox_stanza_of_row(message);
+        stanza.occupant->host_index = index;
+        update.stanza = &stanza;
+        (void)apply_outbox_add(a, peer, &update);
+    }
+}
+
+/* Sends the room's configuration, occupants and history to a peer whose first occupant is
+ * entering. */
+static void roomhost_open_mirror(struct apply *a, const struct apply_room_row *room,
+                                 uint64_t peer)
+{
+    const struct apply_room_row_list occupants = apply_room_row_occupants(a, room->name);
+    Peering__RoomUpdate update =
+        roomhost_update(a, room->name, PEERING__ROOM_UPDATE__KIND__OPEN);
+    Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
+
+    apply_room_row_put(a, room);
+    apply_homes_room_changed(a, room->name, room->row);
+    update.config = room->row->config;
+    update.subject = room->row->subject;
+    update.secret = room->row->secret;
+    (void)apply_outbox_add(a, peer, &update);
+    update = roomhost_update(a, room->name, PEERING__ROOM_UPDATE__KIND__PRESENT);
+    update.event = &event;
+    for (size_t i = 0; i < occupants.count; i++) {
+        event.occupant = occupants.rows[i];
+        if (event.occupant->peer != peer)
+            (void)apply_outbox_add(a, peer, &update);
+    }
+    roomhost_send_history(a, room, peer);
+}
+
+void apply_room_host_event(struct apply *a, const struct apply_room_row *room,
+                           Store__FeedRow__Kind kind, const Store__RoomEvent *event)
+{
+    Store__RoomRow *row = room->row;
+    size_t left = 0;
+
+    for (size_t i = 0; i < row->n_mirrors; i++) {
+        Store__RoomMirror *mirror = row->mirrors[i];
+        Peering__RoomUpdate update = roomhost_update(
+            a, room->name,
+            (Peering__RoomUpdate__Kind)(PEERING__ROOM_UPDATE__KIND__OCCUPANT +
+                                        (kind - STORE__FEED_ROW__KIND__ROOM_OCCUPANT)));
+        update.event = (Store__RoomEvent *)(uintptr_t)event;
+        if (mirror->peer == ROUTING_FEDERATION) {
+            if (!mirror->is_destroyed)
+                apply_federated_room_event(a, room, &update);
+            mirror->is_destroyed |= kind == STORE__FEED_ROW__KIND__ROOM_DESTROYED;
+            row->mirrors[left] = mirror;
+            left += mirror->occupant_count > 0;
+            continue;
+        }
+        if (!mirror->is_open)
+            roomhost_open_mirror(a, room, mirror->peer);
+        mirror->is_open = true;
+        if (kind == STORE__FEED_ROW__KIND__ROOM_CONFIGURED)
+            update.config = row->config;
+        (void)apply_outbox_add(a, mirror->peer, &update);
+        if (mirror->occupant_count > 0) {
+            row->mirrors[left++] = mirror;
+            continue;
+        }
+        update = roomhost_update(a, room->name, PEERING__ROOM_UPDATE__KIND__CLOSE);
+        (void)apply_outbox_add(a, mirror->peer, &update);
+    }
+    row->n_mirrors = left;
+}
+
+void apply_room_host_message(struct apply *a, struct span name, const Store__MessagePut *c,
+                             const Store__RoomMessage *about)
+{
+    struct apply_room_row room;
+
+    if ((apply_peers(a)->n_ids == 0 && !apply_peers(a)->has_federation) ||
+        !apply_room_row_find(a, name, &room))
+        return;
+    Peering__RoomUpdate update = roomhost_update(a, name, PEERING__ROOM_UPDATE__KIND__MESSAGE);
+    Peering__Stanza stanza = apply_outbox_stanza(c);
+    Store__RoomMessage occupant = *about;
+    const uint64_t only =
+        about->only_user[0] ? apply_peer_of(a, span_text(about->only_user)) : 0;
+    occupant.host_index = a->index;
+    stanza.occupant = &occupant;
+    update.stanza = &stanza;
+    for (size_t i = 0; i < room.row->n_mirrors; i++)
+        if (room.row->mirrors[i]->peer == ROUTING_FEDERATION)
+            apply_federated_room_message(a, &update);
+        else if (!about->only_user[0] || only == room.row->mirrors[i]->peer)
+            (void)apply_outbox_add(a, room.row->mirrors[i]->peer, &update);
+}
