@@ -417,22 +417,11 @@ static void publication_run(struct record_table_wait *wait)
     record_table_sync(w->publications.table, &job->wait);
 }
 
-static bool publication_is_too_large(const struct presence_state *state)
-{
-    CLEANUP(strbuf_done) struct strbuf packed = {0};
-    presence_state_pack(state, &packed);
-    return packed.size > PUBLICATION_STATE_MAX;
-}
-
 void publication_submit(struct im_worker *w, const struct publication_request *request,
                         publication_done_fn done, void *arg)
 {
     if (!w->is_open || w->is_closing || record_table_is_congested(w->publications.table)) {
         done(arg, ERR_FULL, "");
-        return;
-    }
-    if (request->state && publication_is_too_large(request->state)) {
-        done(arg, ERR_NO_SPACE, "");
         return;
     }
     struct publication_job *job = mem_zeroed(1, sizeof(*job));

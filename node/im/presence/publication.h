@@ -21,8 +21,6 @@ struct record_table;
 enum {
     PUBLICATION_ETAG_SIZE = 32,    /* hexadecimal digits */
     PUBLICATION_PER_USER_MAX = 16, /* a further one replaces an old one of the same source */
-    /* Bytes of a packed state. Its record must also hold earlier dialogs and the source. */
-    PUBLICATION_STATE_MAX = 192 << 10,
 };
 
 /* How the state of a request relates to earlier ones. */
@@ -64,8 +62,7 @@ struct publication_request {
  *   ERR_EXISTS     the entity tag matches no publication (SIP 412)
  *   ERR_INVALID    a new publication without state
  *   ERR_FULL       the node is overloaded
- *   ERR_TOO_BIG    the user has too many publications
- *   ERR_NO_SPACE   the state exceeds PUBLICATION_STATE_MAX */
+ *   ERR_TOO_BIG    the user has too many publications */
 typedef void (*publication_done_fn)(void *arg, int rc, const char *etag);
 
 /* Applies the request, which must stay valid until done() is called. That may be at once. */

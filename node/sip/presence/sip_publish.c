@@ -48,8 +48,6 @@ static void sip_publish_stored(void *arg, int rc, struct span etag)
         sip_incoming_reply_status(wait->request, 404, "No such user");
     } else if (rc == ERR_TOO_BIG) {
         sip_incoming_reply_status(wait->request, 403, "The user has too many publications");
-    } else if (rc == ERR_NO_SPACE) {
-        sip_incoming_reply_status(wait->request, 413, "The presence takes more than 192 KiB");
     } else if (rc < 0) {
         sip_incoming_reply_status(wait->request, 503,
                                   rc == ERR_FULL ? "This node is overloaded"

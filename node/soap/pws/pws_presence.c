@@ -141,9 +141,7 @@ static void pws_presence_published(void *arg, int rc, struct span etag)
 {
     struct pws_call *call = arg;
     (void)etag;
-    if (rc == ERR_NO_SPACE)
-        pws_call_fail(call, PWS_SET_ERROR, "The presence takes more than 192 KiB");
-    else if (rc < 0)
+    if (rc < 0)
         pws_call_fail(call, PWS_SET_ERROR,
                       rc == ERR_FULL || rc == ERR_TOO_BIG
                           ? "The user has 16 publications, or the node is busy"

@@ -183,29 +183,6 @@ static void the_publication_limit_evicts_only_from_the_same_source(void **state)
         ERR_TOO_BIG);
 }
 
-static void a_state_that_exceeds_a_record_is_refused(void **state)
-{
-    (void)state;
-    static char rich[PRESENCE_STATE_RICH_MAX];
-    struct presence_state_tuple tuples[PRESENCE_STATE_TUPLES_MAX];
-    memset(rich, 'x', sizeof(rich));
-    for (size_t i = 0; i < COUNT_OF(tuples); i++)
-        tuples[i] =
-            (struct presence_state_tuple){.id = SPAN("t"), .rich = span_of(rich, sizeof(rich))};
-    for (size_t count = COUNT_OF(tuples) / 2; count <= COUNT_OF(tuples); count *= 2) {
-        const struct presence_state fields = {.tuples = tuples, .tuple_count = count};
-        const struct publication_request request = {.user = SPAN(ALICE),
-                                                    .source = SPAN("source"),
-                                                    .state = presence_state_new(&fields),
-                                                    .lifetime_s = 60};
-        answer.is_done = false;
-        hub_publish(hubs[N1], &request, published, NULL);
-        presence_state_unref(request.state);
-        UNTIL(answer.is_done);
-        assert_int_equal(answer.rc, count < COUNT_OF(tuples) ? 0 : ERR_NO_SPACE);
-    }
-}
-
 static void hub_test_user_changed(void *arg, struct span user, bool is_signed_in, bool is_dnd)
 {
     (void)arg;
@@ -358,7 +335,6 @@ int main(void)
         TEST(entity_tags_follow_rfc_3903),
         TEST(a_request_is_repeated_after_its_node_failed),
         TEST(the_publication_limit_evicts_only_from_the_same_source),
-        TEST(a_state_that_exceeds_a_record_is_refused),
         TEST(a_phone_shows_while_its_user_is_signed_in),
         TEST(a_watcher_requests_a_subscription_and_follows_its_state),
         TEST(a_message_stays_in_the_inbox_until_it_is_handled),
