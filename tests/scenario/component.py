@@ -272,6 +272,7 @@ def liars_are_turned_away():
             (f"<message from='x@sub.{GATEWAY}' to='{BARE}'/>", "invalid-from"),
             (f"<message to='{BARE}'/>", "improper-addressing"),
             ("<nonsense/>", "unsupported-stanza-type"), ("<a></b>", "not-well-formed"),
+            (f"<message xmlns:p='{'n' * 1000}'>" + "<p:i/>" * 2000, "policy-violation"),
             ("<message>" + "x" * 300_000, "policy-violation")):
         liar = component(node)
         liar.send(stanza)
