@@ -10,8 +10,10 @@
 #include <stdint.h>
 
 #include "base/util/strbuf.h"
+#include "proto/xml/xml_document.h"
 
-enum { XML_BUILDER_DEPTH_MAX = 24 };
+/* A reply may repeat the nesting of a parsed request inside its own elements. */
+enum { XML_BUILDER_DEPTH_MAX = XML_DOCUMENT_DEPTH_MAX + 24 };
 
 /* A zeroed struct is valid. */
 struct xml_builder {

@@ -180,6 +180,10 @@ def requested_tags_are_present():
         expect(list(record.itertext()) == texts, list(record.itertext()))
         expect(record.findtext("primaryExtension/pattern") == "")
         expect(len(record.find("associatedDevices")) == 0)
+    nested = ""
+    for _ in range(60):  # with the envelope, as deep as a request may be
+        nested = {"deep": nested}
+    expect(len(list(axl().getUser(userid="xena", returnedTags=nested).iter("deep"))) == 60)
 
 
 @case
