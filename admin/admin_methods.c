@@ -77,10 +77,9 @@
 
 #define METHOD_OF(service, method, in_, out_, role_, handle_, is_piece_)                       \
     {                                                                                          \
-        .path = "/presenced.admin.v1." service "/" method,                                     \
-        .in = &presenced__admin__v1__##in_##__descriptor,                                      \
-        .out = &presenced__admin__v1__##out_##__descriptor, .kind = RPC_KIND_UNARY,            \
-        .role = RPC_ROLE_##role_, .handle = (handle_), .is_piece = (is_piece_)                 \
+        .path = "/presenced.admin.v1." service "/" method, .in = &admin__##in_##__descriptor,  \
+        .out = &admin__##out_##__descriptor, .kind = RPC_KIND_UNARY, .role = RPC_ROLE_##role_, \
+        .handle = (handle_), .is_piece = (is_piece_)                                           \
     }
 #define METHOD(...)       METHOD_OF(__VA_ARGS__, false)
 #define METHOD_PIECE(...) METHOD_OF(__VA_ARGS__, true)
@@ -89,9 +88,9 @@
 #define PROBE(method, handle_, is_read)                                                        \
     {                                                                                          \
         .path = "/presenced.admin.v1.ProbeService/" method,                                    \
-        .in = &presenced__admin__v1__probe_request__descriptor,                                \
-        .out = &presenced__admin__v1__probe_state__descriptor, .kind = RPC_KIND_UNARY,         \
-        .role = RPC_ROLE_ANYONE, .is_consistent = (is_read), .handle = (handle_)               \
+        .in = &admin__probe_request__descriptor, .out = &admin__probe_state__descriptor,       \
+        .kind = RPC_KIND_UNARY, .role = RPC_ROLE_ANYONE, .is_consistent = (is_read),           \
+        .handle = (handle_)                                                                    \
     }
 
 static const struct rpc_method methods[] = {
@@ -190,8 +189,8 @@ static const struct rpc_method methods[] = {
            admin_room_list),
     METHOD("RoomService", "Get", get_room_request, room, VIEWER, admin_room_get),
     {.path = "/presenced.admin.v1.RoomService/Update",
-     .in = &presenced__admin__v1__update_room_request__descriptor,
-     .out = &presenced__admin__v1__room__descriptor,
+     .in = &admin__update_room_request__descriptor,
+     .out = &admin__room__descriptor,
      .role = RPC_ROLE_OPERATOR,
      .is_consistent = true, /* it writes back the options that it does not change */
      .handle = admin_room_update},

@@ -69,11 +69,11 @@ static void access_caller_report(const struct rpc_caller *caller, const char *me
                                              .why = caller->refusal});
 }
 
-static const Presenced__Admin__V1__AdminCredential *
-access_caller_read(const struct statedb_view *view, const struct object_kind *kind,
-                   struct span name, struct arena *arena)
+static const Admin__AdminCredential *access_caller_read(const struct statedb_view *view,
+                                                        const struct object_kind *kind,
+                                                        struct span name, struct arena *arena)
 {
-    Presenced__Admin__V1__AdminCredential *credential = NULL;
+    Admin__AdminCredential *credential = NULL;
     return object_store_read(view, kind, name, arena, &credential) == 1 ? credential : NULL;
 }
 
@@ -124,7 +124,7 @@ static void access_caller_certificate(const struct statedb_view *view,
     X509 *certificate = SSL_get0_peer_certificate(ssl);
     if (!certificate)
         return;
-    const Presenced__Admin__V1__AdminCredential *known =
+    const Admin__AdminCredential *known =
         access_caller_read(view, &kinds_access_certificate,
                            span_text(access_caller_key_id(certificate, arena)), arena);
     const enum rpc_role role = known ? rpc_table_role_parse(span_text(known->role))
@@ -152,7 +152,7 @@ static void access_caller_token(const struct statedb_view *view, struct span tok
                                 struct arena *arena, struct rpc_caller *caller)
 {
     const struct span secret = span_from(token, ACCESS_CALLER_ID_SIZE);
-    const Presenced__Admin__V1__AdminCredential *known = access_caller_read(
+    const Admin__AdminCredential *known = access_caller_read(
         view, &kinds_access_token, span_first(token, ACCESS_CALLER_ID_SIZE), arena);
     uint8_t hash[ACCESS_CALLER_HASH_SIZE];
     (void)SHA256((const uint8_t *)secret.ptr, secret.size, hash);

@@ -30,7 +30,7 @@ enum {
     CREDENTIAL_PAGE_MAX = 1000,
 };
 
-typedef Presenced__Admin__V1__AdminCredential admin_credential;
+typedef Admin__AdminCredential admin_credential;
 
 static const struct statedb_view *credential_view(const struct rpc_call *call)
 {
@@ -39,8 +39,7 @@ static const struct statedb_view *credential_view(const struct rpc_call *call)
 
 static admin_credential *credential_new(struct rpc_call *call, char *holder, char *role)
 {
-    admin_credential *c =
-        object_value_new(&presenced__admin__v1__admin_credential__descriptor, &call->arena);
+    admin_credential *c = object_value_new(&admin__admin_credential__descriptor, &call->arena);
     c->holder = holder;
     c->role = role;
     c->created_us = wallclock_us();
@@ -101,7 +100,7 @@ static void credential_store(struct rpc_call *call, admin_credential *c,
 static void credential_create_token(struct rpc_call *call, const ProtobufCMessage *request)
 {
     enum { DIGITS = ACCESS_CALLER_ID_SIZE + ACCESS_CALLER_SECRET_SIZE };
-    const Presenced__Admin__V1__CreateApiTokenRequest *ask = (const void *)request;
+    const Admin__CreateApiTokenRequest *ask = (const void *)request;
     admin_credential *c = credential_begin(call, ask->holder, ask->role, ask->valid_seconds);
     char random[DIGITS / 2];
     if (!c)
@@ -142,7 +141,7 @@ static bool credential_describe(admin_credential *c, const char *pem, struct are
 static void credential_create_certificate(struct rpc_call *call,
                                           const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__CreateAdminCertificateRequest *ask = (const void *)request;
+    const Admin__CreateAdminCertificateRequest *ask = (const void *)request;
     CLEANUP(read_node_authority_done) Store__AuthorityRow *row = NULL;
     CLEANUP(strbuf_wipe) struct strbuf signing = {0}, key = {0}, pem = {0}, why = {0};
     struct cluster_ca *ca = NULL;
@@ -175,7 +174,7 @@ static void credential_create_certificate(struct rpc_call *call,
 
 static void credential_revoke(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RevokeAdminCertificateRequest *ask = (const void *)request;
+    const Admin__RevokeAdminCertificateRequest *ask = (const void *)request;
     char *none = arena_zeroed(&call->arena, 1);
     admin_credential *c = credential_new(call, none, none);
     if (!services_context_has_directory(call))
@@ -189,7 +188,7 @@ static void credential_revoke(struct rpc_call *call, const ProtobufCMessage *req
 
 static void credential_delete(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ObjectRequest *ask = (const void *)request;
+    const Admin__ObjectRequest *ask = (const void *)request;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     admin_credential *c = object_rpc_read(call, call->method->data, ask->name);
     if (!c)
@@ -201,7 +200,7 @@ static void credential_delete(struct rpc_call *call, const ProtobufCMessage *req
 
 struct credential_page {
     struct arena *arena;
-    Presenced__Admin__V1__AdminCredentialList list;
+    Admin__AdminCredentialList list;
     size_t max;
 };
 
@@ -226,11 +225,11 @@ static bool credential_page_add(const void *object, void *arg)
 
 static void credential_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)request;
+    const Admin__ListObjectsRequest *ask = (const void *)request;
     const size_t requested = ask->page_size ? ask->page_size : CREDENTIAL_PAGE;
     struct credential_page page = {
         .arena = &call->arena,
-        .list = PRESENCED__ADMIN__V1__ADMIN_CREDENTIAL_LIST__INIT,
+        .list = ADMIN__ADMIN_CREDENTIAL_LIST__INIT,
         .max = requested < CREDENTIAL_PAGE_MAX ? requested : CREDENTIAL_PAGE_MAX};
     if (!services_context_has_directory(call))
         return;
@@ -247,10 +246,9 @@ static void credential_list(struct rpc_call *call, const ProtobufCMessage *reque
 
 #define CREDENTIAL_METHOD(service, method, in_, out_, handle_, kind_)                          \
     {                                                                                          \
-        .path = "/presenced.admin.v1." service "/" method,                                     \
-        .in = &presenced__admin__v1__##in_##__descriptor,                                      \
-        .out = &presenced__admin__v1__##out_##__descriptor, .role = RPC_ROLE_ADMIN,            \
-        .handle = (handle_), .data = &kinds_access_##kind_                                     \
+        .path = "/presenced.admin.v1." service "/" method, .in = &admin__##in_##__descriptor,  \
+        .out = &admin__##out_##__descriptor, .role = RPC_ROLE_ADMIN, .handle = (handle_),      \
+        .data = &kinds_access_##kind_                                                          \
     }
 
 static const struct rpc_method credential_methods[] = {

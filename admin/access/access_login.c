@@ -33,7 +33,7 @@ struct login_call {
 static void login_answer(struct rpc_call *call, const char *user, enum rpc_role role,
                          struct span token)
 {
-    Presenced__Admin__V1__Identity answer = PRESENCED__ADMIN__V1__IDENTITY__INIT;
+    Admin__Identity answer = ADMIN__IDENTITY__INIT;
     answer.user = arena_text(&call->arena, span_text(user));
     answer.role = arena_text(&call->arena, span_text(rpc_table_role_name(role)));
     answer.session_token = arena_text(&call->arena, token);
@@ -44,7 +44,7 @@ static void login_answer(struct rpc_call *call, const char *user, enum rpc_role 
 static bool login_allows_password(const struct statedb_view *view, const char *user,
                                   struct arena *arena)
 {
-    const Presenced__Admin__V1__SingleSignOn *sso = sso_site_settings(view, arena);
+    const Admin__SingleSignOn *sso = sso_site_settings(view, arena);
     return !sso->provider[0] || !sso->console ||
            (sso->recovery_login && sso_site_is_recovery_user(view, span_text(user)));
 }
@@ -115,7 +115,7 @@ static void login_checked(struct admin_hooks_login *check, unsigned status, cons
 
 static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__LoginRequest *ask = (const void *)request;
+    const Admin__LoginRequest *ask = (const void *)request;
     const struct admin_hooks *hooks = services_context_of(call)->hooks;
     struct login_call *login = arena_zeroed(&call->arena, sizeof(*login));
     if (!services_context_has_directory(call))
@@ -136,9 +136,9 @@ static void login_begin(struct rpc_call *call, const ProtobufCMessage *request)
 
 static void login_options(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__LoginOptionsRequest *ask = (const void *)request;
+    const Admin__LoginOptionsRequest *ask = (const void *)request;
     const struct services_context *services = services_context_of(call);
-    Presenced__Admin__V1__LoginOptions answer = PRESENCED__ADMIN__V1__LOGIN_OPTIONS__INIT;
+    Admin__LoginOptions answer = ADMIN__LOGIN_OPTIONS__INIT;
     CLEANUP(strbuf_done) struct strbuf url = {0};
     struct sso_site site;
     if (services->node->role != NODE_CONFIG_WITNESS &&
@@ -168,7 +168,7 @@ static void login_ended(struct rpc_call *call, const Store__Result *result)
 static void login_end(struct rpc_call *call, const ProtobufCMessage *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    Presenced__Admin__V1__AdminCredential ended = PRESENCED__ADMIN__V1__ADMIN_CREDENTIAL__INIT;
+    Admin__AdminCredential ended = ADMIN__ADMIN_CREDENTIAL__INIT;
     if (!call->caller.session[0]) {
         login_identity(call, request);
         return;

@@ -36,8 +36,7 @@ static bool audit_request_is_secret(const ProtobufCMessageDescriptor *type,
         kind ? object_kind_field(kind, span_text(field->name)) : NULL;
     if (rules)
         return rules->flags & (OBJECT_SECRET | OBJECT_PASSWORD);
-    if (type == &presenced__admin__v1__set_setting_request__descriptor &&
-        strcmp(field->name, "value") == 0)
+    if (type == &admin__set_setting_request__descriptor && strcmp(field->name, "value") == 0)
         return !audit_request_is_plain_setting(object);
     for (size_t i = 0;
          field->type == PROTOBUF_C_TYPE_STRING && i < sizeof(words) / sizeof(words[0]); i++)
@@ -49,8 +48,7 @@ static bool audit_request_is_secret(const ProtobufCMessageDescriptor *type,
 static bool audit_request_is_message_text(const ProtobufCMessageDescriptor *type,
                                           const ProtobufCFieldDescriptor *field)
 {
-    return type == &presenced__admin__v1__send_message_request__descriptor &&
-           strcmp(field->name, "text") == 0;
+    return type == &admin__send_message_request__descriptor && strcmp(field->name, "text") == 0;
 }
 
 /* A false boolean is kept, because it distinguishes "enable" from "disable". */

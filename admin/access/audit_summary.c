@@ -196,7 +196,7 @@ static const struct summary_row summary_object_rows[] = {
 };
 
 struct summary {
-    const Presenced__Admin__V1__AuditRecord *record;
+    const Admin__AuditRecord *record;
     const json_t *request;          /* NULL: none, or cut */
     const struct object_kind *kind; /* of an object's method */
 };
@@ -278,7 +278,7 @@ static void summary_add_part(const struct summary *s, struct span part, struct s
     strbuf_add(out, span_from(part, close + 1));
 }
 
-char *audit_summary_of(const Presenced__Admin__V1__AuditRecord *record, struct arena *arena)
+char *audit_summary_of(const Admin__AuditRecord *record, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf out = {0};
     json_t *request = json_loads(record->request, 0, NULL);

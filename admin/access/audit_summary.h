@@ -9,7 +9,7 @@
 #include "base/util/arena.h"
 #include "presenced/admin/v1/access.pb-c.h"
 
-char *audit_summary_of(const Presenced__Admin__V1__AuditRecord *record, struct arena *arena);
+char *audit_summary_of(const Admin__AuditRecord *record, struct arena *arena);
 
 /* Whether a method ("UserService/SetRole") has a sentence of its own. The others read as
  * "called METHOD". */

@@ -34,8 +34,8 @@ enum {
         16, /* a copy's name is its time in hexadecimal, then its record's name */
 };
 
-typedef Presenced__Admin__V1__AuditRecord audit_record;
-typedef Presenced__Admin__V1__AuditSyslog syslog_config;
+typedef Admin__AuditRecord audit_record;
+typedef Admin__AuditSyslog syslog_config;
 
 /* One batch is under way at a time. While fd is open, the pool's thread has ssl and why. */
 struct audit_syslog {

@@ -21,5 +21,4 @@ extern const struct services_module audit_syslog_module;
 bool audit_syslog_is_enabled(const struct statedb_view *view);
 
 /* Adds the record's copy to the batch that stores the record. */
-void audit_syslog_stage(struct object_batch *batch,
-                        const Presenced__Admin__V1__AuditRecord *record);
+void audit_syslog_stage(struct object_batch *batch, const Admin__AuditRecord *record);

@@ -42,7 +42,7 @@ enum {
     AUDIT_NAME_SIZE = 96,
 };
 
-typedef Presenced__Admin__V1__AuditRecord audit_record;
+typedef Admin__AuditRecord audit_record;
 
 struct audit_entry {
     struct audit_entry *next;
@@ -184,7 +184,7 @@ static void audit_store(struct services_context *services,
     struct audit_entry *e = mem_zeroed(1, sizeof(*e));
     audit_record *r = &e->record;
     const uint64_t now_us = wallclock_us();
-    presenced__admin__v1__audit_record__init(r);
+    admin__audit_record__init(r);
     r->time_us = t->last_us = now_us > t->last_us ? now_us : t->last_us + 1;
     r->node = arena_text(&e->arena, span_text(services->node->name));
     r->name = audit_name(r->time_us, r->node, &e->arena);
@@ -260,7 +260,7 @@ static void audit_store_import(struct wheel_timer *timer, void *arg)
 static bool audit_add_import(struct audit_trail *t, const struct rpc_call *call,
                              enum rpc_status status)
 {
-    const Presenced__Admin__V1__ImportUsersRequest *ask = (const void *)call->request;
+    const Admin__ImportUsersRequest *ask = (const void *)call->request;
     struct audit_import *import = &t->import;
     struct loop *loop = t->services->loop;
 
@@ -293,8 +293,8 @@ static bool audit_add_import(struct audit_trail *t, const struct rpc_call *call,
 static bool audit_add_upload(struct services_context *services, const struct rpc_call *call)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
-    const Presenced__Admin__V1__Job *job =
+    const Admin__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__Job *job =
         ask->job[0] ? job_store_read(replica_view(services->replica), ask->job, &arena) : NULL;
 
     if (!job || ask->more)
@@ -346,11 +346,11 @@ void audit_trail_add_call(struct services_context *services, const struct rpc_ca
                           enum rpc_status status)
 {
     const ProtobufCMessageDescriptor *type = call->request ? call->request->descriptor : NULL;
-    if (type == &presenced__admin__v1__import_users_request__descriptor &&
+    if (type == &admin__import_users_request__descriptor &&
         audit_add_import(services_module_state(services, &audit_trail_module), call, status))
         return;
-    if (type == &presenced__admin__v1__bulk_rows_request__descriptor &&
-        status == RPC_STATUS_OK && audit_add_upload(services, call))
+    if (type == &admin__bulk_rows_request__descriptor && status == RPC_STATUS_OK &&
+        audit_add_upload(services, call))
         return;
     audit_add(services, call->method, &call->caller, call->request, call->users, status,
               status == RPC_STATUS_OK ? call->warning : call->failure);
@@ -359,15 +359,14 @@ void audit_trail_add_call(struct services_context *services, const struct rpc_ca
 /* ---- Searching -------------------------------------------------------------------------- */
 
 struct audit_search {
-    const Presenced__Admin__V1__ListAuditRecordsRequest *ask;
+    const Admin__ListAuditRecordsRequest *ask;
     struct arena *arena;
-    Presenced__Admin__V1__AuditRecordList list;
+    Admin__AuditRecordList list;
     size_t max, size, seen;
     char last[AUDIT_NAME_SIZE];
 };
 
-static bool audit_matches(const Presenced__Admin__V1__ListAuditRecordsRequest *ask,
-                          const audit_record *r)
+static bool audit_matches(const Admin__ListAuditRecordsRequest *ask, const audit_record *r)
 {
     const char *const texts[] = {r->caller,  r->address, r->node,    r->method,
                                  r->request, r->code,    r->message, r->users};
@@ -407,11 +406,11 @@ static bool audit_visit(const void *object, void *arg)
 
 static void audit_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListAuditRecordsRequest *ask = (const void *)request;
+    const Admin__ListAuditRecordsRequest *ask = (const void *)request;
     const size_t requested = ask->page_size ? ask->page_size : AUDIT_PAGE;
     struct audit_search s = {.ask = ask,
                              .arena = &call->arena,
-                             .list = PRESENCED__ADMIN__V1__AUDIT_RECORD_LIST__INIT,
+                             .list = ADMIN__AUDIT_RECORD_LIST__INIT,
                              .max = requested < AUDIT_PAGE_MAX ? requested : AUDIT_PAGE_MAX};
     const char *after = ask->page_token[0] || !ask->until_us
                             ? ask->page_token

@@ -14,7 +14,7 @@
 
 enum { SYSLOG_WARNING = 4, SYSLOG_NOTICE = 5, SYSLOG_SEVERITIES = 8 };
 
-void syslog_client_frame(const Presenced__Admin__V1__AuditRecord *record, unsigned facility,
+void syslog_client_frame(const Admin__AuditRecord *record, unsigned facility,
                          struct strbuf *out)
 {
     static const char *const unused[] = {"uuid", "version", "notice"};
@@ -39,7 +39,7 @@ static struct span client_pem(const char *text)
     return text[0] ? span_text(text) : SPAN_NONE;
 }
 
-SSL *syslog_client_new(const Presenced__Admin__V1__AuditSyslog *config, struct strbuf *why)
+SSL *syslog_client_new(const Admin__AuditSyslog *config, struct strbuf *why)
 {
     const struct tls_pem pem = {.cert = client_pem(config->client_certificate),
                                 .key = span_text(config->client_key),

@@ -14,12 +14,12 @@
 #include "presenced/admin/v1/access.pb-c.h"
 
 /* Appends one frame. Its message is the record as JSON, in ASCII. */
-void syslog_client_frame(const Presenced__Admin__V1__AuditRecord *record, unsigned facility,
+void syslog_client_frame(const Admin__AuditRecord *record, unsigned facility,
                          struct strbuf *out);
 
 /* A TLS client that verifies the server's chain and name. The caller frees it. NULL and why if
  * a certificate or the key is unusable. */
-SSL *syslog_client_new(const Presenced__Admin__V1__AuditSyslog *config, struct strbuf *why);
+SSL *syslog_client_new(const Admin__AuditSyslog *config, struct strbuf *why);
 
 /* Sends frames over a connected socket. It blocks without a deadline: shutdown() from another
  * thread ends it, and the result is then meaningless. */

@@ -61,8 +61,8 @@ static const char *cisco_status(const char *cell)
     return NULL;
 }
 
-static const char *cisco_presence_server(struct cisco_table *t,
-                                         Presenced__Admin__V1__BulkRow *row, const char *cell)
+static const char *cisco_presence_server(struct cisco_table *t, Admin__BulkRow *row,
+                                         const char *cell)
 {
     if (strcmp(cell, "none") == 0)
         return cell;
@@ -78,8 +78,8 @@ static const char *cisco_presence_server(struct cisco_table *t,
 }
 
 /* The value for a cell that is not empty; NULL after setting the row's error. */
-static const char *cisco_value(struct cisco_table *t, Presenced__Admin__V1__BulkRow *row,
-                               const char *column, const char *cell)
+static const char *cisco_value(struct cisco_table *t, Admin__BulkRow *row, const char *column,
+                               const char *cell)
 {
     if (cisco_is_null(t, column, cell))
         return "";
@@ -109,13 +109,13 @@ static const char *cisco_value(struct cisco_table *t, Presenced__Admin__V1__Bulk
 
 void bulk_cisco_convert(struct rpc_call *call)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__BulkRowsRequest *ask = (const void *)call->request;
     const size_t status = bulk_rows_column(ask->columns, ask->n_columns, BULK_CISCO_STATUS);
     struct cisco_table t = {
         .call = call, .view = job_api_view(call), .is_export = status < ask->n_columns};
     (void)topology_read(t.view, &call->arena, &t.topology);
     for (size_t i = 0; i < ask->n_rows; i++) {
-        Presenced__Admin__V1__BulkRow *row = ask->rows[i];
+        Admin__BulkRow *row = ask->rows[i];
         for (size_t k = 0; k < row->n_cells; k++) {
             const char *cell = row->cells[k];
             const char *value = cell[0] ? cisco_value(&t, row, ask->columns[k], cell) : cell;

@@ -64,7 +64,7 @@ static char *contacts_resolve(struct job_run *run, const char *id, const char *d
                               bool *ret_is_user)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     struct arena *arena = &run->scratch;
     struct address address;
     const char *local = id[0] ? directory_user_fold_id(span_text(id), arena) : "";
@@ -221,8 +221,8 @@ static bool contacts_has_left(struct job_run *run, const char *address)
            read_address_had_other_holder(run->view, span_text(address), &run->scratch) == 1;
 }
 
-static void contacts_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
-                         const Presenced__Admin__V1__BulkRow *row, void *arg)
+static void contacts_row(struct job_run *run, const Admin__JobChunk *chunk,
+                         const Admin__BulkRow *row, void *arg)
 {
     char *cells[CONTACTS_COLUMN_COUNT], empty[] = "";
     for (size_t i = 0; i < CONTACTS_COLUMN_COUNT; i++) {
@@ -286,7 +286,7 @@ static bool contacts_is_column(const char *name)
 
 void bulk_contacts_submit(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)request;
+    const Admin__BulkRowsRequest *ask = (const void *)request;
     const size_t info = bulk_rows_column(ask->columns, ask->n_columns, "info");
     if (!bulk_rows_check(call, contacts_is_column))
         return;

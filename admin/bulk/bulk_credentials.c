@@ -8,20 +8,20 @@
 #include "cluster/services/object/object_edit.h"
 #include "proto/rpc/object/object_rules.h"
 
-void bulk_credentials_apply(Presenced__Admin__V1__EndUser *user, char *cell)
+void bulk_credentials_apply(Admin__EndUser *user, char *cell)
 {
     user->sip_digests = cell;
     user->has_sip_password = true;
 }
 
-static void sip_password_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
-                             const Presenced__Admin__V1__BulkRow *row, void *arg)
+static void sip_password_row(struct job_run *run, const Admin__JobChunk *chunk,
+                             const Admin__BulkRow *row, void *arg)
 {
     const char *name = row->cells[bulk_rows_column(chunk->columns, chunk->n_columns, "name")];
     char *digests =
         row->cells[bulk_rows_column(chunk->columns, chunk->n_columns, BULK_CREDENTIALS_COLUMN)];
     const struct job_item item = {row->line, name, &run->job->updated};
-    Presenced__Admin__V1__EndUser *former = NULL;
+    Admin__EndUser *former = NULL;
     struct object_error error;
 
     (void)arg;
@@ -32,7 +32,7 @@ static void sip_password_row(struct job_run *run, const Presenced__Admin__V1__Jo
         const bool was_updated = run->is_repeat && job_run_wrote(run, former->version);
         ++*(was_updated ? &run->job->updated : &run->job->unchanged);
     } else {
-        Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+        Admin__EndUser *user = object_value_clone(former, &run->scratch);
         bulk_credentials_apply(user, digests);
         (void)job_run_edit(run, item, former, user);
     }
@@ -47,15 +47,14 @@ const struct job_type bulk_credentials_type = {.name = "set-sip-credentials",
                                                .step = sip_password_step};
 
 /* The digests depend on the user's address, which is only known after staging the user. */
-static bool sip_password_stage(struct object_edit *edit,
-                               const Presenced__Admin__V1__BulkRowsRequest *ask,
-                               const Presenced__Admin__V1__BulkRow *row, bool is_new)
+static bool sip_password_stage(struct object_edit *edit, const Admin__BulkRowsRequest *ask,
+                               const Admin__BulkRow *row, bool is_new)
 {
     static const char *const fields[] = {
         BULK_CREDENTIALS_COLUMN, "name", "address", "directory_uri",
         "user_principal_name",   "mail"};
     const char *name = row->cells[bulk_rows_column(ask->columns, ask->n_columns, "name")];
-    Presenced__Admin__V1__EndUser *former = NULL;
+    Admin__EndUser *former = NULL;
 
     if (!is_new && directory_user_resolve(edit->view, span_text(name), edit->arena, &former,
                                           &edit->error) != 1)
@@ -73,13 +72,13 @@ static bool sip_password_stage(struct object_edit *edit,
 
 void bulk_credentials_hash(struct rpc_call *call, bool is_new)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__BulkRowsRequest *ask = (const void *)call->request;
     const size_t column =
         bulk_rows_column(ask->columns, ask->n_columns, BULK_CREDENTIALS_COLUMN);
 
     for (size_t i = 0; i < ask->n_rows; i++) {
         CLEANUP(object_batch_done) struct object_batch discarded = {0};
-        Presenced__Admin__V1__BulkRow *row = ask->rows[i];
+        Admin__BulkRow *row = ask->rows[i];
         if (column >= row->n_cells || !row->cells[column][0])
             continue;
         struct object_edit edit = {.view = job_api_view(call),
@@ -88,7 +87,7 @@ void bulk_credentials_hash(struct rpc_call *call, bool is_new)
                                    .kind = &kinds_directory_user,
                                    .role = RPC_ROLE_ADMIN};
         if (sip_password_stage(&edit, ask, row, is_new)) {
-            row->cells[column] = ((Presenced__Admin__V1__EndUser *)edit.object)->sip_digests;
+            row->cells[column] = ((Admin__EndUser *)edit.object)->sip_digests;
         } else {
             row->error = arena_text(&call->arena, span_text(edit.error.text));
             row->n_cells = 0;
@@ -103,7 +102,7 @@ static bool sip_password_is_column(const char *name)
 
 void bulk_credentials_submit(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)request;
+    const Admin__BulkRowsRequest *ask = (const void *)request;
 
     if (!bulk_rows_check(call, sip_password_is_column))
         return;

@@ -18,4 +18,4 @@ void bulk_credentials_submit(struct rpc_call *call, const ProtobufCMessage *requ
 void bulk_credentials_hash(struct rpc_call *call, bool is_new);
 
 /* Stores the digests from such a cell as the user's SIP credentials. */
-void bulk_credentials_apply(Presenced__Admin__V1__EndUser *user, char *cell);
+void bulk_credentials_apply(Admin__EndUser *user, char *cell);

@@ -6,11 +6,11 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
 
-static void delete_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
-                       const Presenced__Admin__V1__BulkRow *row, void *arg)
+static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
+                       const Admin__BulkRow *row, void *arg)
 {
     const struct job_item item = {row->line, row->cells[0], &run->job->deleted};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     struct object_error error;
     (void)chunk;
     (void)arg;
@@ -42,8 +42,8 @@ static void delete_row(struct job_run *run, const Presenced__Admin__V1__JobChunk
  * the objects that name the user are changed in the next step. */
 static void delete_step(struct job_run *run)
 {
-    const Presenced__Admin__V1__JobCheckpoint *checkpoint = run->job->checkpoint;
-    Presenced__Admin__V1__EndUser *user = NULL;
+    const Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
+    Admin__EndUser *user = NULL;
     if (checkpoint->cursor[0] &&
         directory_user_by_address(run->view, span_text(checkpoint->cursor), &run->scratch,
                                   &user) == 0)
@@ -65,7 +65,7 @@ static bool delete_is_column(const char *name)
 
 void bulk_delete_submit(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)request;
+    const Admin__BulkRowsRequest *ask = (const void *)request;
     if (!bulk_rows_check(call, delete_is_column))
         return;
     if (ask->n_columns == 1)

@@ -39,7 +39,7 @@ static bool export_add_contact(struct span contact, const Store__RosterRow *row,
     if (!row->is_listed || is_watcher || span_compare(contact, page->after_contact) <= 0)
         return true;
     /* An import would approve a request that a local user has not answered. */
-    Presenced__Admin__V1__EndUser *local = NULL;
+    Admin__EndUser *local = NULL;
     const bool is_wanted =
         row->is_to ||
         (row->is_pending_out &&
@@ -61,9 +61,9 @@ static bool export_add_contact(struct span contact, const Store__RosterRow *row,
 
 static bool export_add_user(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct export_page *page = arg;
-    const Presenced__Admin__V1__ExportContactsRequest *ask = (const void *)page->call->request;
+    const Admin__ExportContactsRequest *ask = (const void *)page->call->request;
     page->user = span_text(user->address);
     if (bulk_query_matches(ask->where, ask->n_where, user, &page->call->arena))
         page->rc = read_roster(page->view, page->user, export_add_contact, page);
@@ -124,7 +124,7 @@ static const struct {
 };
 enum { EXPORT_COLUMNS = sizeof(export_columns) / sizeof(export_columns[0]) };
 
-static struct span export_cell(const Presenced__Admin__V1__EndUser *user, const char *field,
+static struct span export_cell(const Admin__EndUser *user, const char *field,
                                struct arena *arena)
 {
     const struct span text = span_text(object_value_text(user, field, 0, arena));
@@ -136,9 +136,9 @@ static struct span export_cell(const Presenced__Admin__V1__EndUser *user, const 
 
 static bool export_add_entry(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct export_page *page = arg;
-    const Presenced__Admin__V1__ExportUsersRequest *ask = (const void *)page->call->request;
+    const Admin__ExportUsersRequest *ask = (const void *)page->call->request;
     if (bulk_query_matches(ask->where, ask->n_where, user, &page->call->arena)) {
         struct span cells[EXPORT_COLUMNS];
         for (size_t i = 0; i < EXPORT_COLUMNS; i++)
@@ -171,9 +171,8 @@ static void export_answer(struct rpc_call *call, const ProtobufCMessageDescripto
     struct object_error error;
     if (!page.view)
         return;
-    if (!bulk_query_check(
-            *(Presenced__Admin__V1__UserCondition ***)object_value_at(call->request, "where"),
-            object_value_count(call->request, "where"), &error)) {
+    if (!bulk_query_check(*(Admin__UserCondition ***)object_value_at(call->request, "where"),
+                          object_value_count(call->request, "where"), &error)) {
         object_rpc_fail(call, &error);
         return;
     }
@@ -195,13 +194,11 @@ static void export_answer(struct rpc_call *call, const ProtobufCMessageDescripto
 void bulk_export_contacts(struct rpc_call *call, const ProtobufCMessage *request)
 {
     (void)request;
-    export_answer(call, &presenced__admin__v1__export_contacts_response__descriptor,
-                  export_fill_page);
+    export_answer(call, &admin__export_contacts_response__descriptor, export_fill_page);
 }
 
 void bulk_export_users(struct rpc_call *call, const ProtobufCMessage *request)
 {
     (void)request;
-    export_answer(call, &presenced__admin__v1__export_users_response__descriptor,
-                  export_fill_users);
+    export_answer(call, &admin__export_users_response__descriptor, export_fill_users);
 }

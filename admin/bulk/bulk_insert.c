@@ -25,11 +25,10 @@
 /* ---- The job -------------------------------------------------------------------------- */
 
 /* The template supplies defaults; the cells of a row override them. */
-static bool insert_apply_template(struct job_run *run, const char *name,
-                                  Presenced__Admin__V1__EndUser *user,
+static bool insert_apply_template(struct job_run *run, const char *name, Admin__EndUser *user,
                                   struct object_error *error)
 {
-    const Presenced__Admin__V1__FeatureGroupTemplate *group = NULL;
+    const Admin__FeatureGroupTemplate *group = NULL;
     if (!name[0])
         return true;
     if (object_store_read(run->view, &kinds_directory_template, span_text(name), &run->scratch,
@@ -52,9 +51,9 @@ static bool insert_clears(const struct job_run *run, const void *user, const cha
            object_value_field(user, column)->type == PROTOBUF_C_TYPE_STRING;
 }
 
-static bool insert_fill_user(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
-                             const Presenced__Admin__V1__BulkRow *row, bool is_new,
-                             Presenced__Admin__V1__EndUser *user, struct object_error *error)
+static bool insert_fill_user(struct job_run *run, const Admin__JobChunk *chunk,
+                             const Admin__BulkRow *row, bool is_new, Admin__EndUser *user,
+                             struct object_error *error)
 {
     const size_t own =
         bulk_rows_column(chunk->columns, chunk->n_columns, "feature_group_template");
@@ -78,7 +77,7 @@ static bool insert_fill_user(struct job_run *run, const Presenced__Admin__V1__Jo
 }
 
 /* The password that insert_replace_password() has put into the row, or NULL. */
-static const struct password_hash *insert_password(const Presenced__Admin__V1__BulkRow *row,
+static const struct password_hash *insert_password(const Admin__BulkRow *row,
                                                    struct arena *arena)
 {
     if (row->n_verifiers != SCRAM_VERIFIER_KINDS)
@@ -108,7 +107,7 @@ static const struct password_hash *insert_password(const Presenced__Admin__V1__B
 
 /* Whether the address that a new user would get belonged to a user who was removed or renamed.
  */
-static bool insert_has_left(struct job_run *run, const Presenced__Admin__V1__EndUser *user)
+static bool insert_has_left(struct job_run *run, const Admin__EndUser *user)
 {
     const char *text =
         user->address[0]
@@ -120,14 +119,13 @@ static bool insert_has_left(struct job_run *run, const Presenced__Admin__V1__End
            read_address_had_other_holder(run->view, address_bare(&address), &run->scratch) == 1;
 }
 
-static void insert_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
-                       const Presenced__Admin__V1__BulkRow *row, void *arg)
+static void insert_row(struct job_run *run, const Admin__JobChunk *chunk,
+                       const Admin__BulkRow *row, void *arg)
 {
     const size_t name = bulk_rows_column(chunk->columns, chunk->n_columns, "name");
     const struct job_item item = {row->line, row->cells[name], &run->job->created};
-    Presenced__Admin__V1__EndUser *user =
-        object_rules_new(&kinds_directory_user, &run->scratch);
-    Presenced__Admin__V1__EndUser *found = NULL;
+    Admin__EndUser *user = object_rules_new(&kinds_directory_user, &run->scratch);
+    Admin__EndUser *found = NULL;
     struct object_error error;
     char position[16];
     (void)arg;
@@ -156,21 +154,21 @@ static void insert_step(struct job_run *run)
 const struct job_type bulk_insert_type = {
     .name = "insert-users", .has_dry_run = true, .step = insert_step};
 
-static void insert_update_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
-                              const Presenced__Admin__V1__BulkRow *row, void *arg)
+static void insert_update_row(struct job_run *run, const Admin__JobChunk *chunk,
+                              const Admin__BulkRow *row, void *arg)
 {
     const size_t name = bulk_rows_column(chunk->columns, chunk->n_columns, "name");
     const struct job_item item = {row->line, row->cells[name], &run->job->updated};
     struct object_edit edit = {.kind = &kinds_directory_user,
                                .password = insert_password(row, &run->scratch)};
-    Presenced__Admin__V1__EndUser *former = NULL;
+    Admin__EndUser *former = NULL;
     (void)arg;
     if (directory_user_resolve(run->view, span_text(item.subject), &run->scratch, &former,
                                &edit.error) != 1) {
         job_run_report(run, item, "error", "%s", edit.error.text);
         return;
     }
-    Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+    Admin__EndUser *user = object_value_clone(former, &run->scratch);
     edit.former = former;
     edit.object = user;
     if (!insert_fill_user(run, chunk, row, false, user, &edit.error))
@@ -200,13 +198,13 @@ struct insert_upload {
     const struct job_type *type;
     size_t column; /* the password column */
     size_t count;
-    Presenced__Admin__V1__BulkRow *rows[BULK_ROWS_PART_MAX]; /* those with a password */
+    Admin__BulkRow *rows[BULK_ROWS_PART_MAX]; /* those with a password */
     struct password_hash passwords[BULK_ROWS_PART_MAX];
     struct password_hash_list *hashing;
 };
 
 static void insert_replace_password(struct arena *arena, const struct password_hash *password,
-                                    Presenced__Admin__V1__BulkRow *row)
+                                    Admin__BulkRow *row)
 {
     if (password->rc < 0) {
         row->error = arena_text(arena, span_text(password_hash_error(password->rc)));
@@ -256,8 +254,8 @@ static bool insert_is_column(const char *name)
     return field ? !(field->flags & OBJECT_READ_ONLY) : strcmp(name, BULK_CISCO_STATUS) == 0;
 }
 
-static const char *insert_cell(const Presenced__Admin__V1__BulkRowsRequest *ask,
-                               const Presenced__Admin__V1__BulkRow *row, const char *name)
+static const char *insert_cell(const Admin__BulkRowsRequest *ask, const Admin__BulkRow *row,
+                               const char *name)
 {
     const size_t column = bulk_rows_column(ask->columns, ask->n_columns, name);
     return column < ask->n_columns && column < row->n_cells ? row->cells[column] : "";
@@ -266,9 +264,9 @@ static const char *insert_cell(const Presenced__Admin__V1__BulkRowsRequest *ask,
 /* Applies the password policy. A refused row keeps only its error. */
 static bool insert_has_good_password(struct rpc_call *call,
                                      const struct cluster_settings *settings,
-                                     Presenced__Admin__V1__BulkRow *row)
+                                     Admin__BulkRow *row)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__BulkRowsRequest *ask = (const void *)call->request;
     const char *address = insert_cell(ask, row, "address");
     struct object_error error;
 
@@ -284,7 +282,7 @@ static bool insert_has_good_password(struct rpc_call *call,
 
 static void insert_submit(struct rpc_call *call, const struct job_type *type)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__BulkRowsRequest *ask = (const void *)call->request;
     if (!bulk_rows_check(call, insert_is_column))
         return;
     bulk_cisco_convert(call);

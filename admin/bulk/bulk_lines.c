@@ -6,8 +6,7 @@
 #include "proto/rpc/object/kinds_phone.h"
 #include "proto/rpc/object/object_rules.h"
 
-static void line_row_fill(Presenced__Admin__V1__Line *line, const char *field, char *cell,
-                          struct arena *arena)
+static void line_row_fill(Admin__Line *line, const char *field, char *cell, struct arena *arena)
 {
     struct object_error unused; /* every column is a string */
     size_t count = 0;
@@ -25,18 +24,17 @@ static void line_row_fill(Presenced__Admin__V1__Line *line, const char *field, c
     }
 }
 
-static void line_row_apply(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
-                           const Presenced__Admin__V1__BulkRow *row, void *arg)
+static void line_row_apply(struct job_run *run, const Admin__JobChunk *chunk,
+                           const Admin__BulkRow *row, void *arg)
 {
     const char *name = row->cells[bulk_rows_column(chunk->columns, chunk->n_columns, "name")];
-    const Presenced__Admin__V1__Line *former = NULL;
+    const Admin__Line *former = NULL;
 
     (void)arg;
     (void)object_store_read(run->view, &kinds_phone_line, span_text(name), &run->scratch,
                             &former);
-    Presenced__Admin__V1__Line *line = former
-                                           ? object_value_clone(former, &run->scratch)
-                                           : object_rules_new(&kinds_phone_line, &run->scratch);
+    Admin__Line *line = former ? object_value_clone(former, &run->scratch)
+                               : object_rules_new(&kinds_phone_line, &run->scratch);
     for (size_t i = 0; i < row->n_cells; i++)
         if (row->cells[i][0])
             line_row_fill(line, chunk->columns[i], row->cells[i], &run->scratch);
@@ -60,7 +58,7 @@ static bool line_rows_is_column(const char *name)
 
 void bulk_lines_submit(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)request;
+    const Admin__BulkRowsRequest *ask = (const void *)request;
 
     if (!bulk_rows_check(call, line_rows_is_column))
         return;

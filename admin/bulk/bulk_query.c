@@ -11,7 +11,7 @@ static bool query_is_flag(const char *field)
                ->type == PROTOBUF_C_TYPE_BOOL;
 }
 
-bool bulk_query_check(Presenced__Admin__V1__UserCondition *const *where, size_t count,
+bool bulk_query_check(Admin__UserCondition *const *where, size_t count,
                       struct object_error *ret_error)
 {
     if (count > BULK_QUERY_CONDITIONS_MAX)
@@ -57,8 +57,8 @@ static bool query_matches_text(const char *pattern, const char *text)
     return pattern[strspn(pattern, "*")] == '\0';
 }
 
-bool bulk_query_matches(Presenced__Admin__V1__UserCondition *const *where, size_t count,
-                        const Presenced__Admin__V1__EndUser *user, struct arena *arena)
+bool bulk_query_matches(Admin__UserCondition *const *where, size_t count,
+                        const Admin__EndUser *user, struct arena *arena)
 {
     for (size_t i = 0; i < count; i++) {
         const char *value = object_value_text(user, where[i]->field, 0, arena);

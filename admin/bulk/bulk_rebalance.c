@@ -13,7 +13,7 @@
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 
-typedef Presenced__Admin__V1__RebalanceCount rebalance_count;
+typedef Admin__RebalanceCount rebalance_count;
 
 /* ---- The job ---------------------------------------------------------------------------- */
 
@@ -49,7 +49,7 @@ static const struct placement_node *rebalance_member(const struct placement *p,
 }
 
 /* NULL for a node that joined after the job was submitted. */
-static rebalance_count *rebalance_home(const Presenced__Admin__V1__Job *job, uint64_t id)
+static rebalance_count *rebalance_home(const Admin__Job *job, uint64_t id)
 {
     for (size_t i = 0; i < job->checkpoint->n_homes; i++)
         if (job->checkpoint->homes[i]->node_id == id)
@@ -60,8 +60,7 @@ static rebalance_count *rebalance_home(const Presenced__Admin__V1__Job *job, uin
 /* The user's new presence_server, or NULL if the request does not cover the user. Within one
  * group it names a node only if automatic assignment would choose another group. */
 static const char *rebalance_assignment(const struct rebalance_scan *scan,
-                                        const Presenced__Admin__V1__EndUser *user,
-                                        uint64_t home)
+                                        const Admin__EndUser *user, uint64_t home)
 {
     const struct placement *p = &scan->placement;
     const struct placement_node *node = rebalance_node(p, home);
@@ -82,11 +81,10 @@ static const char *rebalance_assignment(const struct rebalance_scan *scan,
     return target ? target->node : user->presence_server;
 }
 
-static void rebalance_user(struct rebalance_scan *scan,
-                           const Presenced__Admin__V1__EndUser *former)
+static void rebalance_user(struct rebalance_scan *scan, const Admin__EndUser *former)
 {
     struct job_run *run = scan->run;
-    Presenced__Admin__V1__Job *job = run->job;
+    Admin__Job *job = run->job;
     const struct span address = span_text(former->address);
     const uint64_t home =
         placement_find_assigned(&scan->placement, address, former->presence_server).home;
@@ -110,7 +108,7 @@ static void rebalance_user(struct rebalance_scan *scan,
         if (from && to && from != to)
             job_run_report(run, item, "move", "from %s to %s", from->node, to->node);
     } else {
-        Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+        Admin__EndUser *user = object_value_clone(former, &run->scratch);
         user->presence_server = arena_text(&run->scratch, span_text(assignment));
         (void)job_run_edit(run, item, former, user);
     }
@@ -118,7 +116,7 @@ static void rebalance_user(struct rebalance_scan *scan,
 
 static bool rebalance_visit(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct rebalance_scan *scan = arg;
 
     scan->has_more = scan->count++ == JOB_RUN_STEP_ROWS || job_run_is_full(scan->run);
@@ -182,8 +180,7 @@ struct rebalance_homes {
 
 static void rebalance_add_home(struct rebalance_homes *list, uint64_t id, const char *name)
 {
-    rebalance_count *home =
-        object_value_new(&presenced__admin__v1__rebalance_count__descriptor, list->arena);
+    rebalance_count *home = object_value_new(&admin__rebalance_count__descriptor, list->arena);
 
     home->node_id = id;
     home->node = arena_text(list->arena, span_text(name));
@@ -232,7 +229,7 @@ static bool rebalance_check(struct rpc_call *call, const struct statedb_view *vi
 
 void bulk_rebalance_submit(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    Presenced__Admin__V1__RebalanceRequest *ask = object_value_clone(request, &call->arena);
+    Admin__RebalanceRequest *ask = object_value_clone(request, &call->arena);
     const struct statedb_view *view = job_api_view(call);
     if (!view || !rebalance_check(call, view, ask->group))
         return;
@@ -242,7 +239,7 @@ void bulk_rebalance_submit(struct rpc_call *call, const ProtobufCMessage *reques
     qsort((void *)list->homes, list->count, sizeof(void *), rebalance_by_name);
     rebalance_add_home(list, 0, "unassigned");
 
-    Presenced__Admin__V1__Job *job =
+    Admin__Job *job =
         job_store_new(bulk_rebalance_type.name, ask->group[0] ? ask->group : "all groups",
                       call->caller.name, &call->arena);
     job->dry_run = ask->dry_run;

@@ -14,8 +14,8 @@
 
 /* ---- From a table --------------------------------------------------------------------- */
 
-static char *renaming_cell(const Presenced__Admin__V1__JobChunk *chunk,
-                           const Presenced__Admin__V1__BulkRow *row, const char *column)
+static char *renaming_cell(const Admin__JobChunk *chunk, const Admin__BulkRow *row,
+                           const char *column)
 {
     const size_t at = bulk_rows_column(chunk->columns, chunk->n_columns, column);
     return at < row->n_cells && row->cells[at][0] ? row->cells[at] : NULL;
@@ -23,10 +23,9 @@ static char *renaming_cell(const Presenced__Admin__V1__JobChunk *chunk,
 
 /* The user who has the row's new address and had its former name, or NULL. Then the file was
  * run before, or this step was. */
-static Presenced__Admin__V1__EndUser *renaming_done(struct job_run *run, const char *name,
-                                                    const char *address)
+static Admin__EndUser *renaming_done(struct job_run *run, const char *name, const char *address)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     struct read_address_periods own;
     struct object_error error;
 
@@ -43,14 +42,14 @@ static Presenced__Admin__V1__EndUser *renaming_done(struct job_run *run, const c
     return NULL;
 }
 
-static void renaming_row(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
-                         const Presenced__Admin__V1__BulkRow *row, void *arg)
+static void renaming_row(struct job_run *run, const Admin__JobChunk *chunk,
+                         const Admin__BulkRow *row, void *arg)
 {
     const char *name = renaming_cell(chunk, row, "name");
     char *address = renaming_cell(chunk, row, "address");
     char *id = renaming_cell(chunk, row, "new_name");
     const struct job_item item = {row->line, name ? name : "", &run->job->updated};
-    Presenced__Admin__V1__EndUser *former = NULL;
+    Admin__EndUser *former = NULL;
     struct object_error error;
 
     (void)arg;
@@ -60,7 +59,7 @@ static void renaming_row(struct job_run *run, const Presenced__Admin__V1__JobChu
     }
     const bool is_found =
         directory_user_resolve(run->view, span_text(name), &run->scratch, &former, &error) == 1;
-    const Presenced__Admin__V1__EndUser *done = renaming_done(run, name, address);
+    const Admin__EndUser *done = renaming_done(run, name, address);
     const char *folded = directory_user_fold_address(span_text(address), &run->scratch);
     if (is_found && folded && strcmp(folded, former->address) == 0)
         done = former;
@@ -70,7 +69,7 @@ static void renaming_row(struct job_run *run, const Presenced__Admin__V1__JobChu
     } else if (!is_found) {
         job_run_report(run, item, "error", "%s", error.text);
     } else {
-        Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+        Admin__EndUser *user = object_value_clone(former, &run->scratch);
         user->address = address;
         user->name = id ? id : user->name;
         (void)job_run_edit(run, item, former, user);
@@ -94,7 +93,7 @@ static bool renaming_is_column(const char *name)
 
 void bulk_rename_submit(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)request;
+    const Admin__BulkRowsRequest *ask = (const void *)request;
 
     if (!bulk_rows_check(call, renaming_is_column))
         return;
@@ -109,11 +108,10 @@ void bulk_rename_submit(struct rpc_call *call, const ProtobufCMessage *request)
 /* ---- By scheme or domain -------------------------------------------------------------- */
 
 /* The user's address after the conversion; NULL: there is none. */
-static const char *convert_address(struct job_run *run,
-                                   const Presenced__Admin__V1__EndUser *user)
+static const char *convert_address(struct job_run *run, const Admin__EndUser *user)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    const Presenced__Admin__V1__ConvertAddressesRequest *ask = run->job->checkpoint->convert;
+    const Admin__ConvertAddressesRequest *ask = run->job->checkpoint->convert;
 
     if (!ask->scheme[0]) {
         strbuf_printf(&text, "%.*s@%s",
@@ -131,9 +129,9 @@ static const char *convert_address(struct job_run *run,
                                     ask->to_domain[0] ? ask->to_domain : NULL, &run->scratch);
 }
 
-static void convert_user(struct job_run *run, const Presenced__Admin__V1__EndUser *former)
+static void convert_user(struct job_run *run, const Admin__EndUser *former)
 {
-    const Presenced__Admin__V1__ConvertAddressesRequest *ask = run->job->checkpoint->convert;
+    const Admin__ConvertAddressesRequest *ask = run->job->checkpoint->convert;
     const struct job_item item = {0, former->address, &run->job->updated};
 
     if ((ask->from_domain[0] &&
@@ -152,7 +150,7 @@ static void convert_user(struct job_run *run, const Presenced__Admin__V1__EndUse
         run->job->unchanged++;
         return;
     }
-    Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+    Admin__EndUser *user = object_value_clone(former, &run->scratch);
     user->address = arena_text(&run->scratch, span_text(address));
     (void)job_run_edit(run, item, former, user);
 }
@@ -165,7 +163,7 @@ struct convert_scan {
 
 static bool convert_visit(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct convert_scan *scan = arg;
 
     scan->has_more = scan->count++ == JOB_RUN_STEP_ROWS || job_run_is_full(scan->run);
@@ -179,7 +177,7 @@ static bool convert_visit(const void *object, void *arg)
 /* A conversion of all users also sets the scheme, so that new users get such addresses too. */
 static void convert_set_scheme(struct job_run *run)
 {
-    const Presenced__Admin__V1__ConvertAddressesRequest *ask = run->job->checkpoint->convert;
+    const Admin__ConvertAddressesRequest *ask = run->job->checkpoint->convert;
     Store__SettingSet set = STORE__SETTING_SET__INIT;
     Store__Command command = STORE__COMMAND__INIT;
 
@@ -195,8 +193,8 @@ static void convert_set_scheme(struct job_run *run)
 /* After a takeover: the job's row does not count the renames of the step that stored it. */
 static bool convert_count_last_step(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
-    Presenced__Admin__V1__Job *job = arg;
+    const Admin__EndUser *user = object;
+    Admin__Job *job = arg;
 
     job->updated += user->version == job->version;
     job->processed += user->version == job->version;
@@ -244,7 +242,7 @@ static bool convert_check_domain(struct rpc_call *call, char **domain)
     return false;
 }
 
-static const char *convert_refusal(const Presenced__Admin__V1__ConvertAddressesRequest *ask)
+static const char *convert_refusal(const Admin__ConvertAddressesRequest *ask)
 {
     const bool is_uri = strcmp(ask->scheme, "directory-uri") == 0;
 
@@ -257,8 +255,7 @@ static const char *convert_refusal(const Presenced__Admin__V1__ConvertAddressesR
 
 void bulk_rename_submit_convert(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    Presenced__Admin__V1__ConvertAddressesRequest *ask =
-        object_value_clone(request, &call->arena);
+    Admin__ConvertAddressesRequest *ask = object_value_clone(request, &call->arena);
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const struct statedb_view *view = job_api_view(call);
     struct object_error error;
@@ -280,9 +277,9 @@ void bulk_rename_submit_convert(struct rpc_call *call, const ProtobufCMessage *r
         object_rpc_fail(call, &error);
         return;
     }
-    Presenced__Admin__V1__Job *job = job_store_new(
-        bulk_rename_convert_type.name, ask->scheme[0] ? ask->scheme : ask->to_domain,
-        call->caller.name, &call->arena);
+    Admin__Job *job = job_store_new(bulk_rename_convert_type.name,
+                                    ask->scheme[0] ? ask->scheme : ask->to_domain,
+                                    call->caller.name, &call->arena);
     job->dry_run = ask->dry_run;
     job->checkpoint->convert = ask;
     (void)job_store_put(&batch, job);

@@ -18,7 +18,7 @@ size_t bulk_rows_column(char *const *columns, size_t count, const char *name)
 
 bool bulk_rows_check_columns(struct rpc_call *call, bool (*is_column)(const char *name))
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__BulkRowsRequest *ask = (const void *)call->request;
     for (size_t i = 0; i < ask->n_columns; i++) {
         if (is_column(ask->columns[i]) &&
             bulk_rows_column(ask->columns, i, ask->columns[i]) == i)
@@ -32,7 +32,7 @@ bool bulk_rows_check_columns(struct rpc_call *call, bool (*is_column)(const char
 
 bool bulk_rows_check(struct rpc_call *call, bool (*is_column)(const char *name))
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
+    const Admin__BulkRowsRequest *ask = (const void *)call->request;
     if (!job_api_view(call))
         return false;
     if (ask->n_rows > BULK_ROWS_PART_MAX || ask->n_ignored_columns > ROWS_IGNORED_MAX ||
@@ -45,7 +45,7 @@ bool bulk_rows_check(struct rpc_call *call, bool (*is_column)(const char *name))
     if (!bulk_rows_check_columns(call, is_column))
         return false;
     for (size_t i = 0; i < ask->n_rows; i++) {
-        Presenced__Admin__V1__BulkRow *row = ask->rows[i];
+        Admin__BulkRow *row = ask->rows[i];
         if (!row->error[0] && row->n_cells != ask->n_columns)
             row->error =
                 arena_text(&call->arena, SPAN("the row needs one cell for each column"));
@@ -65,13 +65,12 @@ static void rows_append(char ***texts, size_t *count, const char *text, struct a
     *texts = longer;
 }
 
-void bulk_rows_warn(struct rpc_call *call, Presenced__Admin__V1__BulkRow *row, const char *text)
+void bulk_rows_warn(struct rpc_call *call, Admin__BulkRow *row, const char *text)
 {
     rows_append(&row->warnings, &row->n_warnings, text, &call->arena);
 }
 
-static void rows_drop_repeated_warnings(Presenced__Admin__V1__BulkRow *row,
-                                        Presenced__Admin__V1__JobCheckpoint *seen,
+static void rows_drop_repeated_warnings(Admin__BulkRow *row, Admin__JobCheckpoint *seen,
                                         struct arena *arena)
 {
     const size_t count = row->error[0] ? 0 : row->n_warnings;
@@ -85,12 +84,10 @@ static void rows_drop_repeated_warnings(Presenced__Admin__V1__BulkRow *row,
     }
 }
 
-static Presenced__Admin__V1__Job *rows_new_job(struct rpc_call *call,
-                                               const struct job_type *type)
+static Admin__Job *rows_new_job(struct rpc_call *call, const struct job_type *type)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
-    Presenced__Admin__V1__Job *job =
-        job_store_new(type->name, ask->subject, call->caller.name, &call->arena);
+    const Admin__BulkRowsRequest *ask = (const void *)call->request;
+    Admin__Job *job = job_store_new(type->name, ask->subject, call->caller.name, &call->arena);
     job->dry_run = ask->dry_run;
     job->checkpoint->skip_existing = ask->skip_existing;
     job->checkpoint->is_migration = ask->is_migration;
@@ -107,9 +104,8 @@ static Presenced__Admin__V1__Job *rows_new_job(struct rpc_call *call,
 
 void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
 {
-    const Presenced__Admin__V1__BulkRowsRequest *ask = (const void *)call->request;
-    Presenced__Admin__V1__Job *job =
-        ask->job[0] ? job_api_read(call, ask->job) : rows_new_job(call, type);
+    const Admin__BulkRowsRequest *ask = (const void *)call->request;
+    Admin__Job *job = ask->job[0] ? job_api_read(call, ask->job) : rows_new_job(call, type);
     if (!job)
         return;
     if (ask->job[0] && job_store_is(job, JOB_CANCELLED)) {
@@ -142,7 +138,7 @@ void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
     }
     for (size_t i = 0; i < ask->n_rows; i++)
         rows_drop_repeated_warnings(ask->rows[i], job->checkpoint, &call->arena);
-    Presenced__Admin__V1__JobChunk chunk = PRESENCED__ADMIN__V1__JOB_CHUNK__INIT;
+    Admin__JobChunk chunk = ADMIN__JOB_CHUNK__INIT;
     chunk.columns = ask->columns;
     chunk.n_columns = ask->n_columns;
     chunk.rows = ask->rows;
@@ -159,9 +155,9 @@ void bulk_rows_store(struct rpc_call *call, const struct job_type *type)
 
 bool bulk_rows_read(struct job_run *run, uint32_t row_max, bulk_rows_fn each, void *arg)
 {
-    Presenced__Admin__V1__JobCheckpoint *checkpoint = run->job->checkpoint;
-    const Presenced__Admin__V1__JobChunk *chunk = job_store_read_chunk(
-        run->view, run->job->name, JOB_INPUT, checkpoint->input_done, &run->scratch);
+    Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
+    const Admin__JobChunk *chunk = job_store_read_chunk(run->view, run->job->name, JOB_INPUT,
+                                                        checkpoint->input_done, &run->scratch);
     if (!chunk) {
         job_run_set_message(run, "the stored input cannot be read");
         job_run_finish(run, JOB_FAILED);
@@ -172,7 +168,7 @@ bool bulk_rows_read(struct job_run *run, uint32_t row_max, bulk_rows_fn each, vo
     for (uint32_t n = 0;
          n < row_max && size < BULK_ROWS_PART_SIZE / 4 && checkpoint->input_row < chunk->n_rows;
          n++) {
-        const Presenced__Admin__V1__BulkRow *row = chunk->rows[checkpoint->input_row++];
+        const Admin__BulkRow *row = chunk->rows[checkpoint->input_row++];
         size += protobuf_c_message_get_packed_size(&row->base);
         run->job->processed++;
         for (size_t i = 0; i < row->n_warnings; i++)

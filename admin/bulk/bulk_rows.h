@@ -23,15 +23,14 @@ void bulk_rows_store(struct rpc_call *call, const struct job_type *type);
 
 /* Adds a warning to a row of the call's request. A job reports each text once, with its first
  * line. The text is a constant. */
-void bulk_rows_warn(struct rpc_call *call, Presenced__Admin__V1__BulkRow *row,
-                    const char *text);
+void bulk_rows_warn(struct rpc_call *call, Admin__BulkRow *row, const char *text);
 
 /* The index of a column, or count if it is missing. */
 size_t bulk_rows_column(char *const *columns, size_t count, const char *name);
 
 /* One step of a job: calls `each` for the next rows, and ends the job after the last. */
-typedef void (*bulk_rows_fn)(struct job_run *run, const Presenced__Admin__V1__JobChunk *chunk,
-                             const Presenced__Admin__V1__BulkRow *row, void *arg);
+typedef void (*bulk_rows_fn)(struct job_run *run, const Admin__JobChunk *chunk,
+                             const Admin__BulkRow *row, void *arg);
 void bulk_rows_step(struct job_run *run, uint32_t row_max, bulk_rows_fn each, void *arg);
 
 /* The same without ending the job. Returns false after the last row. */

@@ -11,11 +11,11 @@
 
 /* ---- The job -------------------------------------------------------------------------- */
 
-static void update_user(struct job_run *run, const Presenced__Admin__V1__EndUser *former)
+static void update_user(struct job_run *run, const Admin__EndUser *former)
 {
-    Presenced__Admin__V1__Job *job = run->job;
-    const Presenced__Admin__V1__UpdateUsersRequest *update = job->checkpoint->update;
-    Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+    Admin__Job *job = run->job;
+    const Admin__UpdateUsersRequest *update = job->checkpoint->update;
+    Admin__EndUser *user = object_value_clone(former, &run->scratch);
     for (size_t i = 0; i < update->n_fields; i++) {
         object_value_copy(user, update->values, update->fields[i]);
         if (strcmp(update->fields[i], "disabled") == 0)
@@ -46,7 +46,7 @@ struct update_scan {
 
 static bool update_visit(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct update_scan *scan = arg;
     scan->has_more = scan->count++ == JOB_RUN_STEP_ROWS || job_run_is_full(scan->run);
     if (scan->has_more)
@@ -75,8 +75,7 @@ const struct job_type bulk_update_type = {.name = "update-users", .step = update
 
 /* ---- The request ---------------------------------------------------------------------- */
 
-static bool update_check_mask(const Presenced__Admin__V1__UpdateUsersRequest *ask,
-                              struct object_error *error)
+static bool update_check_mask(const Admin__UpdateUsersRequest *ask, struct object_error *error)
 {
     if (ask->n_fields == 0 || ask->n_fields > kinds_directory_user.field_count || !ask->values)
         return object_value_fail(error, RPC_STATUS_INVALID_ARGUMENT, NULL,
@@ -95,11 +94,11 @@ static bool update_check_mask(const Presenced__Admin__V1__UpdateUsersRequest *as
 
 /* Returns a user that has only the masked values, after checking them on a sample; or NULL. */
 static void *update_check_values(const struct statedb_view *view,
-                                 const Presenced__Admin__V1__UpdateUsersRequest *ask,
-                                 struct arena *arena, struct object_error *error)
+                                 const Admin__UpdateUsersRequest *ask, struct arena *arena,
+                                 struct object_error *error)
 {
     CLEANUP(object_batch_done) struct object_batch discarded = {0};
-    Presenced__Admin__V1__EndUser *sample = object_rules_new(&kinds_directory_user, arena);
+    Admin__EndUser *sample = object_rules_new(&kinds_directory_user, arena);
     sample->name = arena_text(arena, SPAN("sample"));
     struct object_edit edit = {.view = view,
                                .arena = arena,
@@ -119,7 +118,7 @@ static void *update_check_values(const struct statedb_view *view,
 
 void bulk_update_submit(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    Presenced__Admin__V1__UpdateUsersRequest *ask = object_value_clone(request, &call->arena);
+    Admin__UpdateUsersRequest *ask = object_value_clone(request, &call->arena);
     const struct statedb_view *view = job_api_view(call);
     struct object_error error;
     if (!view)
@@ -134,7 +133,7 @@ void bulk_update_submit(struct rpc_call *call, const ProtobufCMessage *request)
     for (size_t i = 0; i < ask->n_where; i++)
         strbuf_printf(&subject, "%s%s%s=%s", i ? " and " : "", ask->where[i]->field,
                       ask->where[i]->negate ? "!" : "", ask->where[i]->pattern);
-    Presenced__Admin__V1__Job *job =
+    Admin__Job *job =
         job_store_new(bulk_update_type.name, subject.size ? subject.data : "all users",
                       call->caller.name, &call->arena);
     job->dry_run = ask->dry_run;

@@ -66,9 +66,8 @@ static void slice_done(struct compliance_work *work)
 
 static bool slice_open(struct job_run *run)
 {
-    const Presenced__Admin__V1__MessageCriteria *criteria =
-        compliance_job_criteria(run->job, &run->scratch);
-    const Presenced__Admin__V1__SearchCheckpoint *at = run->job->checkpoint->search;
+    const Admin__MessageCriteria *criteria = compliance_job_criteria(run->job, &run->scratch);
+    const Admin__SearchCheckpoint *at = run->job->checkpoint->search;
     struct object_error error = {.text = "the job's criteria are damaged"};
     struct search_slice *s = run->state = mem_zeroed(1, sizeof(*s));
 
@@ -86,9 +85,9 @@ static bool slice_open(struct job_run *run)
 /* Returns whether the job goes on. */
 static bool slice_store(struct job_run *run, struct search_slice *s)
 {
-    Presenced__Admin__V1__Job *job = run->job;
-    Presenced__Admin__V1__SearchCheckpoint *at = job->checkpoint->search;
-    Presenced__Admin__V1__JobChunk chunk = PRESENCED__ADMIN__V1__JOB_CHUNK__INIT;
+    Admin__Job *job = run->job;
+    Admin__SearchCheckpoint *at = job->checkpoint->search;
+    Admin__JobChunk chunk = ADMIN__JOB_CHUNK__INIT;
 
     s->has_result = false;
     if (s->rc < 0) {
@@ -139,11 +138,11 @@ void compliance_job_submit(struct rpc_call *call, const struct compliance_query 
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     CLEANUP(strbuf_done) struct strbuf criteria = {0};
-    Presenced__Admin__V1__SearchCheckpoint at = PRESENCED__ADMIN__V1__SEARCH_CHECKPOINT__INIT;
+    Admin__SearchCheckpoint at = ADMIN__SEARCH_CHECKPOINT__INIT;
     const struct compliance_scan scan =
         compliance_scan_new(services_context_of(call)->replica, first);
     /* Viewers see the subject, so it does not say who is searched. */
-    Presenced__Admin__V1__Job *job =
+    Admin__Job *job =
         job_store_new(COMPLIANCE_JOB_TYPE, "messages", call->caller.name, &call->arena);
 
     rpc_message_pack(&query->criteria->base, &criteria);
@@ -156,15 +155,14 @@ void compliance_job_submit(struct rpc_call *call, const struct compliance_query 
     job_api_submit(call, &batch, job->name);
 }
 
-Presenced__Admin__V1__MessageCriteria *
-compliance_job_criteria(const Presenced__Admin__V1__Job *job, struct arena *arena)
+Admin__MessageCriteria *compliance_job_criteria(const Admin__Job *job, struct arena *arena)
 {
-    const Presenced__Admin__V1__SearchCheckpoint *at = job->checkpoint->search;
+    const Admin__SearchCheckpoint *at = job->checkpoint->search;
     ProtobufCMessage *criteria = NULL;
 
     if (!at ||
-        rpc_message_unpack(&presenced__admin__v1__message_criteria__descriptor,
+        rpc_message_unpack(&admin__message_criteria__descriptor,
                            span_of(at->criteria.data, at->criteria.len), arena, &criteria) < 0)
         return NULL;
-    return (Presenced__Admin__V1__MessageCriteria *)criteria;
+    return (Admin__MessageCriteria *)criteria;
 }

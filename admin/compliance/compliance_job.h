@@ -18,5 +18,4 @@ void compliance_job_submit(struct rpc_call *call, const struct compliance_query 
                            uint64_t first);
 
 /* The criteria of such a job, in the arena; NULL for another job. */
-Presenced__Admin__V1__MessageCriteria *
-compliance_job_criteria(const Presenced__Admin__V1__Job *job, struct arena *arena);
+Admin__MessageCriteria *compliance_job_criteria(const Admin__Job *job, struct arena *arena);

@@ -9,7 +9,7 @@
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
 
-typedef Presenced__Admin__V1__RecordedFile recorded_file;
+typedef Admin__RecordedFile recorded_file;
 
 static char *message_text(const char *text)
 {
@@ -23,7 +23,7 @@ static void message_take_files(const Store__ComplianceRow *row, struct arena *ar
     for (; m->n_files < row->n_files; m->n_files++) {
         const Store__ComplianceFile *from = row->files[m->n_files];
         recorded_file *file = m->files[m->n_files] =
-            object_value_new(&presenced__admin__v1__recorded_file__descriptor, arena);
+            object_value_new(&admin__recorded_file__descriptor, arena);
         file->id = from->id;
         file->name = from->name;
         file->size = from->size;
@@ -37,7 +37,7 @@ void compliance_message_of_record(uint64_t position, const Store__ComplianceRow 
     recorded_message *m = &ret_message->m;
 
     *ret_message =
-        (struct compliance_message){.m = PRESENCED__ADMIN__V1__RECORDED_MESSAGE__INIT,
+        (struct compliance_message){.m = ADMIN__RECORDED_MESSAGE__INIT,
                                     .payload = span_of(row->body.data, row->body.len),
                                     .record = row};
     m->position = position;
@@ -68,10 +68,9 @@ void compliance_message_of_archive(uint64_t position, const Store__MessageRow *r
 {
     recorded_message *m = &ret_message->m;
 
-    *ret_message =
-        (struct compliance_message){.m = PRESENCED__ADMIN__V1__RECORDED_MESSAGE__INIT,
-                                    .payload = read_archive_as_sent(row),
-                                    .archived = row};
+    *ret_message = (struct compliance_message){.m = ADMIN__RECORDED_MESSAGE__INIT,
+                                               .payload = read_archive_as_sent(row),
+                                               .archived = row};
     m->position = position;
     m->time_us = row->stamp_us;
     m->source = message_text("archive");
@@ -102,7 +101,7 @@ static recorded_file *message_file(recorded_message *m, struct span id, struct a
         if (span_is(id, m->files[i]->id))
             return m->files[i];
     recorded_file *file = m->files[m->n_files++] =
-        object_value_new(&presenced__admin__v1__recorded_file__descriptor, arena);
+        object_value_new(&admin__recorded_file__descriptor, arena);
     file->id = arena_text(arena, id);
     return file;
 }

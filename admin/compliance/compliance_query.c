@@ -17,7 +17,7 @@
 /* Within these limits, an audit record has the criteria in full. */
 enum { QUERY_TEXT_MAX = 300, QUERY_SIZE_MAX = 1400 };
 
-typedef Presenced__Admin__V1__MessageCriteria message_criteria;
+typedef Admin__MessageCriteria message_criteria;
 
 static bool query_refuse(struct object_error *ret_error, const char *why)
 {
@@ -99,7 +99,7 @@ static bool query_add_people(struct compliance_query *q, char **names, size_t co
                              struct read_address_periods *all, struct object_error *ret_error)
 {
     for (size_t i = 0; i < count; i++) {
-        Presenced__Admin__V1__EndUser *user = NULL;
+        Admin__EndUser *user = NULL;
         if (directory_user_resolve(q->view, span_text(names[i]), &q->arena, &user, ret_error) ==
             1) {
             q->addresses[q->address_count++] = user->address;
@@ -183,8 +183,8 @@ bool compliance_query_init(struct compliance_query *q, const struct statedb_view
     q->view = view;
     if (criteria)
         rpc_message_pack(&criteria->base, &packed);
-    if (rpc_message_unpack(&presenced__admin__v1__message_criteria__descriptor,
-                           strbuf_span(&packed), &q->arena, &copy) < 0)
+    if (rpc_message_unpack(&admin__message_criteria__descriptor, strbuf_span(&packed),
+                           &q->arena, &copy) < 0)
         return query_refuse(ret_error, "the criteria are not valid");
     q->criteria = (message_criteria *)copy;
     const int rc = read_cluster(view, &cluster);

@@ -10,13 +10,13 @@
 
 enum { COMPLIANCE_QUERY_LIST_MAX = 20 };
 
-typedef Presenced__Admin__V1__RecordedMessage recorded_message;
+typedef Admin__RecordedMessage recorded_message;
 
 struct compliance_query {
     struct arena arena;
     const struct statedb_view *view;
-    Presenced__Admin__V1__MessageCriteria *criteria; /* a copy */
-    const char *domain;                              /* the cluster's default one */
+    Admin__MessageCriteria *criteria; /* a copy */
+    const char *domain;               /* the cluster's default one */
     struct read_address_periods users, with;
     struct span rooms[COMPLIANCE_QUERY_LIST_MAX];
     struct word_match words;
@@ -27,14 +27,14 @@ struct compliance_query {
 
 /* Fills a zeroed query; release it also after an error. criteria may be NULL. */
 bool compliance_query_init(struct compliance_query *q, const struct statedb_view *view,
-                           const Presenced__Admin__V1__MessageCriteria *criteria,
+                           const Admin__MessageCriteria *criteria,
                            struct object_error *ret_error);
 void compliance_query_done(struct compliance_query *q);
 
 struct rpc_call;
 /* The same for a call, whose audit record then names the people. Fails the call on an error. */
 bool compliance_query_of_call(struct compliance_query *q, struct rpc_call *call,
-                              const Presenced__Admin__V1__MessageCriteria *criteria);
+                              const Admin__MessageCriteria *criteria);
 
 /* Checks all criteria but the words. */
 bool compliance_query_matches(const struct compliance_query *q, const recorded_message *m);

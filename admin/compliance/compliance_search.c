@@ -24,14 +24,14 @@ enum {
     PAGE_LIST_MAX = 100,
 };
 
-typedef Presenced__Admin__V1__SearchMessagesRequest search_request;
+typedef Admin__SearchMessagesRequest search_request;
 
 struct search_page {
     struct compliance_work work;
     struct rpc_call *call; /* not for the scanning thread */
     struct compliance_query query;
     struct compliance_scan scan;
-    const Presenced__Admin__V1__Job *job; /* whose results come first; or NULL */
+    const Admin__Job *job; /* whose results come first; or NULL */
     struct arena arena;
     recorded_message *messages[PAGE_MAX];
     size_t count, max, size;
@@ -76,11 +76,11 @@ static bool page_add_message(recorded_message *m, void *arg)
 /* Adds the job's results from scan.next on. Returns 1 if the page is full, 0 or an error. */
 static int page_add_results(struct search_page *p)
 {
-    const Presenced__Admin__V1__SearchCheckpoint *at = p->job->checkpoint->search;
+    const Admin__SearchCheckpoint *at = p->job->checkpoint->search;
 
     for (uint32_t n = 0; n < at->result_count; n++) {
         CLEANUP(arena_done) struct arena arena = {0};
-        const Presenced__Admin__V1__JobChunk *chunk =
+        const Admin__JobChunk *chunk =
             job_store_read_chunk(p->query.view, p->job->name, COMPLIANCE_JOB_RESULT, n, &arena);
         if (!chunk)
             return ERR_NOT_FOUND;
@@ -123,8 +123,7 @@ static void page_free(struct search_page **p)
 static void page_done(struct compliance_work *work)
 {
     CLEANUP(page_free) struct search_page *p = CONTAINER_OF(work, struct search_page, work);
-    Presenced__Admin__V1__SearchMessagesResponse answer =
-        PRESENCED__ADMIN__V1__SEARCH_MESSAGES_RESPONSE__INIT;
+    Admin__SearchMessagesResponse answer = ADMIN__SEARCH_MESSAGES_RESPONSE__INIT;
 
     if (p->rc < 0) {
         rpc_call_fail(p->call, rpc_status_of_err(p->rc), NULL, "the store cannot be read: %s",
@@ -141,9 +140,9 @@ static void page_done(struct compliance_work *work)
 }
 
 /* These three fail the call when they return NULL or false. */
-static Presenced__Admin__V1__Job *search_read_job(struct rpc_call *call, const char *id)
+static Admin__Job *search_read_job(struct rpc_call *call, const char *id)
 {
-    Presenced__Admin__V1__Job *job = job_api_read(call, id);
+    Admin__Job *job = job_api_read(call, id);
 
     if (!job || job->checkpoint->search)
         return job;
@@ -153,13 +152,13 @@ static Presenced__Admin__V1__Job *search_read_job(struct rpc_call *call, const c
 }
 
 /* A job's criteria are put into the request, so that the audit record has them. */
-static bool search_take_job(struct rpc_call *call, const Presenced__Admin__V1__Job **ret_job)
+static bool search_take_job(struct rpc_call *call, const Admin__Job **ret_job)
 {
     search_request *ask = (search_request *)(uintptr_t)call->request;
 
     if (!ask->job[0])
         return true;
-    const Presenced__Admin__V1__Job *job = search_read_job(call, ask->job);
+    const Admin__Job *job = search_read_job(call, ask->job);
     if (!job)
         return false;
     ask->criteria = compliance_job_criteria(job, &call->arena);
@@ -208,7 +207,7 @@ static void search_start_job(struct rpc_call *call, const ProtobufCMessage *requ
 {
     const search_request *ask = (const void *)request;
     CLEANUP(compliance_query_done) struct compliance_query query = {0};
-    const Presenced__Admin__V1__Job *former = NULL;
+    const Admin__Job *former = NULL;
     uint64_t first = 0;
 
     if (search_take_job(call, &former) && search_take_token(call, ask->page_token, &first) &&
@@ -218,8 +217,7 @@ static void search_start_job(struct rpc_call *call, const ProtobufCMessage *requ
 
 static void search_cancel(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    Presenced__Admin__V1__Job *job =
-        search_read_job(call, ((const Presenced__Admin__V1__ObjectRequest *)request)->name);
+    Admin__Job *job = search_read_job(call, ((const Admin__ObjectRequest *)request)->name);
 
     if (job)
         job_api_cancel_job(call, job);

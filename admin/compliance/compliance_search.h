@@ -9,9 +9,8 @@
 #define COMPLIANCE_SEARCH_METHOD(method, in_, out_, handle_, ...)                              \
     {                                                                                          \
         .path = "/presenced.admin.v1.ComplianceService/" method,                               \
-        .in = &presenced__admin__v1__##in_##__descriptor,                                      \
-        .out = &presenced__admin__v1__##out_##__descriptor, .role = RPC_ROLE_AUDITOR,          \
-        .reads_messages = true, .handle = (handle_), __VA_ARGS__                               \
+        .in = &admin__##in_##__descriptor, .out = &admin__##out_##__descriptor,                \
+        .role = RPC_ROLE_AUDITOR, .reads_messages = true, .handle = (handle_), __VA_ARGS__     \
     }
 
 extern const struct services_module compliance_search_module;

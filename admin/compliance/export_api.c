@@ -90,7 +90,7 @@ static void export_session_done(struct compliance_work *work)
 static void export_session_answer(struct rpc_call *call, struct export_session *s,
                                   struct span bytes, bool is_last)
 {
-    Presenced__Admin__V1__ExportPiece piece = PRESENCED__ADMIN__V1__EXPORT_PIECE__INIT;
+    Admin__ExportPiece piece = ADMIN__EXPORT_PIECE__INIT;
     struct loop *loop = s->work.services->loop;
 
     piece.id = s->id;
@@ -132,7 +132,7 @@ static int export_session_start(struct export_session *s, struct rpc_call *call)
 
 static void export_session_open(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__OpenExportRequest *ask = (const void *)request;
+    const Admin__OpenExportRequest *ask = (const void *)request;
     struct export_sessions *all =
         services_module_state(services_context_of(call), &export_api_module);
     CLEANUP(export_session_free) struct export_session *s = mem_zeroed(1, sizeof(*s));
@@ -198,7 +198,7 @@ static void export_session_send(struct rpc_call *call, struct export_session *s)
 
 static void export_session_read(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ReadExportRequest *ask = (const void *)request;
+    const Admin__ReadExportRequest *ask = (const void *)request;
     const struct export_sessions *all =
         services_module_state(services_context_of(call), &export_api_module);
     struct export_session *s = NULL;

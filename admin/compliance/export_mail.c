@@ -85,7 +85,7 @@ struct export_groups_entry export_mail_entry(const struct export_mail *mail,
 static struct span mail_name(const struct statedb_view *view, struct span address,
                              uint64_t index, struct arena *arena)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     struct read_address_periods own;
     Store__UserRow *account = NULL;
     struct span now = address, name = SPAN("");

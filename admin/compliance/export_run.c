@@ -149,7 +149,7 @@ static void export_describe_time(struct strbuf *out, const char *label, uint64_t
 
 static void export_describe(const struct export_run *run, uint64_t began_us, struct strbuf *out)
 {
-    const Presenced__Admin__V1__MessageCriteria *c = run->query.criteria;
+    const Admin__MessageCriteria *c = run->query.criteria;
     const int offset = abs(run->utc_offset_minutes);
 
     export_file_comment(out, "Messages of %s. To verify them, run: sha256sum -c %s",

@@ -48,7 +48,7 @@ struct event_stream {
     struct services_context *services;
     struct wheel_timer timer;
     uint64_t tick; /* samples taken; sample n is at n % EVENT_HISTORY */
-    Presenced__Admin__V1__MetricSample samples[EVENT_HISTORY];
+    Admin__MetricSample samples[EVENT_HISTORY];
     struct event_totals totals;
     struct event_topic *topics; /* one for each kind, then the settings */
     size_t kind_count;
@@ -67,17 +67,16 @@ static struct event_totals event_read_totals(void)
                                  .cpu_seconds = metric_sum("process_cpu_seconds_total")};
 }
 
-static void event_take_sample(struct event_stream *s,
-                              const Presenced__Admin__V1__ClusterStatus *status)
+static void event_take_sample(struct event_stream *s, const Admin__ClusterStatus *status)
 {
-    Presenced__Admin__V1__MetricSample *sample = &s->samples[s->tick++ % EVENT_HISTORY];
+    Admin__MetricSample *sample = &s->samples[s->tick++ % EVENT_HISTORY];
     const struct event_totals before = s->totals, now = event_read_totals();
     const double seconds = now.seconds - before.seconds;
     s->totals = now;
-    presenced__admin__v1__metric_sample__init(sample);
+    admin__metric_sample__init(sample);
     sample->time_us = status->now_us;
     for (size_t i = 0; i < status->n_nodes; i++)
-        if (status->nodes[i]->health != PRESENCED__ADMIN__V1__NODE_STATUS__HEALTH__DOWN)
+        if (status->nodes[i]->health != ADMIN__NODE_STATUS__HEALTH__DOWN)
             sample->sessions += status->nodes[i]->sessions;
     sample->commit_rate = (now.commits - before.commits) / seconds;
     sample->stanza_rate = (now.stanzas - before.stanzas) / seconds;
@@ -113,10 +112,10 @@ static void event_find_changes(struct event_stream *s)
 
 /* Sends the samples from number `first` on, and the changes since the watcher's last event. */
 static void event_send(struct event_stream *s, struct event_watcher *w, uint64_t first,
-                       Presenced__Admin__V1__ClusterStatus *status)
+                       Admin__ClusterStatus *status)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__Event event = PRESENCED__ADMIN__V1__EVENT__INIT;
+    Admin__Event event = ADMIN__EVENT__INIT;
     const bool is_telephony = s->services->node->kind == NODE_CONFIG_TELEPHONY;
     char id[24];
     (void)snprintf(id, sizeof(id), "%" PRIu64, status->now_us);
@@ -145,7 +144,7 @@ static void event_tick(struct wheel_timer *timer, void *arg)
 {
     struct event_stream *s = arg;
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__ClusterStatus *status = admin_status_describe(s->services, &arena);
+    Admin__ClusterStatus *status = admin_status_describe(s->services, &arena);
     event_take_sample(s, status);
     event_find_changes(s);
     for (struct event_watcher *w = s->watchers; w < s->watchers + EVENT_WATCHERS_MAX; w++) {
@@ -160,7 +159,7 @@ static void event_tick(struct wheel_timer *timer, void *arg)
 
 static void event_watch(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__WatchEventsRequest *ask = (const void *)request;
+    const Admin__WatchEventsRequest *ask = (const void *)request;
     struct event_stream *s =
         services_module_state(services_context_of(call), &event_stream_module);
     if (!call->exchange) { /* the client left during a consistent read */
@@ -232,8 +231,8 @@ static void event_free(void *state)
 
 static const struct rpc_method event_methods[] = {
     {.path = "/presenced.admin.v1.EventService/Watch",
-     .in = &presenced__admin__v1__watch_events_request__descriptor,
-     .out = &presenced__admin__v1__event__descriptor,
+     .in = &admin__watch_events_request__descriptor,
+     .out = &admin__event__descriptor,
      .kind = RPC_KIND_SERVER_STREAM,
      .role = RPC_ROLE_VIEWER,
      .handle = event_watch},

@@ -165,15 +165,15 @@ bool admin_fanout_select(struct rpc_call *call, const char *name, bool *ret_is_h
 }
 
 size_t admin_fanout_silent(struct rpc_call *call, struct admin_fanout_answers answers,
-                           Presenced__Admin__V1__SilentNode ***ret_nodes)
+                           Admin__SilentNode ***ret_nodes)
 {
     size_t count = 0;
     *ret_nodes = arena_zeroed(&call->arena, (answers.count + 1) * sizeof(void *));
     for (size_t i = 0; i < answers.count; i++) {
         if (answers.nodes[i].response)
             continue;
-        Presenced__Admin__V1__SilentNode *node = arena_zeroed(&call->arena, sizeof(*node));
-        presenced__admin__v1__silent_node__init(node);
+        Admin__SilentNode *node = arena_zeroed(&call->arena, sizeof(*node));
+        admin__silent_node__init(node);
         node->node = (char *)(uintptr_t)answers.nodes[i].node;
         node->reason = (char *)(uintptr_t)answers.nodes[i].why;
         (*ret_nodes)[count++] = node;

@@ -60,4 +60,4 @@ bool admin_fanout_select(struct rpc_call *call, const char *name, bool *ret_is_h
 /* The nodes that did not answer, for a response's `repeated SilentNode`. Returns their count.
  */
 size_t admin_fanout_silent(struct rpc_call *call, struct admin_fanout_answers answers,
-                           Presenced__Admin__V1__SilentNode ***ret_nodes);
+                           Admin__SilentNode ***ret_nodes);

@@ -15,7 +15,7 @@
 #include "replication/replica.h"
 
 static void calendar_admin_check_server(struct check_report *c,
-                                        const Presenced__Admin__V1__CalendarServerStatus *s)
+                                        const Admin__CalendarServerStatus *s)
 {
     if (s->users == 0)
         check_report_add(c, "calendar.users", CHECK_REPORT_WARN,
@@ -103,7 +103,7 @@ static void calendar_admin_ask(const struct services_context *services,
     *query = fields;
     query->home = services->loop;
     query->address = arena_text(&query->arena, span_text(fields.address));
-    presenced__admin__v1__calendar_status__init(&query->status);
+    admin__calendar_status__init(&query->status);
     if (!services->hooks->ask_calendar ||
         services->hooks->ask_calendar(query, services->hooks->arg) < 0)
         calendar_admin_answer(query, ERR_CLOSED);
@@ -120,9 +120,9 @@ static void calendar_admin_get_status(struct rpc_call *call, const ProtobufCMess
 static void calendar_admin_ask_user(struct rpc_call *call, const ProtobufCMessage *request,
                                     bool is_refresh)
 {
-    const char *name = ((const Presenced__Admin__V1__CalendarUserRequest *)request)->user;
+    const char *name = ((const Admin__CalendarUserRequest *)request)->user;
     const struct services_context *services = services_context_of(call);
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     struct object_error error;
 
     if (!services_context_has_directory(call))

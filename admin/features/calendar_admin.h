@@ -13,8 +13,8 @@ struct calendar_admin_query {
     const char *address;    /* a user's address; NULL requests the status */
     bool is_refresh;
     struct arena arena;
-    Presenced__Admin__V1__CalendarStatus status;
-    Presenced__Admin__V1__CalendarUser *user;
+    Admin__CalendarStatus status;
+    Admin__CalendarUser *user;
 
     /* Set by the requester. */
     struct rpc_call *call;

@@ -30,8 +30,7 @@ struct calendar_probe {
     uint64_t deadline_ms;
 };
 
-static bool calendar_probe_serves(const Presenced__Admin__V1__CalendarServer *server,
-                                  const char *mailbox)
+static bool calendar_probe_serves(const Admin__CalendarServer *server, const char *mailbox)
 {
     const char *at = strrchr(mailbox, '@');
 
@@ -44,7 +43,7 @@ static bool calendar_probe_serves(const Presenced__Admin__V1__CalendarServer *se
 /* Takes the first user with calendar_presence, or else the first user. */
 static bool calendar_probe_choose(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct calendar_probe *t = arg;
     struct arena *arena = &t->probe->call->arena;
     const char *mailbox = user->mail[0]            ? user->mail

@@ -14,7 +14,7 @@ static enum http_client_scheme calendar_request_scheme(const char *authenticatio
 struct http_client_request calendar_request_of(struct freebusy *poll,
                                                const struct statedb_view *view)
 {
-    const Presenced__Admin__V1__CalendarServer *server = poll->server;
+    const Admin__CalendarServer *server = poll->server;
 
     return (struct http_client_request){
         .url = poll->request.url,

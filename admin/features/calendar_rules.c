@@ -8,8 +8,7 @@
 #define INVALID(edit, hint, ...)                                                               \
     object_value_fail(&(edit)->error, RPC_STATUS_INVALID_ARGUMENT, hint, __VA_ARGS__)
 
-static bool calendar_rules_graph(struct object_edit *edit,
-                                 const Presenced__Admin__V1__CalendarServer *s)
+static bool calendar_rules_graph(struct object_edit *edit, const Admin__CalendarServer *s)
 {
     if (!s->client_id[0] || !s->client_secret[0])
         return INVALID(edit, "register an application in Microsoft Entra ID",
@@ -25,8 +24,7 @@ static bool calendar_rules_graph(struct object_edit *edit,
     return true;
 }
 
-static bool calendar_rules_account(struct object_edit *edit,
-                                   const Presenced__Admin__V1__CalendarServer *s)
+static bool calendar_rules_account(struct object_edit *edit, const Admin__CalendarServer *s)
 {
     const bool is_kerberos = strcmp(s->authentication, "negotiate") == 0;
 
@@ -40,16 +38,15 @@ static bool calendar_rules_account(struct object_edit *edit,
 }
 
 /* Each mailbox has at most one enabled server. */
-static bool calendar_rules_domains(struct object_edit *edit,
-                                   const Presenced__Admin__V1__CalendarServer *s)
+static bool calendar_rules_domains(struct object_edit *edit, const Admin__CalendarServer *s)
 {
-    const Presenced__Admin__V1__CalendarServer *former = edit->former;
-    Presenced__Admin__V1__CalendarServer **others = NULL;
+    const Admin__CalendarServer *former = edit->former;
+    Admin__CalendarServer **others = NULL;
     size_t count = 0;
 
     (void)object_store_all(edit->view, &kinds_calendar_server, edit->arena, &others, &count);
     for (size_t n = 0; s->enabled && n < count; n++) {
-        const Presenced__Admin__V1__CalendarServer *other = others[n];
+        const Admin__CalendarServer *other = others[n];
         if (!other->enabled || (former && strcmp(former->uuid, other->uuid) == 0))
             continue;
         if (s->n_domains == 0 && other->n_domains == 0)
@@ -65,7 +62,7 @@ static bool calendar_rules_domains(struct object_edit *edit,
 
 bool calendar_rules_stage(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__CalendarServer *s = edit->object;
+    const Admin__CalendarServer *s = edit->object;
 
     if (!s)
         return object_edit_put(edit);

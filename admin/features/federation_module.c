@@ -30,12 +30,12 @@ static int federation_compare_routes(const void *left, const void *right)
     return order ? order : strcmp((*a)->local_domain, (*b)->local_domain);
 }
 
-static Presenced__Admin__V1__FederationStream *
-federation_describe(const Store__FederationRoute *route, struct arena *arena)
+static Admin__FederationStream *federation_describe(const Store__FederationRoute *route,
+                                                    struct arena *arena)
 {
-    Presenced__Admin__V1__FederationStream *s = arena_zeroed(arena, sizeof(*s));
+    Admin__FederationStream *s = arena_zeroed(arena, sizeof(*s));
 
-    presenced__admin__v1__federation_stream__init(s);
+    admin__federation_stream__init(s);
     s->remote_domain = route->remote_domain;
     s->local_domain = route->local_domain;
     s->state = arena_text(arena, span_text(route->authentication[0] ? "up"
@@ -52,9 +52,9 @@ federation_describe(const Store__FederationRoute *route, struct arena *arena)
 /* A page token is "REMOTE LOCAL" of the last stream shown; a space sorts before any letter. */
 static void federation_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListFederationRequest *ask = (const void *)request;
-    Presenced__Admin__V1__FederationList list = PRESENCED__ADMIN__V1__FEDERATION_LIST__INIT;
-    Presenced__Admin__V1__FederationStream *streams[FEDERATION_PAGE];
+    const Admin__ListFederationRequest *ask = (const void *)request;
+    Admin__FederationList list = ADMIN__FEDERATION_LIST__INIT;
+    Admin__FederationStream *streams[FEDERATION_PAGE];
     CLEANUP(strbuf_done) struct strbuf key = {0};
 
     if (!services_context_has_directory(call))

@@ -18,7 +18,7 @@ enum { PWS_ADMIN_FINDINGS_MAX = 10 };
 static void pws_admin_report(const struct pws_admin_query *query)
 {
     struct check_report *c = query->check;
-    const Presenced__Admin__V1__PwsStatus *status = &query->status;
+    const Admin__PwsStatus *status = &query->status;
     struct cluster_settings settings;
     size_t failing_count = 0;
     cluster_settings_get(&settings, replica_view(c->services->replica));
@@ -35,7 +35,7 @@ static void pws_admin_report(const struct pws_admin_query *query)
                          "presencectl setting set pws.callback_networks NETWORK",
                          "applications are logged in, but no network may receive callbacks");
     for (size_t i = 0; i < status->n_endpoints && failing_count < PWS_ADMIN_FINDINGS_MAX; i++) {
-        const Presenced__Admin__V1__PwsEndpoint *e = status->endpoints[i];
+        const Admin__PwsEndpoint *e = status->endpoints[i];
         if (!e->error[0])
             continue;
         failing_count++;
@@ -50,8 +50,7 @@ static void pws_admin_report(const struct pws_admin_query *query)
 
 static void pws_admin_finish(const struct pws_admin_query *query)
 {
-    Presenced__Admin__V1__PwsLogoutResult result =
-        PRESENCED__ADMIN__V1__PWS_LOGOUT_RESULT__INIT;
+    Admin__PwsLogoutResult result = ADMIN__PWS_LOGOUT_RESULT__INIT;
     result.session_count = query->status.session_count;
     if (query->rc == ERR_NOT_FOUND)
         rpc_call_fail(query->call, RPC_STATUS_FAILED_PRECONDITION,
@@ -101,7 +100,7 @@ static void pws_admin_ask(const struct services_context *services,
                           struct pws_admin_query fields)
 {
     struct pws_admin_query *query = mem_zeroed(1, sizeof(*query));
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     *query = fields;
     query->home = services->loop;
     query->application = arena_text(&query->arena, span_text(fields.application));
@@ -110,7 +109,7 @@ static void pws_admin_ask(const struct services_context *services,
         directory_user_find(replica_view(services->replica), span_text(fields.user),
                             &query->arena, &user) == 1)
         query->user = user->address;
-    presenced__admin__v1__pws_status__init(&query->status);
+    admin__pws_status__init(&query->status);
     const int rc = services->hooks->ask_pws
                        ? services->hooks->ask_pws(query, services->hooks->arg)
                        : ERR_NOT_FOUND;
@@ -120,7 +119,7 @@ static void pws_admin_ask(const struct services_context *services,
 
 static void pws_admin_get_status(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__PwsStatusRequest *ask = (const void *)request;
+    const Admin__PwsStatusRequest *ask = (const void *)request;
     if (services_context_has_users(call))
         pws_admin_ask(services_context_of(call),
                       (struct pws_admin_query){
@@ -129,7 +128,7 @@ static void pws_admin_get_status(struct rpc_call *call, const ProtobufCMessage *
 
 static void pws_admin_logout(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__PwsLogoutRequest *ask = (const void *)request;
+    const Admin__PwsLogoutRequest *ask = (const void *)request;
     if (services_context_has_users(call))
         pws_admin_ask(services_context_of(call),
                       (struct pws_admin_query){.application = ask->application,

@@ -16,7 +16,7 @@ struct pws_admin_query {
     const char *application, *user;
     bool is_logout;
     struct arena arena;
-    Presenced__Admin__V1__PwsStatus status; /* for a logout, only session_count */
+    Admin__PwsStatus status; /* for a logout, only session_count */
 
     /* Set by the requester. */
     struct rpc_call *call;

@@ -60,13 +60,13 @@ struct sip_admin_row *sip_admin_add(struct sip_admin_query *query,
     return copy;
 }
 
-static Presenced__Admin__V1__SipRecord *sip_admin_record(struct rpc_call *call,
-                                                         const struct sip_admin_row *row)
+static Admin__SipRecord *sip_admin_record(struct rpc_call *call,
+                                          const struct sip_admin_row *row)
 {
     struct arena *arena = &call->arena;
-    Presenced__Admin__V1__SipRecord *record = arena_zeroed(arena, sizeof(*record));
+    Admin__SipRecord *record = arena_zeroed(arena, sizeof(*record));
     Store__NodeRow *node = NULL;
-    presenced__admin__v1__sip_record__init(record);
+    admin__sip_record__init(record);
     record->user = arena_text(arena, row->user);
     record->expires_seconds = row->expires_s;
     record->source = arena_text(arena, row->source);
@@ -96,7 +96,7 @@ static void sip_admin_answered(struct message *self, void *owner)
 {
     struct sip_admin_query *query = CONTAINER_OF(self, struct sip_admin_query, message);
     struct rpc_call *call = query->call;
-    Presenced__Admin__V1__SipRecordList list = PRESENCED__ADMIN__V1__SIP_RECORD_LIST__INIT;
+    Admin__SipRecordList list = ADMIN__SIP_RECORD_LIST__INIT;
     (void)owner;
     sip_admin_trim(query);
     list.records = arena_zeroed(&call->arena, query->row_count * sizeof(void *));
@@ -104,7 +104,7 @@ static void sip_admin_answered(struct message *self, void *owner)
                           list.n_records < query->page_size && size < SIP_ADMIN_TEXT_MAX;
          list.n_records++) {
         list.records[list.n_records] = sip_admin_record(call, &query->rows[list.n_records]);
-        size += presenced__admin__v1__sip_record__get_packed_size(list.records[list.n_records]);
+        size += admin__sip_record__get_packed_size(list.records[list.n_records]);
     }
     if (list.n_records < query->row_count)
         list.next_page_token = arena_text(&call->arena, query->rows[list.n_records - 1].key);
@@ -133,7 +133,7 @@ void sip_admin_answer(struct sip_admin_query *query, int rc)
 static void sip_admin_ask(struct rpc_call *call, const ProtobufCMessage *request,
                           enum sip_admin_list list)
 {
-    const Presenced__Admin__V1__ListSipRequest *ask = (const void *)request;
+    const Admin__ListSipRequest *ask = (const void *)request;
     const struct services_context *services = services_context_of(call);
     const char *user = NULL;
     if (!services_context_has_users(call) ||

@@ -114,7 +114,7 @@ static void backup_free_checkpoint(Store__Checkpoint **c)
 
 /* Fills in the sizes. With a reference, the backup is one file. */
 static bool backup_list_files(struct rpc_call *call, struct span manifest,
-                              Presenced__Admin__V1__Backup *answer)
+                              Admin__Backup *answer)
 {
     CLEANUP(backup_free_checkpoint) Store__Checkpoint *c = NULL;
     struct checkpoint_reference reference;
@@ -148,7 +148,7 @@ static void backup_describe(struct backup_ask *ask)
     struct rpc_call *call = ask->call;
     const struct span manifest = strbuf_span(&ask->question.bytes);
     const char *domain = directory_account_domain(call);
-    Presenced__Admin__V1__Backup answer = PRESENCED__ADMIN__V1__BACKUP__INIT;
+    Admin__Backup answer = ADMIN__BACKUP__INIT;
     /* The format is read after the checkpoint was taken, so it is never too low. */
     answer.format = 1 + backup_level(services_context_of(call)->replica);
     if (!domain || !backup_list_files(call, manifest, &answer)) {
@@ -207,7 +207,7 @@ void admin_backup_open(struct rpc_call *call, const ProtobufCMessage *request)
 
 static void backup_give_piece(struct backup_ask *ask)
 {
-    Presenced__Admin__V1__BackupPiece answer = PRESENCED__ADMIN__V1__BACKUP_PIECE__INIT;
+    Admin__BackupPiece answer = ADMIN__BACKUP_PIECE__INIT;
     answer.data = (ProtobufCBinaryData){.len = ask->question.bytes.size,
                                         .data = (uint8_t *)ask->question.bytes.data};
     rpc_call_finish(ask->call, &answer.base);
@@ -215,7 +215,7 @@ static void backup_give_piece(struct backup_ask *ask)
 
 void admin_backup_read(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ReadBackupRequest *asked = (const void *)request;
+    const Admin__ReadBackupRequest *asked = (const void *)request;
     if (asked->id == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "a checkpoint id is required");
         return;

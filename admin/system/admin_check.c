@@ -12,7 +12,7 @@
 
 enum { CHECK_DEADLINE_MS = 45000 }; /* a node may wait for several servers in turn */
 
-typedef Presenced__Admin__V1__RunChecksResponse check_findings;
+typedef Admin__RunChecksResponse check_findings;
 
 /* In the call's arena. This node and the others run their checks at the same time. */
 struct check_call {
@@ -23,11 +23,11 @@ struct check_call {
     int rc;
 };
 
-static Presenced__Admin__V1__Finding *check_silent(struct rpc_call *call,
-                                                   const struct admin_fanout_answer *node)
+static Admin__Finding *check_silent(struct rpc_call *call,
+                                    const struct admin_fanout_answer *node)
 {
     CLEANUP(strbuf_done) struct strbuf seen = {0}, fix = {0};
-    Presenced__Admin__V1__Finding *finding = arena_zeroed(&call->arena, sizeof(*finding));
+    Admin__Finding *finding = arena_zeroed(&call->arena, sizeof(*finding));
     const bool is_old = node->outcome == ADMIN_FANOUT_TOO_OLD;
 
     strbuf_printf(&seen, "%s was not checked: %s", node->node, node->why);
@@ -35,7 +35,7 @@ static Presenced__Admin__V1__Finding *check_silent(struct rpc_call *call,
                   is_old ? "until %s is upgraded, run presencectl check on it"
                          : "see whether %s is running: presencectl cluster status",
                   node->node);
-    presenced__admin__v1__finding__init(finding);
+    admin__finding__init(finding);
     finding->id = arena_text(&call->arena, SPAN("node.answers"));
     finding->family = arena_text(&call->arena, SPAN("node"));
     finding->state = is_old ? CHECK_REPORT_WARN : CHECK_REPORT_FAIL;
@@ -56,7 +56,7 @@ static void check_part_ended(struct rpc_call *call)
         return;
     }
     check_findings **nodes = arena_zeroed(&call->arena, (c->others.count + 1) * sizeof(void *));
-    Presenced__Admin__V1__Finding **silent =
+    Admin__Finding **silent =
         arena_zeroed(&call->arena, (c->others.count + 1) * sizeof(void *));
     size_t count = 0, silent_count = 0;
 
@@ -86,7 +86,7 @@ static void check_ran_here(int rc, const struct check_report *report, void *arg)
         check_monitor_record(report->services, c->families, report);
     c->own.findings = arena_zeroed(&call->arena, (report->count + 1) * sizeof(void *));
     for (size_t i = 0; i < report->count; i++) {
-        Presenced__Admin__V1__Finding *copy = arena_zeroed(&call->arena, sizeof(*copy));
+        Admin__Finding *copy = arena_zeroed(&call->arena, sizeof(*copy));
         *copy = *report->findings[i];
         copy->family = arena_text(&call->arena, span_text(copy->family));
         copy->seen = arena_text(&call->arena, span_text(copy->seen));
@@ -104,7 +104,7 @@ static void check_ran_elsewhere(struct rpc_call *call, struct admin_fanout_answe
 
 static void check_ask_others(struct rpc_call *call, check_run_set families, const char *node)
 {
-    Presenced__Admin__V1__RunChecksRequest ask = PRESENCED__ADMIN__V1__RUN_CHECKS_REQUEST__INIT;
+    Admin__RunChecksRequest ask = ADMIN__RUN_CHECKS_REQUEST__INIT;
     char *names[sizeof(families) * 8];
 
     ask.families = names;
@@ -119,8 +119,7 @@ static void check_ask_others(struct rpc_call *call, check_run_set families, cons
 }
 
 /* Fails the call for an unknown family, unless a newer node has forwarded it. */
-static bool check_read_families(struct rpc_call *call,
-                                const Presenced__Admin__V1__RunChecksRequest *ask,
+static bool check_read_families(struct rpc_call *call, const Admin__RunChecksRequest *ask,
                                 check_run_set *ret_families)
 {
     *ret_families = ask->n_families ? 0 : check_run_all();
@@ -140,7 +139,7 @@ static bool check_read_families(struct rpc_call *call,
 
 void admin_check_run(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RunChecksRequest *ask = (const void *)request;
+    const Admin__RunChecksRequest *ask = (const void *)request;
     struct services_context *services = services_context_of(call);
     struct check_call *c = call->user = arena_zeroed(&call->arena, sizeof(*c));
     bool is_here = true;

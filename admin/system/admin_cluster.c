@@ -43,8 +43,7 @@ static void cluster_initialised(struct rpc_call *call, const Store__Result *resu
     log_info("admin: cluster initialised", LOG_STR("domain", init->domain.bytes));
     admin_cluster_begun(call, init->domain.bytes);
 
-    Presenced__Admin__V1__ClusterInitResponse answer =
-        PRESENCED__ADMIN__V1__CLUSTER_INIT_RESPONSE__INIT;
+    Admin__ClusterInitResponse answer = ADMIN__CLUSTER_INIT_RESPONSE__INIT;
     answer.cluster_id = (ProtobufCBinaryData){.len = sizeof(init->id), .data = init->id};
     answer.domain = init->domain.bytes;
     answer.node_name = (char *)(uintptr_t)services->node->name;
@@ -127,7 +126,7 @@ bool admin_cluster_may_begin(struct rpc_call *call, struct span domain)
 
 void admin_cluster_initialize(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ClusterInitRequest *ask = (const void *)request;
+    const Admin__ClusterInitRequest *ask = (const void *)request;
     struct cluster_init *init = arena_zeroed(&call->arena, sizeof(*init));
     struct span domain;
     if (address_domain(span_text(ask->domain), &init->domain, &domain) < 0) {

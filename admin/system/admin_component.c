@@ -20,10 +20,10 @@ bool admin_component_is(const char *name)
     return span_has_prefix(span_text(name), SPAN(ROUTING_SETTING));
 }
 
-static Presenced__Admin__V1__Setting *component_make(struct rpc_call *call, struct span name)
+static Admin__Setting *component_make(struct rpc_call *call, struct span name)
 {
-    Presenced__Admin__V1__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
-    presenced__admin__v1__setting__init(setting);
+    Admin__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
+    admin__setting__init(setting);
     setting->name = arena_text(&call->arena, name);
     setting->current_name = setting->name;
     setting->value = (char *)(uintptr_t)COMPONENT_MASK;
@@ -48,7 +48,7 @@ void admin_component_get(struct rpc_call *call, const char *name)
 
 struct component_list {
     struct rpc_call *call;
-    Presenced__Admin__V1__ListSettingsResponse *list;
+    Admin__ListSettingsResponse *list;
     size_t left;
 };
 
@@ -63,8 +63,7 @@ static bool component_add(struct span name, const Store__SettingRow *row, void *
     return true;
 }
 
-void admin_component_list(struct rpc_call *call,
-                          Presenced__Admin__V1__ListSettingsResponse *list)
+void admin_component_list(struct rpc_call *call, Admin__ListSettingsResponse *list)
 {
     struct component_list l = {call, list, ADMIN_COMPONENT_MAX};
     (void)read_settings(replica_view(services_context_of(call)->replica), component_add, &l);
@@ -108,8 +107,7 @@ static void component_was_set(struct rpc_call *call, const Store__Result *result
                       "the name or the secret is too long");
 }
 
-void admin_component_set(struct rpc_call *call,
-                         const Presenced__Admin__V1__SetSettingRequest *request)
+void admin_component_set(struct rpc_call *call, const Admin__SetSettingRequest *request)
 {
     const struct span name = span_text(request->name);
     const char *fault = component_fault(call, span_from(name, sizeof(ROUTING_SETTING) - 1));

@@ -14,9 +14,7 @@ bool admin_component_is(const char *name);
 
 /* Both complete the call. */
 void admin_component_get(struct rpc_call *call, const char *name);
-void admin_component_set(struct rpc_call *call,
-                         const Presenced__Admin__V1__SetSettingRequest *request);
+void admin_component_set(struct rpc_call *call, const Admin__SetSettingRequest *request);
 
 /* Appends all component settings. The list must have room for ADMIN_COMPONENT_MAX more. */
-void admin_component_list(struct rpc_call *call,
-                          Presenced__Admin__V1__ListSettingsResponse *list);
+void admin_component_list(struct rpc_call *call, Admin__ListSettingsResponse *list);

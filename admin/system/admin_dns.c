@@ -40,7 +40,7 @@ unsigned admin_dns_priority(const struct redirect *s, uint64_t id)
 struct dns_list {
     struct rpc_call *call;
     const char *domain;
-    Presenced__Admin__V1__DnsRecord *records[DNS_RECORDS_MAX];
+    Admin__DnsRecord *records[DNS_RECORDS_MAX];
     size_t count;
 };
 
@@ -54,8 +54,8 @@ static void dns_add(struct dns_list *list, const char *type, const struct strbuf
 {
     if (list->count == DNS_RECORDS_MAX)
         return;
-    Presenced__Admin__V1__DnsRecord *record = arena_zeroed(&list->call->arena, sizeof(*record));
-    presenced__admin__v1__dns_record__init(record);
+    Admin__DnsRecord *record = arena_zeroed(&list->call->arena, sizeof(*record));
+    admin__dns_record__init(record);
     record->name = dns_text(list, name);
     record->type = (char *)(uintptr_t)type;
     record->value = dns_text(list, value);
@@ -188,7 +188,7 @@ struct admin_dns_uds admin_dns_uds_hosts(const struct services_context *services
                                          struct arena *arena)
 {
     const struct statedb_view *view = replica_view(services->replica);
-    Presenced__Admin__V1__TelephonyCluster **clusters = NULL;
+    Admin__TelephonyCluster **clusters = NULL;
     void **profiles = NULL;
     struct admin_dns_uds uds = {0};
     struct cluster_settings settings;
@@ -248,7 +248,7 @@ static void dns_add_uds(struct dns_list *list, const struct admin_dns_uds *uds,
 /* The edge proxy's record, for the public zone. */
 static void dns_add_edge(struct dns_list *list, const struct directory_domain_list *domains)
 {
-    const Presenced__Admin__V1__RemoteAccess *edge = edge_policy_read(
+    const Admin__RemoteAccess *edge = edge_policy_read(
         replica_view(services_context_of(list->call)->replica), &list->call->arena);
     for (size_t i = 0; edge->enabled && i < domains->count; i++) {
         CLEANUP(strbuf_done) struct strbuf name = {0}, value = {0};
@@ -295,8 +295,7 @@ void admin_dns_list(struct rpc_call *call, const ProtobufCMessage *request)
         dns_add_hosts(&list, &s, "upload"); /* any node serves uploaded files */
     dns_add_uds(&list, &uds, &domains, uds.is_remote || s.count == 0);
     dns_add_edge(&list, &domains);
-    Presenced__Admin__V1__ListDnsResponse answer =
-        PRESENCED__ADMIN__V1__LIST_DNS_RESPONSE__INIT;
+    Admin__ListDnsResponse answer = ADMIN__LIST_DNS_RESPONSE__INIT;
     answer.records = list.records;
     answer.n_records = list.count;
     rpc_call_finish(call, &answer.base);

@@ -78,15 +78,14 @@ struct order_fault {
 static struct order_fault order_check(const struct admin_status_nodes *all,
                                       const struct cluster_node *node,
                                       const struct order_group *group,
-                                      Presenced__Admin__V1__OrderNodeRequest__Order order)
+                                      Admin__OrderNodeRequest__Order order)
 {
     const struct order_fault none = {NULL, NULL};
     const bool is_serving = !node->is_down && failover_is_serving(node->state);
     switch (order) {
-    case PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FAILOVER:
-    case PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__DRAIN: {
-        const bool is_failover =
-            order == PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FAILOVER;
+    case ADMIN__ORDER_NODE_REQUEST__ORDER__FAILOVER:
+    case ADMIN__ORDER_NODE_REQUEST__ORDER__DRAIN: {
+        const bool is_failover = order == ADMIN__ORDER_NODE_REQUEST__ORDER__FAILOVER;
         if (node->is_witness)
             return (struct order_fault){"the node is a witness: it serves no users", NULL};
         if (!is_serving)
@@ -100,10 +99,10 @@ static struct order_fault order_check(const struct admin_status_nodes *all,
                             : "presencectl cluster status"};
         return none;
     }
-    case PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FALLBACK:
+    case ADMIN__ORDER_NODE_REQUEST__ORDER__FALLBACK:
         return is_serving ? (struct order_fault){"the node is not failed over or drained", NULL}
                           : none;
-    case PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__RECOVER:
+    case ADMIN__ORDER_NODE_REQUEST__ORDER__RECOVER:
         return is_serving && node->state != FAILOVER_INITIALIZING
                    ? (struct order_fault){"the node is not in a failed state", NULL}
                    : none;
@@ -114,8 +113,7 @@ static struct order_fault order_check(const struct admin_status_nodes *all,
 
 static void order_taken(struct rpc_call *call, const Store__Result *result)
 {
-    const Presenced__Admin__V1__OrderNodeResponse answer =
-        PRESENCED__ADMIN__V1__ORDER_NODE_RESPONSE__INIT;
+    const Admin__OrderNodeResponse answer = ADMIN__ORDER_NODE_RESPONSE__INIT;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl node list",
                       "the node has just left the cluster");
@@ -147,7 +145,7 @@ static void order_collect(struct rpc_call *call, struct admin_status_nodes *ret_
 
 static void order_place(struct rpc_call *call)
 {
-    const Presenced__Admin__V1__OrderNodeRequest *ask = (const void *)call->request;
+    const Admin__OrderNodeRequest *ask = (const void *)call->request;
     struct admin_status_nodes all;
     char caller[64];
     order_collect(call, &all);
@@ -212,7 +210,7 @@ void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
 struct event_listing {
     struct rpc_call *call;
     const char *name;
-    Presenced__Admin__V1__NodeEvent **events;
+    Admin__NodeEvent **events;
     size_t count;
 };
 
@@ -226,8 +224,8 @@ static bool event_list_add(const Store__NodeEventRow *row, void *arg)
     struct event_listing *list = arg;
     if (list->name[0] && strcmp(list->name, row->node_name) != 0)
         return true;
-    Presenced__Admin__V1__NodeEvent *event = arena_zeroed(&list->call->arena, sizeof(*event));
-    presenced__admin__v1__node_event__init(event);
+    Admin__NodeEvent *event = arena_zeroed(&list->call->arena, sizeof(*event));
+    admin__node_event__init(event);
     event->time_us = row->stamp_us;
     event->node = event_copy(list, row->node_name);
     event->from = event_copy(list, failover_state_text((enum failover_state)row->from));
@@ -260,9 +258,8 @@ static void event_list_observed(struct event_listing *list)
 
 void admin_failover_list_events(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListNodeEventsRequest *ask = (const void *)request;
-    Presenced__Admin__V1__ListNodeEventsResponse answer =
-        PRESENCED__ADMIN__V1__LIST_NODE_EVENTS_RESPONSE__INIT;
+    const Admin__ListNodeEventsRequest *ask = (const void *)request;
+    Admin__ListNodeEventsResponse answer = ADMIN__LIST_NODE_EVENTS_RESPONSE__INIT;
     struct event_listing list = {
         .call = call,
         .name = ask->name,

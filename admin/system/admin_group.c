@@ -49,24 +49,23 @@ static bool group_count_node(const Store__NodeRow *row, void *arg)
     return true;
 }
 
-static Presenced__Admin__V1__Group *group_describe(struct rpc_call *call,
-                                                   const Store__GroupRow *row)
+static Admin__Group *group_describe(struct rpc_call *call, const Store__GroupRow *row)
 {
     CLEANUP(cluster_nodes_release)
     struct cluster_nodes *all = cluster_nodes(services_context_of(call)->cluster);
-    Presenced__Admin__V1__Group *group = arena_zeroed(&call->arena, sizeof(*group));
-    presenced__admin__v1__group__init(group);
+    Admin__Group *group = arena_zeroed(&call->arena, sizeof(*group));
+    admin__group__init(group);
     group->name = group_copy(call, row->name);
     group->is_ha = row->is_ha;
-    group->mode = (Presenced__Admin__V1__GroupMode)(row->assignment + 1);
+    group->mode = (Admin__GroupMode)(row->assignment + 1);
     group->fallback_seconds = row->fallback_s ? (int64_t)row->fallback_s : -1;
     group->nodes = arena_zeroed(&call->arena, row->n_node_ids * sizeof(void *));
     for (size_t i = 0; i < row->n_node_ids; i++) {
         CLEANUP(group_node_free) Store__NodeRow *node = NULL;
         if (read_node(group_view(call), row->node_ids[i], &node) != 1)
             continue;
-        Presenced__Admin__V1__GroupNode *told = arena_zeroed(&call->arena, sizeof(*told));
-        presenced__admin__v1__group_node__init(told);
+        Admin__GroupNode *told = arena_zeroed(&call->arena, sizeof(*told));
+        admin__group_node__init(told);
         told->name = group_copy(call, node->name);
         const struct cluster_node *observed = observed_state_find(all, node->node_id);
         told->state = group_copy(
@@ -86,7 +85,7 @@ static Presenced__Admin__V1__Group *group_describe(struct rpc_call *call,
 
 struct group_listing {
     struct rpc_call *call;
-    Presenced__Admin__V1__Group *groups[GROUPS_MAX];
+    Admin__Group *groups[GROUPS_MAX];
     size_t count;
 };
 
@@ -101,8 +100,7 @@ void admin_group_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     (void)request;
     struct group_listing list = {.call = call};
-    Presenced__Admin__V1__ListGroupsResponse answer =
-        PRESENCED__ADMIN__V1__LIST_GROUPS_RESPONSE__INIT;
+    Admin__ListGroupsResponse answer = ADMIN__LIST_GROUPS_RESPONSE__INIT;
     const int rc = read_group_table(group_view(call), group_list_add, &list);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
@@ -141,8 +139,7 @@ static void group_stored(struct rpc_call *call, const Store__Result *result)
 
 /* Puts the IDs of the named nodes into the command. If a name is unknown or the list is
  * invalid, fails the call and returns false. */
-static bool group_find_nodes(struct rpc_call *call,
-                             const Presenced__Admin__V1__GroupRequest *ask,
+static bool group_find_nodes(struct rpc_call *call, const Admin__GroupRequest *ask,
                              Store__GroupPut *put)
 {
     if (ask->n_nodes > APPLY_GROUP_NODES_MAX) {
@@ -169,18 +166,18 @@ static bool group_find_nodes(struct rpc_call *call,
     return true;
 }
 
-static void group_fill(const Presenced__Admin__V1__GroupRequest *ask, Store__GroupPut *put)
+static void group_fill(const Admin__GroupRequest *ask, Store__GroupPut *put)
 {
-    if (ask->mode != PRESENCED__ADMIN__V1__GROUP_MODE__GROUP_MODE_UNSPECIFIED)
+    if (ask->mode != ADMIN__GROUP_MODE__GROUP_MODE_UNSPECIFIED)
         put->assignment = (Store__GroupAssignment)(ask->mode - 1);
-    if (ask->ha != PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__SWITCH_UNSPECIFIED)
-        put->is_ha = ask->ha == PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__ON;
+    if (ask->ha != ADMIN__GROUP_REQUEST__SWITCH__SWITCH_UNSPECIFIED)
+        put->is_ha = ask->ha == ADMIN__GROUP_REQUEST__SWITCH__ON;
     if (ask->fallback_seconds != 0)
         put->fallback_s = ask->fallback_seconds < 0 ? 0 : (uint32_t)ask->fallback_seconds;
 }
 
 /* put holds the defaults for the fields that the request leaves unset. */
-static void group_propose(struct rpc_call *call, const Presenced__Admin__V1__GroupRequest *ask,
+static void group_propose(struct rpc_call *call, const Admin__GroupRequest *ask,
                           Store__GroupPut *put)
 {
     Store__Command command = STORE__COMMAND__INIT;
@@ -206,7 +203,7 @@ static void group_propose(struct rpc_call *call, const Presenced__Admin__V1__Gro
 
 void admin_group_create(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__GroupRequest *ask = (const void *)request;
+    const Admin__GroupRequest *ask = (const void *)request;
     Store__GroupPut put = STORE__GROUP_PUT__INIT;
     if (ask->n_nodes == 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl group add pair1 n1 n2",
@@ -222,7 +219,7 @@ void admin_group_create(struct rpc_call *call, const ProtobufCMessage *request)
 
 void admin_group_change(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__GroupRequest *ask = (const void *)request;
+    const Admin__GroupRequest *ask = (const void *)request;
     CLEANUP(group_row_free) Store__GroupRow *row = NULL;
     Store__GroupPut put = STORE__GROUP_PUT__INIT;
     if (read_group(group_view(call), ask->name, &row) != 1) {
@@ -245,8 +242,7 @@ void admin_group_change(struct rpc_call *call, const ProtobufCMessage *request)
 
 static void group_removed(struct rpc_call *call, const Store__Result *result)
 {
-    const Presenced__Admin__V1__RemoveGroupResponse answer =
-        PRESENCED__ADMIN__V1__REMOVE_GROUP_RESPONSE__INIT;
+    const Admin__RemoveGroupResponse answer = ADMIN__REMOVE_GROUP_RESPONSE__INIT;
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl group list",
                       "there is no group %.128s", (const char *)call->user);
@@ -258,7 +254,7 @@ static void group_removed(struct rpc_call *call, const Store__Result *result)
 
 void admin_group_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RemoveGroupRequest *ask = (const void *)request;
+    const Admin__RemoveGroupRequest *ask = (const void *)request;
     Store__GroupRemove body = STORE__GROUP_REMOVE__INIT;
     Store__Command command = STORE__COMMAND__INIT;
     body.name = ask->name;

@@ -77,7 +77,7 @@ static void token_stored(struct rpc_call *call, const Store__Result *result)
     }
     CLEANUP(strbuf_wipe) struct strbuf word = {0};
     const char *addresses[NODE_CONFIG_ADDRESSES_MAX];
-    Presenced__Admin__V1__NodeToken answer = PRESENCED__ADMIN__V1__NODE_TOKEN__INIT;
+    Admin__NodeToken answer = ADMIN__NODE_TOKEN__INIT;
     join_token_format(&maker->token, &word);
     join_token_done(&maker->token);
     answer.token = word.data;
@@ -131,7 +131,7 @@ static bool token_propose(struct rpc_call *call)
 
 void admin_node_create_token(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__CreateNodeTokenRequest *ask = (const void *)request;
+    const Admin__CreateNodeTokenRequest *ask = (const void *)request;
     if (!node_has_links(call) || !node_is_in_cluster(call))
         return;
     if (ask->valid_seconds > TOKEN_VALID_MAX_S) {
@@ -166,8 +166,7 @@ static void node_joined(struct cluster_join *join, void *owner)
                       join->hint.data, "%s",
                       join->why.data ? join->why.data : err_name(join->rc));
     } else {
-        Presenced__Admin__V1__JoinNodeResponse answer =
-            PRESENCED__ADMIN__V1__JOIN_NODE_RESPONSE__INIT;
+        Admin__JoinNodeResponse answer = ADMIN__JOIN_NODE_RESPONSE__INIT;
         answer.domain = join->domain.data;
         answer.node_name = (char *)(uintptr_t)services->node->name;
         log_info("admin: joined a cluster", LOG_STR("domain", join->domain.data));
@@ -179,8 +178,7 @@ static void node_joined(struct cluster_join *join, void *owner)
 
 /* Copies the cluster's addresses. False if their number is wrong or one is not an IP
  * address. */
-static bool join_add_addresses(const Presenced__Admin__V1__JoinNodeRequest *ask,
-                               struct cluster_join *join)
+static bool join_add_addresses(const Admin__JoinNodeRequest *ask, struct cluster_join *join)
 {
     if (ask->n_addresses == 0 || ask->n_addresses > CLUSTER_ADDRESSES_MAX)
         return false;
@@ -209,7 +207,7 @@ static bool join_is_possible(struct rpc_call *call)
 
 void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__JoinNodeRequest *ask = (const void *)request;
+    const Admin__JoinNodeRequest *ask = (const void *)request;
     const struct services_context *services = services_context_of(call);
     CLEANUP(strbuf_done) struct strbuf why = {0};
     if (!join_is_possible(call))
@@ -240,7 +238,7 @@ void admin_node_join(struct rpc_call *call, const ProtobufCMessage *request)
 struct node_list {
     const struct cluster_nodes *observed;
     struct arena *arena;
-    Presenced__Admin__V1__Node *nodes[CLUSTER_NODES_MAX];
+    Admin__Node *nodes[CLUSTER_NODES_MAX];
     size_t count;
 };
 
@@ -254,8 +252,8 @@ static bool node_list_add(const Store__NodeRow *row, void *arg)
     struct node_list *list = arg;
     if (row->is_removed)
         return true;
-    Presenced__Admin__V1__Node *node = arena_zeroed(list->arena, sizeof(*node));
-    presenced__admin__v1__node__init(node);
+    Admin__Node *node = arena_zeroed(list->arena, sizeof(*node));
+    admin__node__init(node);
     node->node_id = row->node_id;
     node->name = node_list_copy(list, row->name);
     node->role =
@@ -288,7 +286,7 @@ static bool node_list_set_group(const Store__GroupRow *row, void *arg)
 
 static int node_by_name(const void *a, const void *b)
 {
-    const Presenced__Admin__V1__Node *const *one = a, *const *other = b;
+    const Admin__Node *const *one = a, *const *other = b;
     return strcmp((*one)->name, (*other)->name);
 }
 
@@ -309,8 +307,7 @@ void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
                       err_name(rc));
         return;
     }
-    Presenced__Admin__V1__ListNodesResponse answer =
-        PRESENCED__ADMIN__V1__LIST_NODES_RESPONSE__INIT;
+    Admin__ListNodesResponse answer = ADMIN__LIST_NODES_RESPONSE__INIT;
     qsort(list.nodes, list.count, sizeof(void *), node_by_name);
     answer.nodes = list.nodes;
     answer.n_nodes = list.count;
@@ -340,8 +337,7 @@ static bool removal_is_over(struct rpc_call *call)
         shared_ref_unref(&known->value);
     if (is_there && loop_now_ms(services->loop) < removal->patience_ms)
         return false;
-    const Presenced__Admin__V1__RemoveNodeResponse answer =
-        PRESENCED__ADMIN__V1__REMOVE_NODE_RESPONSE__INIT;
+    const Admin__RemoveNodeResponse answer = ADMIN__REMOVE_NODE_RESPONSE__INIT;
     rpc_call_finish(call, &answer.base);
     return true;
 }
@@ -368,7 +364,7 @@ static void node_removed(struct rpc_call *call, const Store__Result *result)
 
 void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RemoveNodeRequest *ask = (const void *)request;
+    const Admin__RemoveNodeRequest *ask = (const void *)request;
     struct admin_status_nodes all;
     if (!node_is_in_cluster(call))
         return;

@@ -25,7 +25,7 @@ static bool probe_is_on(struct rpc_call *call)
 
 static void probe_changed(struct rpc_call *call, const Store__Result *result)
 {
-    Presenced__Admin__V1__ProbeState state = PRESENCED__ADMIN__V1__PROBE_STATE__INIT;
+    Admin__ProbeState state = ADMIN__PROBE_STATE__INIT;
     state.is_refused = result->outcome == STORE__RESULT__OUTCOME__REFUSED;
     if (state.is_refused && strcmp(result->reason, "other-value") != 0) {
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "remove some probes",
@@ -40,7 +40,7 @@ static void probe_changed(struct rpc_call *call, const Store__Result *result)
 static void probe_change(struct rpc_call *call, const ProtobufCMessage *request,
                          Store__ProbeChange__Kind kind)
 {
-    const Presenced__Admin__V1__ProbeRequest *ask = (const void *)request;
+    const Admin__ProbeRequest *ask = (const void *)request;
     const size_t value_max = kind == STORE__PROBE_CHANGE__KIND__APPEND ? APPLY_PROBE_ITEM_MAX
                                                                        : APPLY_PROBE_VALUE_MAX;
     Store__ProbeChange body = STORE__PROBE_CHANGE__INIT;
@@ -97,8 +97,7 @@ static const struct statedb_view *probe_view(const struct rpc_call *call)
 }
 
 /* Completes a read call. rc is the result of the read. */
-static void probe_reply(struct rpc_call *call, int rc,
-                        const Presenced__Admin__V1__ProbeState *state)
+static void probe_reply(struct rpc_call *call, int rc, const Admin__ProbeState *state)
 {
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read: %s",
@@ -109,8 +108,8 @@ static void probe_reply(struct rpc_call *call, int rc,
 
 void admin_probe_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ProbeRequest *ask = (const void *)request;
-    Presenced__Admin__V1__ProbeState state = PRESENCED__ADMIN__V1__PROBE_STATE__INIT;
+    const Admin__ProbeRequest *ask = (const void *)request;
+    Admin__ProbeState state = ADMIN__PROBE_STATE__INIT;
     CLEANUP(strbuf_done) struct strbuf value = {0};
     if (!probe_is_on(call))
         return;
@@ -121,8 +120,8 @@ void admin_probe_get(struct rpc_call *call, const ProtobufCMessage *request)
 
 void admin_probe_count(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ProbeRequest *ask = (const void *)request;
-    Presenced__Admin__V1__ProbeState state = PRESENCED__ADMIN__V1__PROBE_STATE__INIT;
+    const Admin__ProbeRequest *ask = (const void *)request;
+    Admin__ProbeState state = ADMIN__PROBE_STATE__INIT;
     if (!probe_is_on(call))
         return;
     const int rc = read_probe_counter(probe_view(call), ask->key, &state.number);
@@ -131,7 +130,7 @@ void admin_probe_count(struct rpc_call *call, const ProtobufCMessage *request)
 
 struct probe_listing {
     struct arena *arena;
-    Presenced__Admin__V1__ProbeState state;
+    Admin__ProbeState state;
 };
 
 static void probe_list_add(struct span value, void *arg)
@@ -146,9 +145,8 @@ static void probe_list_add(struct span value, void *arg)
 
 void admin_probe_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ProbeRequest *ask = (const void *)request;
-    struct probe_listing list = {.arena = &call->arena,
-                                 .state = PRESENCED__ADMIN__V1__PROBE_STATE__INIT};
+    const Admin__ProbeRequest *ask = (const void *)request;
+    struct probe_listing list = {.arena = &call->arena, .state = ADMIN__PROBE_STATE__INIT};
     if (!probe_is_on(call))
         return;
     list.state.values =

@@ -37,7 +37,7 @@ struct restore_piece {
 static void restore_answer(struct rpc_call *call, struct span cluster_id, uint64_t received,
                            bool is_over)
 {
-    Presenced__Admin__V1__RestoreState answer = PRESENCED__ADMIN__V1__RESTORE_STATE__INIT;
+    Admin__RestoreState answer = ADMIN__RESTORE_STATE__INIT;
     answer.cluster_id = (ProtobufCBinaryData){.len = cluster_id.size,
                                               .data = (uint8_t *)(uintptr_t)cluster_id.ptr};
     answer.received = received;
@@ -137,7 +137,7 @@ static void restore_take(struct restore_piece *piece)
 }
 
 /* Whether the backup can be restored on this node. If not, fails the call. */
-static bool restore_may_begin(struct rpc_call *call, const Presenced__Admin__V1__Backup *backup)
+static bool restore_may_begin(struct rpc_call *call, const Admin__Backup *backup)
 {
     const char *domain = directory_account_domain(call);
     if (!services_context_has_users(call))
@@ -159,7 +159,7 @@ static bool restore_may_begin(struct rpc_call *call, const Presenced__Admin__V1_
 static void restore_begin(struct rpc_call *call, const ProtobufCMessage *request,
                           bool is_isolated)
 {
-    const Presenced__Admin__V1__Backup *backup = (const void *)request;
+    const Admin__Backup *backup = (const void *)request;
     if (!restore_may_begin(call, backup))
         return;
     struct restore_piece *piece = restore_piece_new(call, backup->manifest);
@@ -183,7 +183,7 @@ void admin_restore_begin_isolated(struct rpc_call *call, const ProtobufCMessage 
 
 void admin_restore_continue(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RestorePiece *asked = (const void *)request;
+    const Admin__RestorePiece *asked = (const void *)request;
     if (asked->cluster_id.len != ADMIN_CLUSTER_ID_SIZE ||
         services_context_is_initialised(services_context_of(call))) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "call BeginRestore first");

@@ -45,15 +45,14 @@ static char *setting_text(struct rpc_call *call, const struct strbuf *text)
     return arena_text(&call->arena, strbuf_span(text));
 }
 
-static Presenced__Admin__V1__Setting *setting_make(struct rpc_call *call,
-                                                   const struct settings_key *key,
-                                                   const struct cluster_settings *values)
+static Admin__Setting *setting_make(struct rpc_call *call, const struct settings_key *key,
+                                    const struct cluster_settings *values)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     CLEANUP(setting_row_free) Store__SettingRow *row = NULL;
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    Presenced__Admin__V1__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
-    presenced__admin__v1__setting__init(setting);
+    Admin__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
+    admin__setting__init(setting);
     setting->name = (char *)(uintptr_t)key->name;
     setting->current_name = (char *)(uintptr_t)cluster_settings_current_name(key->name);
     setting->is_secret = key->is_secret;
@@ -83,8 +82,7 @@ void admin_setting_list(struct rpc_call *call, const ProtobufCMessage *request)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
     }
-    Presenced__Admin__V1__ListSettingsResponse answer =
-        PRESENCED__ADMIN__V1__LIST_SETTINGS_RESPONSE__INIT;
+    Admin__ListSettingsResponse answer = ADMIN__LIST_SETTINGS_RESPONSE__INIT;
     answer.settings =
         arena_zeroed(&call->arena, (table->key_count + ADMIN_COMPONENT_MAX) * sizeof(void *));
     for (size_t i = 0; i < table->key_count; i++)
@@ -119,7 +117,7 @@ static bool setting_accepts(struct rpc_call *call, const struct settings_key *ke
 
 void admin_setting_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__GetSettingRequest *ask = (const void *)request;
+    const Admin__GetSettingRequest *ask = (const void *)request;
     if (admin_component_is(ask->name)) {
         admin_component_get(call, ask->name);
         return;
@@ -300,7 +298,7 @@ static char *setting_spelling(struct rpc_call *call, const struct settings_key *
 
 void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__SetSettingRequest *ask = (const void *)request;
+    const Admin__SetSettingRequest *ask = (const void *)request;
     if (admin_component_is(ask->name)) {
         admin_component_set(call, ask);
         return;
@@ -320,7 +318,7 @@ void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
 
 void admin_setting_log_level(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__SetLogLevelRequest *ask = (const void *)request;
+    const Admin__SetLogLevelRequest *ask = (const void *)request;
     enum log_level level;
     if (log_level_parse(span_text(ask->level), &level) < 0) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "use error, warn, info or debug",
@@ -334,8 +332,7 @@ void admin_setting_log_level(struct rpc_call *call, const ProtobufCMessage *requ
                       "the level of this module cannot be set");
         return;
     }
-    Presenced__Admin__V1__SetLogLevelResponse answer =
-        PRESENCED__ADMIN__V1__SET_LOG_LEVEL_RESPONSE__INIT;
+    Admin__SetLogLevelResponse answer = ADMIN__SET_LOG_LEVEL_RESPONSE__INIT;
     answer.node = (char *)(uintptr_t)services_context_of(call)->node->name;
     rpc_call_finish(call, &answer.base);
 }

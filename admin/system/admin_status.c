@@ -194,14 +194,14 @@ static char *status_text(const char *constant)
     return (char *)(uintptr_t)constant;
 }
 
-static Presenced__Admin__V1__SnapshotProgress *status_snapshot(struct arena *arena,
-                                                               const struct cluster_node *node)
+static Admin__SnapshotProgress *status_snapshot(struct arena *arena,
+                                                const struct cluster_node *node)
 {
     const struct cluster_snapshot *from = &node->report.snapshot;
     if (!from->is_active || node->silent_ms > CLUSTER_HEALTH_SILENT_MS)
         return NULL;
-    Presenced__Admin__V1__SnapshotProgress *progress = arena_zeroed(arena, sizeof(*progress));
-    presenced__admin__v1__snapshot_progress__init(progress);
+    Admin__SnapshotProgress *progress = arena_zeroed(arena, sizeof(*progress));
+    admin__snapshot_progress__init(progress);
     progress->size = from->size;
     progress->received = from->received;
     progress->remaining_seconds = from->remaining_s;
@@ -210,11 +210,11 @@ static Presenced__Admin__V1__SnapshotProgress *status_snapshot(struct arena *are
 
 static void status_fill_node(const struct cluster_node *from,
                              const struct cluster_health_node *health, uint64_t leader_id,
-                             uint64_t now_us, Presenced__Admin__V1__NodeStatus *node)
+                             uint64_t now_us, Admin__NodeStatus *node)
 {
     const struct cluster_report *report = &from->report;
     node->name = status_text(from->name);
-    node->health = (Presenced__Admin__V1__NodeStatus__Health)health->state;
+    node->health = (Admin__NodeStatus__Health)health->state;
     node->reason = status_text(health->why.text);
     node->hint = status_text(health->why.hint);
     node->role = status_text(from->is_witness ? "witness" : "full");
@@ -247,7 +247,7 @@ static void status_fill_node(const struct cluster_node *from,
 }
 
 static void status_fill_words(struct arena *arena, const struct cluster_health *health,
-                              Presenced__Admin__V1__ClusterStatus *answer)
+                              Admin__ClusterStatus *answer)
 {
     answer->is_degraded = health->is_degraded;
     answer->is_quorum_lost = health->is_quorum_lost;
@@ -258,16 +258,16 @@ static void status_fill_words(struct arena *arena, const struct cluster_health *
     answer->hint = status_text(health->worst.hint);
     answer->notes = arena_zeroed(arena, health->note_count * sizeof(void *));
     for (size_t i = 0; i < health->note_count; i++) {
-        Presenced__Admin__V1__ClusterNote *note = arena_zeroed(arena, sizeof(*note));
-        presenced__admin__v1__cluster_note__init(note);
+        Admin__ClusterNote *note = arena_zeroed(arena, sizeof(*note));
+        admin__cluster_note__init(note);
         note->text = status_text(health->notes[i].text);
         note->hint = status_text(health->notes[i].hint);
         answer->notes[answer->n_notes++] = note;
     }
 }
 
-Presenced__Admin__V1__ClusterStatus *
-admin_status_describe(const struct services_context *services, struct arena *arena)
+Admin__ClusterStatus *admin_status_describe(const struct services_context *services,
+                                            struct arena *arena)
 {
     CLEANUP(cluster_row_free) Store__ClusterRow *row = NULL;
     struct admin_status_nodes all;
@@ -278,14 +278,14 @@ admin_status_describe(const struct services_context *services, struct arena *are
     cluster_health_judge(all.nodes, all.count, all.leader_id != 0 || !all.is_initialised,
                          health);
 
-    Presenced__Admin__V1__ClusterStatus answer = PRESENCED__ADMIN__V1__CLUSTER_STATUS__INIT;
+    Admin__ClusterStatus answer = ADMIN__CLUSTER_STATUS__INIT;
     answer.node_name = status_text(services->node->name);
     answer.version = status_text(services->version);
     answer.now_us = wallclock_us();
     answer.nodes = arena_zeroed(arena, all.count * sizeof(void *));
     for (size_t i = 0; i < all.count; i++) {
-        Presenced__Admin__V1__NodeStatus *node = arena_zeroed(arena, sizeof(*node));
-        presenced__admin__v1__node_status__init(node);
+        Admin__NodeStatus *node = arena_zeroed(arena, sizeof(*node));
+        admin__node_status__init(node);
         status_fill_node(&all.nodes[i], &health->nodes[i], all.leader_id, answer.now_us, node);
         node->snapshot = status_snapshot(arena, &all.nodes[i]);
         if (!all.is_initialised && !all.is_joined)
@@ -303,7 +303,7 @@ admin_status_describe(const struct services_context *services, struct arena *are
         answer.domain = arena_text(arena, span_text(row->domain));
         answer.created_us = row->created_us;
     }
-    Presenced__Admin__V1__ClusterStatus *status = arena_zeroed(arena, sizeof(*status));
+    Admin__ClusterStatus *status = arena_zeroed(arena, sizeof(*status));
     *status = answer;
     return status;
 }

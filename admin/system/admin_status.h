@@ -20,8 +20,8 @@ struct replica;
 void admin_status_get(struct rpc_call *call, const ProtobufCMessage *request);
 
 /* Builds the handler's response, in the arena. */
-Presenced__Admin__V1__ClusterStatus *
-admin_status_describe(const struct services_context *services, struct arena *arena);
+Admin__ClusterStatus *admin_status_describe(const struct services_context *services,
+                                            struct arena *arena);
 
 /* All nodes as this node knows them, sorted by name. Its own row is current. */
 struct admin_status_nodes {

@@ -41,12 +41,11 @@ static struct capacity *alarm_assess(const struct services_context *services,
 
 /* ---- Status and checks ------------------------------------------------------------------ */
 
-static Presenced__Admin__V1__Capacity *alarm_usage(struct capacity_usage usage,
-                                                   struct arena *arena)
+static Admin__Capacity *alarm_usage(struct capacity_usage usage, struct arena *arena)
 {
-    Presenced__Admin__V1__Capacity *message = arena_zeroed(arena, sizeof(*message));
+    Admin__Capacity *message = arena_zeroed(arena, sizeof(*message));
 
-    presenced__admin__v1__capacity__init(message);
+    admin__capacity__init(message);
     message->used = usage.used;
     message->total = usage.total;
     return message;
@@ -54,7 +53,7 @@ static Presenced__Admin__V1__Capacity *alarm_usage(struct capacity_usage usage,
 
 void capacity_alarm_describe(const struct services_context *services,
                              const struct admin_status_nodes *all, struct arena *arena,
-                             Presenced__Admin__V1__ClusterStatus *status)
+                             Admin__ClusterStatus *status)
 {
     struct capacity *c = alarm_assess(services, all, arena);
 
@@ -63,8 +62,8 @@ void capacity_alarm_describe(const struct services_context *services,
         status->nodes[i]->capacity = alarm_usage(c->nodes[i], arena);
     status->capacity_alarms = arena_zeroed(arena, c->alarm_count * sizeof(void *));
     for (size_t i = 0; i < c->alarm_count; i++) {
-        Presenced__Admin__V1__ClusterNote *note = arena_zeroed(arena, sizeof(*note));
-        presenced__admin__v1__cluster_note__init(note);
+        Admin__ClusterNote *note = arena_zeroed(arena, sizeof(*note));
+        admin__cluster_note__init(note);
         note->text = c->alarms[i].word.text;
         note->hint = c->alarms[i].word.hint;
         status->capacity_alarms[status->n_capacity_alarms++] = note;

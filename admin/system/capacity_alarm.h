@@ -11,4 +11,4 @@ extern const struct services_module capacity_alarm_module;
 /* Adds the capacities and alarms to a status that lists these nodes. */
 void capacity_alarm_describe(const struct services_context *services,
                              const struct admin_status_nodes *all, struct arena *arena,
-                             Presenced__Admin__V1__ClusterStatus *status);
+                             Admin__ClusterStatus *status);

@@ -58,7 +58,7 @@ static void check_dns_edge_found(const char *text, const char *fix, void *arg)
 }
 
 static int check_dns_edge(struct check_report *c, const char *servers, const char *domain,
-                          const Presenced__Admin__V1__RemoteAccess *edge)
+                          const Admin__RemoteAccess *edge)
 {
     const char *host = edge->host;
     return edge->enabled ? uds_srv_check_run(&(struct uds_srv_check){
@@ -74,7 +74,7 @@ void check_dns_run(struct check_report *c)
     const struct statedb_view *view = replica_view(services->replica);
     const struct directory_domain_list domains = directory_domain_all(view, &arena);
     const struct admin_dns_uds uds = admin_dns_uds_hosts(services, &arena);
-    const Presenced__Admin__V1__RemoteAccess *edge = edge_policy_read(view, &arena);
+    const Admin__RemoteAccess *edge = edge_policy_read(view, &arena);
     struct cluster_settings settings;
     struct redirect nodes = {0};
     int rc = 0;

@@ -5,8 +5,8 @@
 
 #include "proto/rpc/check_family.h"
 
-typedef Presenced__Admin__V1__Finding finding;
-typedef Presenced__Admin__V1__RunChecksResponse report;
+typedef Admin__Finding finding;
+typedef Admin__RunChecksResponse report;
 
 /* The index of its family; for that of a newer version, one after the last. */
 static size_t merge_rank(const finding *f)
@@ -67,7 +67,7 @@ static bool merge_is_covered(const report *merged, const finding *f, bool is_abo
 
 report check_merge_nodes(report *const *nodes, size_t count, struct arena *arena)
 {
-    report merged = PRESENCED__ADMIN__V1__RUN_CHECKS_RESPONSE__INIT;
+    report merged = ADMIN__RUN_CHECKS_RESPONSE__INIT;
     size_t total = 0;
 
     for (size_t n = 0; n < count; n++)

@@ -12,6 +12,5 @@
  *     has it; a later node's is added only if it is worse.
  *
  * The result is in the arena and borrows the findings, which it changes. */
-Presenced__Admin__V1__RunChecksResponse
-check_merge_nodes(Presenced__Admin__V1__RunChecksResponse *const *nodes, size_t count,
-                  struct arena *arena);
+Admin__RunChecksResponse check_merge_nodes(Admin__RunChecksResponse *const *nodes, size_t count,
+                                           struct arena *arena);

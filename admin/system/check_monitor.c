@@ -65,7 +65,7 @@ static void monitor_set(struct monitor_id *entry, const struct check_report *rep
     int state = 0;
     const char *seen = "";
     for (size_t i = 0; i < report->count; i++) {
-        const Presenced__Admin__V1__Finding *finding = report->findings[i];
+        const Admin__Finding *finding = report->findings[i];
         const int found = (int)finding->state - (int)CHECK_REPORT_PASS;
         if (found > state && strcmp(finding->id, entry->id) == 0) {
             state = found;

@@ -36,7 +36,7 @@ struct diag_expiries {
 
 static int diag_by_expiry(const void *a, const void *b)
 {
-    const Presenced__Admin__V1__Expiry *one = *(void *const *)a, *other = *(void *const *)b;
+    const Admin__Expiry *one = *(void *const *)a, *other = *(void *const *)b;
     if (one->expires_us != other->expires_us)
         return one->expires_us < other->expires_us ? -1 : 1;
     return strcmp(one->node, other->node);
@@ -46,11 +46,11 @@ static int diag_by_expiry(const void *a, const void *b)
 static void diag_merge_expiries(struct rpc_call *call, struct admin_fanout_answers answers)
 {
     struct expiry_list *list = &((struct diag_expiries *)call->user)->list;
-    Presenced__Admin__V1__ExpiryList answer = PRESENCED__ADMIN__V1__EXPIRY_LIST__INIT;
+    Admin__ExpiryList answer = ADMIN__EXPIRY_LIST__INIT;
     bool has_cluster = services_context_of(call)->node->role == NODE_CONFIG_FULL;
 
     for (size_t n = 0; n < answers.count; n++) {
-        const Presenced__Admin__V1__ExpiryList *other = answers.nodes[n].response;
+        const Admin__ExpiryList *other = answers.nodes[n].response;
         const bool wants_cluster = !has_cluster;
         for (size_t i = 0; other && i < other->n_expiries; i++) {
             has_cluster |= !other->expiries[i]->node[0];
@@ -117,11 +117,11 @@ struct diag_logs {
 static void diag_add_line(const struct log_ring_line *from, void *arg)
 {
     struct diag_logs *d = arg;
-    const Presenced__Admin__V1__ListLogsRequest *ask = (const void *)d->call->request;
+    const Admin__ListLogsRequest *ask = (const void *)d->call->request;
     if (from->level < d->level || !strcasestr(from->text, ask->text))
         return;
-    Presenced__Admin__V1__LogLine *line = arena_zeroed(&d->call->arena, sizeof(*line));
-    presenced__admin__v1__log_line__init(line);
+    Admin__LogLine *line = arena_zeroed(&d->call->arena, sizeof(*line));
+    admin__log_line__init(line);
     line->time_us = from->wall_us;
     line->node = diag_node_name(d->call);
     line->level = (char *)(uintptr_t)log_level_name(from->level);
@@ -131,14 +131,14 @@ static void diag_add_line(const struct log_ring_line *from, void *arg)
 
 static int diag_newest_first(const void *a, const void *b)
 {
-    const Presenced__Admin__V1__LogLine *one = *(void *const *)a, *other = *(void *const *)b;
+    const Admin__LogLine *one = *(void *const *)a, *other = *(void *const *)b;
     return (one->time_us < other->time_us) - (one->time_us > other->time_us);
 }
 
 static void diag_merge_logs(struct rpc_call *call, struct admin_fanout_answers answers)
 {
-    const Presenced__Admin__V1__ListLogsRequest *ask = (const void *)call->request;
-    Presenced__Admin__V1__LogLineList answer = PRESENCED__ADMIN__V1__LOG_LINE_LIST__INIT;
+    const Admin__ListLogsRequest *ask = (const void *)call->request;
+    Admin__LogLineList answer = ADMIN__LOG_LINE_LIST__INIT;
     struct diag_logs *d = call->user;
     const size_t limit = ask->limit ? ask->limit : DIAG_LINES_DEFAULT;
 
@@ -146,7 +146,7 @@ static void diag_merge_logs(struct rpc_call *call, struct admin_fanout_answers a
         log_ring_walk(diag_add_line, d);
     CLEANUP(strbuf_done) struct strbuf lines = d->lines;
     for (size_t n = 0; n < answers.count; n++) {
-        const Presenced__Admin__V1__LogLineList *other = answers.nodes[n].response;
+        const Admin__LogLineList *other = answers.nodes[n].response;
         if (other && other->n_lines > 0)
             strbuf_add(&lines, span_of(other->lines, other->n_lines * sizeof(void *)));
     }
@@ -165,7 +165,7 @@ static void diag_merge_logs(struct rpc_call *call, struct admin_fanout_answers a
 
 static void diag_list_logs(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListLogsRequest *ask = (const void *)request;
+    const Admin__ListLogsRequest *ask = (const void *)request;
     struct diag_logs *d = call->user = arena_zeroed(&call->arena, sizeof(*d));
 
     d->call = call;
@@ -183,14 +183,14 @@ static void diag_list_logs(struct rpc_call *call, const ProtobufCMessage *reques
 
 /* ---- Node files and metrics ------------------------------------------------------------- */
 
-static Presenced__Admin__V1__NodeDiagnostics *diag_describe_self(struct rpc_call *call)
+static Admin__NodeDiagnostics *diag_describe_self(struct rpc_call *call)
 {
     CLEANUP(strbuf_done) struct strbuf file = {0}, metrics = {0};
-    Presenced__Admin__V1__NodeDiagnostics *self = arena_zeroed(&call->arena, sizeof(*self));
+    Admin__NodeDiagnostics *self = arena_zeroed(&call->arena, sizeof(*self));
 
     node_config_print(services_context_of(call)->node, &file);
     metric_render(&metrics, false);
-    presenced__admin__v1__node_diagnostics__init(self);
+    admin__node_diagnostics__init(self);
     self->node = diag_node_name(call);
     self->node_file = arena_text(&call->arena, strbuf_span(&file));
     utf8_repair(self->node_file);
@@ -200,14 +200,13 @@ static Presenced__Admin__V1__NodeDiagnostics *diag_describe_self(struct rpc_call
 
 static void diag_merge_nodes(struct rpc_call *call, struct admin_fanout_answers answers)
 {
-    Presenced__Admin__V1__NodeDiagnosticsList answer =
-        PRESENCED__ADMIN__V1__NODE_DIAGNOSTICS_LIST__INIT;
+    Admin__NodeDiagnosticsList answer = ADMIN__NODE_DIAGNOSTICS_LIST__INIT;
 
     answer.nodes = arena_zeroed(&call->arena, (answers.count + 1) * sizeof(void *));
     if (call->user)
         answer.nodes[answer.n_nodes++] = call->user;
     for (size_t n = 0; n < answers.count; n++) {
-        const Presenced__Admin__V1__NodeDiagnosticsList *other = answers.nodes[n].response;
+        const Admin__NodeDiagnosticsList *other = answers.nodes[n].response;
         if (other && other->n_nodes > 0)
             answer.nodes[answer.n_nodes++] = other->nodes[0];
     }
@@ -217,7 +216,7 @@ static void diag_merge_nodes(struct rpc_call *call, struct admin_fanout_answers 
 
 static void diag_list_nodes(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListNodeDiagnosticsRequest *ask = (const void *)request;
+    const Admin__ListNodeDiagnosticsRequest *ask = (const void *)request;
     bool is_here = false;
 
     if (!admin_fanout_select(call, ask->node, &is_here))
@@ -233,8 +232,8 @@ static const struct rpc_method diag_methods[] = {
                     diag_list_expiries),
     /* The console polls it, and each audit record would add a line to the log that it shows. */
     {.path = "/presenced.admin.v1.DiagService/ListLogs",
-     .in = &presenced__admin__v1__list_logs_request__descriptor,
-     .out = &presenced__admin__v1__log_line_list__descriptor,
+     .in = &admin__list_logs_request__descriptor,
+     .out = &admin__log_line_list__descriptor,
      .kind = RPC_KIND_UNARY,
      .role = RPC_ROLE_OPERATOR,
      .is_piece = true,

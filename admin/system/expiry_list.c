@@ -27,9 +27,9 @@
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
 
-#define EXPIRY_VALID    PRESENCED__ADMIN__V1__EXPIRY__STATE__VALID
-#define EXPIRY_EXPIRING PRESENCED__ADMIN__V1__EXPIRY__STATE__EXPIRING
-#define EXPIRY_EXPIRED  PRESENCED__ADMIN__V1__EXPIRY__STATE__EXPIRED
+#define EXPIRY_VALID    ADMIN__EXPIRY__STATE__VALID
+#define EXPIRY_EXPIRING ADMIN__EXPIRY__STATE__EXPIRING
+#define EXPIRY_EXPIRED  ADMIN__EXPIRY__STATE__EXPIRED
 
 enum {
     EXPIRY_DAY_S = 86400,
@@ -86,8 +86,7 @@ static int64_t expiry_now_s(void)
     return (int64_t)(wallclock_us() / EXPIRY_US);
 }
 
-Presenced__Admin__V1__Expiry__State expiry_list_state(int64_t from_s, int64_t until_s,
-                                                      int64_t now_s)
+Admin__Expiry__State expiry_list_state(int64_t from_s, int64_t until_s, int64_t now_s)
 {
     const int64_t quarter_s = (until_s - from_s) / 4;
     if (now_s >= until_s)
@@ -97,7 +96,7 @@ Presenced__Admin__V1__Expiry__State expiry_list_state(int64_t from_s, int64_t un
                : EXPIRY_VALID;
 }
 
-void expiry_list_append(struct expiry_list *list, Presenced__Admin__V1__Expiry *item)
+void expiry_list_append(struct expiry_list *list, Admin__Expiry *item)
 {
     if (list->count == list->capacity) {
         list->capacity = list->capacity * 2 + 16;
@@ -109,12 +108,11 @@ void expiry_list_append(struct expiry_list *list, Presenced__Admin__V1__Expiry *
     list->items[list->count++] = item;
 }
 
-static Presenced__Admin__V1__Expiry *expiry_add(struct expiry_list *list, enum expiry_kind kind,
-                                                const char *name, int64_t from_s,
-                                                int64_t until_s)
+static Admin__Expiry *expiry_add(struct expiry_list *list, enum expiry_kind kind,
+                                 const char *name, int64_t from_s, int64_t until_s)
 {
-    Presenced__Admin__V1__Expiry *item = arena_zeroed(list->arena, sizeof(*item));
-    presenced__admin__v1__expiry__init(item);
+    Admin__Expiry *item = arena_zeroed(list->arena, sizeof(*item));
+    admin__expiry__init(item);
     item->kind = (char *)(uintptr_t)expiry_kinds[kind].name;
     item->name = arena_text(list->arena, span_text(name));
     utf8_repair(item->name);
@@ -210,7 +208,7 @@ struct expiry_walk {
 
 static bool expiry_add_credential(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__AdminCredential *c = object;
+    const Admin__AdminCredential *c = object;
     const struct expiry_walk *walk = arg;
     CLEANUP(strbuf_done) struct strbuf name = {0};
     const int64_t from_s = (int64_t)(c->created_us / EXPIRY_US),
@@ -219,7 +217,7 @@ static bool expiry_add_credential(const void *object, void *arg)
     if (!c->role[0] || until_s <= expiry_now_s()) /* a revocation, or about to be purged */
         return true;
     strbuf_printf(&name, "%s (%s)", c->holder, c->name);
-    Presenced__Admin__V1__Expiry *item = expiry_add(
+    Admin__Expiry *item = expiry_add(
         walk->list,
         walk->kind == &kinds_access_token ? EXPIRY_API_TOKEN : EXPIRY_ADMIN_CERTIFICATE,
         name.data, from_s, until_s);
@@ -241,7 +239,7 @@ static bool expiry_add_trusted(const void *object, void *arg)
 
 static bool expiry_add_provider(const void *object, void *list)
 {
-    const Presenced__Admin__V1__IdentityProvider *provider = object;
+    const Admin__IdentityProvider *provider = object;
     CLEANUP(arena_done) struct arena arena = {0};
     struct saml_metadata metadata;
     if (sso_site_is_saml(provider) &&
@@ -317,7 +315,7 @@ void expiry_list_open_metrics(void)
 
 /* Returns whether it needs attention. */
 static bool expiry_report(struct check_report *c, const char *id, enum expiry_kind kind,
-                          const Presenced__Admin__V1__Expiry *item)
+                          const Admin__Expiry *item)
 {
     const long long left_s = (int64_t)(item->expires_us / EXPIRY_US) - expiry_now_s();
     const char *title = expiry_kinds[kind].title;
@@ -343,7 +341,7 @@ static void expiry_check(struct check_report *c, const char *id, const struct ex
     for (enum expiry_kind kind = first; kind < end; kind++) {
         double earliest_s = INFINITY;
         for (size_t i = 0; i < list->count; i++) {
-            const Presenced__Admin__V1__Expiry *item = list->items[i];
+            const Admin__Expiry *item = list->items[i];
             const double until_s = (double)item->expires_us / EXPIRY_US;
             if (strcmp(item->kind, expiry_kinds[kind].name) != 0)
                 continue;

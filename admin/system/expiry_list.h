@@ -10,7 +10,7 @@
 /* Zeroed except for the arena, which holds the items. */
 struct expiry_list {
     struct arena *arena;
-    Presenced__Admin__V1__Expiry **items;
+    Admin__Expiry **items;
     size_t count, capacity;
 };
 
@@ -19,12 +19,11 @@ void expiry_list_add_node(struct expiry_list *list, const struct services_contex
 void expiry_list_add_cluster(struct expiry_list *list, const struct services_context *services);
 
 /* Adds an item, which is borrowed. */
-void expiry_list_append(struct expiry_list *list, Presenced__Admin__V1__Expiry *item);
+void expiry_list_append(struct expiry_list *list, Admin__Expiry *item);
 
 /* Renewal is due 14 days before the end, or in the last quarter of a shorter life. Seconds
  * since 1970; from_s is 0 if it is unknown. Pure. */
-Presenced__Admin__V1__Expiry__State expiry_list_state(int64_t from_s, int64_t until_s,
-                                                      int64_t now_s);
+Admin__Expiry__State expiry_list_state(int64_t from_s, int64_t until_s, int64_t now_s);
 
 /* Add the findings "certs.expiry" and "credentials.expiry", and update the metric. */
 void expiry_list_check_node(struct check_report *c);

@@ -24,7 +24,7 @@ struct restored_list {
     const struct statedb_view *view;
     struct arena *arena;
     uint64_t restored_us;
-    Presenced__Admin__V1__RestoreCredentials *entry;
+    Admin__RestoreCredentials *entry;
 };
 
 struct restored_kind {
@@ -38,7 +38,7 @@ struct restored_kind {
 
 static void restored_add(const struct restored_list *list, struct span name)
 {
-    Presenced__Admin__V1__RestoreCredentials *entry = list->entry;
+    Admin__RestoreCredentials *entry = list->entry;
 
     entry->count++;
     if (name.size > 0 && entry->n_names < RESTORED_NAMES_MAX)
@@ -61,7 +61,7 @@ static bool restored_add_unnamed(const void *object, void *arg)
 static bool restored_add_admin(const void *object, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
-    const Presenced__Admin__V1__AdminCredential *credential = object;
+    const Admin__AdminCredential *credential = object;
     const struct restored_list *list = arg;
 
     if (!credential->role[0] || credential->expires_us <= wallclock_us() ||
@@ -161,7 +161,7 @@ static const struct restored_kind restored_kinds[] = {
 enum { RESTORED_KINDS = sizeof(restored_kinds) / sizeof(restored_kinds[0]) };
 
 int restore_credentials_list(const struct services_context *services, struct arena *arena,
-                             Presenced__Admin__V1__RestoreReport *report)
+                             Admin__RestoreReport *report)
 {
     struct restored_list list = {.services = services,
                                  .view = replica_view(services->replica),
@@ -171,8 +171,7 @@ int restore_credentials_list(const struct services_context *services, struct are
     report->credentials = arena_zeroed(arena, RESTORED_KINDS * sizeof(void *));
     for (size_t i = 0; i < RESTORED_KINDS; i++) {
         const struct restored_kind *kind = &restored_kinds[i];
-        list.entry =
-            object_value_new(&presenced__admin__v1__restore_credentials__descriptor, arena);
+        list.entry = object_value_new(&admin__restore_credentials__descriptor, arena);
         list.entry->kind = arena_text(arena, span_text(kind->kind));
         list.entry->title = arena_text(arena, span_text(kind->title));
         list.entry->revoke = arena_text(arena, span_text(kind->revoke));

@@ -11,4 +11,4 @@ struct services_context;
 
 /* Leaves out the kinds of which there are none. Returns 0 or a store error. */
 int restore_credentials_list(const struct services_context *services, struct arena *arena,
-                             Presenced__Admin__V1__RestoreReport *report);
+                             Admin__RestoreReport *report);

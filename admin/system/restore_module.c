@@ -39,7 +39,7 @@ static void restore_reply(struct rpc_call *call, bool with_credentials)
 
     if (!record)
         return;
-    Presenced__Admin__V1__RestoreReport *report =
+    Admin__RestoreReport *report =
         restore_report_make(replica_view(services->replica), record, &call->arena);
     const int rc =
         with_credentials ? restore_credentials_list(services, &call->arena, report) : 0;
@@ -52,7 +52,7 @@ static void restore_reply(struct rpc_call *call, bool with_credentials)
 
 static void restore_handle_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__GetRestoreRequest *ask = (const void *)request;
+    const Admin__GetRestoreRequest *ask = (const void *)request;
     restore_reply(call, ask->with_credentials);
 }
 
@@ -68,7 +68,7 @@ static void restore_takeover_stored(struct rpc_call *call, const Store__Result *
 static void restore_handle_takeover(struct rpc_call *call, const ProtobufCMessage *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const Presenced__Admin__V1__TakeOverRequest *ask = (const void *)request;
+    const Admin__TakeOverRequest *ask = (const void *)request;
     Store__RestoreRecord *record = restore_record_of(call);
 
     if (!record)
@@ -93,7 +93,7 @@ static void restore_handle_takeover(struct rpc_call *call, const ProtobufCMessag
 /* ---- Status and checks ------------------------------------------------------------------ */
 
 void restore_module_describe(const struct services_context *services, struct arena *arena,
-                             Presenced__Admin__V1__ClusterStatus *status)
+                             Admin__ClusterStatus *status)
 {
     const struct statedb_view *view = replica_view(services->replica);
     const Store__RestoreRecord *record =
@@ -101,11 +101,9 @@ void restore_module_describe(const struct services_context *services, struct are
 
     if (!record || record->state == RESTORE_RECORD_FINAL)
         return;
-    const Presenced__Admin__V1__RestoreReport *report =
-        restore_report_make(view, record, arena);
-    Presenced__Admin__V1__ClusterNote **notes =
-        arena_zeroed(arena, (status->n_notes + 1) * sizeof(void *));
-    notes[0] = object_value_new(&presenced__admin__v1__cluster_note__descriptor, arena);
+    const Admin__RestoreReport *report = restore_report_make(view, record, arena);
+    Admin__ClusterNote **notes = arena_zeroed(arena, (status->n_notes + 1) * sizeof(void *));
+    notes[0] = object_value_new(&admin__cluster_note__descriptor, arena);
     notes[0]->text = report->text;
     notes[0]->hint = report->hint;
     for (size_t i = 0; i < status->n_notes; i++)
@@ -122,8 +120,7 @@ static void restore_check(struct check_report *check)
 
     if (!record)
         return;
-    const Presenced__Admin__V1__RestoreReport *report =
-        restore_report_make(view, record, &arena);
+    const Admin__RestoreReport *report = restore_report_make(view, record, &arena);
     check_report_add(check, "restore.state",
                      restore_record_refusal(view, EGRESS_ACT) ? CHECK_REPORT_WARN
                                                               : CHECK_REPORT_PASS,

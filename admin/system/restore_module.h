@@ -9,4 +9,4 @@ extern const struct services_module restore_module;
 
 /* Adds a note about the restore, unless the cluster has finally replaced the original. */
 void restore_module_describe(const struct services_context *services, struct arena *arena,
-                             Presenced__Admin__V1__ClusterStatus *status);
+                             Admin__ClusterStatus *status);

@@ -16,15 +16,14 @@ static void announcement_sent(struct rpc_call *call, const Store__Result *result
                       result->reason);
         return;
     }
-    Presenced__Admin__V1__AnnounceResponse answer =
-        PRESENCED__ADMIN__V1__ANNOUNCE_RESPONSE__INIT;
+    Admin__AnnounceResponse answer = ADMIN__ANNOUNCE_RESPONSE__INIT;
     rpc_call_finish(call, &answer.base);
 }
 
 void admin_announcement_send(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__AnnounceRequest *ask = (const void *)request;
-    const bool is_now = ask->kind == PRESENCED__ADMIN__V1__ANNOUNCE_REQUEST__KIND__NOW;
+    const Admin__AnnounceRequest *ask = (const void *)request;
+    const bool is_now = ask->kind == ADMIN__ANNOUNCE_REQUEST__KIND__NOW;
     if ((is_now && !ask->text[0]) || ask->kind > 2 ||
         strlen(ask->subject) + strlen(ask->text) > ANNOUNCEMENT_TEXT_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
@@ -46,9 +45,8 @@ void admin_announcement_send(struct rpc_call *call, const ProtobufCMessage *requ
 void admin_announcement_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    Presenced__Admin__V1__Announcement *rows[2];
-    Presenced__Admin__V1__ListAnnouncementsResponse answer =
-        PRESENCED__ADMIN__V1__LIST_ANNOUNCEMENTS_RESPONSE__INIT;
+    Admin__Announcement *rows[2];
+    Admin__ListAnnouncementsResponse answer = ADMIN__LIST_ANNOUNCEMENTS_RESPONSE__INIT;
     (void)request;
     answer.announcements = rows;
     for (int kind = STORE__ANNOUNCE__KIND__DAY; kind <= STORE__ANNOUNCE__KIND__WELCOME;
@@ -56,9 +54,9 @@ void admin_announcement_list(struct rpc_call *call, const ProtobufCMessage *requ
         Store__AnnouncementRow *row = NULL;
         if (read_account_announcement(view, (Store__Announce__Kind)kind, &row) != 1)
             continue;
-        Presenced__Admin__V1__Announcement *made = arena_zeroed(&call->arena, sizeof(*made));
-        presenced__admin__v1__announcement__init(made);
-        made->kind = (Presenced__Admin__V1__AnnounceRequest__Kind)kind;
+        Admin__Announcement *made = arena_zeroed(&call->arena, sizeof(*made));
+        admin__announcement__init(made);
+        made->kind = (Admin__AnnounceRequest__Kind)kind;
         made->subject = arena_text(&call->arena, span_text(row->announce->subject));
         made->text = arena_text(&call->arena, span_text(row->announce->text));
         made->since_us = row->stamp_us;

@@ -36,8 +36,7 @@ static void archive_keep_next(struct rpc_call *call)
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
     Store__Command command = STORE__COMMAND__INIT;
     if (keep->next == keep->room_count) {
-        Presenced__Admin__V1__KeepArchiveResponse answer =
-            PRESENCED__ADMIN__V1__KEEP_ARCHIVE_RESPONSE__INIT;
+        Admin__KeepArchiveResponse answer = ADMIN__KEEP_ARCHIVE_RESPONSE__INIT;
         rpc_call_finish(call, &answer.base);
         return;
     }
@@ -61,7 +60,7 @@ static void archive_keep_applied(struct rpc_call *call, const Store__Result *res
 static bool archive_keep_resolve(struct rpc_call *call, struct archive_keep *keep,
                                  Store__ArchivePolicySet *body)
 {
-    const Presenced__Admin__V1__KeepArchiveRequest *ask = (const void *)call->request;
+    const Admin__KeepArchiveRequest *ask = (const void *)call->request;
     char **users = arena_zeroed(&call->arena, (ask->n_users + 1) * sizeof(char *));
     keep->rooms = arena_zeroed(&call->arena, (ask->n_users + 1) * sizeof(char *));
     for (size_t i = 0; i < ask->n_users; i++) {
@@ -82,7 +81,7 @@ static bool archive_keep_resolve(struct rpc_call *call, struct archive_keep *kee
 
 void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__KeepArchiveRequest *ask = (const void *)request;
+    const Admin__KeepArchiveRequest *ask = (const void *)request;
     struct archive_keep *keep = arena_zeroed(&call->arena, sizeof(*keep));
     Store__ArchivePolicySet body = STORE__ARCHIVE_POLICY_SET__INIT;
     Store__Command command = STORE__COMMAND__INIT;
@@ -128,8 +127,7 @@ static void archive_purged(struct rpc_call *call, const Store__Result *result)
         archive_purge_next(call);
         return;
     }
-    Presenced__Admin__V1__PurgeArchiveResponse answer =
-        PRESENCED__ADMIN__V1__PURGE_ARCHIVE_RESPONSE__INIT;
+    Admin__PurgeArchiveResponse answer = ADMIN__PURGE_ARCHIVE_RESPONSE__INIT;
     rpc_call_finish(call, &answer.base);
 }
 
@@ -149,7 +147,7 @@ static void archive_purge_next(struct rpc_call *call)
 
 void admin_archive_purge(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__PurgeArchiveRequest *ask = (const void *)request;
+    const Admin__PurgeArchiveRequest *ask = (const void *)request;
     const char *user = admin_room_is_address(call, ask->user)
                            ? admin_room_existing(call, ask->user)
                            : directory_account_existing(call, ask->user);

@@ -18,7 +18,7 @@
 #include "replication/replica.h"
 
 struct import {
-    const Presenced__Admin__V1__ImportUsersRequest *ask;
+    const Admin__ImportUsersRequest *ask;
     /* Parallel arrays for the accepted rows. */
     const char **users;
     uint32_t *lines;
@@ -27,7 +27,7 @@ struct import {
     size_t count;
     size_t *proposed; /* indexes of the rows in the command */
     size_t proposed_count;
-    Presenced__Admin__V1__ImportRefusal **refused;
+    Admin__ImportRefusal **refused;
     size_t refused_count;
 };
 
@@ -35,8 +35,8 @@ static void import_refuse(struct rpc_call *call, uint32_t line, const char *user
                           enum rpc_status status, const char *reason)
 {
     struct import *import = call->user;
-    Presenced__Admin__V1__ImportRefusal *refusal = arena_zeroed(&call->arena, sizeof(*refusal));
-    presenced__admin__v1__import_refusal__init(refusal);
+    Admin__ImportRefusal *refusal = arena_zeroed(&call->arena, sizeof(*refusal));
+    admin__import_refusal__init(refusal);
     refusal->line = line;
     refusal->user = (char *)(uintptr_t)user;
     refusal->code = (char *)(uintptr_t)rpc_status_name((int)status);
@@ -47,8 +47,7 @@ static void import_refuse(struct rpc_call *call, uint32_t line, const char *user
 static void import_finish(struct rpc_call *call)
 {
     const struct import *import = call->user;
-    Presenced__Admin__V1__ImportUsersResponse answer =
-        PRESENCED__ADMIN__V1__IMPORT_USERS_RESPONSE__INIT;
+    Admin__ImportUsersResponse answer = ADMIN__IMPORT_USERS_RESPONSE__INIT;
     answer.created = (uint32_t)(import->ask->n_rows - import->refused_count);
     answer.is_dry_run = import->ask->is_dry_run;
     answer.refused = import->refused;
@@ -123,7 +122,7 @@ static void import_gone(struct rpc_call *call)
 
 /* Refuses a row that hashing or the store would refuse. Returns whether it is acceptable. */
 static bool import_check_row(struct rpc_call *call, const struct statedb_view *view,
-                             const Presenced__Admin__V1__ImportRow *row, const char *user)
+                             const Admin__ImportRow *row, const char *user)
 {
     struct saslprep_text prepared;
     Store__UserRow *stored = NULL;
@@ -149,7 +148,7 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
     struct cluster_settings settings;
     cluster_settings_get(&settings, view);
     for (size_t i = 0; i < import->ask->n_rows; i++) {
-        const Presenced__Admin__V1__ImportRow *row = import->ask->rows[i];
+        const Admin__ImportRow *row = import->ask->rows[i];
         struct object_error error;
         const char *user = directory_account_new(view, &call->arena, row->user, &error);
         if (!user ||
@@ -175,7 +174,7 @@ static void import_sift(struct rpc_call *call, const struct statedb_view *view)
 
 void admin_import_users(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ImportUsersRequest *ask = (const void *)request;
+    const Admin__ImportUsersRequest *ask = (const void *)request;
     struct services_context *services = services_context_of(call);
     if (ask->n_rows > ADMIN_IMPORT_ROWS_MAX) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "send the list in batches",

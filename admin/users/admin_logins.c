@@ -14,9 +14,9 @@
 
 enum { LOGINS_STANDARD = 100, LOGINS_MAX = 1000 };
 
-typedef Presenced__Admin__V1__LoginEvent api_event;
-typedef Presenced__Admin__V1__LoginList api_list;
-typedef Presenced__Admin__V1__LoginThrottle api_throttle;
+typedef Admin__LoginEvent api_event;
+typedef Admin__LoginList api_list;
+typedef Admin__LoginThrottle api_throttle;
 
 static char *logins_text(struct rpc_call *call, const char *text)
 {
@@ -32,8 +32,7 @@ static char *logins_address(struct rpc_call *call, const uint8_t address[CIDR_AD
 static api_event *logins_describe(struct rpc_call *call, const struct login_record_entry *entry)
 {
     const struct login_reason_row *reason = login_reason_row(entry->reason);
-    api_event *event =
-        object_value_new(&presenced__admin__v1__login_event__descriptor, &call->arena);
+    api_event *event = object_value_new(&admin__login_event__descriptor, &call->arena);
 
     event->time_us = entry->time_us;
     event->first_us = entry->first_us;
@@ -69,8 +68,7 @@ static size_t logins_throttles(struct rpc_call *call, const char *account, bool 
     services->hooks->throttles(&found, services->hooks->arg);
     *ret_throttles = arena_zeroed(&call->arena, (found.count + 1) * sizeof(void *));
     for (size_t i = 0; i < found.count; i++) {
-        api_throttle *t =
-            object_value_new(&presenced__admin__v1__login_throttle__descriptor, &call->arena);
+        api_throttle *t = object_value_new(&admin__login_throttle__descriptor, &call->arena);
         t->node = logins_text(call, services->node->name);
         t->address = logins_address(call, found.rows[i].address);
         t->failures = found.rows[i].failures;
@@ -82,11 +80,10 @@ static size_t logins_throttles(struct rpc_call *call, const char *account, bool 
 }
 
 /* user: NULL, or limits the query to the user's account and names. */
-static api_list *logins_find(struct rpc_call *call, const Presenced__Admin__V1__EndUser *user,
+static api_list *logins_find(struct rpc_call *call, const Admin__EndUser *user,
                              struct login_record_query query)
 {
-    api_list *list =
-        object_value_new(&presenced__admin__v1__login_list__descriptor, &call->arena);
+    api_list *list = object_value_new(&admin__login_list__descriptor, &call->arena);
     struct login_record_entry *entries = NULL;
     const size_t max = query.max++;
 
@@ -109,8 +106,7 @@ static api_list *logins_find(struct rpc_call *call, const Presenced__Admin__V1__
     return list;
 }
 
-api_list *admin_logins_of(struct rpc_call *call, const Presenced__Admin__V1__EndUser *user,
-                          size_t max)
+api_list *admin_logins_of(struct rpc_call *call, const Admin__EndUser *user, size_t max)
 {
     return logins_find(call, user, (struct login_record_query){.max = max});
 }
@@ -153,7 +149,7 @@ void admin_logins_merge(struct rpc_call *call, api_list *list, const api_list *o
 
 static size_t logins_limit(const struct rpc_call *call)
 {
-    const Presenced__Admin__V1__ListLoginsRequest *ask = (const void *)call->request;
+    const Admin__ListLoginsRequest *ask = (const void *)call->request;
     return !ask->limit ? LOGINS_STANDARD : ask->limit < LOGINS_MAX ? ask->limit : LOGINS_MAX;
 }
 
@@ -168,8 +164,8 @@ static void logins_listed(struct rpc_call *call, struct admin_fanout_answers ans
 
 static void logins_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListLoginsRequest *ask = (const void *)request;
-    Presenced__Admin__V1__EndUser *user = NULL;
+    const Admin__ListLoginsRequest *ask = (const void *)request;
+    Admin__EndUser *user = NULL;
     struct object_error error;
     struct cidr network;
 
@@ -197,13 +193,12 @@ static void logins_list(struct rpc_call *call, const ProtobufCMessage *request)
 
 static void logins_unblocked(struct rpc_call *call, struct admin_fanout_answers answers)
 {
-    Presenced__Admin__V1__UnblockLoginResponse answer =
-        PRESENCED__ADMIN__V1__UNBLOCK_LOGIN_RESPONSE__INIT;
+    Admin__UnblockLoginResponse answer = ADMIN__UNBLOCK_LOGIN_RESPONSE__INIT;
 
     answer.user = call->user;
     answer.n_lifted = logins_throttles(call, answer.user, true, &answer.lifted);
     for (size_t i = 0; i < answers.count; i++) {
-        const Presenced__Admin__V1__UnblockLoginResponse *other = answers.nodes[i].response;
+        const Admin__UnblockLoginResponse *other = answers.nodes[i].response;
         if (other)
             answer.lifted = logins_join(call, answer.lifted, &answer.n_lifted, other->lifted,
                                         other->n_lifted);
@@ -214,7 +209,7 @@ static void logins_unblocked(struct rpc_call *call, struct admin_fanout_answers 
 
 static void logins_unblock(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__UnblockLoginRequest *ask = (const void *)request;
+    const Admin__UnblockLoginRequest *ask = (const void *)request;
     const char *user = directory_account_existing(call, ask->user);
     if (!user)
         return;

@@ -9,9 +9,9 @@
 extern const struct services_module admin_logins_module;
 
 /* This node's newest `max` events and its throttles for a user, in the call's arena. */
-Presenced__Admin__V1__LoginList *
-admin_logins_of(struct rpc_call *call, const Presenced__Admin__V1__EndUser *user, size_t max);
+Admin__LoginList *admin_logins_of(struct rpc_call *call, const Admin__EndUser *user,
+                                  size_t max);
 
 /* Adds another node's list, which may be NULL, and keeps the newest `max` events. */
-void admin_logins_merge(struct rpc_call *call, Presenced__Admin__V1__LoginList *list,
-                        const Presenced__Admin__V1__LoginList *other, size_t max);
+void admin_logins_merge(struct rpc_call *call, Admin__LoginList *list,
+                        const Admin__LoginList *other, size_t max);

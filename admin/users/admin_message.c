@@ -31,7 +31,7 @@ struct message_send {
     bool is_team, is_proposing;
     int rc;              /* of the first proposal that failed */
     bool is_unsupported; /* an older node is still a member */
-    Presenced__Admin__V1__SendMessageResponse answer;
+    Admin__SendMessageResponse answer;
 };
 
 struct message_step {
@@ -82,8 +82,8 @@ static void message_count(struct message_send *s, char *recipient, const Store__
     } else if (result->outcome == STORE__RESULT__OUTCOME__MALFORMED) {
         s->is_unsupported = true;
     } else {
-        Presenced__Admin__V1__MessageRefusal *refusal =
-            object_value_new(&presenced__admin__v1__message_refusal__descriptor, arena);
+        Admin__MessageRefusal *refusal =
+            object_value_new(&admin__message_refusal__descriptor, arena);
         refusal->user = recipient;
         refusal->reason = arena_text(arena, span_text(message_reason(result->reason)));
         s->answer.refused[s->answer.n_refused++] = refusal;
@@ -164,7 +164,7 @@ static bool message_find_team(struct message_send *s, const char *team)
 }
 
 static bool message_find_recipients(struct message_send *s,
-                                    const Presenced__Admin__V1__SendMessageRequest *ask)
+                                    const Admin__SendMessageRequest *ask)
 {
     s->is_team = ask->team[0] != '\0';
     s->recipients = arena_zeroed(
@@ -181,7 +181,7 @@ static bool message_find_recipients(struct message_send *s,
     return true;
 }
 
-static bool message_validate(const Presenced__Admin__V1__SendMessageRequest *ask,
+static bool message_validate(const Admin__SendMessageRequest *ask,
                              const struct cluster_settings *settings, struct arena *arena,
                              struct object_error *ret_error)
 {
@@ -212,7 +212,7 @@ static char *message_stanza_id(struct arena *arena)
 
 static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__SendMessageRequest *ask = (const void *)request;
+    const Admin__SendMessageRequest *ask = (const void *)request;
     struct message_send *s = arena_zeroed(&call->arena, sizeof(*s));
     struct cluster_settings settings;
     struct object_error error;
@@ -226,7 +226,7 @@ static void message_send(struct rpc_call *call, const ProtobufCMessage *request)
     }
     s->call = call;
     store__message_put__init(&s->put);
-    presenced__admin__v1__send_message_response__init(&s->answer);
+    admin__send_message_response__init(&s->answer);
     if (!message_find_recipients(s, ask))
         return;
     s->answer.refused = arena_zeroed(&call->arena, s->count * sizeof(void *));

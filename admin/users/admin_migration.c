@@ -32,9 +32,9 @@ struct migration_module {
 struct migration_call {
     struct rpc_call *call;
     struct migration_module *module;
-    const Presenced__Admin__V1__MigrationBatch *batch;
+    const Admin__MigrationBatch *batch;
     struct admin_migration state;
-    Presenced__Admin__V1__MigrationResults answer;
+    Admin__MigrationResults answer;
     size_t item_count, pending;
     struct wheel_timer pause;
     bool is_proposing, is_paused;
@@ -43,11 +43,10 @@ struct migration_call {
 
 struct migration_step {
     struct migration_call *owner;
-    Presenced__Admin__V1__MigrationResult *result;
+    Admin__MigrationResult *result;
 };
 
-static const ProtobufCMessage *migration_item(const Presenced__Admin__V1__MigrationBatch *batch,
-                                              size_t i)
+static const ProtobufCMessage *migration_item(const Admin__MigrationBatch *batch, size_t i)
 {
     if (i < batch->n_rooms)
         return &batch->rooms[i]->base;
@@ -85,9 +84,8 @@ static void migration_applied(int rc, const Store__Result *result, void *arg)
     if (rc < 0) {
         m->rc = rc;
     } else if (result->outcome != STORE__RESULT__OUTCOME__DONE &&
-               step->result->outcome !=
-                   PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__REFUSED) {
-        step->result->outcome = PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__REFUSED;
+               step->result->outcome != ADMIN__MIGRATION_RESULT__OUTCOME__REFUSED) {
+        step->result->outcome = ADMIN__MIGRATION_RESULT__OUTCOME__REFUSED;
         step->result->reason = arena_text(&m->call->arena, span_text(migration_reason(result)));
     }
     if (!m->is_proposing)
@@ -102,7 +100,7 @@ static void migration_propose_next(struct migration_call *m)
 
     step->owner = m;
     step->result = state->result = arena_zeroed(state->arena, sizeof(*state->result));
-    presenced__admin__v1__migration_result__init(state->result);
+    admin__migration_result__init(state->result);
     state->view = replica_view(services->replica);
     state->item = migration_item(m->batch, m->answer.n_results);
     m->answer.results[m->answer.n_results++] = state->result;
@@ -150,7 +148,7 @@ static void migration_resume(struct wheel_timer *timer, void *arg)
 
 static void migration_import(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__MigrationBatch *batch = (const void *)request;
+    const Admin__MigrationBatch *batch = (const void *)request;
     struct services_context *services = services_context_of(call);
     struct migration_module *module = services_module_state(services, &admin_migration_module);
     const size_t count = batch->n_rooms + batch->n_members + batch->n_messages;
@@ -188,7 +186,7 @@ static void migration_import(struct rpc_call *call, const ProtobufCMessage *requ
                                            .is_dry_run = batch->is_dry_run,
                                            .ends = &module->ends,
                                            .parser = xml_document_parser_new()},
-                                 .answer = PRESENCED__ADMIN__V1__MIGRATION_RESULTS__INIT,
+                                 .answer = ADMIN__MIGRATION_RESULTS__INIT,
                                  .item_count = count,
                                  .pause = {.expired = migration_resume, .arg = m}};
     m->answer.results = arena_zeroed(&call->arena, count * sizeof(void *));

@@ -32,8 +32,8 @@ struct admin_migration {
 
     /* The current item: a MigratedRoom, MigratedMember or MigratedMessage. */
     const ProtobufCMessage *item;
-    Presenced__Admin__V1__MigrationResult *result; /* initialized; the hook fills it in */
-    Store__Command **commands;                     /* output, in the arena */
+    Admin__MigrationResult *result; /* initialized; the hook fills it in */
+    Store__Command **commands;      /* output, in the arena */
     size_t command_count;
 };
 

@@ -24,7 +24,7 @@ enum { PERSON_EVENTS_MAX = 50 };
 /* How long a failed LDAP bind says something about the next one. */
 static const uint64_t person_outage_us = UINT64_C(300) * 1000000;
 
-typedef Presenced__Admin__V1__PersonDetails person_details;
+typedef Admin__PersonDetails person_details;
 
 static const struct statedb_view *person_view(const struct rpc_call *call)
 {
@@ -68,8 +68,8 @@ static void person_explain_state(const person_details *p, struct strbuf *text,
 static enum login_reason person_explain_history(const person_details *p, struct strbuf *text,
                                                 struct strbuf *hint)
 {
-    const Presenced__Admin__V1__LoginList *history = p->history;
-    const Presenced__Admin__V1__LoginThrottle *worst = NULL;
+    const Admin__LoginList *history = p->history;
+    const Admin__LoginThrottle *worst = NULL;
 
     for (size_t i = 0; i < history->n_throttles; i++)
         if (history->throttles[i]->wait_seconds > (worst ? worst->wait_seconds : 0))
@@ -110,8 +110,7 @@ static void person_explain_access(const person_details *p, struct strbuf *text)
 static void person_add_status(person_details *p, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0}, hint = {0};
-    Presenced__Admin__V1__LoginStatus *status =
-        object_value_new(&presenced__admin__v1__login_status__descriptor, arena);
+    Admin__LoginStatus *status = object_value_new(&admin__login_status__descriptor, arena);
 
     status->state = p->account->state;
     person_explain_state(p, &text, &hint);
@@ -146,11 +145,11 @@ static void person_add_home(struct rpc_call *call, person_details *p)
 static void person_add_ldap(struct rpc_call *call, person_details *p)
 {
     const struct statedb_view *view = person_view(call);
-    const Presenced__Admin__V1__LdapDirectory *directory = NULL;
+    const Admin__LdapDirectory *directory = NULL;
 
     if (!p->entry->ldap_directory[0])
         return;
-    p->ldap = object_value_new(&presenced__admin__v1__person_ldap__descriptor, &call->arena);
+    p->ldap = object_value_new(&admin__person_ldap__descriptor, &call->arena);
     p->ldap->directory = p->entry->ldap_directory;
     p->ldap->checks_password = ldap_auth_is_enabled(view, p->ldap->directory);
     if (object_store_read(view, &kinds_ldap_directory, span_text(p->ldap->directory),
@@ -165,10 +164,9 @@ static void person_add_lines(struct rpc_call *call, person_details *p)
 
     p->lines = arena_zeroed(&call->arena, (lines.count + 1) * sizeof(void *));
     for (size_t i = 0; i < lines.count; i++) {
-        const Presenced__Admin__V1__Line *from =
-            object_rpc_public(call, &kinds_phone_line, lines.at[i]);
-        Presenced__Admin__V1__PersonLine *line =
-            object_value_new(&presenced__admin__v1__person_line__descriptor, &call->arena);
+        const Admin__Line *from = object_rpc_public(call, &kinds_phone_line, lines.at[i]);
+        Admin__PersonLine *line =
+            object_value_new(&admin__person_line__descriptor, &call->arena);
         line->line = from->name;
         line->number = from->number;
         line->devices = from->devices;
@@ -199,17 +197,15 @@ static void person_finish(struct rpc_call *call, struct admin_fanout_answers ans
 
 static void person_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__GetPersonRequest *ask = (const void *)request;
+    const Admin__GetPersonRequest *ask = (const void *)request;
     const char *address = directory_account_jid(call, ask->user);
-    Presenced__Admin__V1__User *account =
-        address ? directory_user_rpc_read(call, address) : NULL;
+    Admin__User *account = address ? directory_user_rpc_read(call, address) : NULL;
 
     if (!account)
         return;
-    person_details *p =
-        object_value_new(&presenced__admin__v1__person_details__descriptor, &call->arena);
+    person_details *p = object_value_new(&admin__person_details__descriptor, &call->arena);
     p->account = account;
-    Presenced__Admin__V1__EndUser *entry = NULL;
+    Admin__EndUser *entry = NULL;
     if (directory_user_by_address(person_view(call), span_text(address), &call->arena,
                                   &entry) != 1) {
         rpc_call_fail(call, RPC_STATUS_ABORTED, "try again", "%s was changed meanwhile",

@@ -96,12 +96,12 @@ char *admin_room_existing(struct rpc_call *call, const char *text)
 
 /* ---- Reading ----------------------------------------------------------------------------- */
 
-static Presenced__Admin__V1__Room *room_describe(struct rpc_call *call, struct span name,
-                                                 const Store__RoomRow *row)
+static Admin__Room *room_describe(struct rpc_call *call, struct span name,
+                                  const Store__RoomRow *row)
 {
-    Presenced__Admin__V1__Room *room = arena_zeroed(&call->arena, sizeof(*room));
+    Admin__Room *room = arena_zeroed(&call->arena, sizeof(*room));
 
-    presenced__admin__v1__room__init(room);
+    admin__room__init(room);
     room->room = arena_text(&call->arena, name);
     room->name = room_text(call, row->config->name);
     room->description = room_text(call, row->config->description);
@@ -124,16 +124,16 @@ static Presenced__Admin__V1__Room *room_describe(struct rpc_call *call, struct s
 
 struct room_users {
     struct rpc_call *call;
-    Presenced__Admin__V1__Room *room;
+    Admin__Room *room;
 };
 
 static bool room_add_member(struct span address, const Store__RoomMemberRow *row, void *arg)
 {
     const struct room_users *users = arg;
-    Presenced__Admin__V1__Room *room = users->room;
-    Presenced__Admin__V1__RoomMember *told = arena_zeroed(&users->call->arena, sizeof(*told));
+    Admin__Room *room = users->room;
+    Admin__RoomMember *told = arena_zeroed(&users->call->arena, sizeof(*told));
 
-    presenced__admin__v1__room_member__init(told);
+    admin__room_member__init(told);
     told->user = arena_text(&users->call->arena, address);
     told->affiliation = (char *)(uintptr_t)room_affiliations[row->affiliation];
     told->nick = room_text(users->call, row->nick);
@@ -144,10 +144,10 @@ static bool room_add_member(struct span address, const Store__RoomMemberRow *row
 static bool room_add_occupant(const Store__RoomOccupantRow *row, void *arg)
 {
     const struct room_users *users = arg;
-    Presenced__Admin__V1__Room *room = users->room;
-    Presenced__Admin__V1__RoomOccupant *told = arena_zeroed(&users->call->arena, sizeof(*told));
+    Admin__Room *room = users->room;
+    Admin__RoomOccupant *told = arena_zeroed(&users->call->arena, sizeof(*told));
 
-    presenced__admin__v1__room_occupant__init(told);
+    admin__room_occupant__init(told);
     told->nick = room_text(users->call, row->nick);
     told->address = room_text(users->call, row->address);
     told->role = (char *)(uintptr_t)room_roles[row->role];
@@ -173,7 +173,7 @@ static void room_answer(struct rpc_call *call, const char *name)
 
 void admin_room_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__GetRoomRequest *ask = (const void *)request;
+    const Admin__GetRoomRequest *ask = (const void *)request;
     const char *name = admin_room_address(call, ask->room);
 
     if (name)
@@ -182,11 +182,11 @@ void admin_room_get(struct rpc_call *call, const ProtobufCMessage *request)
 
 struct room_page {
     struct rpc_call *call;
-    const Presenced__Admin__V1__ListRoomsRequest *ask;
+    const Admin__ListRoomsRequest *ask;
     const char *user;       /* the filter's address, or NULL */
     struct hashmap entered; /* the rooms that the user's sessions are in */
     struct hashmap teams;   /* the user's */
-    Presenced__Admin__V1__ListRoomsResponse answer;
+    Admin__ListRoomsResponse answer;
     size_t max;
 };
 
@@ -218,13 +218,12 @@ static bool room_page_note_team(struct span team, void *arg)
     return true;
 }
 
-static Presenced__Admin__V1__RoomRelation *
-room_page_relation(const struct room_page *page, const Presenced__Admin__V1__Room *room,
-                   Store__RoomAffiliation affiliation)
+static Admin__RoomRelation *room_page_relation(const struct room_page *page,
+                                               const Admin__Room *room,
+                                               Store__RoomAffiliation affiliation)
 {
     struct arena *arena = &page->call->arena;
-    Presenced__Admin__V1__RoomRelation *relation =
-        object_value_new(&presenced__admin__v1__room_relation__descriptor, arena);
+    Admin__RoomRelation *relation = object_value_new(&admin__room_relation__descriptor, arena);
 
     relation->affiliation = room_text(page->call, room_affiliations[affiliation]);
     relation->is_present = hashmap_find(&page->entered, span_text(room->room)) != NULL;
@@ -254,7 +253,7 @@ static bool room_page_matches(const struct room_page *page, struct span name,
 static bool room_page_add(struct span name, const Store__RoomRow *row, void *arg)
 {
     struct room_page *page = arg;
-    Presenced__Admin__V1__ListRoomsResponse *answer = &page->answer;
+    Admin__ListRoomsResponse *answer = &page->answer;
     Store__RoomAffiliation affiliation = STORE__ROOM_AFFILIATION__AFFILIATION_NONE;
 
     if (!room_page_matches(page, name, row))
@@ -272,7 +271,7 @@ static bool room_page_add(struct span name, const Store__RoomRow *row, void *arg
         answer->next_page_token = answer->rooms[page->max - 1]->room;
         return true;
     }
-    Presenced__Admin__V1__Room *room = room_describe(page->call, name, row);
+    Admin__Room *room = room_describe(page->call, name, row);
     if (page->user)
         room->relation = room_page_relation(page, room, affiliation);
     answer->rooms[answer->n_rooms++] = room;
@@ -281,11 +280,11 @@ static bool room_page_add(struct span name, const Store__RoomRow *row, void *arg
 
 void admin_room_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListRoomsRequest *ask = (const void *)request;
+    const Admin__ListRoomsRequest *ask = (const void *)request;
     const size_t requested = ask->page_size ? ask->page_size : ROOM_PAGE_STANDARD;
     struct room_page page = {.call = call,
                              .ask = ask,
-                             .answer = PRESENCED__ADMIN__V1__LIST_ROOMS_RESPONSE__INIT,
+                             .answer = ADMIN__LIST_ROOMS_RESPONSE__INIT,
                              .max = requested < ROOM_PAGE_MAX ? requested : ROOM_PAGE_MAX};
 
     if (!services_context_has_users(call))
@@ -367,8 +366,8 @@ static void room_changed(struct rpc_call *call, const Store__Result *result)
 
 /* Applies options to the change's configuration. On error, fails the call. */
 static bool room_take_options(struct rpc_call *call, Store__RoomChange *change,
-                              const Presenced__Admin__V1__RoomOptions *options,
-                              char *const *fields, size_t count, bool is_empty)
+                              const Admin__RoomOptions *options, char *const *fields,
+                              size_t count, bool is_empty)
 {
     struct object_error error;
 
@@ -392,7 +391,7 @@ static bool room_take_options(struct rpc_call *call, Store__RoomChange *change,
 
 void admin_room_create(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__CreateRoomRequest *ask = (const void *)request;
+    const Admin__CreateRoomRequest *ask = (const void *)request;
     uint8_t secret[APPLY_ROOM_SECRET_SIZE];
     Store__RoomConfig config;
     Store__RoomStep owner = STORE__ROOM_STEP__INIT;
@@ -428,7 +427,7 @@ void admin_room_create(struct rpc_call *call, const ProtobufCMessage *request)
 }
 
 /* The first team to remove that the room does not have, or NULL. */
-static const char *room_absent_team(const Presenced__Admin__V1__UpdateRoomRequest *ask,
+static const char *room_absent_team(const Admin__UpdateRoomRequest *ask,
                                     const Store__RoomRow *row)
 {
     for (size_t i = 0; i < ask->n_remove_teams; i++) {
@@ -443,7 +442,7 @@ static const char *room_absent_team(const Presenced__Admin__V1__UpdateRoomReques
 
 void admin_room_update(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__UpdateRoomRequest *ask = (const void *)request;
+    const Admin__UpdateRoomRequest *ask = (const void *)request;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
     change.room = admin_room_address(call, ask->room);
@@ -483,7 +482,7 @@ void admin_room_update(struct rpc_call *call, const ProtobufCMessage *request)
 
 void admin_room_affiliate(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__AffiliateRequest *ask = (const void *)request;
+    const Admin__AffiliateRequest *ask = (const void *)request;
     Store__RoomStep step = STORE__ROOM_STEP__INIT;
     Store__RoomStep *steps[] = {&step};
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
@@ -511,8 +510,7 @@ void admin_room_affiliate(struct rpc_call *call, const ProtobufCMessage *request
 
 static void room_destroyed(struct rpc_call *call, const Store__Result *result)
 {
-    const Presenced__Admin__V1__DestroyRoomResponse answer =
-        PRESENCED__ADMIN__V1__DESTROY_ROOM_RESPONSE__INIT;
+    const Admin__DestroyRoomResponse answer = ADMIN__DESTROY_ROOM_RESPONSE__INIT;
 
     if (!admin_room_is_done(call, call->user, result))
         return;
@@ -522,7 +520,7 @@ static void room_destroyed(struct rpc_call *call, const Store__Result *result)
 
 void admin_room_destroy(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__DestroyRoomRequest *ask = (const void *)request;
+    const Admin__DestroyRoomRequest *ask = (const void *)request;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
 
     change.room = admin_room_address(call, ask->room);

@@ -47,8 +47,7 @@ static void roster_linked(struct rpc_call *call, const Store__Result *result)
         roster_link_next(call);
         return;
     }
-    Presenced__Admin__V1__LinkRosterResponse answer =
-        PRESENCED__ADMIN__V1__LINK_ROSTER_RESPONSE__INIT;
+    Admin__LinkRosterResponse answer = ADMIN__LINK_ROSTER_RESPONSE__INIT;
     answer.user = (char *)link->user;
     answer.contact = (char *)link->contact;
     rpc_call_finish(call, &answer.base);
@@ -74,7 +73,7 @@ static void roster_link_next(struct rpc_call *call)
 
 void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__LinkRosterRequest *ask = (const void *)request;
+    const Admin__LinkRosterRequest *ask = (const void *)request;
     const char *user = directory_account_existing(call, ask->user);
     if (!user)
         return;
@@ -108,7 +107,7 @@ enum { ROSTER_PAGE_MAX = 1000, ROSTER_PAGE_BYTES = 1024 * 1024 };
 struct roster_page {
     struct arena *arena;
     struct span after;
-    Presenced__Admin__V1__Contact **contacts;
+    Admin__Contact **contacts;
     size_t count, max, size;
     bool has_more;
 };
@@ -128,8 +127,8 @@ static bool roster_page_add(struct span contact, const Store__RosterRow *row, vo
         page->has_more = true;
         return false;
     }
-    Presenced__Admin__V1__Contact *item = arena_zeroed(page->arena, sizeof(*item));
-    presenced__admin__v1__contact__init(item);
+    Admin__Contact *item = arena_zeroed(page->arena, sizeof(*item));
+    admin__contact__init(item);
     item->contact = arena_text(page->arena, contact);
     item->name = roster_text(page->arena, row->name);
     item->groups = arena_zeroed(page->arena, (row->n_groups + 1) * sizeof(char *));
@@ -144,7 +143,7 @@ static bool roster_page_add(struct span contact, const Store__RosterRow *row, vo
 
 void admin_roster_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListRosterRequest *ask = (const void *)request;
+    const Admin__ListRosterRequest *ask = (const void *)request;
     const char *user = directory_account_existing(call, ask->user);
     if (!user)
         return;
@@ -159,8 +158,7 @@ void admin_roster_list(struct rpc_call *call, const ProtobufCMessage *request)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
     }
-    Presenced__Admin__V1__ListRosterResponse answer =
-        PRESENCED__ADMIN__V1__LIST_ROSTER_RESPONSE__INIT;
+    Admin__ListRosterResponse answer = ADMIN__LIST_ROSTER_RESPONSE__INIT;
     answer.contacts = page.contacts;
     answer.n_contacts = page.count;
     if (page.has_more)

@@ -102,8 +102,7 @@ static char *session_text(struct arena *arena, const char *text)
 }
 
 /* Sets the node's name. The clients of a node that is down or removed are not connected. */
-static void session_set_node(struct rpc_call *call, Presenced__Admin__V1__Session *session,
-                             uint64_t node_id)
+static void session_set_node(struct rpc_call *call, Admin__Session *session, uint64_t node_id)
 {
     Store__NodeRow *row = NULL;
     const struct services_context *services = services_context_of(call);
@@ -117,12 +116,12 @@ static void session_set_node(struct rpc_call *call, Presenced__Admin__V1__Sessio
     store__node_row__free_unpacked(row, NULL);
 }
 
-static Presenced__Admin__V1__Session *session_describe(struct rpc_call *call,
-                                                       const struct admin_hooks_session *row)
+static Admin__Session *session_describe(struct rpc_call *call,
+                                        const struct admin_hooks_session *row)
 {
     struct arena *arena = &call->arena;
-    Presenced__Admin__V1__Session *session = arena_zeroed(arena, sizeof(*session));
-    presenced__admin__v1__session__init(session);
+    Admin__Session *session = arena_zeroed(arena, sizeof(*session));
+    admin__session__init(session);
     session->session_id.len = sizeof(row->id);
     session->session_id.data = arena_zeroed(arena, sizeof(row->id));
     memcpy(session->session_id.data, row->id, sizeof(row->id));
@@ -156,22 +155,22 @@ static bool session_add_stored(const Store__SessionRow *row, void *arg)
     return true;
 }
 
-static struct span session_id(const Presenced__Admin__V1__Session *session)
+static struct span session_id(const Admin__Session *session)
 {
     return span_of(session->session_id.data, session->session_id.len);
 }
 
 /* Only a session's own node knows its connection, so that node's row replaces the mirror's. */
-static void sessions_merge(Presenced__Admin__V1__ListSessionsResponse *page,
+static void sessions_merge(Admin__ListSessionsResponse *page,
                            const struct admin_fanout_answer *node)
 {
-    const Presenced__Admin__V1__ListSessionsResponse *other = node->response;
+    const Admin__ListSessionsResponse *other = node->response;
     struct hashmap rows = {0};
 
     for (size_t i = 0; other && i < other->n_sessions; i++)
         (void)hashmap_set(&rows, session_id(other->sessions[i]), other->sessions[i]);
     for (size_t i = 0; i < page->n_sessions; i++) {
-        Presenced__Admin__V1__Session *own = hashmap_find(&rows, session_id(page->sessions[i]));
+        Admin__Session *own = hashmap_find(&rows, session_id(page->sessions[i]));
         if (own)
             page->sessions[i] = own;
         else if (node->outcome == ADMIN_FANOUT_DOWN &&
@@ -183,7 +182,7 @@ static void sessions_merge(Presenced__Admin__V1__ListSessionsResponse *page,
 
 static void sessions_merged(struct rpc_call *call, struct admin_fanout_answers answers)
 {
-    Presenced__Admin__V1__ListSessionsResponse *page = call->user;
+    Admin__ListSessionsResponse *page = call->user;
     for (size_t i = 0; i < answers.count; i++)
         sessions_merge(page, &answers.nodes[i]);
     page->n_silent_nodes = admin_fanout_silent(call, answers, &page->silent_nodes);
@@ -193,13 +192,13 @@ static void sessions_merged(struct rpc_call *call, struct admin_fanout_answers a
 static void sessions_answer(struct rpc_call *call, const struct session_ask *self)
 {
     const struct admin_hooks_ask *ask = &self->ask;
-    Presenced__Admin__V1__ListSessionsResponse *page = object_value_new(
-        &presenced__admin__v1__list_sessions_response__descriptor, &call->arena);
+    Admin__ListSessionsResponse *page =
+        object_value_new(&admin__list_sessions_response__descriptor, &call->arena);
     bool has_others = false;
 
     page->sessions = arena_zeroed(&call->arena, (ask->row_count + 1) * sizeof(void *));
     for (size_t i = 0; i < ask->row_count; i++) {
-        Presenced__Admin__V1__Session *session = session_describe(call, &ask->rows[i]);
+        Admin__Session *session = session_describe(call, &ask->rows[i]);
         const bool is_own = strcmp(session->node, services_context_of(call)->node->name) == 0;
         has_others = has_others || !is_own;
         if (is_own || !admin_fanout_is_forwarded(call))
@@ -238,7 +237,7 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
 
 void admin_sessions_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListSessionsRequest *ask = (const void *)request;
+    const Admin__ListSessionsRequest *ask = (const void *)request;
     const char *user = NULL;
     if (!services_context_has_users(call))
         return;
@@ -297,8 +296,7 @@ static void session_end_next(struct rpc_call *call)
 {
     struct session_ending *ending = call->user;
     if (ending->next == ending->left_count) {
-        Presenced__Admin__V1__EndSessionsResponse answer =
-            PRESENCED__ADMIN__V1__END_SESSIONS_RESPONSE__INIT;
+        Admin__EndSessionsResponse answer = ADMIN__END_SESSIONS_RESPONSE__INIT;
         answer.ended = ending->ended;
         rpc_call_finish(call, &answer.base);
         return;
@@ -389,8 +387,7 @@ static void session_revocations_answered(int rc, const Store__Result *result, vo
 
 /* A token or a console session names no resource, so all of them are revoked. */
 static void session_stage_revocations(struct rpc_call *call, const struct statedb_view *view,
-                                      const Presenced__Admin__V1__EndUser *user,
-                                      struct object_batch *batch)
+                                      const Admin__EndUser *user, struct object_batch *batch)
 {
     const struct session_ending *ending = call->user;
     const char *resource = ending->resource;
@@ -409,9 +406,9 @@ static void session_stage_revocations(struct rpc_call *call, const struct stated
 
 void admin_sessions_end(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__EndSessionsRequest *ask = (const void *)request;
+    const Admin__EndSessionsRequest *ask = (const void *)request;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    Presenced__Admin__V1__EndUser *entry = NULL;
+    Admin__EndUser *entry = NULL;
     const char *user = directory_account_jid(call, ask->user);
     if (!user)
         return;

@@ -29,7 +29,7 @@ struct trace_call {
     uint64_t index;                   /* of the requested message; 0: all */
     const Store__MessageRow *message; /* the message being traced */
     uint64_t message_index;
-    Presenced__Admin__V1__TraceStep *steps[TRACE_STEPS_MAX];
+    Admin__TraceStep *steps[TRACE_STEPS_MAX];
     size_t count;
 };
 
@@ -38,12 +38,12 @@ static char *trace_text(const struct trace_call *t, const char *text)
     return arena_text(&t->call->arena, span_text(text));
 }
 
-static Presenced__Admin__V1__TraceStep *trace_step(struct trace_call *t, uint64_t time_us,
-                                                   uint64_t index, const char *what)
+static Admin__TraceStep *trace_step(struct trace_call *t, uint64_t time_us, uint64_t index,
+                                    const char *what)
 {
-    Presenced__Admin__V1__TraceStep *step = arena_zeroed(&t->call->arena, sizeof(*step));
+    Admin__TraceStep *step = arena_zeroed(&t->call->arena, sizeof(*step));
     char id[24] = "";
-    presenced__admin__v1__trace_step__init(step);
+    admin__trace_step__init(step);
     if (index)
         (void)snprintf(id, sizeof(id), "%" PRIu64, index);
     step->time_us = time_us;
@@ -56,10 +56,9 @@ static Presenced__Admin__V1__TraceStep *trace_step(struct trace_call *t, uint64_
 
 /* ---- Steps from the store ---------------------------------------------------------------- */
 
-static Presenced__Admin__V1__TraceStep *trace_fact(struct trace_call *t, const char *what)
+static Admin__TraceStep *trace_fact(struct trace_call *t, const char *what)
 {
-    Presenced__Admin__V1__TraceStep *step =
-        trace_step(t, t->message->stamp_us, t->message_index, what);
+    Admin__TraceStep *step = trace_step(t, t->message->stamp_us, t->message_index, what);
     step->from = trace_text(t, t->message->from);
     step->to = trace_text(t, t->message->to);
     return step;
@@ -136,7 +135,7 @@ static bool trace_archived(const struct read_archive_row *row, void *arg)
 
 static int trace_order(const void *a, const void *b)
 {
-    const Presenced__Admin__V1__TraceStep *const *x = a, *const *y = b;
+    const Admin__TraceStep *const *x = a, *const *y = b;
     return ((*x)->time_us > (*y)->time_us) - ((*x)->time_us < (*y)->time_us);
 }
 
@@ -153,14 +152,13 @@ static char *trace_node(const struct trace_call *t, uint64_t node_id)
 static void trace_answered(struct admin_hooks_trace *ask, void *owner)
 {
     struct trace_call *t = CONTAINER_OF(ask, struct trace_call, ask);
-    Presenced__Admin__V1__TraceResponse answer = PRESENCED__ADMIN__V1__TRACE_RESPONSE__INIT;
+    Admin__TraceResponse answer = ADMIN__TRACE_RESPONSE__INIT;
     (void)owner;
     for (size_t i = 0; i < ask->step_count; i++) {
         const struct admin_hooks_step *from = &ask->steps[i];
         if (t->index && from->index && from->index != t->index)
             continue;
-        Presenced__Admin__V1__TraceStep *step =
-            trace_step(t, from->time_us, from->index, from->what);
+        Admin__TraceStep *step = trace_step(t, from->time_us, from->index, from->what);
         step->from = trace_text(t, from->from);
         step->to = trace_text(t, from->to);
         step->resource = trace_text(t, from->resource);
@@ -205,7 +203,7 @@ static void trace_one(struct trace_call *t, const char *subject)
 
 void admin_trace_find(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__TraceRequest *ask = (const void *)request;
+    const Admin__TraceRequest *ask = (const void *)request;
     const struct read_archive_query newest = {
         .with = SPAN_NONE, .max = TRACE_MESSAGES, .is_backwards = true};
     const bool is_id =

@@ -16,7 +16,7 @@ enum { CENSUS_STEP = 1000 }; /* users per loop iteration, so that other calls ca
 struct census {
     struct message step;
     struct rpc_call *call;
-    Presenced__Admin__V1__UserCounts counts;
+    Admin__UserCounts counts;
     struct strbuf last; /* the last user counted */
     size_t seen;        /* in this step */
 };
@@ -82,7 +82,7 @@ void admin_user_count_count(struct rpc_call *call, const ProtobufCMessage *reque
     census->step.deliver = census_continue;
     census->step.discard = census_dropped;
     census->call = call;
-    presenced__admin__v1__user_counts__init(&census->counts);
+    admin__user_counts__init(&census->counts);
     call->user = census;
     loop_later(services_context_of(call)->loop, &census->step);
 }

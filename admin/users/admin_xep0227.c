@@ -21,7 +21,7 @@
 /* An export of all users names each by IM address, so that must not be ambiguous here. */
 static const char *portable_user_to_export(struct rpc_call *call, const char *name)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
 
     if (!services_context_has_directory(call))
         return NULL;
@@ -34,7 +34,7 @@ static const char *portable_user_to_export(struct rpc_call *call, const char *na
 
 void admin_xep0227_export(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ExportUserRequest *ask = (const void *)request;
+    const Admin__ExportUserRequest *ask = (const void *)request;
     const struct admin_hooks *hooks = services_context_of(call)->hooks;
     const char *user = ask->is_archive_only && admin_room_is_address(call, ask->user)
                            ? admin_room_existing(call, ask->user)
@@ -51,8 +51,7 @@ void admin_xep0227_export(struct rpc_call *call, const ProtobufCMessage *request
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the data of %s cannot be read", user);
     } else {
-        Presenced__Admin__V1__ExportUserResponse answer =
-            PRESENCED__ADMIN__V1__EXPORT_USER_RESPONSE__INIT;
+        Admin__ExportUserResponse answer = ADMIN__EXPORT_USER_RESPONSE__INIT;
         answer.xml = (ProtobufCBinaryData){piece.xml.size, (uint8_t *)piece.xml.data};
         answer.next = piece.next.size ? piece.next.data : (char *)"";
         rpc_call_finish(call, &answer.base);
@@ -85,8 +84,7 @@ struct portable_step {
 
 static void portable_finish(const struct portable_restore *restore)
 {
-    Presenced__Admin__V1__RestoreUserResponse answer =
-        PRESENCED__ADMIN__V1__RESTORE_USER_RESPONSE__INIT;
+    Admin__RestoreUserResponse answer = ADMIN__RESTORE_USER_RESPONSE__INIT;
     if (restore->rc < 0) {
         (void)services_propose_succeeded(restore->call, restore->rc, NULL);
         return;
@@ -184,8 +182,7 @@ static void portable_continue(struct portable_restore *restore)
 }
 
 /* Sets the piece's user and mode. Returns false after failing the call. */
-static bool portable_find_user(struct rpc_call *call,
-                               const Presenced__Admin__V1__RestoreUserRequest *ask,
+static bool portable_find_user(struct rpc_call *call, const Admin__RestoreUserRequest *ask,
                                struct admin_hooks_restore *piece)
 {
     struct address address;
@@ -226,7 +223,7 @@ static bool portable_find_user(struct rpc_call *call,
 
 void admin_xep0227_restore(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RestoreUserRequest *ask = (const void *)request;
+    const Admin__RestoreUserRequest *ask = (const void *)request;
     const struct services_context *services = services_context_of(call);
     struct portable_restore *restore = arena_zeroed(&call->arena, sizeof(*restore));
     struct admin_hooks_restore *piece = &restore->piece;

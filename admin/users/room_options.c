@@ -69,11 +69,9 @@ static char *options_subject(const Store__RoomSubject *stored, struct arena *are
     return arena_text(arena, text.size ? text : SPAN(""));
 }
 
-Presenced__Admin__V1__RoomOptions *room_options_of(const Store__RoomRow *row,
-                                                   struct arena *arena)
+Admin__RoomOptions *room_options_of(const Store__RoomRow *row, struct arena *arena)
 {
-    Presenced__Admin__V1__RoomOptions *options =
-        object_value_new(&presenced__admin__v1__room_options__descriptor, arena);
+    Admin__RoomOptions *options = object_value_new(&admin__room_options__descriptor, arena);
 
     for (const struct options_field *f = options_fields; f < options_fields + OPTIONS_FIELDS;
          f++)
@@ -85,8 +83,8 @@ Presenced__Admin__V1__RoomOptions *room_options_of(const Store__RoomRow *row,
     return options;
 }
 
-static bool options_take_field(const Presenced__Admin__V1__RoomOptions *options,
-                               const char *name, struct arena *arena, Store__RoomChange *change,
+static bool options_take_field(const Admin__RoomOptions *options, const char *name,
+                               struct arena *arena, Store__RoomChange *change,
                                struct object_error *ret_error)
 {
     const bool is_subject = strcmp(name, "subject") == 0;
@@ -116,11 +114,11 @@ static bool options_take_field(const Presenced__Admin__V1__RoomOptions *options,
                "private_messages must be anyone, participants, moderators or none");
 }
 
-bool room_options_take(const Presenced__Admin__V1__RoomOptions *options, char *const *fields,
-                       size_t count, struct arena *arena, Store__RoomChange *change,
+bool room_options_take(const Admin__RoomOptions *options, char *const *fields, size_t count,
+                       struct arena *arena, Store__RoomChange *change,
                        struct object_error *ret_error)
 {
-    const ProtobufCMessageDescriptor *type = &presenced__admin__v1__room_options__descriptor;
+    const ProtobufCMessageDescriptor *type = &admin__room_options__descriptor;
 
     if (!options)
         options = object_value_new(type, arena);

@@ -12,13 +12,12 @@
 enum { ROOM_OPTIONS_KIND_CHAT = 0x601, ROOM_OPTIONS_KIND_GROUPCHAT = 0x403 };
 
 /* Without the password. */
-Presenced__Admin__V1__RoomOptions *room_options_of(const Store__RoomRow *row,
-                                                   struct arena *arena);
+Admin__RoomOptions *room_options_of(const Store__RoomRow *row, struct arena *arena);
 
 /* Applies the named fields of `options`, which may be NULL, to change->config, and sets
  * change->subject if that is named. Without names it takes the fields that are not empty. */
-bool room_options_take(const Presenced__Admin__V1__RoomOptions *options, char *const *fields,
-                       size_t count, struct arena *arena, Store__RoomChange *change,
+bool room_options_take(const Admin__RoomOptions *options, char *const *fields, size_t count,
+                       struct arena *arena, Store__RoomChange *change,
                        struct object_error *ret_error);
 
 /* A stored message's content: one element with this text. */

@@ -58,7 +58,7 @@ void health_report_pack(const struct cluster_report *report, uint64_t now_us,
     wire.check_hash = report->check_hash;
     wire.reached = (uint64_t *)(uintptr_t)report->reached;
     wire.n_reached = report->reached_count;
-    wire.still_ms = report->stall_ms;
+    wire.stalled_ms = report->stall_ms;
     wire.gone = (uint64_t *)(uintptr_t)report->gone;
     wire.n_gone = report->gone_count;
     wire.is_leaving = report->is_leaving;
@@ -93,7 +93,7 @@ int health_report_unpack(struct span message, struct cluster_report *ret_report,
                                           .up_seconds = wire->up_seconds,
                                           .check_index = wire->check_index,
                                           .check_hash = wire->check_hash,
-                                          .stall_ms = wire->still_ms,
+                                          .stall_ms = wire->stalled_ms,
                                           .is_leaving = wire->is_leaving};
     ret_report->snapshot.is_active =
         span_has_prefix(span_text(wire->trouble), SPAN(CLUSTER_STATUS_RECEIVING));

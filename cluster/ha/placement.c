@@ -143,15 +143,15 @@ struct placement_home placement_find_assigned(const struct placement *p, struct 
 struct placement_home placement_find(const struct placement *p, struct span user)
 {
     Store__ObjectRow *row = NULL;
-    Presenced__Admin__V1__EndUser *entry = NULL;
+    Admin__EndUser *entry = NULL;
     /* The key may be a socket address (redirect_choose), which is no valid name in the store.
      */
     if (p->view && p->count > 1 && span_index(user, '\0') == user.size &&
         read_object(p->view, READ_OBJECT_USER, user, &row) == 1)
-        entry = presenced__admin__v1__end_user__unpack(NULL, row->data.len, row->data.data);
+        entry = admin__end_user__unpack(NULL, row->data.len, row->data.data);
     const struct placement_home home =
         placement_find_assigned(p, user, entry ? entry->presence_server : "");
-    presenced__admin__v1__end_user__free_unpacked(entry, NULL);
+    admin__end_user__free_unpacked(entry, NULL);
     store__object_row__free_unpacked(row, NULL);
     return home;
 }

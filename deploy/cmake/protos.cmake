@@ -7,13 +7,34 @@ set(proto_root ${PROJECT_SOURCE_DIR}/proto/rpc)
 set(proto_out ${PROJECT_BINARY_DIR}/protos)
 file(MAKE_DIRECTORY ${proto_out})
 file(GLOB_RECURSE proto_files CONFIGURE_DEPENDS RELATIVE ${proto_root} ${proto_root}/*.proto)
+
+# C names of the admin API begin with Admin__. The option that says so needs protobuf-c.proto, so
+# it is added to copies: the installed files and reflection must not depend on that file.
+set(proto_copy_root ${PROJECT_BINARY_DIR}/proto_copies)
+file(MAKE_DIRECTORY ${proto_copy_root}/presenced/admin/v1)
+set(admin_files ${proto_files})
+list(FILTER admin_files INCLUDE REGEX "^presenced/admin/")
+set(c_package_file ${PROJECT_SOURCE_DIR}/deploy/cmake/admin_c_package.txt)
+foreach(file ${admin_files})
+    add_custom_command(
+        OUTPUT ${proto_copy_root}/${file}
+        COMMAND cat ${proto_root}/${file} ${c_package_file} > ${proto_copy_root}/${file}
+        DEPENDS ${proto_root}/${file} ${c_package_file} VERBATIM)
+endforeach()
+list(TRANSFORM admin_files PREPEND ${proto_copy_root}/ OUTPUT_VARIABLE copy_paths)
+add_custom_target(proto_copies DEPENDS ${copy_paths})
+
 set(proto_sources)
 foreach(file ${proto_files})
+    set(root ${proto_root})
+    if(file IN_LIST admin_files)
+        set(root ${proto_copy_root})
+    endif()
     string(REGEX REPLACE "\\.proto$" ".pb-c" stem ${file})
     add_custom_command(
         OUTPUT ${proto_out}/${stem}.c ${proto_out}/${stem}.h
-        COMMAND ${PROTOC_C} --c_out=${proto_out} -I${proto_root} -I/usr/include ${file}
-        DEPENDS ${proto_root}/${file} WORKING_DIRECTORY ${proto_root} VERBATIM)
+        COMMAND ${PROTOC_C} --c_out=${proto_out} -I${root} -I/usr/include ${file}
+        DEPENDS ${root}/${file} proto_copies WORKING_DIRECTORY ${root} VERBATIM)
     list(APPEND proto_sources ${proto_out}/${stem}.c)
 endforeach()
 

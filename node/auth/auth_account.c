@@ -18,8 +18,7 @@ static void account_add_verifier(struct auth_account *account, const Store__Veri
     account->verifier_kinds |= SCRAM_VERIFIER_BIT(verifier.kind);
 }
 
-static int account_of_user(const struct statedb_view *view,
-                           const Presenced__Admin__V1__EndUser *user,
+static int account_of_user(const struct statedb_view *view, const Admin__EndUser *user,
                            struct auth_account *ret_account)
 {
     Store__UserRow *row = NULL;
@@ -62,9 +61,9 @@ static struct auth_account account_of_object(const char *name, ProtobufCBinaryDa
 int auth_account_find(const struct statedb_view *view, enum auth_account_key key,
                       struct span name, struct arena *arena, struct auth_account *ret_account)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
-    const Presenced__Admin__V1__AppUser *application = NULL;
-    const Presenced__Admin__V1__OauthClient *client = NULL;
+    Admin__EndUser *user = NULL;
+    const Admin__AppUser *application = NULL;
+    const Admin__OauthClient *client = NULL;
     int rc = 0;
     *ret_account = (struct auth_account){0};
     if (name.size == 0 || span_index(name, '\0') < name.size)
@@ -96,7 +95,7 @@ int auth_account_map(const struct statedb_view *view, const char *user_id,
                      const char *directory_uri, struct arena *arena,
                      struct auth_account *ret_account)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     const int rc = oauth_sharing_find_user(view, user_id, directory_uri, arena, &user);
     return rc == 1 ? account_of_user(view, user, ret_account) : rc;
 }

@@ -130,7 +130,7 @@ static void credentials_resolve(struct span name, struct span domain, struct str
     const struct statedb_view *view = replica_view(context->shared->replica);
     CLEANUP(arena_wipe) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf long_name = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
 
     const char *address = directory_user_fold_address(name, &arena);
     const bool has_domain =

@@ -36,7 +36,7 @@ struct calendar_source {
     struct calendar_context *context;
     struct calendar_source *next;
     struct arena arena;
-    const Presenced__Admin__V1__CalendarServer *server;
+    const Admin__CalendarServer *server;
     const struct freebusy_protocol *protocol;
     struct http_client *client;
     struct freebusy_token token;

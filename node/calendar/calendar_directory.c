@@ -19,7 +19,7 @@ enum { CALENDAR_SCAN_PAUSE_FACTOR = 10, CALENDAR_SCAN_RETRY_MS = 5000 };
 
 /* Moves the server's source from context->sources to the list, or opens one there. */
 static void calendar_keep_source(struct calendar_context *context,
-                                 const Presenced__Admin__V1__CalendarServer *server,
+                                 const Admin__CalendarServer *server,
                                  struct calendar_source **list)
 {
     struct calendar_source **link = &context->sources;
@@ -44,7 +44,7 @@ static int calendar_load_sources(struct calendar_context *context,
                                  const struct statedb_view *view)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    Presenced__Admin__V1__CalendarServer **servers = NULL;
+    Admin__CalendarServer **servers = NULL;
     struct calendar_source *kept = NULL;
     size_t count = 0;
     const int rc = object_store_all(view, &kinds_calendar_server, &arena, &servers, &count);
@@ -86,7 +86,7 @@ static void calendar_set_text(char **field, const char *text)
 
 static bool calendar_assign_user(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *entry = object;
+    const Admin__EndUser *entry = object;
     struct calendar_context *context = arg;
 
     if (!entry->calendar_presence || !directory_user_has_im(entry))

@@ -11,12 +11,11 @@
 
 enum { CALENDAR_FAILURES_MAX = 100 };
 
-static Presenced__Admin__V1__CalendarUser *
-calendar_report_user(const struct calendar_user *user,
-                     const struct calendar_user_status *status, struct arena *arena)
+static Admin__CalendarUser *calendar_report_user(const struct calendar_user *user,
+                                                 const struct calendar_user_status *status,
+                                                 struct arena *arena)
 {
-    Presenced__Admin__V1__CalendarUser *row =
-        object_value_new(&presenced__admin__v1__calendar_user__descriptor, arena);
+    Admin__CalendarUser *row = object_value_new(&admin__calendar_user__descriptor, arena);
 
     row->user = arena_text(arena, span_text(user->address));
     row->mailbox = arena_text(arena, span_text(user->mailbox));
@@ -30,14 +29,14 @@ calendar_report_user(const struct calendar_user *user,
     return row;
 }
 
-static Presenced__Admin__V1__CalendarServerStatus *
-calendar_report_server(const struct calendar_source *source, struct calendar_admin_query *query)
+static Admin__CalendarServerStatus *calendar_report_server(const struct calendar_source *source,
+                                                           struct calendar_admin_query *query)
 {
-    const Presenced__Admin__V1__CalendarServer *server = source->server;
+    const Admin__CalendarServer *server = source->server;
     const size_t batch = source->protocol->mailboxes_max;
-    Presenced__Admin__V1__CalendarStatus *all = &query->status;
-    Presenced__Admin__V1__CalendarServerStatus *row = object_value_new(
-        &presenced__admin__v1__calendar_server_status__descriptor, &query->arena);
+    Admin__CalendarStatus *all = &query->status;
+    Admin__CalendarServerStatus *row =
+        object_value_new(&admin__calendar_server_status__descriptor, &query->arena);
     char error[FREEBUSY_ERROR_MAX + 1] = "";
     int64_t error_s = 0;
     void *value = NULL;
@@ -77,7 +76,7 @@ calendar_report_server(const struct calendar_source *source, struct calendar_adm
 static void calendar_report_status(const struct calendar_context *context,
                                    struct calendar_admin_query *query)
 {
-    Presenced__Admin__V1__CalendarStatus *all = &query->status;
+    Admin__CalendarStatus *all = &query->status;
     size_t count = 0;
 
     for (const struct calendar_source *source = context->sources; source; source = source->next)

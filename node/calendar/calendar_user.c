@@ -95,7 +95,7 @@ struct calendar_user_status calendar_user_status(const struct calendar_user *use
 
     if (!r || !user->source)
         return status;
-    const Presenced__Admin__V1__CalendarServer *server = user->source->server;
+    const Admin__CalendarServer *server = user->source->server;
     const Live__CalendarRecord *m = status.record =
         live__calendar_record__unpack(NULL, r->value.size, (const uint8_t *)r->value.ptr);
     if (!m || strcmp(m->server_uuid, server->uuid) != 0 ||

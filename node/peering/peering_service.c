@@ -149,8 +149,7 @@ static void service_listen(struct peering_service *s)
 
 /* ---- Metrics ---------------------------------------------------------------------------- */
 
-static void service_set_gauges(const char *name, const Presenced__Admin__V1__Peer *peer,
-                               bool is_up)
+static void service_set_gauges(const char *name, const Admin__Peer *peer, bool is_up)
 {
     metric_set(
         metric_gauge("peer_up", "Whether the link to a peer cluster works.", "peer", name),
@@ -170,7 +169,7 @@ static void service_set_gauges(const char *name, const Presenced__Admin__V1__Pee
 static void service_measure(struct peering_service *s, const struct read_peer_list *peers,
                             struct arena *arena)
 {
-    static const Presenced__Admin__V1__Peer none = PRESENCED__ADMIN__V1__PEER__INIT;
+    static const Admin__Peer none = ADMIN__PEER__INIT;
     struct hashmap former = s->gauges;
     struct span name;
 

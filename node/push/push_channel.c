@@ -36,9 +36,9 @@ static void push_channel_report(struct push_channel *c, const char *error)
     CLEANUP(arena_wipe) struct arena arena = {0};
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const struct statedb_view *view = im_view(c->worker->im);
-    Presenced__Admin__V1__PushAppStatus status = PRESENCED__ADMIN__V1__PUSH_APP_STATUS__INIT;
-    Presenced__Admin__V1__PushAppStatus *stored = &status;
-    Presenced__Admin__V1__PushApp *app = NULL;
+    Admin__PushAppStatus status = ADMIN__PUSH_APP_STATUS__INIT;
+    Admin__PushAppStatus *stored = &status;
+    Admin__PushApp *app = NULL;
 
     if (c->is_reporting ||
         object_store_read(view, &kinds_push_app, strbuf_span(&c->name), &arena, &app) != 1 ||
@@ -154,8 +154,7 @@ static void push_channel_wake_at(struct push_channel *c, uint64_t due_ms)
     wheel_set(loop_wheel(c->worker->loop), &c->timer, due_ms);
 }
 
-static void push_channel_log_in(struct push_channel *c,
-                                const Presenced__Admin__V1__PushApp *app)
+static void push_channel_log_in(struct push_channel *c, const Admin__PushApp *app)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct http_client_request request;
@@ -173,8 +172,7 @@ static void push_channel_log_in(struct push_channel *c,
     }
 }
 
-const char *push_channel_acquire(struct push_channel *c,
-                                 const Presenced__Admin__V1__PushApp *app)
+const char *push_channel_acquire(struct push_channel *c, const Admin__PushApp *app)
 {
     const uint64_t now_ms = im_worker_now_ms(c->worker);
 

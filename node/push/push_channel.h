@@ -44,8 +44,7 @@ struct push_channel {
 };
 
 /* The bearer token if a request may be sent now. Otherwise NULL, and changed() follows. */
-const char *push_channel_acquire(struct push_channel *channel,
-                                 const Presenced__Admin__V1__PushApp *app);
+const char *push_channel_acquire(struct push_channel *channel, const Admin__PushApp *app);
 
 /* Updates the channel's state from the response to a request that was sent at sent_ms.
  * was_healthy: the device's own history does not explain a failure. */

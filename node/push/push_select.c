@@ -16,7 +16,7 @@
 struct select_job {
     struct im_worker *worker;
     const struct statedb_view *view;
-    const Presenced__Admin__V1__PushSettings *settings;
+    const Admin__PushSettings *settings;
     const struct push_trigger_event *event;
     push_select_fn each;
     void *arg;
@@ -83,8 +83,7 @@ static enum push_content_kind select_room_kind(struct select_job *job, struct sp
 }
 
 /* l: the device's session, or NULL. */
-static void select_notify(const struct select_job *job,
-                          const Presenced__Admin__V1__PushDevice *device,
+static void select_notify(const struct select_job *job, const Admin__PushDevice *device,
                           const struct live_session *l, struct push_select_notice notice)
 {
     const uint64_t delay_ms = job->worker->settings.unreached_ms, age_ms = job->event->age_ms;
@@ -181,8 +180,8 @@ static enum push_content_kind select_kind_in_room(struct select_job *job, struct
 }
 
 /* Returns false if the device no longer belongs to the room. */
-static bool select_in_room(struct select_job *job, const Presenced__Admin__V1__PushRoom *joined,
-                           const Presenced__Admin__V1__PushDevice *device)
+static bool select_in_room(struct select_job *job, const Admin__PushRoom *joined,
+                           const Admin__PushDevice *device)
 {
     const struct span user = im_bare(span_text(device->name));
     const struct live_session *l = select_session(job, user, span_text(device->resource));
@@ -225,7 +224,7 @@ static bool select_for_joined(const void *object, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct select_job *job = arg;
-    const Presenced__Admin__V1__PushRoom *joined = object;
+    const Admin__PushRoom *joined = object;
     const struct span name = span_text(joined->device), user = im_bare(name);
     bool is_current = false;
 
@@ -274,8 +273,7 @@ static void select_proposed(int rc, const Store__Result *result, void *arg)
     (void)rc, (void)result, (void)arg;
 }
 
-void push_select_devices(struct im_worker *w,
-                         const Presenced__Admin__V1__PushSettings *settings,
+void push_select_devices(struct im_worker *w, const Admin__PushSettings *settings,
                          const struct push_trigger_event *event, push_select_fn each, void *arg)
 {
     const Store__FeedRow *row = event->row;

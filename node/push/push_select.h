@@ -32,8 +32,7 @@ typedef void (*push_select_fn)(void *arg, const char *device,
                                struct span text);
 
 /* Calls each() for every device to notify. */
-void push_select_devices(struct im_worker *w,
-                         const Presenced__Admin__V1__PushSettings *settings,
+void push_select_devices(struct im_worker *w, const Admin__PushSettings *settings,
                          const struct push_trigger_event *event, push_select_fn each,
                          void *arg);
 

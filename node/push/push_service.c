@@ -46,7 +46,7 @@ struct push_service {
     struct im_worker *worker;
     struct hashmap targets, channels; /* by the names of registrations and apps */
     struct arena arena;               /* holds the settings */
-    const Presenced__Admin__V1__PushSettings *settings;
+    const Admin__PushSettings *settings;
     uint64_t settings_version;
     struct metric *sent, *failed, *retried, *removed;
     bool is_closed;
@@ -71,10 +71,9 @@ static bool notify_is_on(struct push_service *s)
     return version && s->settings->enabled && !s->is_closed && s->worker->unreached.is_leading;
 }
 
-static Presenced__Admin__V1__PushDevice *notify_device(const struct push_target *t,
-                                                       struct arena *arena)
+static Admin__PushDevice *notify_device(const struct push_target *t, struct arena *arena)
 {
-    Presenced__Admin__V1__PushDevice *device = NULL;
+    Admin__PushDevice *device = NULL;
     return object_store_read(notify_view(t->service), &kinds_push_device, span_text(t->name),
                              arena, &device) == 1
                ? device
@@ -112,7 +111,7 @@ static void notify_finish(struct push_target *t, enum push_provider_verdict verd
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct push_service *s = t->service;
-    Presenced__Admin__V1__PushDevice *device = notify_device(t, &arena);
+    Admin__PushDevice *device = notify_device(t, &arena);
     const uint64_t index = t->entries[0].notice.index;
 
     metric_add(verdict == PUSH_PROVIDER_SENT ? s->sent : s->failed, 1);
@@ -146,12 +145,11 @@ static bool notify_is_withdrawn(const struct push_target *t, const struct notify
 
 /* Drops expired, withdrawn and already sent notifications. Returns the registration if the
  * first one is due. Otherwise returns NULL, after setting the timer or freeing the target. */
-static Presenced__Admin__V1__PushDevice *notify_prepare(struct push_target *t,
-                                                        struct arena *arena)
+static Admin__PushDevice *notify_prepare(struct push_target *t, struct arena *arena)
 {
     struct push_service *s = t->service;
     const uint64_t now_ms = im_worker_now_ms(s->worker);
-    Presenced__Admin__V1__PushDevice *device = notify_is_on(s) ? notify_device(t, arena) : NULL;
+    Admin__PushDevice *device = notify_is_on(s) ? notify_device(t, arena) : NULL;
 
     for (; device && t->count; notify_drop(t, 0)) {
         const struct notify_entry *entry = &t->entries[0];
@@ -226,11 +224,11 @@ static void notify_responded(const struct http_client_response *response, void *
     channel->changed(channel);
 }
 
-static void notify_request(struct push_target *t, const Presenced__Admin__V1__PushApp *app,
-                           const char *bearer, struct arena *arena)
+static void notify_request(struct push_target *t, const Admin__PushApp *app, const char *bearer,
+                           struct arena *arena)
 {
     struct push_service *s = t->service;
-    const Presenced__Admin__V1__PushDevice *device = notify_prepare(t, arena);
+    const Admin__PushDevice *device = notify_prepare(t, arena);
 
     if (!device)
         return;
@@ -262,7 +260,7 @@ static void notify_run_channel(struct push_channel *c)
     while (c->first) {
         CLEANUP(arena_wipe) struct arena arena = {0};
         struct push_target *t = c->first;
-        Presenced__Admin__V1__PushApp *app = NULL;
+        Admin__PushApp *app = NULL;
         const int rc = object_store_read(im_view(c->worker->im), &kinds_push_app,
                                          strbuf_span(&c->name), &arena, &app);
         const bool is_wanted = rc == 1 && notify_is_on(t->service);
@@ -293,7 +291,7 @@ static void notify_advance(struct push_target *t)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct push_service *s = t->service;
-    const Presenced__Admin__V1__PushDevice *device = notify_prepare(t, &arena);
+    const Admin__PushDevice *device = notify_prepare(t, &arena);
 
     if (device && device->app[0]) {
         struct push_channel *c = t->channel = notify_channel(s, device->app);

@@ -15,16 +15,15 @@ void migration_import_convert(struct admin_migration *call)
                                         .is_dry_run = call->is_dry_run,
                                         .seen = call->seen}};
 
-    if (type == &presenced__admin__v1__migrated_room__descriptor)
+    if (type == &admin__migrated_room__descriptor)
         import_rooms_add(&m, (const void *)call->item);
-    else if (type == &presenced__admin__v1__migrated_member__descriptor)
+    else if (type == &admin__migrated_member__descriptor)
         import_rooms_add_member(&m, (const void *)call->item);
     else
         import_history_add(&m, (const void *)call->item);
     call->seen = m.in.seen;
     call->commands = m.in.commands;
     call->command_count = m.in.count;
-    if (m.in.count == 0 &&
-        call->result->outcome == PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__IMPORTED)
-        call->result->outcome = PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__PRESENT;
+    if (m.in.count == 0 && call->result->outcome == ADMIN__MIGRATION_RESULT__OUTCOME__IMPORTED)
+        call->result->outcome = ADMIN__MIGRATION_RESULT__OUTCOME__PRESENT;
 }

@@ -93,8 +93,8 @@ static void transcript_lines(const char *label, const char *text, const char *li
     }
 }
 
-void transcript_message(const Presenced__Admin__V1__RecordedMessage *m, const char *time,
-                        const char *line_end, struct strbuf *out)
+void transcript_message(const Admin__RecordedMessage *m, const char *time, const char *line_end,
+                        struct strbuf *out)
 {
     const bool is_usual = strcmp(m->type, "chat") == 0 || strcmp(m->type, "groupchat") == 0;
 

@@ -19,5 +19,5 @@ void transcript_file_name(struct span name, struct strbuf *out);
 void transcript_time(uint64_t time_us, struct strbuf *out);
 
 /* A heading with the time and the parties, then the content in indented lines. */
-void transcript_message(const Presenced__Admin__V1__RecordedMessage *m, const char *time,
-                        const char *line_end, struct strbuf *out);
+void transcript_message(const Admin__RecordedMessage *m, const char *time, const char *line_end,
+                        struct strbuf *out);

@@ -69,7 +69,7 @@ struct freebusy_protocol {
 
 struct freebusy {
     /* Inputs. */
-    const Presenced__Admin__V1__CalendarServer *server;
+    const Admin__CalendarServer *server;
     struct freebusy_token *token;
     struct busy_time_period window;
     struct freebusy_mailbox *mailboxes;

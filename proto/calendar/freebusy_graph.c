@@ -37,7 +37,7 @@ static struct span graph_origin(const struct freebusy *poll)
 static void graph_ask_token(struct freebusy *poll)
 {
     CLEANUP(strbuf_wipe) struct strbuf url = {0}, form = {0};
-    const Presenced__Admin__V1__CalendarServer *server = poll->server;
+    const Admin__CalendarServer *server = poll->server;
 
     if (server->token_url[0])
         strbuf_add_text(&url, server->token_url);

@@ -24,7 +24,7 @@ struct config_file_reader {
 
 static const char *const config_file_modes[] = {"", "balanced", "active-standby", "manual"};
 
-const char *config_file_group_mode(Presenced__Admin__V1__GroupMode mode)
+const char *config_file_group_mode(Admin__GroupMode mode)
 {
     return config_file_modes[(unsigned)mode < 4 ? mode : 0];
 }
@@ -176,7 +176,7 @@ static bool config_file_group_key(struct config_file_reader *r, char *key, yaml_
                                   void *arg)
 {
     struct config_file_item *item = arg;
-    Presenced__Admin__V1__GroupRequest *group = item->group;
+    Admin__GroupRequest *group = item->group;
     uint32_t seconds = 0;
     if (strcmp(key, "nodes") == 0)
         return (group->nodes = config_file_list(r, value, key, &group->n_nodes)) != NULL;
@@ -190,14 +190,14 @@ static bool config_file_group_key(struct config_file_reader *r, char *key, yaml_
     if (strcmp(key, "mode") == 0) {
         for (unsigned i = 1; i < 4; i++)
             if (strcmp(strcmp(text, "none") == 0 ? "manual" : text, config_file_modes[i]) == 0)
-                group->mode = (Presenced__Admin__V1__GroupMode)i;
+                group->mode = (Admin__GroupMode)i;
         return group->mode ||
                config_file_refuse(r, value, "mode must be balanced, active-standby or manual");
     }
     if (strcmp(key, "ha") == 0) {
         const int is_on = object_value_boolean(span_text(text));
-        group->ha = is_on ? PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__ON
-                          : PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__OFF;
+        group->ha =
+            is_on ? ADMIN__GROUP_REQUEST__SWITCH__ON : ADMIN__GROUP_REQUEST__SWITCH__OFF;
         return is_on >= 0 || config_file_refuse(r, value, "ha must be true or false");
     }
     if (strcmp(key, "fallback_seconds") != 0)
@@ -297,7 +297,7 @@ static bool config_file_item(struct config_file_reader *r, struct config_file_se
         item->name = kind->list ? NULL : arena_text(r->arena, SPAN(OBJECT_SINGLETON_NAME));
     } else if (item) {
         item->group = arena_zeroed(r->arena, sizeof(*item->group));
-        presenced__admin__v1__group_request__init(item->group);
+        admin__group_request__init(item->group);
     }
     if (!item || !config_file_each_pair(r, n, section->name,
                                         kind ? config_file_field : config_file_group_key, item))

@@ -30,10 +30,10 @@ struct config_file_item {
     struct config_file_item *next;
     size_t line;
     char *name;
-    const char *former_name; /* of a setting that is read from a cluster; else NULL */
-    char *value;             /* of a setting; NULL with a reference */
-    Presenced__Admin__V1__GroupRequest *group; /* of a group */
-    const struct object_kind *kind;            /* of an object, like the next three */
+    const char *former_name;        /* of a setting that is read from a cluster; else NULL */
+    char *value;                    /* of a setting; NULL with a reference */
+    Admin__GroupRequest *group;     /* of a group */
+    const struct object_kind *kind; /* of an object, like the next three */
     void *object;
     char **fields; /* those that the file sets, without references */
     size_t field_count;
@@ -60,4 +60,4 @@ int config_file_parse(struct span text, struct arena *arena,
                       struct config_file_cluster **ret_clusters, struct strbuf *why);
 
 /* The name of a GroupMode. */
-const char *config_file_group_mode(Presenced__Admin__V1__GroupMode mode);
+const char *config_file_group_mode(Admin__GroupMode mode);

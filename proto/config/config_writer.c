@@ -41,11 +41,10 @@ static int config_writer_reference(yaml_document_t *d, const struct config_file_
     return mapping;
 }
 
-static void config_writer_group(yaml_document_t *d, int mapping,
-                                const Presenced__Admin__V1__GroupRequest *g,
+static void config_writer_group(yaml_document_t *d, int mapping, const Admin__GroupRequest *g,
                                 struct arena *arena)
 {
-    const bool is_off = g->ha == PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__OFF;
+    const bool is_off = g->ha == ADMIN__GROUP_REQUEST__SWITCH__OFF;
     config_writer_pair(d, mapping, "nodes", config_writer_list(d, g->nodes, g->n_nodes));
     if (g->mode)
         config_writer_pair(d, mapping, "mode",

@@ -227,7 +227,7 @@ static const Store__Origin *applier_origin(const Store__Command *c)
     case STORE__COMMAND__BODY_TOKEN_USE:
     case STORE__COMMAND__BODY_TOKENS_REVOKE:
     case STORE__COMMAND__BODY_TICKET_KEY_PUT:
-    case STORE__COMMAND__BODY_USER_NOTE:
+    case STORE__COMMAND__BODY_USER_UPDATE:
     case STORE__COMMAND__BODY_ANNOUNCE:
     case STORE__COMMAND__BODY_ARCHIVE_POLICY_SET:
     case STORE__COMMAND__BODY_ROSTER_PUT:
@@ -258,8 +258,8 @@ static void applier_dispatch_directory(struct apply *a, const Store__Command *c)
         apply_users_put(a, c->user_put);
     else if (c->body_case == STORE__COMMAND__BODY_USER_REMOVE)
         apply_users_remove(a, c->user_remove);
-    else if (c->body_case == STORE__COMMAND__BODY_USER_NOTE)
-        apply_account_user(a, c->user_note);
+    else if (c->body_case == STORE__COMMAND__BODY_USER_UPDATE)
+        apply_account_user(a, c->user_update);
     else if (c->body_case == STORE__COMMAND__BODY_TEAM_CHANGE)
         apply_room_team_change_team(a, c->team_change);
     else if (c->body_case == STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE)
@@ -388,7 +388,7 @@ static void applier_dispatch(struct apply *a, const Store__Command *c)
     case STORE__COMMAND__BODY_USER_PUT:
     case STORE__COMMAND__BODY_USER_REMOVE:
     case STORE__COMMAND__BODY_USER_IMPORT:
-    case STORE__COMMAND__BODY_USER_NOTE:
+    case STORE__COMMAND__BODY_USER_UPDATE:
     case STORE__COMMAND__BODY_TEAM_CHANGE:
     case STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE:
         applier_dispatch_directory(a, c);

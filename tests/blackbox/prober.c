@@ -39,7 +39,7 @@ struct prober_caller {
     enum prober_verb verb;
     uint64_t began, value, former;
     struct arena arena; /* of the answer */
-    const Presenced__Admin__V1__ProbeState *answer;
+    const Admin__ProbeState *answer;
 };
 
 struct prober {
@@ -84,7 +84,7 @@ static void prober_learn(const struct prober_caller *c)
 /* What the answer says beyond the operation itself. */
 static void prober_write_answer(struct prober_caller *c)
 {
-    const Presenced__Admin__V1__ProbeState *answer = c->answer;
+    const Admin__ProbeState *answer = c->answer;
     FILE *out = c->prober->config.history;
     if (c->kind == 'l' && c->verb == PROBER_READ)
         for (size_t i = 0; i < answer->n_values; i++)
@@ -129,8 +129,7 @@ static void prober_received(struct span message, void *arg)
 {
     struct prober_caller *c = arg;
     ProtobufCMessage *answer = NULL;
-    if (rpc_message_unpack(&presenced__admin__v1__probe_state__descriptor, message, &c->arena,
-                           &answer) == 0)
+    if (rpc_message_unpack(&admin__probe_state__descriptor, message, &c->arena, &answer) == 0)
         c->answer = (const void *)answer;
 }
 
@@ -177,7 +176,7 @@ static void prober_begin(struct prober_caller *c)
         {"Put", "Append", "Add"}, {"Swap"}, {"Get", "List", "Count"}};
     struct prober *p = c->prober;
     char key[16], value[DECIMAL_SIZE], former[DECIMAL_SIZE];
-    Presenced__Admin__V1__ProbeRequest request = PRESENCED__ADMIN__V1__PROBE_REQUEST__INIT;
+    Admin__ProbeRequest request = ADMIN__PROBE_REQUEST__INIT;
     prober_choose(c);
     const struct span written = decimal_write(c->value, value);
     const struct span expected = c->former ? decimal_write(c->former, former) : SPAN("");

@@ -12,7 +12,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void fuzz_freebusy_poll(const char *type, struct span lines)
 {
     static const int statuses[] = {200, 207, 401, 403, 404, 429, 500, 502};
-    Presenced__Admin__V1__CalendarServer server = PRESENCED__ADMIN__V1__CALENDAR_SERVER__INIT;
+    Admin__CalendarServer server = ADMIN__CALENDAR_SERVER__INIT;
     struct freebusy_token token = {0};
     struct freebusy_mailbox mailbox = {.address = "a@b", .user_id = "a"};
     struct freebusy poll = {.server = &server,

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const int statuses[] = {200, 400, 401, 403, 404, 410, 429, 503};
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__PushApp app = PRESENCED__ADMIN__V1__PUSH_APP__INIT;
+    Admin__PushApp app = ADMIN__PUSH_APP__INIT;
     const struct http_client_response response = {
         .status = statuses[size % 8], .body = span_of(data, size), .error = ""};
 

@@ -16,9 +16,9 @@ static void fuzz_message(const struct rpc_frame *frame)
 {
     struct arena arena = {0};
     ProtobufCMessage *message = NULL;
-    if (rpc_message_unpack(&presenced__admin__v1__import_users_request__descriptor,
+    if (rpc_message_unpack(&admin__import_users_request__descriptor,
                            span_of(frame->body, frame->body_size), &arena, &message) == 0) {
-        const Presenced__Admin__V1__ImportUsersRequest *list = (const void *)message;
+        const Admin__ImportUsersRequest *list = (const void *)message;
         for (size_t i = 0; i < list->n_rows; i++)
             assert(utf8_is_valid(span_text(list->rows[i]->user)));
         struct strbuf out = {0};

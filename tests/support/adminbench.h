@@ -141,8 +141,7 @@ static inline enum rpc_status adminbench_ask(const struct adminbench *b, enum rp
 
 static inline int adminbench_initialise(const struct adminbench *b)
 {
-    Presenced__Admin__V1__ClusterInitRequest request =
-        PRESENCED__ADMIN__V1__CLUSTER_INIT_REQUEST__INIT;
+    Admin__ClusterInitRequest request = ADMIN__CLUSTER_INIT_REQUEST__INIT;
     request.domain = (char *)ADMINBENCH_DOMAIN;
     return (int)adminbench_ask(b, RPC_ROLE_ADMIN, "ClusterService/Initialize", &request.base);
 }

@@ -304,12 +304,12 @@ static void add_rooms(struct store *s)
 static void add_notes(struct store *s)
 {
     char *words[] = {store_text(s, "erin"), store_text(s, "lee")};
-    Store__UserOffice office = STORE__USER_OFFICE__INIT;
+    Store__UserRole user_role = STORE__USER_ROLE__INIT;
     Store__Person person = STORE__PERSON__INIT;
-    Store__UserNote note = STORE__USER_NOTE__INIT;
+    Store__UserUpdate note = STORE__USER_UPDATE__INIT;
     Store__Announce announce = STORE__ANNOUNCE__INIT;
     (void)store_user(s, GOLDEN_ERIN);
-    office.role = store_text(s, "operator");
+    user_role.role = store_text(s, "operator");
     person.name = store_text(s, "Erin Lee");
     person.given = store_text(s, "Erin");
     person.family = store_text(s, "Lee");
@@ -318,9 +318,9 @@ static void add_notes(struct store *s)
     person.words = words;
     person.n_words = 2;
     note.user = store_text(s, GOLDEN_ERIN);
-    note.office = &office;
+    note.role = &user_role;
     note.person = &person;
-    (void)store_apply(s, STORE_COMMAND(USER_NOTE, user_note, &note));
+    (void)store_apply(s, STORE_COMMAND(USER_UPDATE, user_update, &note));
     announce.kind = STORE__ANNOUNCE__KIND__DAY;
     announce.subject = store_text(s, "Today");
     announce.text = store_text(s, "Cake");

@@ -16,7 +16,7 @@
 
 #define TOKENS       "/presenced.admin.v1.ApiTokenService/"
 #define CERTIFICATES "/presenced.admin.v1.AdminCertificateService/"
-#define CREDENTIAL   &presenced__admin__v1__admin_credential__descriptor
+#define CREDENTIAL   &admin__admin_credential__descriptor
 
 enum { CLI_ACCESS_PEM_MAX = 64 * 1024 };
 
@@ -28,15 +28,14 @@ static char *cli_access_option(const struct cli_command *command, const char *na
 
 static int cli_access_add_token(struct cli_command *command)
 {
-    Presenced__Admin__V1__CreateApiTokenRequest request =
-        PRESENCED__ADMIN__V1__CREATE_API_TOKEN_REQUEST__INIT;
+    Admin__CreateApiTokenRequest request = ADMIN__CREATE_API_TOKEN_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     request.holder = (char *)(uintptr_t)command->args[0];
     request.role = cli_access_option(command, "role");
     if (!cli_time_seconds(command, "valid", &request.valid_seconds))
         return CLI_EXIT_USAGE;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__AdminCredential *made =
+    Admin__AdminCredential *made =
         cli_command_call(command, TOKENS "Create", &request.base, CREDENTIAL, &exit_code);
     if (made && !cli_command_print(command, made))
         (void)puts(made->token);
@@ -46,8 +45,8 @@ static int cli_access_add_token(struct cli_command *command)
 /* The file is created first, so that no certificate is issued if that fails. */
 static int cli_access_add_certificate(struct cli_command *command)
 {
-    Presenced__Admin__V1__CreateAdminCertificateRequest request =
-        PRESENCED__ADMIN__V1__CREATE_ADMIN_CERTIFICATE_REQUEST__INIT;
+    Admin__CreateAdminCertificateRequest request =
+        ADMIN__CREATE_ADMIN_CERTIFICATE_REQUEST__INIT;
     const char *path = command->args[1];
     int exit_code = CLI_EXIT_OK;
     if (!cli_time_seconds(command, "valid", &request.valid_seconds))
@@ -60,7 +59,7 @@ static int cli_access_add_certificate(struct cli_command *command)
     request.holder = (char *)(uintptr_t)command->args[0];
     request.role = cli_access_option(command, "role");
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__AdminCredential *made =
+    Admin__AdminCredential *made =
         cli_command_call(command, CERTIFICATES "Create", &request.base, CREDENTIAL, &exit_code);
     if (made && (dprintf(fd, "%s%s", made->certificate, made->key) < 0 || fsync(fd) < 0)) {
         cli_output_error(NULL, "cannot write %s: %s", path, strerror(errno));
@@ -85,9 +84,9 @@ static int cli_access_add_certificate(struct cli_command *command)
 
 static void cli_access_add_rows(struct cli_table *table, const void *page)
 {
-    const Presenced__Admin__V1__AdminCredentialList *list = page;
+    const Admin__AdminCredentialList *list = page;
     for (size_t i = 0; i < list->n_credentials; i++) {
-        const Presenced__Admin__V1__AdminCredential *c = list->credentials[i];
+        const Admin__AdminCredential *c = list->credentials[i];
         char expires[CLI_OUTPUT_CELL];
         cli_output_row(table, (const char *[]){
                                   c->holder, c->role[0] ? c->role : "(revoked)",
@@ -99,17 +98,15 @@ static void cli_access_add_rows(struct cli_table *table, const void *page)
 static int cli_access_list(struct cli_command *command)
 {
     static const char *const headers[] = {"HOLDER", "ROLE", "EXPIRES", "CREATED BY", "ID"};
-    Presenced__Admin__V1__ListObjectsRequest request =
-        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT;
+    Admin__ListObjectsRequest request = ADMIN__LIST_OBJECTS_REQUEST__INIT;
     return cli_pages_print(
-        command,
-        &(struct cli_pages){.path = command->verb->data,
-                            .request = &request.base,
-                            .answer = &presenced__admin__v1__admin_credential_list__descriptor,
-                            .name = "credentials",
-                            .headers = headers,
-                            .header_count = 5,
-                            .add_rows = cli_access_add_rows});
+        command, &(struct cli_pages){.path = command->verb->data,
+                                     .request = &request.base,
+                                     .answer = &admin__admin_credential_list__descriptor,
+                                     .name = "credentials",
+                                     .headers = headers,
+                                     .header_count = 5,
+                                     .add_rows = cli_access_add_rows});
 }
 
 static int cli_access_finish(struct cli_command *command, const char *path,
@@ -117,7 +114,7 @@ static int cli_access_finish(struct cli_command *command, const char *path,
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__AdminCredential *c =
+    Admin__AdminCredential *c =
         cli_command_call(command, path, request, CREDENTIAL, &exit_code);
     if (c && !cli_command_print(command, c))
         (void)printf("%s of %s %s\n", c->name, c->holder,
@@ -127,15 +124,15 @@ static int cli_access_finish(struct cli_command *command, const char *path,
 
 static int cli_access_remove(struct cli_command *command)
 {
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     request.name = (char *)(uintptr_t)command->args[0];
     return cli_access_finish(command, command->verb->data, &request.base, true);
 }
 
 static int cli_access_revoke(struct cli_command *command)
 {
-    Presenced__Admin__V1__RevokeAdminCertificateRequest request =
-        PRESENCED__ADMIN__V1__REVOKE_ADMIN_CERTIFICATE_REQUEST__INIT;
+    Admin__RevokeAdminCertificateRequest request =
+        ADMIN__REVOKE_ADMIN_CERTIFICATE_REQUEST__INIT;
     CLEANUP(strbuf_wipe) struct strbuf pem = {0};
     const int failure = cli_change_read_file(command->args[0], CLI_ACCESS_PEM_MAX, &pem);
     char *begin = pem.data ? strstr(pem.data, "-----BEGIN CERTIFICATE-----") : NULL;

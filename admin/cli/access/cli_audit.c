@@ -13,7 +13,7 @@
 
 enum { AUDIT_ROWS = 50, AUDIT_CSV_COLUMNS = 11 };
 
-typedef Presenced__Admin__V1__AuditRecord audit_record;
+typedef Admin__AuditRecord audit_record;
 
 const struct cli_flag cli_audit_flags[] = {
     {"caller", "TEXT", "Only callers that contain it.", NULL},
@@ -75,17 +75,16 @@ static char *audit_option(const struct cli_command *command, const char *name,
 }
 
 /* Prints at most `left` records, and returns an exit code. */
-static int audit_fetch(struct cli_command *command,
-                       Presenced__Admin__V1__ListAuditRecordsRequest *request, uint32_t left,
-                       const struct audit_output *out, struct arena *arena)
+static int audit_fetch(struct cli_command *command, Admin__ListAuditRecordsRequest *request,
+                       uint32_t left, const struct audit_output *out, struct arena *arena)
 {
     int exit_code = CLI_EXIT_OK;
     do {
         request->page_size = left;
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__AuditRecordList *page = cli_command_call(
-            command, "/presenced.admin.v1.AuditRecordService/List", &request->base,
-            &presenced__admin__v1__audit_record_list__descriptor, &exit_code);
+        Admin__AuditRecordList *page =
+            cli_command_call(command, "/presenced.admin.v1.AuditRecordService/List",
+                             &request->base, &admin__audit_record_list__descriptor, &exit_code);
         if (page && out->is_csv && !request->page_token[0])
             audit_print_csv((const char *[]){"time", "caller", "address", "node", "summary",
                                              "method", "code", "message", "users", "request",
@@ -102,8 +101,7 @@ int cli_audit_run(struct cli_command *command)
     static const char *const headers[] = {"TIME",    "CALLER", "METHOD", "RESULT",  "ACTION",
                                           "REQUEST", "USERS",  "NODE",   "ADDRESS", "REASON"};
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__ListAuditRecordsRequest request =
-        PRESENCED__ADMIN__V1__LIST_AUDIT_RECORDS_REQUEST__INIT;
+    Admin__ListAuditRecordsRequest request = ADMIN__LIST_AUDIT_RECORDS_REQUEST__INIT;
     const char *limit = cli_command_flag(command, "limit"),
                *format = cli_command_flag(command, "format");
     struct audit_output out = {.is_csv = format && strcmp(format, "csv") == 0,

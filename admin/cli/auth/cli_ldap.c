@@ -11,8 +11,7 @@
 
 static int ldapcli_sync(struct cli_command *command)
 {
-    Presenced__Admin__V1__LdapSyncRequest request =
-        PRESENCED__ADMIN__V1__LDAP_SYNC_REQUEST__INIT;
+    Admin__LdapSyncRequest request = ADMIN__LDAP_SYNC_REQUEST__INIT;
     request.name = (char *)(uintptr_t)command->args[0];
     request.dry_run = strcmp(command->verb->word, "preview") == 0;
     request.confirm_disable = cli_command_flag(command, "confirm-disable") != NULL;
@@ -27,13 +26,13 @@ static int ldapcli_cancel(struct cli_command *command)
 
 static int ldapcli_status(struct cli_command *command)
 {
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     request.name = (char *)(uintptr_t)command->args[0];
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__LdapSyncStatus *status =
+    Admin__LdapSyncStatus *status =
         cli_command_call(command, LDAP_SERVICE "GetSyncStatus", &request.base,
-                         &presenced__admin__v1__ldap_sync_status__descriptor, &exit_code);
+                         &admin__ldap_sync_status__descriptor, &exit_code);
     if (!status || cli_command_print(command, status))
         return exit_code;
     char room[CLI_OUTPUT_CELL];

@@ -14,13 +14,13 @@ static int oauth_print_keys(struct cli_command *command, const char *path,
     static const char *const headers[] = {"USE", "SOURCE", "CREATED", "EXPIRES", "KEY ID"};
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__OauthKeyList *list = cli_command_call(
-        command, path, request, &presenced__admin__v1__oauth_key_list__descriptor, &exit_code);
+    Admin__OauthKeyList *list = cli_command_call(
+        command, path, request, &admin__oauth_key_list__descriptor, &exit_code);
     if (!list || cli_command_print(command, list))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
     for (size_t i = 0; i < list->n_keys; i++) {
-        const Presenced__Admin__V1__OauthKey *key = list->keys[i];
+        const Admin__OauthKey *key = list->keys[i];
         char created[CLI_OUTPUT_CELL], expires[CLI_OUTPUT_CELL];
         const char *cells[] = {
             key->use, key->telephony_cluster[0] ? key->telephony_cluster : "this cluster",
@@ -34,15 +34,13 @@ static int oauth_print_keys(struct cli_command *command, const char *path,
 
 static int oauth_run_keys(struct cli_command *command)
 {
-    const Presenced__Admin__V1__ListOauthKeysRequest request =
-        PRESENCED__ADMIN__V1__LIST_OAUTH_KEYS_REQUEST__INIT;
+    const Admin__ListOauthKeysRequest request = ADMIN__LIST_OAUTH_KEYS_REQUEST__INIT;
     return oauth_print_keys(command, SERVICE "ListKeys", &request.base);
 }
 
 static int oauth_run_rotate(struct cli_command *command)
 {
-    Presenced__Admin__V1__RotateOauthKeysRequest request =
-        PRESENCED__ADMIN__V1__ROTATE_OAUTH_KEYS_REQUEST__INIT;
+    Admin__RotateOauthKeysRequest request = ADMIN__ROTATE_OAUTH_KEYS_REQUEST__INIT;
     request.revoke = cli_command_flag(command, "revoke") != NULL;
     const int refused =
         request.revoke ? cli_command_confirm(command, "revoke all", "tokens") : 0;
@@ -51,17 +49,16 @@ static int oauth_run_rotate(struct cli_command *command)
 
 static int oauth_run_revoke(struct cli_command *command)
 {
-    Presenced__Admin__V1__RevokeOauthTokensRequest request =
-        PRESENCED__ADMIN__V1__REVOKE_OAUTH_TOKENS_REQUEST__INIT;
+    Admin__RevokeOauthTokensRequest request = ADMIN__REVOKE_OAUTH_TOKENS_REQUEST__INIT;
     const char *client = cli_command_flag(command, "client");
     request.user = (char *)(uintptr_t)command->args[0];
     if (client)
         request.client_id = (char *)(uintptr_t)client;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RevokeOauthTokensResponse *answer = cli_command_call(
-        command, SERVICE "RevokeTokens", &request.base,
-        &presenced__admin__v1__revoke_oauth_tokens_response__descriptor, &exit_code);
+    Admin__RevokeOauthTokensResponse *answer =
+        cli_command_call(command, SERVICE "RevokeTokens", &request.base,
+                         &admin__revoke_oauth_tokens_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf("tokens of %s revoked\n", answer->user);
     return exit_code;

@@ -13,17 +13,16 @@ enum { SSO_POLL_MS = 250 };
 
 static int sso_run_export(struct cli_command *command)
 {
-    Presenced__Admin__V1__ExportSsoMetadataRequest request =
-        PRESENCED__ADMIN__V1__EXPORT_SSO_METADATA_REQUEST__INIT;
+    Admin__ExportSsoMetadataRequest request = ADMIN__EXPORT_SSO_METADATA_REQUEST__INIT;
     const bool is_saml = strcmp(command->verb->word, "metadata") == 0;
     request.renew = cli_command_flag(command, "renew") != NULL;
     int exit_code = request.renew ? cli_command_confirm(command, "replace the SAML", "key") : 0;
     if (exit_code)
         return exit_code;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__SsoMetadata *answer =
+    Admin__SsoMetadata *answer =
         cli_command_call(command, SERVICE "ExportMetadata", &request.base,
-                         &presenced__admin__v1__sso_metadata__descriptor, &exit_code);
+                         &admin__sso_metadata__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     if (is_saml)
@@ -33,8 +32,7 @@ static int sso_run_export(struct cli_command *command)
     return exit_code;
 }
 
-static int sso_print_test(struct cli_command *command,
-                          const Presenced__Admin__V1__SsoTest *test)
+static int sso_print_test(struct cli_command *command, const Admin__SsoTest *test)
 {
     const bool has_passed = strcmp(test->state, "passed") == 0;
     if (!cli_command_print(command, test)) {
@@ -52,12 +50,12 @@ static int sso_print_test(struct cli_command *command,
 
 static int sso_run_test(struct cli_command *command)
 {
-    const ProtobufCMessageDescriptor *type = &presenced__admin__v1__sso_test__descriptor;
-    Presenced__Admin__V1__SsoTestRequest request = PRESENCED__ADMIN__V1__SSO_TEST_REQUEST__INIT;
+    const ProtobufCMessageDescriptor *type = &admin__sso_test__descriptor;
+    Admin__SsoTestRequest request = ADMIN__SSO_TEST_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     request.provider = (char *)(uintptr_t)command->args[0];
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__SsoTest *started =
+    Admin__SsoTest *started =
         cli_command_call(command, SERVICE "StartTest", &request.base, type, &exit_code);
     if (!started)
         return exit_code;
@@ -69,7 +67,7 @@ static int sso_run_test(struct cli_command *command)
     (void)fprintf(stderr, "Open this in a browser and log in:\n%s\n", started->url);
     for (;; (void)poll(NULL, 0, SSO_POLL_MS)) {
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__SsoTest *test =
+        Admin__SsoTest *test =
             cli_command_call(command, SERVICE "GetTest", &request.base, type, &exit_code);
         if (!test)
             return exit_code;

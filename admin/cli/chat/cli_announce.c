@@ -9,20 +9,19 @@
 
 int cli_announce_send(struct cli_command *command)
 {
-    Presenced__Admin__V1__AnnounceRequest request =
-        PRESENCED__ADMIN__V1__ANNOUNCE_REQUEST__INIT;
+    Admin__AnnounceRequest request = ADMIN__ANNOUNCE_REQUEST__INIT;
     request.text = (char *)(uintptr_t)command->args[0];
     request.subject = (char *)(uintptr_t)(command->subject ? command->subject : "");
     request.is_quiet = command->is_quiet;
     if (command->is_daily)
-        request.kind = PRESENCED__ADMIN__V1__ANNOUNCE_REQUEST__KIND__DAY;
+        request.kind = ADMIN__ANNOUNCE_REQUEST__KIND__DAY;
     else if (command->is_welcome)
-        request.kind = PRESENCED__ADMIN__V1__ANNOUNCE_REQUEST__KIND__WELCOME;
+        request.kind = ADMIN__ANNOUNCE_REQUEST__KIND__WELCOME;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__AnnounceResponse *answer =
+    Admin__AnnounceResponse *answer =
         cli_command_call(command, SERVICE "Send", &request.base,
-                         &presenced__admin__v1__announce_response__descriptor, &exit_code);
+                         &admin__announce_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf(request.text[0] ? "announced\n" : "announcement removed\n");
     return exit_code;
@@ -32,18 +31,17 @@ int cli_announce_list(struct cli_command *command)
 {
     static const char *const headers[] = {"KIND", "SINCE", "SUBJECT", "TEXT"};
     static const char *const kinds[] = {"now", "daily", "welcome"};
-    Presenced__Admin__V1__ListAnnouncementsRequest request =
-        PRESENCED__ADMIN__V1__LIST_ANNOUNCEMENTS_REQUEST__INIT;
+    Admin__ListAnnouncementsRequest request = ADMIN__LIST_ANNOUNCEMENTS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ListAnnouncementsResponse *list = cli_command_call(
-        command, SERVICE "List", &request.base,
-        &presenced__admin__v1__list_announcements_response__descriptor, &exit_code);
+    Admin__ListAnnouncementsResponse *list =
+        cli_command_call(command, SERVICE "List", &request.base,
+                         &admin__list_announcements_response__descriptor, &exit_code);
     if (!list || cli_command_print(command, list))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, 4);
     for (size_t i = 0; i < list->n_announcements; i++) {
-        const Presenced__Admin__V1__Announcement *a = list->announcements[i];
+        const Admin__Announcement *a = list->announcements[i];
         char since[CLI_OUTPUT_CELL];
         const char *cells[] = {kinds[a->kind % 3], cli_output_time(since, a->since_us),
                                a->subject, a->text};

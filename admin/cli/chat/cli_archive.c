@@ -12,8 +12,7 @@
 
 int cli_archive_keep(struct cli_command *command)
 {
-    Presenced__Admin__V1__KeepArchiveRequest request =
-        PRESENCED__ADMIN__V1__KEEP_ARCHIVE_REQUEST__INIT;
+    Admin__KeepArchiveRequest request = ADMIN__KEEP_ARCHIVE_REQUEST__INIT;
     char *users[CLI_ARGS_MAX], *teams[CLI_ARGS_MAX];
     bool has_room = false;
     request.policy = (char *)(uintptr_t)command->args[0];
@@ -29,9 +28,9 @@ int cli_archive_keep(struct cli_command *command)
     }
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__KeepArchiveResponse *answer =
+    Admin__KeepArchiveResponse *answer =
         cli_command_call(command, SERVICE "Keep", &request.base,
-                         &presenced__admin__v1__keep_archive_response__descriptor, &exit_code);
+                         &admin__keep_archive_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf("archives of %zu %s and %zu teams: %s\n", request.n_users,
                      has_room ? "users or rooms" : "users", request.n_teams, request.policy);
@@ -40,8 +39,7 @@ int cli_archive_keep(struct cli_command *command)
 
 int cli_archive_purge(struct cli_command *command)
 {
-    Presenced__Admin__V1__PurgeArchiveRequest request =
-        PRESENCED__ADMIN__V1__PURGE_ARCHIVE_REQUEST__INIT;
+    Admin__PurgeArchiveRequest request = ADMIN__PURGE_ARCHIVE_REQUEST__INIT;
     request.user = (char *)(uintptr_t)command->args[0];
     if (command->before) {
         char *end = NULL;
@@ -57,9 +55,9 @@ int cli_archive_purge(struct cli_command *command)
         return refused;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__PurgeArchiveResponse *answer =
+    Admin__PurgeArchiveResponse *answer =
         cli_command_call(command, SERVICE "Purge", &request.base,
-                         &presenced__admin__v1__purge_archive_response__descriptor, &exit_code);
+                         &admin__purge_archive_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf("archive of %s purged\n", command->args[0]);
     return exit_code;

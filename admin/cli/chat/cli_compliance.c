@@ -20,9 +20,9 @@
 
 enum { COMPLIANCE_ROWS = 100, COMPLIANCE_POLL_MS = 20 };
 
-typedef Presenced__Admin__V1__MessageCriteria message_criteria;
-typedef Presenced__Admin__V1__SearchMessagesRequest search_request;
-typedef Presenced__Admin__V1__ExportPiece export_piece;
+typedef Admin__MessageCriteria message_criteria;
+typedef Admin__SearchMessagesRequest search_request;
+typedef Admin__ExportPiece export_piece;
 
 #define COMPLIANCE_CRITERIA                                                                    \
     {"user", "USER", "Sent or received by this user or address. Repeat it for several.",       \
@@ -75,7 +75,7 @@ static bool compliance_criteria(const struct cli_command *command, size_t first_
     CLEANUP(strbuf_done) struct strbuf words = {0};
     message_criteria *c = ret_criteria;
 
-    presenced__admin__v1__message_criteria__init(c);
+    admin__message_criteria__init(c);
     for (size_t i = first_word; i < command->arg_count; i++) {
         const char *word = command->args[i];
         const char *quote = strchr(word, ' ') && !strchr(word, '"') ? "\"" : "";
@@ -96,7 +96,7 @@ static bool compliance_criteria(const struct cli_command *command, size_t first_
 
 /* ---- Search ------------------------------------------------------------------------------ */
 
-static void compliance_print(const Presenced__Admin__V1__RecordedMessage *m, json_t *all)
+static void compliance_print(const Admin__RecordedMessage *m, json_t *all)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     char time[CLI_OUTPUT_CELL];
@@ -113,7 +113,7 @@ static int compliance_await(struct cli_command *command, const search_request *r
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Job *job = cli_job_await(command, request->job, &exit_code);
+    Admin__Job *job = cli_job_await(command, request->job, &exit_code);
 
     if (job && strcmp(job->state, "failed") == 0) {
         cli_output_error(NULL, "the search %s has failed: %s", job->name, job->message);
@@ -128,9 +128,8 @@ static int compliance_continue_in_job(struct cli_command *command, search_reques
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Job *job =
-        cli_command_call(command, COMPLIANCE_SERVICE "StartSearch", &request->base,
-                         &presenced__admin__v1__job__descriptor, &exit_code);
+    Admin__Job *job = cli_command_call(command, COMPLIANCE_SERVICE "StartSearch",
+                                       &request->base, &admin__job__descriptor, &exit_code);
 
     if (!job)
         return exit_code;
@@ -152,9 +151,9 @@ static int compliance_fetch(struct cli_command *command, search_request *request
     while (exit_code == CLI_EXIT_OK) {
         request->page_size = left;
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__SearchMessagesResponse *page = cli_command_call(
-            command, COMPLIANCE_SERVICE "Search", &request->base,
-            &presenced__admin__v1__search_messages_response__descriptor, &exit_code);
+        Admin__SearchMessagesResponse *page =
+            cli_command_call(command, COMPLIANCE_SERVICE "Search", &request->base,
+                             &admin__search_messages_response__descriptor, &exit_code);
         if (!page)
             break;
         if (!all && !request->page_token[0] && !page->next_page_token[0] && !page->n_messages)
@@ -173,7 +172,7 @@ static int compliance_fetch(struct cli_command *command, search_request *request
 static int compliance_search(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    search_request request = PRESENCED__ADMIN__V1__SEARCH_MESSAGES_REQUEST__INIT;
+    search_request request = ADMIN__SEARCH_MESSAGES_REQUEST__INIT;
     message_criteria criteria;
     const char *limit = cli_command_flag(command, "limit");
     uint32_t left = COMPLIANCE_ROWS;
@@ -226,8 +225,7 @@ static int compliance_report(const struct cli_command *command, const export_pie
 
 static int compliance_download(struct cli_command *command, char *id, struct cli_new_file *file)
 {
-    Presenced__Admin__V1__ReadExportRequest request =
-        PRESENCED__ADMIN__V1__READ_EXPORT_REQUEST__INIT;
+    Admin__ReadExportRequest request = ADMIN__READ_EXPORT_REQUEST__INIT;
     const bool shows_progress = isatty(STDERR_FILENO);
     int exit_code = CLI_EXIT_OK;
 
@@ -235,7 +233,7 @@ static int compliance_download(struct cli_command *command, char *id, struct cli
         CLEANUP(cli_command_release)
         export_piece *piece =
             cli_command_call(command, COMPLIANCE_SERVICE "ReadExport", &request.base,
-                             &presenced__admin__v1__export_piece__descriptor, &exit_code);
+                             &admin__export_piece__descriptor, &exit_code);
         if (!piece || request.cancel)
             return exit_code;
         if (shows_progress)
@@ -259,8 +257,7 @@ static int compliance_export(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(cli_new_file_done) struct cli_new_file file = {0};
-    Presenced__Admin__V1__OpenExportRequest request =
-        PRESENCED__ADMIN__V1__OPEN_EXPORT_REQUEST__INIT;
+    Admin__OpenExportRequest request = ADMIN__OPEN_EXPORT_REQUEST__INIT;
     message_criteria criteria;
     const time_t now = (time_t)(wallclock_us() / 1000000);
     struct tm local = {0};
@@ -277,7 +274,7 @@ static int compliance_export(struct cli_command *command)
     CLEANUP(cli_command_release)
     export_piece *opened =
         cli_command_call(command, COMPLIANCE_SERVICE "OpenExport", &request.base,
-                         &presenced__admin__v1__export_piece__descriptor, &exit_code);
+                         &admin__export_piece__descriptor, &exit_code);
     return opened ? compliance_download(command, opened->id, &file) : exit_code;
 }
 

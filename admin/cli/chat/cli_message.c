@@ -33,8 +33,7 @@ static bool message_read_text(const char *argument, struct strbuf *text)
 
 static int message_run_send(struct cli_command *command)
 {
-    Presenced__Admin__V1__SendMessageRequest request =
-        PRESENCED__ADMIN__V1__SEND_MESSAGE_REQUEST__INIT;
+    Admin__SendMessageRequest request = ADMIN__SEND_MESSAGE_REQUEST__INIT;
     CLEANUP(strbuf_done) struct strbuf text = {0};
     int exit_code = CLI_EXIT_OK;
 
@@ -50,9 +49,9 @@ static int message_run_send(struct cli_command *command)
     request.id = message_flag(command, "id");
     request.text = text.data;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__SendMessageResponse *answer =
+    Admin__SendMessageResponse *answer =
         cli_command_call(command, "/presenced.admin.v1.MessageService/Send", &request.base,
-                         &presenced__admin__v1__send_message_response__descriptor, &exit_code);
+                         &admin__send_message_response__descriptor, &exit_code);
     if (!answer)
         return exit_code;
     if (!cli_command_print(command, answer))

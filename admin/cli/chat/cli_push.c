@@ -9,15 +9,14 @@ static int push_run_devices(struct cli_command *command)
 {
     static const char *const headers[] = {"RESOURCE", "APP OR SERVICE", "REGISTERED",
                                           "LAST PUSH", "LAST ERROR"};
-    Presenced__Admin__V1__PushDevicesRequest request =
-        PRESENCED__ADMIN__V1__PUSH_DEVICES_REQUEST__INIT;
+    Admin__PushDevicesRequest request = ADMIN__PUSH_DEVICES_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
     request.user = (char *)(uintptr_t)command->args[0];
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__PushDeviceList *list =
+    Admin__PushDeviceList *list =
         cli_command_call(command, command->verb->data, &request.base,
-                         &presenced__admin__v1__push_device_list__descriptor, &exit_code);
+                         &admin__push_device_list__descriptor, &exit_code);
     if (!list || cli_command_print(command, list))
         return exit_code;
     if (strcmp(command->verb->word, "forget") == 0) {
@@ -26,7 +25,7 @@ static int push_run_devices(struct cli_command *command)
     }
     struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
     for (size_t i = 0; i < list->n_devices; i++) {
-        const Presenced__Admin__V1__PushDevice *device = list->devices[i];
+        const Admin__PushDevice *device = list->devices[i];
         char registered[CLI_OUTPUT_CELL], pushed[CLI_OUTPUT_CELL];
         const char *cells[] = {device->resource, device->app[0] ? device->app : device->service,
                                cli_output_time(registered, device->registered_us),

@@ -14,7 +14,7 @@ enum { ROOM_PAGE_SIZE = 500 };
 /* ---- room list -------------------------------------------------------------------------- */
 
 /* Lists the room's properties, such as "members only, moderated". */
-static const char *room_kind(const Presenced__Admin__V1__Room *room, struct strbuf *text)
+static const char *room_kind(const Admin__Room *room, struct strbuf *text)
 {
     const struct {
         bool is_so;
@@ -37,8 +37,7 @@ static const char *room_kind(const Presenced__Admin__V1__Room *room, struct strb
     return text->data;
 }
 
-static const char *room_relation(const Presenced__Admin__V1__RoomRelation *relation,
-                                 struct strbuf *text)
+static const char *room_relation(const Admin__RoomRelation *relation, struct strbuf *text)
 {
     if (!relation)
         return "";
@@ -58,11 +57,11 @@ static char *room_flag(const struct cli_command *command, const char *name)
 
 static void room_rows(struct cli_table *table, const void *answer)
 {
-    const Presenced__Admin__V1__ListRoomsResponse *page = answer;
+    const Admin__ListRoomsResponse *page = answer;
     CLEANUP(strbuf_done) struct strbuf kind = {0}, relation = {0};
 
     for (size_t i = 0; i < page->n_rooms; i++) {
-        const Presenced__Admin__V1__Room *room = page->rooms[i];
+        const Admin__Room *room = page->rooms[i];
         char text[3][CLI_OUTPUT_CELL];
         const char *cells[] = {
             room->room,
@@ -81,22 +80,20 @@ static int cli_room_list(struct cli_command *command)
 {
     static const char *const headers[] = {"ROOM", "NAME",    ">OCCUPANTS", ">AFFILIATIONS",
                                           "KIND", "CREATED", "USER"};
-    Presenced__Admin__V1__ListRoomsRequest request =
-        PRESENCED__ADMIN__V1__LIST_ROOMS_REQUEST__INIT;
+    Admin__ListRoomsRequest request = ADMIN__LIST_ROOMS_REQUEST__INIT;
 
     request.page_size = ROOM_PAGE_SIZE;
     request.search = room_flag(command, "search");
     request.user = room_flag(command, "user");
     request.team = room_flag(command, "team");
     return cli_pages_print(
-        command,
-        &(struct cli_pages){.path = SERVICE "List",
-                            .request = &request.base,
-                            .answer = &presenced__admin__v1__list_rooms_response__descriptor,
-                            .name = "rooms",
-                            .headers = headers,
-                            .header_count = request.user[0] ? 7 : 6,
-                            .add_rows = room_rows});
+        command, &(struct cli_pages){.path = SERVICE "List",
+                                     .request = &request.base,
+                                     .answer = &admin__list_rooms_response__descriptor,
+                                     .name = "rooms",
+                                     .headers = headers,
+                                     .header_count = request.user[0] ? 7 : 6,
+                                     .add_rows = room_rows});
 }
 
 /* ---- room show, add, update, affiliate -------------------------------------------------- */
@@ -132,7 +129,7 @@ static const struct cli_flag room_update_flags[] = {
     {0},
 };
 
-static void room_print_options(const Presenced__Admin__V1__Room *room)
+static void room_print_options(const Admin__Room *room)
 {
     static const char *const headers[] = {"OPTION", "VALUE"};
     CLEANUP(arena_done) struct arena arena = {0};
@@ -146,7 +143,7 @@ static void room_print_options(const Presenced__Admin__V1__Room *room)
     (void)putchar('\n');
 }
 
-static void room_print(const Presenced__Admin__V1__Room *room)
+static void room_print(const Admin__Room *room)
 {
     static const char *const members[] = {"USER", "AFFILIATION", "NICK"};
     static const char *const inside[] = {"NICK", "ROLE", "ADDRESS"};
@@ -163,14 +160,14 @@ static void room_print(const Presenced__Admin__V1__Room *room)
         cli_output_row(table, (const char *[]){team.data, "member", ""});
     }
     for (size_t i = 0; i < room->n_members; i++) {
-        const Presenced__Admin__V1__RoomMember *m = room->members[i];
+        const Admin__RoomMember *m = room->members[i];
         cli_output_row(table, (const char *[]){m->user, m->affiliation, m->nick});
     }
     cli_output_print(table);
     (void)putchar('\n');
     table = cli_output_table(inside, 3);
     for (size_t i = 0; i < room->n_inside; i++) {
-        const Presenced__Admin__V1__RoomOccupant *o = room->inside[i];
+        const Admin__RoomOccupant *o = room->inside[i];
         cli_output_row(table, (const char *[]){o->nick, o->role, o->address});
     }
     cli_output_print(table);
@@ -182,8 +179,8 @@ static int room_call(struct cli_command *command, const char *path,
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Room *room = cli_command_call(
-        command, path, request, &presenced__admin__v1__room__descriptor, &exit_code);
+    Admin__Room *room =
+        cli_command_call(command, path, request, &admin__room__descriptor, &exit_code);
 
     if (room && !cli_command_print(command, room))
         room_print(room);
@@ -197,7 +194,7 @@ static int room_call(struct cli_command *command, const char *path,
 
 static int cli_room_show(struct cli_command *command)
 {
-    Presenced__Admin__V1__GetRoomRequest request = PRESENCED__ADMIN__V1__GET_ROOM_REQUEST__INIT;
+    Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
 
     request.room = (char *)(uintptr_t)command->args[0];
     return room_call(command, SERVICE "Get", &request.base);
@@ -206,7 +203,7 @@ static int cli_room_show(struct cli_command *command)
 /* The options of `room add` and `room update`. */
 struct room_input {
     struct arena arena;
-    Presenced__Admin__V1__RoomOptions options;
+    Admin__RoomOptions options;
     char *fields[CLI_GIVEN_MAX], *teams[CLI_GIVEN_MAX], *removed_teams[CLI_GIVEN_MAX];
     size_t field_count, team_count, removed_count;
 };
@@ -221,7 +218,7 @@ static int room_input_read(const struct cli_command *command, struct room_input 
 {
     struct object_error error;
 
-    presenced__admin__v1__room_options__init(&input->options);
+    admin__room_options__init(&input->options);
     for (const struct cli_given *g = command->given; g < command->given + command->given_count;
          g++) {
         const char *field = g->flag->data ? g->flag->data : "password";
@@ -251,8 +248,7 @@ static int room_input_read(const struct cli_command *command, struct room_input 
 
 static int cli_room_add(struct cli_command *command)
 {
-    Presenced__Admin__V1__CreateRoomRequest request =
-        PRESENCED__ADMIN__V1__CREATE_ROOM_REQUEST__INIT;
+    Admin__CreateRoomRequest request = ADMIN__CREATE_ROOM_REQUEST__INIT;
     CLEANUP(room_input_done) struct room_input input = {0};
 
     const int exit_code = room_input_read(command, &input);
@@ -270,8 +266,7 @@ static int cli_room_add(struct cli_command *command)
 
 static int cli_room_update(struct cli_command *command)
 {
-    Presenced__Admin__V1__UpdateRoomRequest request =
-        PRESENCED__ADMIN__V1__UPDATE_ROOM_REQUEST__INIT;
+    Admin__UpdateRoomRequest request = ADMIN__UPDATE_ROOM_REQUEST__INIT;
     CLEANUP(room_input_done) struct room_input input = {0};
 
     const int exit_code = room_input_read(command, &input);
@@ -290,8 +285,7 @@ static int cli_room_update(struct cli_command *command)
 
 static int cli_room_affiliate(struct cli_command *command)
 {
-    Presenced__Admin__V1__AffiliateRequest request =
-        PRESENCED__ADMIN__V1__AFFILIATE_REQUEST__INIT;
+    Admin__AffiliateRequest request = ADMIN__AFFILIATE_REQUEST__INIT;
 
     request.room = (char *)(uintptr_t)command->args[0];
     request.user = (char *)(uintptr_t)command->args[1];
@@ -307,14 +301,13 @@ static int cli_room_destroy(struct cli_command *command)
     const int refused = cli_command_confirm(command, "remove room", name);
     if (refused != 0)
         return refused;
-    Presenced__Admin__V1__DestroyRoomRequest request =
-        PRESENCED__ADMIN__V1__DESTROY_ROOM_REQUEST__INIT;
+    Admin__DestroyRoomRequest request = ADMIN__DESTROY_ROOM_REQUEST__INIT;
     request.room = (char *)(uintptr_t)name;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__DestroyRoomResponse *answer =
+    Admin__DestroyRoomResponse *answer =
         cli_command_call(command, SERVICE "Destroy", &request.base,
-                         &presenced__admin__v1__destroy_room_response__descriptor, &exit_code);
+                         &admin__destroy_room_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf("room %s %s\n", name,
                      strcmp(command->verb->word, "destroy") == 0 ? "destroyed" : "removed");

@@ -32,10 +32,10 @@ void cli_backup_advance(struct cli_backup_progress *p, uint64_t done)
 }
 
 void cli_backup_print_summary(const struct cli_command *command, const char *what,
-                              const Presenced__Admin__V1__Backup *backup)
+                              const Admin__Backup *backup)
 {
     char time[CLI_OUTPUT_CELL], size[CLI_OUTPUT_CELL];
-    Presenced__Admin__V1__Backup brief = *backup;
+    Admin__Backup brief = *backup;
     brief.n_file_sizes = 0;
     brief.manifest.len = 0;
     if (backup->is_alone)
@@ -54,42 +54,39 @@ void cli_backup_print_summary(const struct cli_command *command, const char *wha
 static int backup_count_users(struct cli_command *command, uint64_t *ret_count)
 {
     int exit_code = CLI_EXIT_OK;
-    Presenced__Admin__V1__CountUsersRequest request =
-        PRESENCED__ADMIN__V1__COUNT_USERS_REQUEST__INIT;
+    Admin__CountUsersRequest request = ADMIN__COUNT_USERS_REQUEST__INIT;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__UserCounts *counts =
+    Admin__UserCounts *counts =
         cli_command_call(command, "/presenced.admin.v1.UserService/Count", &request.base,
-                         &presenced__admin__v1__user_counts__descriptor, &exit_code);
+                         &admin__user_counts__descriptor, &exit_code);
     *ret_count = counts ? counts->registered : 0;
     return exit_code;
 }
 
-static int backup_add_about(struct cli_backupfile *file,
-                            const Presenced__Admin__V1__Backup *backup)
+static int backup_add_about(struct cli_backupfile *file, const Admin__Backup *backup)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
-    const size_t size = presenced__admin__v1__backup__get_packed_size(backup);
-    presenced__admin__v1__backup__pack(backup, (uint8_t *)strbuf_reserve(&bytes, size));
+    const size_t size = admin__backup__get_packed_size(backup);
+    admin__backup__pack(backup, (uint8_t *)strbuf_reserve(&bytes, size));
     bytes.size = size;
     return cli_backupfile_add(file, strbuf_span(&bytes), false);
 }
 
 /* Copies one file of the node's checkpoint into the backup. */
 static int backup_add_file(struct cli_command *command, struct cli_backupfile *file,
-                           const Presenced__Admin__V1__Backup *backup, uint32_t place,
+                           const Admin__Backup *backup, uint32_t place,
                            struct cli_backup_progress *progress)
 {
     int exit_code = CLI_EXIT_OK;
     for (uint64_t offset = 0; offset < backup->file_sizes[place] && exit_code == CLI_EXIT_OK;) {
-        Presenced__Admin__V1__ReadBackupRequest request =
-            PRESENCED__ADMIN__V1__READ_BACKUP_REQUEST__INIT;
+        Admin__ReadBackupRequest request = ADMIN__READ_BACKUP_REQUEST__INIT;
         request.id = backup->id;
         request.file = place;
         request.offset = offset;
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__BackupPiece *piece =
+        Admin__BackupPiece *piece =
             cli_command_call(command, SERVICE "Read", &request.base,
-                             &presenced__admin__v1__backup_piece__descriptor, &exit_code);
+                             &admin__backup_piece__descriptor, &exit_code);
         if (!piece)
             break;
         exit_code = cli_backupfile_add(file, span_of(piece->data.data, piece->data.len), false);
@@ -100,7 +97,7 @@ static int backup_add_file(struct cli_command *command, struct cli_backupfile *f
 }
 
 static int backup_write(struct cli_command *command, struct cli_backupfile *file,
-                        const Presenced__Admin__V1__Backup *backup)
+                        const Admin__Backup *backup)
 {
     struct cli_backup_progress progress = {.what = "backup", .size = backup->size};
     int exit_code = backup_add_about(file, backup);
@@ -128,12 +125,10 @@ int cli_backup_make(struct cli_command *command)
         exit_code = backup_count_users(command, &users);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    Presenced__Admin__V1__OpenBackupRequest request =
-        PRESENCED__ADMIN__V1__OPEN_BACKUP_REQUEST__INIT;
+    Admin__OpenBackupRequest request = ADMIN__OPEN_BACKUP_REQUEST__INIT;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Backup *backup =
-        cli_command_call(command, SERVICE "Open", &request.base,
-                         &presenced__admin__v1__backup__descriptor, &exit_code);
+    Admin__Backup *backup = cli_command_call(command, SERVICE "Open", &request.base,
+                                             &admin__backup__descriptor, &exit_code);
     if (!backup)
         return exit_code;
     backup->users = users;

@@ -30,4 +30,4 @@ int cli_backup_check(struct cli_backupfile *file);
 
 /* Prints one line that describes the backup, or the backup as JSON or YAML. */
 void cli_backup_print_summary(const struct cli_command *command, const char *what,
-                              const Presenced__Admin__V1__Backup *backup);
+                              const Admin__Backup *backup);

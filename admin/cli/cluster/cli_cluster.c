@@ -16,14 +16,13 @@ int cli_cluster_init(struct cli_command *command)
                          "the domain is missing");
         return CLI_EXIT_USAGE;
     }
-    Presenced__Admin__V1__ClusterInitRequest request =
-        PRESENCED__ADMIN__V1__CLUSTER_INIT_REQUEST__INIT;
+    Admin__ClusterInitRequest request = ADMIN__CLUSTER_INIT_REQUEST__INIT;
     request.domain = (char *)(uintptr_t)command->domain;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ClusterInitResponse *answer =
+    Admin__ClusterInitResponse *answer =
         cli_command_call(command, SERVICE "Initialize", &request.base,
-                         &presenced__admin__v1__cluster_init_response__descriptor, &exit_code);
+                         &admin__cluster_init_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("cluster %s initialised on %s\n", answer->domain, answer->node_name);
@@ -32,7 +31,7 @@ int cli_cluster_init(struct cli_command *command)
 
 /* ---- Status ----------------------------------------------------------------------------- */
 
-static const char *status_role(const Presenced__Admin__V1__NodeStatus *node)
+static const char *status_role(const Admin__NodeStatus *node)
 {
     if (node->is_leader)
         return "leader";
@@ -55,9 +54,8 @@ static const char *status_clock(char *room, int64_t ahead_ms)
     return room;
 }
 
-static void status_row(struct cli_table *table,
-                       const Presenced__Admin__V1__ClusterStatus *status,
-                       const Presenced__Admin__V1__NodeStatus *node)
+static void status_row(struct cli_table *table, const Admin__ClusterStatus *status,
+                       const Admin__NodeStatus *node)
 {
     static const char *const healths[] = {"?", "ok", "DEGRADED", "DOWN"};
     const char *health = (unsigned)node->health < 4 ? healths[node->health] : "?";
@@ -91,10 +89,10 @@ static void status_row(struct cli_table *table,
 }
 
 /* Prints the nodes' reasons that the summary line omits, capacity alarms and topology notes. */
-static void status_print_words(const Presenced__Admin__V1__ClusterStatus *status)
+static void status_print_words(const Admin__ClusterStatus *status)
 {
     for (size_t i = 0; i < status->n_nodes; i++) {
-        const Presenced__Admin__V1__NodeStatus *node = status->nodes[i];
+        const Admin__NodeStatus *node = status->nodes[i];
         if (node->reason[0] && !strstr(status->reason, node->reason))
             (void)printf("%s: %s\n", node->name, node->reason);
         if (node->state_reason[0])
@@ -106,7 +104,7 @@ static void status_print_words(const Presenced__Admin__V1__ClusterStatus *status
     cli_cluster_print_notes(status);
 }
 
-void cli_cluster_print_notes(const Presenced__Admin__V1__ClusterStatus *status)
+void cli_cluster_print_notes(const Admin__ClusterStatus *status)
 {
     for (size_t i = 0; i < status->n_notes; i++) {
         (void)printf("note: %s\n", status->notes[i]->text);
@@ -115,12 +113,11 @@ void cli_cluster_print_notes(const Presenced__Admin__V1__ClusterStatus *status)
     }
 }
 
-Presenced__Admin__V1__ClusterStatus *cli_cluster_ask(struct cli_command *command, int *ret_exit)
+Admin__ClusterStatus *cli_cluster_ask(struct cli_command *command, int *ret_exit)
 {
-    const Presenced__Admin__V1__GetClusterStatusRequest request =
-        PRESENCED__ADMIN__V1__GET_CLUSTER_STATUS_REQUEST__INIT;
+    const Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
     return cli_command_call(command, SERVICE "GetStatus", &request.base,
-                            &presenced__admin__v1__cluster_status__descriptor, ret_exit);
+                            &admin__cluster_status__descriptor, ret_exit);
 }
 
 int cli_cluster_status(struct cli_command *command)
@@ -131,7 +128,7 @@ int cli_cluster_status(struct cli_command *command)
         ">COMMITTED", ">APPLIED",  ">STARTS",   ">UP",     ">STORE",  "FINDING"};
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+    Admin__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
     if (!status)
         return exit_code;
     const bool is_text = !cli_command_print(command, status);

@@ -7,16 +7,15 @@
 
 /* Fetches the status; free it with cli_command_release(). On failure prints the error and
  * returns NULL. */
-Presenced__Admin__V1__ClusterStatus *cli_cluster_ask(struct cli_command *command,
-                                                     int *ret_exit);
+Admin__ClusterStatus *cli_cluster_ask(struct cli_command *command, int *ret_exit);
 
 /* The verb `cluster wait`, which connects by itself. */
 int cli_cluster_wait(struct cli_command *command);
 
 /* Prints the limitations of the cluster's current topology. */
-void cli_cluster_print_notes(const Presenced__Admin__V1__ClusterStatus *status);
+void cli_cluster_print_notes(const Admin__ClusterStatus *status);
 
 /* Sends an order to the node named on the command line and returns an exit code. says: the text
  * to print on success, or NULL to print nothing. */
-int cli_node_order(struct cli_command *command,
-                   Presenced__Admin__V1__OrderNodeRequest__Order order, const char *says);
+int cli_node_order(struct cli_command *command, Admin__OrderNodeRequest__Order order,
+                   const char *says);

@@ -23,8 +23,7 @@ struct drain_progress {
     bool is_terminal, is_shown;
 };
 
-static const Presenced__Admin__V1__NodeStatus *
-drain_node(const Presenced__Admin__V1__ClusterStatus *status, const char *name)
+static const Admin__NodeStatus *drain_node(const Admin__ClusterStatus *status, const char *name)
 {
     for (size_t i = 0; i < status->n_nodes; i++)
         if (strcmp(status->nodes[i]->name, name) == 0)
@@ -32,7 +31,7 @@ drain_node(const Presenced__Admin__V1__ClusterStatus *status, const char *name)
     return NULL;
 }
 
-static void drain_show(struct drain_progress *p, const Presenced__Admin__V1__NodeStatus *node)
+static void drain_show(struct drain_progress *p, const Admin__NodeStatus *node)
 {
     if (!p->is_shown || node->clients < p->fewest) {
         p->fewest = node->clients;
@@ -56,10 +55,10 @@ static int drain_wait(struct cli_command *command)
     for (;;) {
         int exit_code = CLI_EXIT_OK;
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+        Admin__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
         if (!status)
             return exit_code;
-        const Presenced__Admin__V1__NodeStatus *node = drain_node(status, name);
+        const Admin__NodeStatus *node = drain_node(status, name);
         const bool is_away = node && node->is_away;
         if (is_away)
             drain_show(&progress, node);
@@ -89,6 +88,6 @@ static int drain_wait(struct cli_command *command)
 int cli_node_drain(struct cli_command *command)
 {
     const int exit_code =
-        cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__DRAIN, NULL);
+        cli_node_order(command, ADMIN__ORDER_NODE_REQUEST__ORDER__DRAIN, NULL);
     return exit_code == CLI_EXIT_OK ? drain_wait(command) : exit_code;
 }

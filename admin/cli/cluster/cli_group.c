@@ -25,19 +25,18 @@ static const struct settings_key group_keys[] = {
 static const struct settings_table group_table = {.keys = group_keys, .key_count = 1};
 
 /* Returns 0 or an exit code. */
-static int group_read_mode(const char *text, Presenced__Admin__V1__GroupMode *ret_mode)
+static int group_read_mode(const char *text, Admin__GroupMode *ret_mode)
 {
     for (int i = 1; text && i < 4; i++)
         if (strcmp(strcmp(text, "none") == 0 ? "manual" : text, group_modes[i]) == 0)
-            *ret_mode = (Presenced__Admin__V1__GroupMode)i;
+            *ret_mode = (Admin__GroupMode)i;
     if (!text || *ret_mode != 0)
         return 0;
     cli_output_error("balanced, active-standby or manual", "\"%s\" is not a valid mode", text);
     return CLI_EXIT_USAGE;
 }
 
-static int group_read_ha(const char *text,
-                         Presenced__Admin__V1__GroupRequest__Switch *ret_switch)
+static int group_read_ha(const char *text, Admin__GroupRequest__Switch *ret_switch)
 {
     if (!text)
         return 0;
@@ -45,8 +44,8 @@ static int group_read_ha(const char *text,
         cli_output_error("on or off", "--ha: \"%s\" is not a valid value", text);
         return CLI_EXIT_USAGE;
     }
-    *ret_switch = strcmp(text, "on") == 0 ? PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__ON
-                                          : PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__OFF;
+    *ret_switch = strcmp(text, "on") == 0 ? ADMIN__GROUP_REQUEST__SWITCH__ON
+                                          : ADMIN__GROUP_REQUEST__SWITCH__OFF;
     return 0;
 }
 
@@ -68,13 +67,13 @@ static int group_read_fallback(const char *text, int64_t *ret_seconds)
     return 0;
 }
 
-static void group_print(const Presenced__Admin__V1__Group *const *groups, size_t count)
+static void group_print(const Admin__Group *const *groups, size_t count)
 {
     static const char *const headers[] = {"GROUP", "MODE",  "HA",    "FALLBACK",
                                           "NODE",  "STATE", "REASON"};
     struct cli_table *table = cli_output_table(headers, 7);
     for (size_t i = 0; i < count; i++) {
-        const Presenced__Admin__V1__Group *group = groups[i];
+        const Admin__Group *group = groups[i];
         char room[CLI_OUTPUT_CELL];
         const char *fallback =
             group->fallback_seconds < 0
@@ -101,7 +100,7 @@ static void group_print(const Presenced__Admin__V1__Group *const *groups, size_t
 
 static int group_send(struct cli_command *command, const char *path)
 {
-    Presenced__Admin__V1__GroupRequest request = PRESENCED__ADMIN__V1__GROUP_REQUEST__INIT;
+    Admin__GroupRequest request = ADMIN__GROUP_REQUEST__INIT;
     request.name = (char *)(uintptr_t)command->args[0];
     request.nodes = (char **)(uintptr_t)&command->args[1];
     request.n_nodes = command->arg_count - 1;
@@ -113,8 +112,8 @@ static int group_send(struct cli_command *command, const char *path)
     if (exit_code != 0)
         return exit_code;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Group *answer = cli_command_call(
-        command, path, &request.base, &presenced__admin__v1__group__descriptor, &exit_code);
+    Admin__Group *answer =
+        cli_command_call(command, path, &request.base, &admin__group__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf(
@@ -140,16 +139,14 @@ int cli_group_set(struct cli_command *command)
 
 int cli_group_list(struct cli_command *command)
 {
-    const Presenced__Admin__V1__ListGroupsRequest request =
-        PRESENCED__ADMIN__V1__LIST_GROUPS_REQUEST__INIT;
+    const Admin__ListGroupsRequest request = ADMIN__LIST_GROUPS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ListGroupsResponse *answer =
+    Admin__ListGroupsResponse *answer =
         cli_command_call(command, SERVICE "List", &request.base,
-                         &presenced__admin__v1__list_groups_response__descriptor, &exit_code);
+                         &admin__list_groups_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
-        group_print((const Presenced__Admin__V1__Group *const *)answer->groups,
-                    answer->n_groups);
+        group_print((const Admin__Group *const *)answer->groups, answer->n_groups);
     return exit_code;
 }
 
@@ -159,14 +156,13 @@ int cli_group_remove(struct cli_command *command)
     const int refused = cli_command_confirm(command, "remove group", name);
     if (refused != 0)
         return refused;
-    Presenced__Admin__V1__RemoveGroupRequest request =
-        PRESENCED__ADMIN__V1__REMOVE_GROUP_REQUEST__INIT;
+    Admin__RemoveGroupRequest request = ADMIN__REMOVE_GROUP_REQUEST__INIT;
     request.name = (char *)(uintptr_t)name;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RemoveGroupResponse *answer =
+    Admin__RemoveGroupResponse *answer =
         cli_command_call(command, SERVICE "Remove", &request.base,
-                         &presenced__admin__v1__remove_group_response__descriptor, &exit_code);
+                         &admin__remove_group_response__descriptor, &exit_code);
     if (answer && !cli_command_print(command, answer))
         (void)printf("group %s removed; its nodes remain in the cluster\n", name);
     return exit_code;
@@ -174,18 +170,17 @@ int cli_group_remove(struct cli_command *command)
 
 /* ---- node failover, fallback, recover, drain; node events ------------------------------- */
 
-int cli_node_order(struct cli_command *command,
-                   Presenced__Admin__V1__OrderNodeRequest__Order order, const char *says)
+int cli_node_order(struct cli_command *command, Admin__OrderNodeRequest__Order order,
+                   const char *says)
 {
-    Presenced__Admin__V1__OrderNodeRequest request =
-        PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__INIT;
+    Admin__OrderNodeRequest request = ADMIN__ORDER_NODE_REQUEST__INIT;
     request.name = (char *)(uintptr_t)command->args[0];
     request.order = order;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__OrderNodeResponse *answer =
+    Admin__OrderNodeResponse *answer =
         cli_command_call(command, NODES "Order", &request.base,
-                         &presenced__admin__v1__order_node_response__descriptor, &exit_code);
+                         &admin__order_node_response__descriptor, &exit_code);
     if (answer && says && !cli_command_print(command, answer))
         (void)printf("%s: %s\n", command->args[0], says);
     return exit_code;
@@ -193,33 +188,32 @@ int cli_node_order(struct cli_command *command,
 
 int cli_node_failover(struct cli_command *command)
 {
-    return cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FAILOVER,
+    return cli_node_order(command, ADMIN__ORDER_NODE_REQUEST__ORDER__FAILOVER,
                           "its users move to the other node of its group until node fallback");
 }
 
 int cli_node_recover(struct cli_command *command)
 {
-    return cli_node_order(command, PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__RECOVER,
+    return cli_node_order(command, ADMIN__ORDER_NODE_REQUEST__ORDER__RECOVER,
                           "its group retries the failed transition");
 }
 
 int cli_node_events(struct cli_command *command)
 {
     static const char *const headers[] = {"TIME", "NODE", "FROM", "TO", "REASON", "BY"};
-    Presenced__Admin__V1__ListNodeEventsRequest request =
-        PRESENCED__ADMIN__V1__LIST_NODE_EVENTS_REQUEST__INIT;
+    Admin__ListNodeEventsRequest request = ADMIN__LIST_NODE_EVENTS_REQUEST__INIT;
     if (command->arg_count > 0)
         request.name = (char *)(uintptr_t)command->args[0];
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ListNodeEventsResponse *answer = cli_command_call(
-        command, NODES "ListEvents", &request.base,
-        &presenced__admin__v1__list_node_events_response__descriptor, &exit_code);
+    Admin__ListNodeEventsResponse *answer =
+        cli_command_call(command, NODES "ListEvents", &request.base,
+                         &admin__list_node_events_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, 6);
     for (size_t i = 0; i < answer->n_events; i++) {
-        const Presenced__Admin__V1__NodeEvent *event = answer->events[i];
+        const Admin__NodeEvent *event = answer->events[i];
         char room[CLI_OUTPUT_CELL];
         const char *cells[] = {cli_output_time(room, event->time_us),
                                event->node,

@@ -43,14 +43,12 @@ int cli_node_token(struct cli_command *command)
         cli_output_error("presencectl node token --valid 2h", "--valid: %s", why.data);
         return CLI_EXIT_USAGE;
     }
-    Presenced__Admin__V1__CreateNodeTokenRequest request =
-        PRESENCED__ADMIN__V1__CREATE_NODE_TOKEN_REQUEST__INIT;
+    Admin__CreateNodeTokenRequest request = ADMIN__CREATE_NODE_TOKEN_REQUEST__INIT;
     request.valid_seconds = options.valid_ms / 1000;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__NodeToken *answer =
-        cli_command_call(command, SERVICE "CreateToken", &request.base,
-                         &presenced__admin__v1__node_token__descriptor, &exit_code);
+    Admin__NodeToken *answer = cli_command_call(command, SERVICE "CreateToken", &request.base,
+                                                &admin__node_token__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     /* Only the token on standard output, for scripts. */
@@ -130,8 +128,7 @@ static void progress_show(struct join_progress *p, const char *line)
     (void)fprintf(stderr, p->is_terminal ? "\r\033[K%s" : "%s\n", line);
 }
 
-static const Presenced__Admin__V1__NodeStatus *
-join_self(const Presenced__Admin__V1__ClusterStatus *status)
+static const Admin__NodeStatus *join_self(const Admin__ClusterStatus *status)
 {
     for (size_t i = 0; i < status->n_nodes; i++)
         if (strcmp(status->nodes[i]->name, status->node_name) == 0)
@@ -140,8 +137,7 @@ join_self(const Presenced__Admin__V1__ClusterStatus *status)
 }
 
 /* The entries that the node lacks of those that the others last reported as committed. */
-static uint64_t join_lag(const Presenced__Admin__V1__ClusterStatus *status,
-                         const Presenced__Admin__V1__NodeStatus *self)
+static uint64_t join_lag(const Admin__ClusterStatus *status, const Admin__NodeStatus *self)
 {
     uint64_t commit_index = self->applied_index;
     for (size_t i = 0; i < status->n_nodes; i++)
@@ -152,19 +148,18 @@ static uint64_t join_lag(const Presenced__Admin__V1__ClusterStatus *status,
 
 /* The node is ready once it has caught up, is healthy and votes. It stays a standby, and is
  * ready as such, if the cluster already has an odd number of voters, at least three. */
-static bool join_is_ready(const Presenced__Admin__V1__ClusterStatus *status,
-                          const Presenced__Admin__V1__NodeStatus *self)
+static bool join_is_ready(const Admin__ClusterStatus *status, const Admin__NodeStatus *self)
 {
     size_t voters = 0;
     for (size_t i = 0; i < status->n_nodes; i++)
         voters += strcmp(status->nodes[i]->vote, "voter") == 0;
     return status->is_initialised && join_lag(status, self) == 0 &&
-           self->health == PRESENCED__ADMIN__V1__NODE_STATUS__HEALTH__OK &&
+           self->health == ADMIN__NODE_STATUS__HEALTH__OK &&
            (strcmp(self->vote, "voter") == 0 || (voters >= 3 && voters % 2 == 1));
 }
 
-static void join_describe(const Presenced__Admin__V1__ClusterStatus *status,
-                          const Presenced__Admin__V1__NodeStatus *self, char line[400])
+static void join_describe(const Admin__ClusterStatus *status, const Admin__NodeStatus *self,
+                          char line[400])
 {
     const uint64_t lag = join_lag(status, self);
     /* Without data, the node is waiting for a snapshot, and the reason says so. */
@@ -185,10 +180,10 @@ int cli_node_wait_until_joined(struct cli_command *command)
     for (;;) {
         int exit_code = CLI_EXIT_OK;
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+        Admin__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
         if (!status)
             return exit_code;
-        const Presenced__Admin__V1__NodeStatus *self = join_self(status);
+        const Admin__NodeStatus *self = join_self(status);
         if (self && join_is_ready(status, self)) {
             if (progress.is_terminal)
                 (void)fputs("\r\033[K", stderr);
@@ -233,16 +228,15 @@ int cli_node_join(struct cli_command *command)
     int exit_code = join_find(command->args[0], &place);
     if (exit_code != 0)
         return exit_code;
-    Presenced__Admin__V1__JoinNodeRequest request =
-        PRESENCED__ADMIN__V1__JOIN_NODE_REQUEST__INIT;
+    Admin__JoinNodeRequest request = ADMIN__JOIN_NODE_REQUEST__INIT;
     request.addresses = place.addresses;
     request.n_addresses = place.count;
     request.port = place.port;
     request.token = (char *)(uintptr_t)token;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__JoinNodeResponse *answer =
+    Admin__JoinNodeResponse *answer =
         cli_command_call(command, SERVICE "Join", &request.base,
-                         &presenced__admin__v1__join_node_response__descriptor, &exit_code);
+                         &admin__join_node_response__descriptor, &exit_code);
     explicit_bzero(room, sizeof(room));
     if (!answer)
         return exit_code;
@@ -258,18 +252,17 @@ int cli_node_list(struct cli_command *command)
 {
     static const char *const headers[] = {"NODE",    "ROLE",   ">PORT",   "GROUP",
                                           "VERSION", "JOINED", ">STARTS", "ADDRESSES"};
-    const Presenced__Admin__V1__ListNodesRequest request =
-        PRESENCED__ADMIN__V1__LIST_NODES_REQUEST__INIT;
+    const Admin__ListNodesRequest request = ADMIN__LIST_NODES_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ListNodesResponse *answer =
+    Admin__ListNodesResponse *answer =
         cli_command_call(command, SERVICE "List", &request.base,
-                         &presenced__admin__v1__list_nodes_response__descriptor, &exit_code);
+                         &admin__list_nodes_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, 8);
     for (size_t i = 0; i < answer->n_nodes; i++) {
-        const Presenced__Admin__V1__Node *node = answer->nodes[i];
+        const Admin__Node *node = answer->nodes[i];
         CLEANUP(strbuf_done) struct strbuf addresses = {0};
         char room[3][CLI_OUTPUT_CELL];
         for (size_t k = 0; k < node->n_addresses; k++)
@@ -296,14 +289,13 @@ int cli_node_remove(struct cli_command *command)
     const int refused = cli_command_confirm(command, "remove node", name);
     if (refused != 0)
         return refused;
-    Presenced__Admin__V1__RemoveNodeRequest request =
-        PRESENCED__ADMIN__V1__REMOVE_NODE_REQUEST__INIT;
+    Admin__RemoveNodeRequest request = ADMIN__REMOVE_NODE_REQUEST__INIT;
     request.name = (char *)(uintptr_t)name;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RemoveNodeResponse *answer =
+    Admin__RemoveNodeResponse *answer =
         cli_command_call(command, SERVICE "Remove", &request.base,
-                         &presenced__admin__v1__remove_node_response__descriptor, &exit_code);
+                         &admin__remove_node_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("node %s removed; its data_dir cannot be reused\n", name);

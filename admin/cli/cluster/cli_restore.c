@@ -11,19 +11,17 @@
 enum { RESTORE_PIECE = 512 << 10 }; /* bytes; a request is limited to 1 MiB */
 
 /* Makes one restore call. On failure prints the error and returns NULL. */
-static Presenced__Admin__V1__RestoreState *restore_call(struct cli_command *command,
-                                                        const char *path,
-                                                        const ProtobufCMessage *request,
-                                                        int *ret_exit)
+static Admin__RestoreState *restore_call(struct cli_command *command, const char *path,
+                                         const ProtobufCMessage *request, int *ret_exit)
 {
-    return cli_command_call(command, path, request,
-                            &presenced__admin__v1__restore_state__descriptor, ret_exit);
+    return cli_command_call(command, path, request, &admin__restore_state__descriptor,
+                            ret_exit);
 }
 
 /* Uploads the part of `bytes` that the node lacks. `from` is their offset in the whole
  * backup. */
 static int restore_send(struct cli_command *command, struct span bytes, uint64_t from,
-                        Presenced__Admin__V1__RestoreState **state)
+                        Admin__RestoreState **state)
 {
     int exit_code = CLI_EXIT_OK;
     while (*state && !(*state)->is_over && (*state)->received < from + bytes.size) {
@@ -34,11 +32,11 @@ static int restore_send(struct cli_command *command, struct span bytes, uint64_t
         }
         const struct span rest = span_from(bytes, (size_t)((*state)->received - from));
         const struct span next = span_first(rest, RESTORE_PIECE);
-        Presenced__Admin__V1__RestorePiece piece = PRESENCED__ADMIN__V1__RESTORE_PIECE__INIT;
+        Admin__RestorePiece piece = ADMIN__RESTORE_PIECE__INIT;
         piece.cluster_id = (*state)->cluster_id;
         piece.data =
             (ProtobufCBinaryData){.len = next.size, .data = (uint8_t *)(uintptr_t)next.ptr};
-        Presenced__Admin__V1__RestoreState *former = *state;
+        Admin__RestoreState *former = *state;
         *state = restore_call(command, SERVICE "ContinueRestore", &piece.base, &exit_code);
         cli_command_release(&former);
     }
@@ -47,12 +45,12 @@ static int restore_send(struct cli_command *command, struct span bytes, uint64_t
 
 static int restore_files(struct cli_command *command, struct cli_backupfile *file)
 {
-    const Presenced__Admin__V1__Backup *backup = cli_backupfile_about(file);
+    const Admin__Backup *backup = cli_backupfile_about(file);
     struct cli_backup_progress progress = {.what = "restore", .size = backup->size};
     struct span bytes = SPAN("");
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RestoreState *state =
+    Admin__RestoreState *state =
         restore_call(command, cli_restored_begin_method(command), &backup->base, &exit_code);
     while (exit_code == CLI_EXIT_OK && !state->is_over) {
         const uint64_t from = progress.done;
@@ -71,7 +69,7 @@ static int restore_files(struct cli_command *command, struct cli_backupfile *fil
 
 struct restore_stream {
     struct cli_command *command;
-    Presenced__Admin__V1__RestoreState **state;
+    Admin__RestoreState **state;
     struct cli_backup_progress progress;
 };
 
@@ -90,9 +88,9 @@ static int restore_target(struct cli_command *command)
     int exit_code = cli_target_open(command, &target);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    const Presenced__Admin__V1__Backup *backup = cli_target_about(target);
+    const Admin__Backup *backup = cli_target_about(target);
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RestoreState *state =
+    Admin__RestoreState *state =
         restore_call(command, cli_restored_begin_method(command), &backup->base, &exit_code);
     struct restore_stream stream = {.command = command,
                                     .state = &state,

@@ -30,24 +30,23 @@ const char *cli_restored_begin_method(const struct cli_command *command)
                : "/presenced.admin.v1.BackupService/BeginRestore";
 }
 
-static Presenced__Admin__V1__RestoreReport *restored_get(struct cli_command *command,
-                                                         bool with_credentials, int *ret_exit)
+static Admin__RestoreReport *restored_get(struct cli_command *command, bool with_credentials,
+                                          int *ret_exit)
 {
-    Presenced__Admin__V1__GetRestoreRequest request =
-        PRESENCED__ADMIN__V1__GET_RESTORE_REQUEST__INIT;
+    Admin__GetRestoreRequest request = ADMIN__GET_RESTORE_REQUEST__INIT;
 
     request.with_credentials = with_credentials;
     return cli_command_call(command, SERVICE "GetReport", &request.base,
-                            &presenced__admin__v1__restore_report__descriptor, ret_exit);
+                            &admin__restore_report__descriptor, ret_exit);
 }
 
 /* The report once the state is no longer "checking", or after RESTORED_WAIT_MS. */
-static Presenced__Admin__V1__RestoreReport *restored_await(struct cli_command *command,
-                                                           bool with_credentials, int *ret_exit)
+static Admin__RestoreReport *restored_await(struct cli_command *command, bool with_credentials,
+                                            int *ret_exit)
 {
     for (const uint64_t end_ms = monoclock_ms() + RESTORED_WAIT_MS; monoclock_ms() < end_ms;) {
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__RestoreReport *report = restored_get(command, false, ret_exit);
+        Admin__RestoreReport *report = restored_get(command, false, ret_exit);
         if (!report)
             return NULL;
         if (strcmp(report->state, "checking") != 0)
@@ -57,7 +56,7 @@ static Presenced__Admin__V1__RestoreReport *restored_await(struct cli_command *c
     return restored_get(command, with_credentials, ret_exit);
 }
 
-static void restored_print_credentials(const Presenced__Admin__V1__RestoreReport *report)
+static void restored_print_credentials(const Admin__RestoreReport *report)
 {
     char time[CLI_OUTPUT_CELL];
 
@@ -65,7 +64,7 @@ static void restored_print_credentials(const Presenced__Admin__V1__RestoreReport
                  "were revoked or changed after that:\n",
                  cli_output_time(time, report->backup_us));
     for (size_t i = 0; i < report->n_credentials; i++) {
-        const Presenced__Admin__V1__RestoreCredentials *kind = report->credentials[i];
+        const Admin__RestoreCredentials *kind = report->credentials[i];
         if (kind->is_counted)
             cli_output_line("  %s (%llu): %s", kind->title, (unsigned long long)kind->count,
                             kind->revoke);
@@ -79,7 +78,7 @@ static void restored_print_credentials(const Presenced__Admin__V1__RestoreReport
     }
 }
 
-static void restored_print(const Presenced__Admin__V1__RestoreReport *report)
+static void restored_print(const Admin__RestoreReport *report)
 {
     cli_output_line("%s: %s", report->state, report->text);
     if (report->hint[0])
@@ -88,7 +87,7 @@ static void restored_print(const Presenced__Admin__V1__RestoreReport *report)
         cli_output_line("peer %s is not linked yet; a full sync follows when it is",
                         report->waiting_peers[i]);
     for (size_t i = 0; i < report->n_waiting_groups; i++) {
-        const Presenced__Admin__V1__RestoreWaitingGroup *group = report->waiting_groups[i];
+        const Admin__RestoreWaitingGroup *group = report->waiting_groups[i];
         cli_output_line("redundancy group %s is created when its nodes have joined: %s%s%s",
                         group->name, group->n_nodes > 0 ? group->nodes[0] : "",
                         group->n_nodes > 1 ? " " : "",
@@ -98,15 +97,15 @@ static void restored_print(const Presenced__Admin__V1__RestoreReport *report)
         restored_print_credentials(report);
 }
 
-int cli_restored_report(struct cli_command *command, const Presenced__Admin__V1__Backup *backup)
+int cli_restored_report(struct cli_command *command, const Admin__Backup *backup)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RestoreReport *report = restored_await(command, true, &exit_code);
+    Admin__RestoreReport *report = restored_await(command, true, &exit_code);
 
     /* The restore is complete even if the report fails, as it does with an older node. */
     if (report && (command->format == CLI_JSON || command->format == CLI_YAML)) {
-        Presenced__Admin__V1__Backup brief = *backup;
+        Admin__Backup brief = *backup;
         brief.n_file_sizes = brief.manifest.len = 0;
         json_t *json = rpc_json_of(&brief.base);
         (void)json_object_set_new(json, "restore", rpc_json_of(&report->base));
@@ -123,7 +122,7 @@ static int restored_status(struct cli_command *command)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RestoreReport *report = restored_get(command, true, &exit_code);
+    Admin__RestoreReport *report = restored_get(command, true, &exit_code);
 
     if (report && !cli_command_print(command, report))
         restored_print(report);
@@ -133,17 +132,15 @@ static int restored_status(struct cli_command *command)
 static int restored_take_over(struct cli_command *command)
 {
     int exit_code = CLI_EXIT_OK;
-    Presenced__Admin__V1__TakeOverRequest request =
-        PRESENCED__ADMIN__V1__TAKE_OVER_REQUEST__INIT;
+    Admin__TakeOverRequest request = ADMIN__TAKE_OVER_REQUEST__INIT;
 
     request.is_forced = cli_command_flag(command, "force") != NULL;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RestoreReport *begun =
+    Admin__RestoreReport *begun =
         cli_command_call(command, SERVICE "TakeOver", &request.base,
-                         &presenced__admin__v1__restore_report__descriptor, &exit_code);
+                         &admin__restore_report__descriptor, &exit_code);
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RestoreReport *report =
-        begun ? restored_await(command, false, &exit_code) : NULL;
+    Admin__RestoreReport *report = begun ? restored_await(command, false, &exit_code) : NULL;
     if (!report)
         return exit_code;
     if (strcmp(report->state, "final") != 0) {

@@ -14,5 +14,4 @@ const char *cli_restored_begin_method(const struct cli_command *command);
 
 /* After a restore: waits until the cluster knows whether the original runs, and prints the
  * backup's summary and the report. Returns an exit code. */
-int cli_restored_report(struct cli_command *command,
-                        const Presenced__Admin__V1__Backup *backup);
+int cli_restored_report(struct cli_command *command, const Admin__Backup *backup);

@@ -15,7 +15,7 @@ enum { SCHEDULE_POLL_NS = 100000000 };
 /* ---- backup list ------------------------------------------------------------------------- */
 
 static void schedule_print_list(const struct cli_command *command,
-                                const Presenced__Admin__V1__BackupSummaryList *list)
+                                const Admin__BackupSummaryList *list)
 {
     static const char *const headers[] = {"BACKUP", "TAKEN", "NODE",  ">USERS", ">UPLOADS",
                                           ">TOTAL", ">SENT", ">TOOK", "FOLDER", "NOTE"};
@@ -24,7 +24,7 @@ static void schedule_print_list(const struct cli_command *command,
         return;
     struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
     for (size_t i = 0; i < list->n_backups; i++) {
-        const Presenced__Admin__V1__BackupSummary *b = list->backups[i];
+        const Admin__BackupSummary *b = list->backups[i];
         const char *slash = strrchr(b->location, '/');
         cli_output_row(
             table,
@@ -42,22 +42,20 @@ static void schedule_print_list(const struct cli_command *command,
 
 static int schedule_list(struct cli_command *command)
 {
-    Presenced__Admin__V1__BackupStatusRequest request =
-        PRESENCED__ADMIN__V1__BACKUP_STATUS_REQUEST__INIT;
+    Admin__BackupStatusRequest request = ADMIN__BACKUP_STATUS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     if (command->arg_count > 0) {
         CLEANUP(arena_done) struct arena arena = {0};
-        Presenced__Admin__V1__BackupSummaryList found =
-            PRESENCED__ADMIN__V1__BACKUP_SUMMARY_LIST__INIT;
+        Admin__BackupSummaryList found = ADMIN__BACKUP_SUMMARY_LIST__INIT;
         exit_code = cli_target_list(command, &arena, &found);
         if (exit_code == CLI_EXIT_OK)
             schedule_print_list(command, &found);
         return exit_code;
     }
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__BackupSummaryList *list =
+    Admin__BackupSummaryList *list =
         cli_command_call(command, SERVICE "ListBackups", &request.base,
-                         &presenced__admin__v1__backup_summary_list__descriptor, &exit_code);
+                         &admin__backup_summary_list__descriptor, &exit_code);
     if (list)
         schedule_print_list(command, list);
     return exit_code;
@@ -65,16 +63,14 @@ static int schedule_list(struct cli_command *command)
 
 /* ---- backup status ----------------------------------------------------------------------- */
 
-static Presenced__Admin__V1__BackupStatus *schedule_get_status(struct cli_command *command,
-                                                               int *ret_exit)
+static Admin__BackupStatus *schedule_get_status(struct cli_command *command, int *ret_exit)
 {
-    Presenced__Admin__V1__BackupStatusRequest request =
-        PRESENCED__ADMIN__V1__BACKUP_STATUS_REQUEST__INIT;
+    Admin__BackupStatusRequest request = ADMIN__BACKUP_STATUS_REQUEST__INIT;
     return cli_command_call(command, SERVICE "GetStatus", &request.base,
-                            &presenced__admin__v1__backup_status__descriptor, ret_exit);
+                            &admin__backup_status__descriptor, ret_exit);
 }
 
-static void schedule_describe(const Presenced__Admin__V1__BackupRun *run, struct strbuf *text)
+static void schedule_describe(const Admin__BackupRun *run, struct strbuf *text)
 {
     char size[CLI_OUTPUT_CELL];
     strbuf_printf(text, "%s", run->phase);
@@ -84,7 +80,7 @@ static void schedule_describe(const Presenced__Admin__V1__BackupRun *run, struct
         strbuf_printf(text, ", %s sent", cli_output_bytes(size, run->sent_size));
 }
 
-static void schedule_print_result(const Presenced__Admin__V1__BackupRun *run)
+static void schedule_print_result(const Admin__BackupRun *run)
 {
     char time[CLI_OUTPUT_CELL];
     if (!run || (!run->error[0] && !run->warning[0]))
@@ -104,12 +100,12 @@ static int schedule_status(struct cli_command *command)
     char room[2][CLI_OUTPUT_CELL];
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__BackupStatus *status = schedule_get_status(command, &exit_code);
+    Admin__BackupStatus *status = schedule_get_status(command, &exit_code);
     if (!status || cli_command_print(command, status))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
     for (size_t i = 0; i < status->n_schedules; i++) {
-        const Presenced__Admin__V1__BackupScheduleStatus *s = status->schedules[i];
+        const Admin__BackupScheduleStatus *s = status->schedules[i];
         CLEANUP(strbuf_done) struct strbuf state = {0};
         if (s->run)
             schedule_describe(s->run, &state);
@@ -137,8 +133,7 @@ static int schedule_status(struct cli_command *command)
 
 /* ---- backup run, verify and cancel ------------------------------------------------------- */
 
-static int schedule_finish(const struct cli_command *command,
-                           const Presenced__Admin__V1__BackupRun *run)
+static int schedule_finish(const struct cli_command *command, const Admin__BackupRun *run)
 {
     char size[CLI_OUTPUT_CELL];
     const char *what = run->is_verification ? "verification" : "backup";
@@ -163,7 +158,7 @@ static int schedule_finish(const struct cli_command *command,
     return CLI_EXIT_OK;
 }
 
-static void schedule_show_progress(const Presenced__Admin__V1__BackupRun *run)
+static void schedule_show_progress(const Admin__BackupRun *run)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     if (run)
@@ -173,15 +168,14 @@ static void schedule_show_progress(const Presenced__Admin__V1__BackupRun *run)
 }
 
 /* Returns an exit code, or -1 while the run has not ended. */
-static int schedule_poll(struct cli_command *command,
-                         const Presenced__Admin__V1__BackupRun *run)
+static int schedule_poll(struct cli_command *command, const Admin__BackupRun *run)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__BackupStatus *status = schedule_get_status(command, &exit_code);
+    Admin__BackupStatus *status = schedule_get_status(command, &exit_code);
     for (size_t i = 0; status && i < status->n_schedules; i++) {
-        const Presenced__Admin__V1__BackupScheduleStatus *s = status->schedules[i];
-        const Presenced__Admin__V1__BackupRun *last =
+        const Admin__BackupScheduleStatus *s = status->schedules[i];
+        const Admin__BackupRun *last =
             run->is_verification ? s->last_verification : s->last_backup;
         if (strcmp(s->name, run->schedule) != 0)
             continue;
@@ -199,8 +193,7 @@ static int schedule_poll(struct cli_command *command,
 
 static int schedule_run(struct cli_command *command)
 {
-    Presenced__Admin__V1__BackupRunRequest request =
-        PRESENCED__ADMIN__V1__BACKUP_RUN_REQUEST__INIT;
+    Admin__BackupRunRequest request = ADMIN__BACKUP_RUN_REQUEST__INIT;
     const char *backup = cli_command_flag(command, "backup");
     int exit_code = CLI_EXIT_OK;
     if (command->arg_count > 0)
@@ -208,9 +201,8 @@ static int schedule_run(struct cli_command *command)
     if (backup)
         request.backup = (char *)(uintptr_t)backup;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__BackupRun *run =
-        cli_command_call(command, command->verb->data, &request.base,
-                         &presenced__admin__v1__backup_run__descriptor, &exit_code);
+    Admin__BackupRun *run = cli_command_call(command, command->verb->data, &request.base,
+                                             &admin__backup_run__descriptor, &exit_code);
     if (!run)
         return exit_code;
     if (cli_command_flag(command, "no-wait")) {

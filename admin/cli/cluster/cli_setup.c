@@ -119,20 +119,17 @@ static int setup_call(const struct setup *s, const char *path, const void *reque
 
 static int setup_add_admin(struct setup *s)
 {
-    Presenced__Admin__V1__CreateUserRequest user =
-        PRESENCED__ADMIN__V1__CREATE_USER_REQUEST__INIT;
-    Presenced__Admin__V1__SetUserRoleRequest role =
-        PRESENCED__ADMIN__V1__SET_USER_ROLE_REQUEST__INIT;
+    Admin__CreateUserRequest user = ADMIN__CREATE_USER_REQUEST__INIT;
+    Admin__SetUserRoleRequest role = ADMIN__SET_USER_ROLE_REQUEST__INIT;
 
     user.user = role.user = (char *)(uintptr_t)s->admin;
     user.password = s->secret;
     role.role = (char *)(uintptr_t) "admin";
     const int exit_code = setup_call(s, "/presenced.admin.v1.UserService/Create", &user,
-                                     &presenced__admin__v1__user__descriptor);
-    return exit_code != CLI_EXIT_OK
-               ? exit_code
-               : setup_call(s, "/presenced.admin.v1.UserService/SetRole", &role,
-                            &presenced__admin__v1__user__descriptor);
+                                     &admin__user__descriptor);
+    return exit_code != CLI_EXIT_OK ? exit_code
+                                    : setup_call(s, "/presenced.admin.v1.UserService/SetRole",
+                                                 &role, &admin__user__descriptor);
 }
 
 static void setup_add_url(const struct setup *s, const char *rest, struct strbuf *out)
@@ -143,15 +140,14 @@ static void setup_add_url(const struct setup *s, const char *rest, struct strbuf
 
 static bool setup_has_upload_url(const struct setup *s)
 {
-    Presenced__Admin__V1__GetSettingRequest request =
-        PRESENCED__ADMIN__V1__GET_SETTING_REQUEST__INIT;
+    Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
     request.name = (char *)(uintptr_t) "upload.url";
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Setting *setting =
+    Admin__Setting *setting =
         cli_command_call(s->command, "/presenced.admin.v1.SettingService/Get", &request.base,
-                         &presenced__admin__v1__setting__descriptor, &exit_code);
+                         &admin__setting__descriptor, &exit_code);
     return setting && setting->value[0];
 }
 
@@ -160,8 +156,7 @@ static bool setup_has_upload_url(const struct setup *s)
 static int setup_place_uploads(const struct setup *s)
 {
     CLEANUP(strbuf_done) struct strbuf shared = {0}, url = {0};
-    Presenced__Admin__V1__SetSettingRequest setting =
-        PRESENCED__ADMIN__V1__SET_SETTING_REQUEST__INIT;
+    Admin__SetSettingRequest setting = ADMIN__SET_SETTING_REQUEST__INIT;
 
     strbuf_printf(&shared, "upload.%s", s->domain.bytes);
     if (s->node.is_telephony || cli_install_covers(&s->node, shared.data) ||
@@ -173,7 +168,7 @@ static int setup_place_uploads(const struct setup *s)
     (void)printf("the certificate does not cover %s, so upload.url is set to %s\n", shared.data,
                  url.data);
     return setup_call(s, "/presenced.admin.v1.SettingService/Set", &setting,
-                      &presenced__admin__v1__setting__descriptor);
+                      &admin__setting__descriptor);
 }
 
 static int setup_enter_cluster(struct setup *s)
@@ -181,7 +176,7 @@ static int setup_enter_cluster(struct setup *s)
     struct cli_command *command = s->command;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
+    Admin__ClusterStatus *status = cli_cluster_ask(command, &exit_code);
 
     if (!status)
         return exit_code;

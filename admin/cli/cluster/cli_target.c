@@ -41,8 +41,8 @@ struct cli_target {
     struct repository_listing folders; /* the repositories that have backups */
     struct repository_catalog catalog;
 
-    const Presenced__Admin__V1__BackupSummary *summary;
-    Presenced__Admin__V1__Backup about;
+    const Admin__BackupSummary *summary;
+    Admin__Backup about;
     FILE *index;
     struct target_part *parts;
     size_t part_count;
@@ -200,9 +200,9 @@ void cli_target_close(struct cli_target **target)
 /* ---- Listing ----------------------------------------------------------------------------- */
 
 static void target_add_backups(const struct cli_target *t, struct arena *arena,
-                               Presenced__Admin__V1__BackupSummaryList *list)
+                               Admin__BackupSummaryList *list)
 {
-    Presenced__Admin__V1__BackupSummary **all =
+    Admin__BackupSummary **all =
         arena_zeroed(arena, (list->n_backups + t->catalog.count) * sizeof(void *));
     for (size_t i = 0; i < list->n_backups; i++)
         all[i] = list->backups[i];
@@ -221,7 +221,7 @@ static void target_add_backups(const struct cli_target *t, struct arena *arena,
 }
 
 int cli_target_list(struct cli_command *command, struct arena *arena,
-                    Presenced__Admin__V1__BackupSummaryList *ret_list)
+                    Admin__BackupSummaryList *ret_list)
 {
     CLEANUP(cli_target_close) struct cli_target *t = mem_zeroed(1, sizeof(*t));
     t->command = command;
@@ -273,7 +273,7 @@ static int target_add_part(const struct repository_index_entry *entry, void *arg
 
 static int target_read_index(struct cli_target *t)
 {
-    const Presenced__Admin__V1__BackupSummary *s = t->summary;
+    const Admin__BackupSummary *s = t->summary;
     const char *directory = getenv("TMPDIR");
     if (s->format > TARGET_FORMAT || s->database_files > TARGET_FILES_MAX)
         return target_fail(&t->target, ERR_FOREIGN, "update presenced",
@@ -305,8 +305,8 @@ int cli_target_open(struct cli_command *command, struct cli_target **ret_target)
         rc = target_read_index(t);
     if (rc < 0)
         return target_exit(t, rc);
-    const Presenced__Admin__V1__BackupSummary *s = t->summary;
-    presenced__admin__v1__backup__init(&t->about);
+    const Admin__BackupSummary *s = t->summary;
+    admin__backup__init(&t->about);
     t->about.domain = s->domain;
     t->about.index = s->index;
     t->about.taken_us = s->taken_us;
@@ -320,7 +320,7 @@ int cli_target_open(struct cli_command *command, struct cli_target **ret_target)
     return CLI_EXIT_OK;
 }
 
-const Presenced__Admin__V1__Backup *cli_target_about(const struct cli_target *t)
+const Admin__Backup *cli_target_about(const struct cli_target *t)
 {
     return &t->about;
 }
@@ -410,16 +410,16 @@ struct target_uploads {
 static int target_send_chunk(struct span bytes, uint64_t offset, void *arg)
 {
     struct target_uploads *u = arg;
-    Presenced__Admin__V1__UploadChunk chunk = PRESENCED__ADMIN__V1__UPLOAD_CHUNK__INIT;
+    Admin__UploadChunk chunk = ADMIN__UPLOAD_CHUNK__INIT;
     int exit_code = CLI_EXIT_OK;
     chunk.id = u->id;
     chunk.offset = offset;
     chunk.data =
         (ProtobufCBinaryData){.len = bytes.size, .data = (uint8_t *)(uintptr_t)bytes.ptr};
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__UploadState *state =
+    Admin__UploadState *state =
         cli_command_call(u->target->command, RESTORE_UPLOAD, &chunk.base,
-                         &presenced__admin__v1__upload_state__descriptor, &exit_code);
+                         &admin__upload_state__descriptor, &exit_code);
     u->is_stored = state && state->is_stored;
     return exit_code;
 }

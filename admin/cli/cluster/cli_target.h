@@ -34,14 +34,14 @@ bool cli_target_is_target(const struct cli_command *command);
 
 /* The backups of every folder that the passphrase opens, in the arena. */
 int cli_target_list(struct cli_command *command, struct arena *arena,
-                    Presenced__Admin__V1__BackupSummaryList *ret_list);
+                    Admin__BackupSummaryList *ret_list);
 
 /* Opens the backup that --backup names, or the newest. Close it even after a failure. */
 int cli_target_open(struct cli_command *command, struct cli_target **ret_target);
 void cli_target_close(struct cli_target **target); /* for CLEANUP() */
 
 /* For BeginRestore; valid until the target is closed. */
-const Presenced__Admin__V1__Backup *cli_target_about(const struct cli_target *t);
+const Admin__Backup *cli_target_about(const struct cli_target *t);
 
 /* Reads the whole backup. */
 int cli_target_verify(struct cli_target *t);

@@ -17,8 +17,8 @@ enum {
     WAIT_TEXT_SIZE = 512,
 };
 
-typedef Presenced__Admin__V1__ClusterStatus cluster_status;
-typedef Presenced__Admin__V1__NodeStatus node_status;
+typedef Admin__ClusterStatus cluster_status;
+typedef Admin__NodeStatus node_status;
 
 struct wait {
     const char *name;              /* of the node that falls back */
@@ -92,7 +92,7 @@ static bool wait_is_serving(struct wait *w, const cluster_status *status)
     const char *hint = "the order stays in effect; presencectl cluster status";
     if (!node)
         return wait_for(w, "presencectl node list", w->name, "it has left the cluster");
-    if (node->health == PRESENCED__ADMIN__V1__NODE_STATUS__HEALTH__OK && !node->is_away)
+    if (node->health == ADMIN__NODE_STATUS__HEALTH__OK && !node->is_away)
         return wait_has_applied(w, status, node);
     w->since_us = 0;
     return wait_for(w, hint, w->name, node->reason[0] ? node->reason : node->state);
@@ -102,8 +102,7 @@ static bool wait_is_serving(struct wait *w, const cluster_status *status)
  * CLI_EXIT_OK the reply has the answer. */
 static int wait_ask(struct cli_command *command, struct wait *w, struct cli_reply *ret_reply)
 {
-    const Presenced__Admin__V1__GetClusterStatusRequest request =
-        PRESENCED__ADMIN__V1__GET_CLUSTER_STATUS_REQUEST__INIT;
+    const Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
 
     if (!command->client)
         command->client =
@@ -112,11 +111,10 @@ static int wait_ask(struct cli_command *command, struct wait *w, struct cli_repl
         cli_client_reply_done(ret_reply);
         if (w->order)
             cli_client_call(command->client, "/presenced.admin.v1.NodeService/Order", w->order,
-                            &presenced__admin__v1__order_node_response__descriptor, ret_reply);
+                            &admin__order_node_response__descriptor, ret_reply);
         else
             cli_client_call(command->client, "/presenced.admin.v1.ClusterService/GetStatus",
-                            &request.base, &presenced__admin__v1__cluster_status__descriptor,
-                            ret_reply);
+                            &request.base, &admin__cluster_status__descriptor, ret_reply);
         /* A repeated order is refused if the first one has had its effect. */
         if (ret_reply->status == RPC_STATUS_OK ||
             (w->order && w->is_order_in_doubt &&
@@ -186,11 +184,10 @@ int cli_cluster_wait(struct cli_command *command)
 
 int cli_node_fallback(struct cli_command *command)
 {
-    Presenced__Admin__V1__OrderNodeRequest order =
-        PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__INIT;
+    Admin__OrderNodeRequest order = ADMIN__ORDER_NODE_REQUEST__INIT;
     struct wait w = {.name = command->args[0], .order = &order.base};
 
     order.name = (char *)(uintptr_t)command->args[0];
-    order.order = PRESENCED__ADMIN__V1__ORDER_NODE_REQUEST__ORDER__FALLBACK;
+    order.order = ADMIN__ORDER_NODE_REQUEST__ORDER__FALLBACK;
     return wait_until(command, &w, wait_is_serving, " serves its users again");
 }

@@ -111,11 +111,11 @@ static int cli_apply_plan(struct cli_apply *a, const struct config_file_cluster 
 
 static bool cli_apply_was_synced(struct cli_change *c, char *directory)
 {
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     request.name = directory;
-    const Presenced__Admin__V1__LdapSyncStatus *status = cli_config_call(
-        c->command, "LdapService", "GetSyncStatus", &request,
-        &presenced__admin__v1__ldap_sync_status__descriptor, c->arena, &c->reply);
+    const Admin__LdapSyncStatus *status =
+        cli_config_call(c->command, "LdapService", "GetSyncStatus", &request,
+                        &admin__ldap_sync_status__descriptor, c->arena, &c->reply);
     return status && status->last_success_us;
 }
 
@@ -133,8 +133,7 @@ static bool cli_apply_step(struct cli_apply *a, struct cli_apply_step *step)
 
 static void cli_apply_sync(struct cli_apply *a, struct cli_apply_step *step)
 {
-    Presenced__Admin__V1__LdapSyncRequest request =
-        PRESENCED__ADMIN__V1__LDAP_SYNC_REQUEST__INIT;
+    Admin__LdapSyncRequest request = ADMIN__LDAP_SYNC_REQUEST__INIT;
     request.name = step->item->name;
     step->needs_sync = false;
     cli_change_report(&a->change, "  sync ldap %s", request.name);
@@ -173,20 +172,17 @@ static int cli_apply_steps(struct cli_apply *a)
 
 /* ---- One cluster ------------------------------------------------------------------------- */
 
-static const Presenced__Admin__V1__ClusterStatus *cli_apply_status(struct cli_change *c)
+static const Admin__ClusterStatus *cli_apply_status(struct cli_change *c)
 {
-    const Presenced__Admin__V1__GetClusterStatusRequest request =
-        PRESENCED__ADMIN__V1__GET_CLUSTER_STATUS_REQUEST__INIT;
+    const Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
     return cli_config_call(c->command, "ClusterService", "GetStatus", &request,
-                           &presenced__admin__v1__cluster_status__descriptor, c->arena,
-                           &c->reply);
+                           &admin__cluster_status__descriptor, c->arena, &c->reply);
 }
 
 static int cli_apply_initialise(struct cli_change *c, const char *domain)
 {
-    Presenced__Admin__V1__ClusterInitRequest request =
-        PRESENCED__ADMIN__V1__CLUSTER_INIT_REQUEST__INIT;
-    const Presenced__Admin__V1__ClusterStatus *status = cli_apply_status(c);
+    Admin__ClusterInitRequest request = ADMIN__CLUSTER_INIT_REQUEST__INIT;
+    const Admin__ClusterStatus *status = cli_apply_status(c);
     if (!status)
         return cli_config_fail("cluster", &c->reply);
     if (status->is_initialised ? domain && strcasecmp(domain, status->domain) != 0 : !domain) {
@@ -201,9 +197,9 @@ static int cli_apply_initialise(struct cli_change *c, const char *domain)
     if (status->is_initialised)
         return CLI_EXIT_OK;
     request.domain = arena_text(c->arena, span_text(domain));
-    if (!c->is_dry && !cli_config_call(c->command, "ClusterService", "Initialize", &request,
-                                       &presenced__admin__v1__cluster_init_response__descriptor,
-                                       c->arena, &c->reply))
+    if (!c->is_dry &&
+        !cli_config_call(c->command, "ClusterService", "Initialize", &request,
+                         &admin__cluster_init_response__descriptor, c->arena, &c->reply))
         return cli_config_fail("cluster", &c->reply);
     cli_change_report(c, "+ cluster %s", domain);
     for (int i = 0; !c->is_dry && i < CLI_APPLY_START_POLLS && (status = cli_apply_status(c)) &&

@@ -113,13 +113,11 @@ static bool cli_change_resolve(struct cli_change *c, const struct config_file_re
 
 static bool cli_change_setting(struct cli_change *c, const struct config_file_item *item)
 {
-    const ProtobufCMessageDescriptor *type = &presenced__admin__v1__setting__descriptor;
-    Presenced__Admin__V1__GetSettingRequest get =
-        PRESENCED__ADMIN__V1__GET_SETTING_REQUEST__INIT;
-    Presenced__Admin__V1__SetSettingRequest set =
-        PRESENCED__ADMIN__V1__SET_SETTING_REQUEST__INIT;
+    const ProtobufCMessageDescriptor *type = &admin__setting__descriptor;
+    Admin__GetSettingRequest get = ADMIN__GET_SETTING_REQUEST__INIT;
+    Admin__SetSettingRequest set = ADMIN__SET_SETTING_REQUEST__INIT;
     get.name = set.name = item->name;
-    const Presenced__Admin__V1__Setting *now =
+    const Admin__Setting *now =
         cli_config_call(c->command, "SettingService", "Get", &get, type, c->arena, &c->reply);
     if (!now && (c->reply.status != RPC_STATUS_NOT_FOUND || item->value)) /* a new component */
         return false;
@@ -131,10 +129,9 @@ static bool cli_change_setting(struct cli_change *c, const struct config_file_it
     if (!set.value)
         return true;
     get.candidate = set.value;
-    const Presenced__Admin__V1__Setting *then =
-        now ? cli_config_call(c->command, "SettingService", "Get", &get, type, c->arena,
-                              &c->reply)
-            : NULL;
+    const Admin__Setting *then = now ? cli_config_call(c->command, "SettingService", "Get",
+                                                       &get, type, c->arena, &c->reply)
+                                     : NULL;
     if (now && !then)
         return false;
     const bool is_secret = !then || cli_config_is_masked(then);
@@ -152,8 +149,8 @@ static bool cli_change_setting(struct cli_change *c, const struct config_file_it
     return true;
 }
 
-static bool cli_change_is_same_group(const Presenced__Admin__V1__GroupRequest *wanted,
-                                     const Presenced__Admin__V1__GroupRequest *now)
+static bool cli_change_is_same_group(const Admin__GroupRequest *wanted,
+                                     const Admin__GroupRequest *now)
 {
     return (!wanted->n_nodes || object_value_equal(wanted, now, "nodes")) &&
            (!wanted->mode || wanted->mode == now->mode) &&
@@ -172,7 +169,7 @@ static bool cli_change_group(struct cli_change *c, const struct config_file_item
     if (now && cli_change_is_same_group(item->group, now->group))
         return true;
     if (!cli_change_call(c, "GroupService", now ? "Change" : "Create", item->group,
-                         &presenced__admin__v1__group__descriptor))
+                         &admin__group__descriptor))
         return false;
     cli_change_report(c, "%c group %s", now ? '~' : '+', item->name);
     return true;
@@ -285,12 +282,11 @@ static bool cli_change_has_secrets(struct cli_change *c, const struct cli_change
 static bool cli_change_may_keep_secrets(struct cli_change *c)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-    Presenced__Admin__V1__GetSettingRequest get =
-        PRESENCED__ADMIN__V1__GET_SETTING_REQUEST__INIT;
+    Admin__GetSettingRequest get = ADMIN__GET_SETTING_REQUEST__INIT;
     get.name = arena_text(c->arena, SPAN("admin.new_destination_needs_secret"));
-    const Presenced__Admin__V1__Setting *setting =
-        cli_config_call(c->command, "SettingService", "Get", &get,
-                        &presenced__admin__v1__setting__descriptor, c->arena, &reply);
+    const Admin__Setting *setting =
+        cli_config_call(c->command, "SettingService", "Get", &get, &admin__setting__descriptor,
+                        c->arena, &reply);
     return setting && strcmp(setting->value, "false") == 0;
 }
 
@@ -366,7 +362,7 @@ static bool cli_change_send(struct cli_change *c, const struct config_file_item 
 bool cli_change_item(struct cli_change *c, struct config_file_item *item)
 {
     const struct object_kind *kind = item->kind;
-    Presenced__Admin__V1__ObjectRequest get = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest get = ADMIN__OBJECT_REQUEST__INIT;
     struct cli_change_object o = {.kind = kind};
     if (!kind)
         return item->group ? cli_change_group(c, item) : cli_change_setting(c, item);
@@ -385,17 +381,17 @@ bool cli_change_remove(struct cli_change *c, const struct config_file_item *item
 {
     /* The first field of each of these requests is the name. A setting without a value is
      * reset. */
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     bool is_done = false;
     request.name = item->name;
     if (item->kind)
         is_done = cli_change_call(c, item->kind->service, "Delete", &request, item->kind->type);
     else if (item->group)
         is_done = cli_change_call(c, "GroupService", "Remove", &request,
-                                  &presenced__admin__v1__remove_group_response__descriptor);
+                                  &admin__remove_group_response__descriptor);
     else
-        is_done = cli_change_call(c, "SettingService", "Set", &request,
-                                  &presenced__admin__v1__setting__descriptor);
+        is_done =
+            cli_change_call(c, "SettingService", "Set", &request, &admin__setting__descriptor);
     if (is_done)
         cli_change_report(c, "- %s %s", cli_change_noun(item), item->name);
     return is_done;

@@ -44,7 +44,7 @@ bool cli_config_is_exported(const struct object_kind *kind)
     return kind->noun && strcmp(kind->noun, "enduser") != 0;
 }
 
-bool cli_config_is_masked(const Presenced__Admin__V1__Setting *setting)
+bool cli_config_is_masked(const Admin__Setting *setting)
 {
     if (setting->current_name[0])
         return setting->is_secret && setting->value[0];
@@ -95,14 +95,14 @@ int cli_config_read_settings(struct cli_command *command, struct arena *arena,
                              struct config_file_section *ret_section)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-    const Presenced__Admin__V1__ListSettingsResponse *all = cli_config_call(
-        command, "SettingService", "List",
-        object_value_new(&presenced__admin__v1__list_settings_request__descriptor, arena),
-        &presenced__admin__v1__list_settings_response__descriptor, arena, &reply);
+    const Admin__ListSettingsResponse *all =
+        cli_config_call(command, "SettingService", "List",
+                        object_value_new(&admin__list_settings_request__descriptor, arena),
+                        &admin__list_settings_response__descriptor, arena, &reply);
     struct config_file_item **last = &ret_section->items;
     *ret_section = (struct config_file_section){.name = "settings"};
     for (size_t i = 0; all && i < all->n_settings; i++) {
-        const Presenced__Admin__V1__Setting *setting = all->settings[i];
+        const Admin__Setting *setting = all->settings[i];
         struct config_file_item *item =
             setting->is_set ? cli_config_append(&last, cli_config_setting_name(setting), arena)
                             : NULL;
@@ -120,24 +120,23 @@ int cli_config_read_groups(struct cli_command *command, struct arena *arena,
                            struct config_file_section *ret_section)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-    const Presenced__Admin__V1__ListGroupsResponse *all = cli_config_call(
-        command, "GroupService", "List",
-        object_value_new(&presenced__admin__v1__list_groups_request__descriptor, arena),
-        &presenced__admin__v1__list_groups_response__descriptor, arena, &reply);
+    const Admin__ListGroupsResponse *all =
+        cli_config_call(command, "GroupService", "List",
+                        object_value_new(&admin__list_groups_request__descriptor, arena),
+                        &admin__list_groups_response__descriptor, arena, &reply);
     struct config_file_item **last = &ret_section->items;
     *ret_section = (struct config_file_section){.name = "groups"};
     for (size_t i = 0; all && i < all->n_groups; i++) {
-        const Presenced__Admin__V1__Group *from = all->groups[i];
-        Presenced__Admin__V1__GroupRequest *to =
-            cli_config_append(&last, from->name, arena)->group =
-                object_value_new(&presenced__admin__v1__group_request__descriptor, arena);
+        const Admin__Group *from = all->groups[i];
+        Admin__GroupRequest *to = cli_config_append(&last, from->name, arena)->group =
+            object_value_new(&admin__group_request__descriptor, arena);
         to->name = from->name;
         to->nodes = arena_zeroed(arena, from->n_nodes * sizeof(char *));
         for (; to->n_nodes < from->n_nodes; to->n_nodes++)
             to->nodes[to->n_nodes] = from->nodes[to->n_nodes]->name;
         to->mode = from->mode;
-        to->ha = from->is_ha ? PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__ON
-                             : PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__OFF;
+        to->ha =
+            from->is_ha ? ADMIN__GROUP_REQUEST__SWITCH__ON : ADMIN__GROUP_REQUEST__SWITCH__OFF;
         to->fallback_seconds = from->fallback_seconds;
     }
     return all ? CLI_EXIT_OK : cli_config_fail("groups", &reply);
@@ -174,9 +173,9 @@ int cli_config_read_kind(struct cli_command *command, const struct object_kind *
                          struct arena *arena, struct config_file_section *ret_section)
 {
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-    Presenced__Admin__V1__ListObjectsRequest request =
-        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT; /* when empty, also an ObjectRequest
-                                                           */
+    Admin__ListObjectsRequest request =
+        ADMIN__LIST_OBJECTS_REQUEST__INIT; /* when empty, also an ObjectRequest
+                                            */
     struct config_file_item **last = &ret_section->items;
     *ret_section = (struct config_file_section){.name = kind->noun, .kind = kind};
     do {
@@ -205,10 +204,10 @@ static int cli_config_export(struct cli_command *command)
     CLEANUP(strbuf_done) struct strbuf text = {0};
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
     struct config_file_section settings, groups, **last = &groups.next;
-    const Presenced__Admin__V1__ClusterStatus *status = cli_config_call(
+    const Admin__ClusterStatus *status = cli_config_call(
         command, "ClusterService", "GetStatus",
-        object_value_new(&presenced__admin__v1__get_cluster_status_request__descriptor, &arena),
-        &presenced__admin__v1__cluster_status__descriptor, &arena, &reply);
+        object_value_new(&admin__get_cluster_status_request__descriptor, &arena),
+        &admin__cluster_status__descriptor, &arena, &reply);
     if (!status)
         return cli_config_fail("cluster", &reply);
     int exit_code = cli_config_read_settings(command, &arena, &settings);

@@ -26,13 +26,13 @@ int cli_config_read_kind(struct cli_command *command, const struct object_kind *
                          struct arena *arena, struct config_file_section *ret_section);
 
 /* The name of a setting as it is shown and exported; an older node sends only `name`. */
-static inline char *cli_config_setting_name(const Presenced__Admin__V1__Setting *setting)
+static inline char *cli_config_setting_name(const Admin__Setting *setting)
 {
     return setting->current_name[0] ? setting->current_name : setting->name;
 }
 
 /* Whether a setting's value is the mask of a secret. An older node does not send is_secret. */
-bool cli_config_is_masked(const Presenced__Admin__V1__Setting *setting);
+bool cli_config_is_masked(const Admin__Setting *setting);
 
 /* Whether the object cannot do without this secret, as far as its other fields tell. */
 bool cli_config_needs_secret(const struct object_field *secret, const void *object);

@@ -13,18 +13,17 @@
 int cli_setting_list(struct cli_command *command)
 {
     static const char *const headers[] = {"NAME", "VALUE", "DEFAULT", "RANGE", "WHAT IT IS"};
-    Presenced__Admin__V1__ListSettingsRequest request =
-        PRESENCED__ADMIN__V1__LIST_SETTINGS_REQUEST__INIT;
+    Admin__ListSettingsRequest request = ADMIN__LIST_SETTINGS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ListSettingsResponse *answer =
+    Admin__ListSettingsResponse *answer =
         cli_command_call(command, SERVICE "List", &request.base,
-                         &presenced__admin__v1__list_settings_response__descriptor, &exit_code);
+                         &admin__list_settings_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, command->format == CLI_WIDE ? 5 : 3);
     for (size_t i = 0; i < answer->n_settings; i++) {
-        const Presenced__Admin__V1__Setting *setting = answer->settings[i];
+        const Admin__Setting *setting = answer->settings[i];
         const char *cells[] = {cli_config_setting_name(setting), setting->value,
                                setting->standard, setting->range, setting->help};
         cli_output_row(table, cells);
@@ -38,8 +37,8 @@ static int setting_show(struct cli_command *command, const char *path,
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Setting *setting = cli_command_call(
-        command, path, request, &presenced__admin__v1__setting__descriptor, &exit_code);
+    Admin__Setting *setting =
+        cli_command_call(command, path, request, &admin__setting__descriptor, &exit_code);
     if (!setting || cli_command_print(command, setting))
         return exit_code;
     if (is_set)
@@ -51,8 +50,7 @@ static int setting_show(struct cli_command *command, const char *path,
 
 int cli_setting_get(struct cli_command *command)
 {
-    Presenced__Admin__V1__GetSettingRequest request =
-        PRESENCED__ADMIN__V1__GET_SETTING_REQUEST__INIT;
+    Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
     request.name = (char *)(uintptr_t)command->args[0];
     return setting_show(command, SERVICE "Get", &request.base, false);
 }
@@ -60,8 +58,7 @@ int cli_setting_get(struct cli_command *command)
 /* A secret is never accepted on the command line, which any local user can read. */
 static int setting_set_secret(struct cli_command *command)
 {
-    Presenced__Admin__V1__SetSettingRequest request =
-        PRESENCED__ADMIN__V1__SET_SETTING_REQUEST__INIT;
+    Admin__SetSettingRequest request = ADMIN__SET_SETTING_REQUEST__INIT;
     char secret[CLI_PASSWORD_SIZE] = "";
     int exit_code = CLI_EXIT_OK;
     if (command->arg_count == 2) {
@@ -93,8 +90,7 @@ int cli_setting_set(struct cli_command *command)
         cli_output_error("use --default to restore the default", "the value is empty");
         return CLI_EXIT_USAGE;
     }
-    Presenced__Admin__V1__SetSettingRequest request =
-        PRESENCED__ADMIN__V1__SET_SETTING_REQUEST__INIT;
+    Admin__SetSettingRequest request = ADMIN__SET_SETTING_REQUEST__INIT;
     request.name = (char *)(uintptr_t)command->args[0];
     if (command->arg_count == 2)
         request.value = (char *)(uintptr_t)command->args[1];
@@ -114,15 +110,14 @@ int cli_setting_log(struct cli_command *command)
         (void)snprintf(module, sizeof(module), "%.*s", (int)(equals - level), level);
         level = equals + 1;
     }
-    Presenced__Admin__V1__SetLogLevelRequest request =
-        PRESENCED__ADMIN__V1__SET_LOG_LEVEL_REQUEST__INIT;
+    Admin__SetLogLevelRequest request = ADMIN__SET_LOG_LEVEL_REQUEST__INIT;
     request.module = module;
     request.level = (char *)(uintptr_t)level;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__SetLogLevelResponse *answer =
+    Admin__SetLogLevelResponse *answer =
         cli_command_call(command, "/presenced.admin.v1.LogService/SetLevel", &request.base,
-                         &presenced__admin__v1__set_log_level_response__descriptor, &exit_code);
+                         &admin__set_log_level_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("%s logs %s%s%s\n", answer->node, module, module[0] ? " at " : "at ", level);

@@ -23,7 +23,7 @@ struct cli_backupfile {
     FILE *file; /* that is read */
     struct file_cipher *sealing;
     struct strbuf sealed, plain; /* ciphertext and plaintext buffers */
-    Presenced__Admin__V1__Backup *about;
+    Admin__Backup *about;
     uint64_t left; /* file bytes still expected */
 };
 
@@ -65,7 +65,7 @@ void cli_backupfile_close(struct cli_backupfile *f)
     cli_new_file_done(&f->written);
     file_cipher_free(f->sealing);
     if (f->about)
-        presenced__admin__v1__backup__free_unpacked(f->about, NULL);
+        admin__backup__free_unpacked(f->about, NULL);
     strbuf_done(&f->sealed);
     strbuf_wipe(&f->plain);
     free(f->path);
@@ -170,8 +170,7 @@ static int file_read_about(struct cli_backupfile *f)
     const int exit_code = file_next_piece(f);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    f->about = presenced__admin__v1__backup__unpack(NULL, f->plain.size,
-                                                    (const uint8_t *)f->plain.data);
+    f->about = admin__backup__unpack(NULL, f->plain.size, (const uint8_t *)f->plain.data);
     if (!f->about)
         return file_is_damaged(f);
     f->left = f->about->size;
@@ -199,7 +198,7 @@ int cli_backupfile_open(const char *path, struct span passphrase,
     return CLI_EXIT_OK;
 }
 
-const Presenced__Admin__V1__Backup *cli_backupfile_about(const struct cli_backupfile *f)
+const Admin__Backup *cli_backupfile_about(const struct cli_backupfile *f)
 {
     return f->about;
 }

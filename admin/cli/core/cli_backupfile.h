@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Encrypted backup file (base/sys/file_cipher.h), streamed in chunks so that it is never fully
- * in memory. The first chunk is a Presenced__Admin__V1__Backup, followed by the concatenated
+ * in memory. The first chunk is a Admin__Backup, followed by the concatenated
  * contents of its files and an empty final chunk.
  *
  * Functions print their own errors and return an exit code, CLI_EXIT_OK on success. */
@@ -25,7 +25,7 @@ int cli_backupfile_finish(struct cli_backupfile *f);
 /* Opens a backup for reading. The Backup message is valid until the file is closed. */
 int cli_backupfile_open(const char *path, struct span passphrase,
                         struct cli_backupfile **ret_file);
-const Presenced__Admin__V1__Backup *cli_backupfile_about(const struct cli_backupfile *f);
+const Admin__Backup *cli_backupfile_about(const struct cli_backupfile *f);
 /* The next bytes, borrowed until the next call. An empty span marks the end of a complete
  * backup. */
 int cli_backupfile_next(struct cli_backupfile *f, struct span *ret_bytes);

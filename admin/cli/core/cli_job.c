@@ -13,7 +13,7 @@
 
 enum { CLI_JOB_POLL_MS = 100 };
 
-void cli_job_counts(const Presenced__Admin__V1__Job *job, struct strbuf *out)
+void cli_job_counts(const Admin__Job *job, struct strbuf *out)
 {
     const struct {
         uint32_t count;
@@ -33,22 +33,20 @@ static bool jobcli_is_table(const struct cli_command *command)
     return command->format == CLI_TABLE || command->format == CLI_WIDE;
 }
 
-static Presenced__Admin__V1__Job *jobcli_call(struct cli_command *command, const char *path,
-                                              const char *name, int *ret_exit)
+static Admin__Job *jobcli_call(struct cli_command *command, const char *path, const char *name,
+                               int *ret_exit)
 {
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     request.name = (char *)(uintptr_t)name;
-    return cli_command_call(command, path, &request.base,
-                            &presenced__admin__v1__job__descriptor, ret_exit);
+    return cli_command_call(command, path, &request.base, &admin__job__descriptor, ret_exit);
 }
 
-Presenced__Admin__V1__Job *cli_job_await(struct cli_command *command, const char *id,
-                                         int *ret_exit)
+Admin__Job *cli_job_await(struct cli_command *command, const char *id, int *ret_exit)
 {
     const bool shows_progress = isatty(STDERR_FILENO);
     for (;;) {
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__Job *job = jobcli_call(command, JOB_SERVICE "Get", id, ret_exit);
+        Admin__Job *job = jobcli_call(command, JOB_SERVICE "Get", id, ret_exit);
         if (shows_progress)
             (void)fputs("\r\033[K", stderr);
         if (!job && *ret_exit == CLI_EXIT_UNREACHABLE)
@@ -65,8 +63,8 @@ Presenced__Admin__V1__Job *cli_job_await(struct cli_command *command, const char
 }
 
 /* Prints a line of the report, or appends it to a JSON array. */
-static void jobcli_print_line(const Presenced__Admin__V1__Job *job,
-                              const Presenced__Admin__V1__JobReportLine *line, void *arg)
+static void jobcli_print_line(const Admin__Job *job, const Admin__JobReportLine *line,
+                              void *arg)
 {
     json_t *lines = arg;
     const char *colon = line->subject[0] ? ": " : "";
@@ -79,19 +77,18 @@ static void jobcli_print_line(const Presenced__Admin__V1__Job *job,
         cli_output_line("%s: %s%s%s", line->kind, line->subject, colon, line->message);
 }
 
-int cli_job_read_report(struct cli_command *command, const Presenced__Admin__V1__Job *job,
+int cli_job_read_report(struct cli_command *command, const Admin__Job *job,
                         cli_job_line_fn each, void *arg)
 {
-    Presenced__Admin__V1__JobReportRequest request =
-        PRESENCED__ADMIN__V1__JOB_REPORT_REQUEST__INIT;
+    Admin__JobReportRequest request = ADMIN__JOB_REPORT_REQUEST__INIT;
     CLEANUP(arena_done) struct arena arena = {0};
     int exit_code = CLI_EXIT_OK;
     request.name = job->name;
     do {
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__JobReport *page =
+        Admin__JobReport *page =
             cli_command_call(command, JOB_SERVICE "GetReport", &request.base,
-                             &presenced__admin__v1__job_report__descriptor, &exit_code);
+                             &admin__job_report__descriptor, &exit_code);
         if (!page)
             break;
         for (size_t i = 0; i < page->n_lines; i++)
@@ -101,7 +98,7 @@ int cli_job_read_report(struct cli_command *command, const Presenced__Admin__V1_
     return exit_code;
 }
 
-static int jobcli_print(struct cli_command *command, const Presenced__Admin__V1__Job *job)
+static int jobcli_print(struct cli_command *command, const Admin__Job *job)
 {
     json_t *lines = jobcli_is_table(command) ? NULL : json_array();
     const int exit_code = cli_job_read_report(command, job, jobcli_print_line, lines);
@@ -131,7 +128,7 @@ static int jobcli_wait_and_print(struct cli_command *command, const char *id)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Job *job = cli_job_await(command, id, &exit_code);
+    Admin__Job *job = cli_job_await(command, id, &exit_code);
     if (job)
         exit_code = jobcli_print(command, job);
     if (job && exit_code == CLI_EXIT_OK &&
@@ -140,7 +137,7 @@ static int jobcli_wait_and_print(struct cli_command *command, const char *id)
     return exit_code;
 }
 
-int cli_job_follow(struct cli_command *command, const Presenced__Admin__V1__Job *job)
+int cli_job_follow(struct cli_command *command, const Admin__Job *job)
 {
     if (!cli_command_flag(command, "no-wait"))
         return jobcli_wait_and_print(command, job->name);
@@ -154,8 +151,8 @@ int cli_job_submit(struct cli_command *command, const char *path,
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Job *job = cli_command_call(
-        command, path, request, &presenced__admin__v1__job__descriptor, &exit_code);
+    Admin__Job *job =
+        cli_command_call(command, path, request, &admin__job__descriptor, &exit_code);
     return job ? cli_job_follow(command, job) : exit_code;
 }
 
@@ -168,10 +165,9 @@ int cli_job_cancel_by(struct cli_command *command, const char *path)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Job *asked = jobcli_call(command, path, command->args[0], &exit_code);
+    Admin__Job *asked = jobcli_call(command, path, command->args[0], &exit_code);
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Job *job =
-        asked ? cli_job_await(command, asked->name, &exit_code) : NULL;
+    Admin__Job *job = asked ? cli_job_await(command, asked->name, &exit_code) : NULL;
     return job ? jobcli_print(command, job) : exit_code;
 }
 
@@ -184,8 +180,7 @@ int cli_job_show(struct cli_command *command)
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Job *job =
-        jobcli_call(command, JOB_SERVICE "Get", command->args[0], &exit_code);
+    Admin__Job *job = jobcli_call(command, JOB_SERVICE "Get", command->args[0], &exit_code);
     if (!job)
         return exit_code;
     if (jobcli_is_table(command)) {
@@ -203,9 +198,9 @@ int cli_job_show(struct cli_command *command)
 
 static void jobcli_add_rows(struct cli_table *table, const void *page)
 {
-    const Presenced__Admin__V1__JobList *list = page;
+    const Admin__JobList *list = page;
     for (size_t i = 0; i < list->n_objects; i++) {
-        const Presenced__Admin__V1__Job *job = list->objects[i];
+        const Admin__Job *job = list->objects[i];
         CLEANUP(strbuf_done) struct strbuf counts = {0};
         char progress[CLI_OUTPUT_CELL];
         strbuf_add_text(&counts, job->dry_run ? "dry run: " : "");
@@ -221,11 +216,10 @@ int cli_job_list(struct cli_command *command)
 {
     static const char *const headers[] = {"JOB",   "TYPE",      "SUBJECT",
                                           "STATE", ">PROGRESS", "RESULT"};
-    Presenced__Admin__V1__ListObjectsRequest request =
-        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT;
+    Admin__ListObjectsRequest request = ADMIN__LIST_OBJECTS_REQUEST__INIT;
     const struct cli_pages pages = {.path = JOB_SERVICE "List",
                                     .request = &request.base,
-                                    .answer = &presenced__admin__v1__job_list__descriptor,
+                                    .answer = &admin__job_list__descriptor,
                                     .name = "objects",
                                     .headers = headers,
                                     .header_count = sizeof(headers) / sizeof(headers[0]),

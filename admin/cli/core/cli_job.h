@@ -18,18 +18,17 @@ int cli_job_cancel(struct cli_command *command);
 
 /* Returns the job once it has ended; or NULL, and sets *ret_exit. A terminal shows its
  * progress. */
-Presenced__Admin__V1__Job *cli_job_await(struct cli_command *command, const char *id,
-                                         int *ret_exit);
+Admin__Job *cli_job_await(struct cli_command *command, const char *id, int *ret_exit);
 
 /* Calls `each` for the lines of a job's report. */
-typedef void (*cli_job_line_fn)(const Presenced__Admin__V1__Job *job,
-                                const Presenced__Admin__V1__JobReportLine *line, void *arg);
-int cli_job_read_report(struct cli_command *command, const Presenced__Admin__V1__Job *job,
+typedef void (*cli_job_line_fn)(const Admin__Job *job, const Admin__JobReportLine *line,
+                                void *arg);
+int cli_job_read_report(struct cli_command *command, const Admin__Job *job,
                         cli_job_line_fn each, void *arg);
 
 /* Waits for a job unless --no-wait was given, and prints its result and report. The exit code
  * is 0 if it succeeded and no line failed. */
-int cli_job_follow(struct cli_command *command, const Presenced__Admin__V1__Job *job);
+int cli_job_follow(struct cli_command *command, const Admin__Job *job);
 
 /* Calls a method that returns a job, then waits for the job as above. */
 int cli_job_submit(struct cli_command *command, const char *path,
@@ -39,4 +38,4 @@ int cli_job_submit(struct cli_command *command, const char *path,
 int cli_job_cancel_by(struct cli_command *command, const char *path);
 
 /* Appends the counts that are not zero: "2 created, 1 failed". */
-void cli_job_counts(const Presenced__Admin__V1__Job *job, struct strbuf *out);
+void cli_job_counts(const Admin__Job *job, struct strbuf *out);

@@ -145,15 +145,15 @@ static int verb_test(struct cli_command *command)
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ConnectionTest *test = cli_command_call(
+    Admin__ConnectionTest *test = cli_command_call(
         command, verb_path(path, kind, "Test"), verb_request(command, &input, &arena),
-        &presenced__admin__v1__connection_test__descriptor, &exit_code);
+        &admin__connection_test__descriptor, &exit_code);
     if (!test)
         return exit_code;
     if (!cli_command_print(command, test)) {
         struct cli_table *table = cli_output_table(headers, 4);
         for (size_t i = 0; i < test->n_steps; i++) {
-            const Presenced__Admin__V1__ConnectionTestStep *step = test->steps[i];
+            const Admin__ConnectionTestStep *step = test->steps[i];
             cli_output_row(table,
                            (const char *[]){step->server, step->name,
                                             step->is_passed ? "pass" : "FAIL", step->text});
@@ -175,7 +175,7 @@ int cli_object_update(struct cli_command *command)
 
 static int verb_by_name(struct cli_command *command, const char *method, const char *done)
 {
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
 
     if (command->arg_count > 0)
         request.name = (char *)(uintptr_t)command->args[0];
@@ -223,8 +223,7 @@ int cli_object_list(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct object_kind *kind = command->verb->data;
-    Presenced__Admin__V1__ListObjectsRequest request =
-        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT;
+    Admin__ListObjectsRequest request = ADMIN__LIST_OBJECTS_REQUEST__INIT;
     const char *headers[OBJECT_COLUMNS_MAX + 1] = {"NAME"};
     struct verb_columns columns = {0};
     char path[OBJECT_PATH_SIZE];

@@ -167,12 +167,12 @@ static bool upload_has_vcards(struct cli_upload *u, FILE *file, const char *enco
 bool cli_upload_open(struct cli_upload *u, const struct cli_upload_table *table, FILE *file,
                      const char *encoding)
 {
-    Presenced__Admin__V1__BulkRowsRequest *request = &u->request;
+    Admin__BulkRowsRequest *request = &u->request;
     if (table == &cli_upload_contacts && upload_has_vcards(u, file, encoding))
         table = &upload_vcards;
     if (!upload_open_as(u, table, file, encoding))
         return false;
-    presenced__admin__v1__bulk_rows_request__init(request);
+    admin__bulk_rows_request__init(request);
     request->rows = arena_zeroed(&u->arena, UPLOAD_ROWS * sizeof(void *));
     request->columns = arena_zeroed(&u->arena, table->column_count * sizeof(char *));
     for (size_t i = 0; i < table->column_count; i++)
@@ -194,7 +194,7 @@ bool cli_upload_has_column(const struct cli_upload *u, const char *column)
     return upload_position(u, column) < u->request.n_columns;
 }
 
-char **cli_upload_cell(const struct cli_upload *u, const Presenced__Admin__V1__BulkRow *row,
+char **cli_upload_cell(const struct cli_upload *u, const Admin__BulkRow *row,
                        const char *column)
 {
     const size_t position = upload_position(u, column);
@@ -204,7 +204,7 @@ char **cli_upload_cell(const struct cli_upload *u, const Presenced__Admin__V1__B
 /* Fills in what the first part of a job has. */
 static void upload_describe(struct cli_upload *u)
 {
-    Presenced__Admin__V1__BulkRowsRequest *request = &u->request;
+    Admin__BulkRowsRequest *request = &u->request;
     const char *group = cli_command_flag(u->command, "template");
     request->job = arena_text(&u->arena, SPAN(""));
     request->dry_run = cli_command_flag(u->command, "dry-run") != NULL;
@@ -224,8 +224,7 @@ static void upload_add_row(struct cli_upload *u, bool is_readable)
 {
     struct table_reader *reader = &u->stream.reader;
     struct arena *arena = &u->rows_arena;
-    Presenced__Admin__V1__BulkRow *row =
-        object_value_new(&presenced__admin__v1__bulk_row__descriptor, arena);
+    Admin__BulkRow *row = object_value_new(&admin__bulk_row__descriptor, arena);
     row->line = (uint32_t)reader->line;
     row->error = arena_text(arena, strbuf_span(&reader->error));
     row->cells = arena_zeroed(arena, u->table->column_count * sizeof(char *));
@@ -236,7 +235,7 @@ static void upload_add_row(struct cli_upload *u, bool is_readable)
             row->cells[row->n_cells++] = arena_text(arena, reader->cells[i]);
     if (is_readable && u->adjust)
         u->adjust(u, row, u->arg);
-    u->size += presenced__admin__v1__bulk_row__get_packed_size(row);
+    u->size += admin__bulk_row__get_packed_size(row);
     u->request.rows[u->request.n_rows++] = row;
 }
 
@@ -266,28 +265,26 @@ static bool upload_fill_part(struct cli_upload *u, size_t *rows_left)
 /* Ends an upload that will not be completed. Otherwise it would fail only after a while. */
 static void upload_cancel(struct cli_upload *u)
 {
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     struct cli_reply reply = {0};
     request.name = u->request.job;
     if (request.name[0])
         cli_client_call(u->command->client, "/presenced.admin.v1.JobService/Cancel",
-                        &request.base, &presenced__admin__v1__job__descriptor, &reply);
+                        &request.base, &admin__job__descriptor, &reply);
     cli_client_reply_done(&reply);
 }
 
-Presenced__Admin__V1__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max,
-                                             int *ret_exit)
+Admin__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max, int *ret_exit)
 {
-    Presenced__Admin__V1__BulkRowsRequest *request = &u->request;
+    Admin__BulkRowsRequest *request = &u->request;
     upload_describe(u);
     while (upload_fill_part(u, &rows_max)) {
         /* A node of an earlier release may not know dry runs, so its answer must come first. */
         request->more =
             (!u->is_at_end && rows_max > 0) || (request->dry_run && !request->job[0]);
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__Job *job =
-            cli_command_call(u->command, u->table->path, &request->base,
-                             &presenced__admin__v1__job__descriptor, ret_exit);
+        Admin__Job *job = cli_command_call(u->command, u->table->path, &request->base,
+                                           &admin__job__descriptor, ret_exit);
         arena_wipe(&u->rows_arena);
         request->n_rows = request->n_ignored_columns = u->size = 0;
         if (!job || !request->more)
@@ -328,7 +325,7 @@ static int upload_run_file(struct cli_command *command, const struct cli_upload_
     cli_table_file_warn(command, reader);
     const char *warning = reader->warning;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Job *job = cli_upload_submit(&u, SIZE_MAX, &exit_code);
+    Admin__Job *job = cli_upload_submit(&u, SIZE_MAX, &exit_code);
     if (reader->warning != warning)
         cli_output_error(NULL, "%s: warning: %s", u.file_name, reader->warning);
     if (u.is_unreadable)

@@ -18,7 +18,7 @@ struct cli_upload {
     const char *file_name;
     bool is_migration; /* existing users are skipped, and user IDs are taken literally */
     /* May change each row that was read. May be NULL. */
-    void (*adjust)(const struct cli_upload *u, Presenced__Admin__V1__BulkRow *row, void *arg);
+    void (*adjust)(const struct cli_upload *u, Admin__BulkRow *row, void *arg);
     void *arg;
 
     struct cli_table_stream stream;
@@ -30,7 +30,7 @@ struct cli_upload {
     struct table_column headers[TABLE_READER_COLUMNS_MAX];
     struct table_layout layout;
     struct arena arena, rows_arena;
-    Presenced__Admin__V1__BulkRowsRequest request;
+    Admin__BulkRowsRequest request;
     size_t size; /* bytes in the request's rows */
 };
 
@@ -39,14 +39,13 @@ bool cli_upload_open(struct cli_upload *u, const struct cli_upload_table *table,
                      const char *encoding);
 
 /* The cell of a row for a column of BulkRowsRequest; NULL if the file has no such column. */
-char **cli_upload_cell(const struct cli_upload *u, const Presenced__Admin__V1__BulkRow *row,
+char **cli_upload_cell(const struct cli_upload *u, const Admin__BulkRow *row,
                        const char *column);
 bool cli_upload_has_column(const struct cli_upload *u, const char *column);
 
 /* Submits the next rows as one job, which the caller frees. Returns NULL and sets *ret_exit
  * after printing a failed call, or with is_unreadable set. */
-Presenced__Admin__V1__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max,
-                                             int *ret_exit);
+Admin__Job *cli_upload_submit(struct cli_upload *u, size_t rows_max, int *ret_exit);
 
 void cli_upload_done(struct cli_upload *u);
 

@@ -106,21 +106,20 @@ static void bundle_add_command(struct bundle *b, const char *node, const char *n
 
 static void bundle_add_nodes(struct bundle *b)
 {
-    const Presenced__Admin__V1__ListNodeDiagnosticsRequest request =
-        PRESENCED__ADMIN__V1__LIST_NODE_DIAGNOSTICS_REQUEST__INIT;
+    const Admin__ListNodeDiagnosticsRequest request =
+        ADMIN__LIST_NODE_DIAGNOSTICS_REQUEST__INIT;
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
 
     cli_client_call(b->command->client, "/presenced.admin.v1.DiagService/ListNodes",
-                    &request.base, &presenced__admin__v1__node_diagnostics_list__descriptor,
-                    &reply);
+                    &request.base, &admin__node_diagnostics_list__descriptor, &reply);
     if (reply.status != 0) {
         strbuf_printf(&b->missing, "node files, metrics and logs: %s\n",
                       strbuf_span(&reply.message).ptr);
         return;
     }
-    const Presenced__Admin__V1__NodeDiagnosticsList *list = (const void *)reply.answer;
+    const Admin__NodeDiagnosticsList *list = (const void *)reply.answer;
     for (size_t i = 0; i < list->n_nodes; i++) {
-        const Presenced__Admin__V1__NodeDiagnostics *node = list->nodes[i];
+        const Admin__NodeDiagnostics *node = list->nodes[i];
         bundle_add(b, node->node, "node.yaml", span_text(node->node_file));
         bundle_add(b, node->node, "metrics.txt", span_text(node->metrics));
         bundle_add_command(

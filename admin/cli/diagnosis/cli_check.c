@@ -9,9 +9,9 @@
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/rpc/check_family.h"
 
-#define PASS PRESENCED__ADMIN__V1__FINDING__STATE__PASS
-#define WARN PRESENCED__ADMIN__V1__FINDING__STATE__WARN
-#define FAIL PRESENCED__ADMIN__V1__FINDING__STATE__FAIL
+#define PASS ADMIN__FINDING__STATE__PASS
+#define WARN ADMIN__FINDING__STATE__WARN
+#define FAIL ADMIN__FINDING__STATE__FAIL
 
 const struct cli_flag cli_check_flags[] = {
     {"local", NULL, "Check only the node that answers.", NULL},
@@ -27,7 +27,7 @@ void cli_check_explain(void)
     (void)printf("\n");
 }
 
-static const char *check_place(const Presenced__Admin__V1__Finding *finding)
+static const char *check_place(const Admin__Finding *finding)
 {
     return finding->is_cluster_wide ? "cluster" : finding->node;
 }
@@ -35,7 +35,7 @@ static const char *check_place(const Presenced__Admin__V1__Finding *finding)
 /* Prints one line per finding. Without -o wide, a passed finding is shown only if it is the
  * first of its family. */
 static void check_print(const struct cli_command *command,
-                        const Presenced__Admin__V1__RunChecksResponse *answer)
+                        const Admin__RunChecksResponse *answer)
 {
     const char *family = "";
     int width = 0;
@@ -43,7 +43,7 @@ static void check_print(const struct cli_command *command,
         if ((int)strlen(check_place(answer->findings[i])) > width)
             width = (int)strlen(check_place(answer->findings[i]));
     for (size_t i = 0; i < answer->n_findings; i++) {
-        const Presenced__Admin__V1__Finding *finding = answer->findings[i];
+        const Admin__Finding *finding = answer->findings[i];
         const bool is_new = strcmp(family, finding->family) != 0;
         family = finding->family;
         if (finding->state == PASS && !is_new && command->format != CLI_WIDE)
@@ -60,8 +60,7 @@ static void check_print(const struct cli_command *command,
 
 int cli_check_run(struct cli_command *command)
 {
-    Presenced__Admin__V1__RunChecksRequest request =
-        PRESENCED__ADMIN__V1__RUN_CHECKS_REQUEST__INIT;
+    Admin__RunChecksRequest request = ADMIN__RUN_CHECKS_REQUEST__INIT;
     request.families = (char **)(uintptr_t)command->args;
     request.n_families = command->arg_count;
     request.is_local = cli_command_flag(command, "local") != NULL;
@@ -69,9 +68,9 @@ int cli_check_run(struct cli_command *command)
         request.node = (char *)(uintptr_t)cli_command_flag(command, "only");
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RunChecksResponse *answer =
+    Admin__RunChecksResponse *answer =
         cli_command_call(command, "/presenced.admin.v1.CheckService/Run", &request.base,
-                         &presenced__admin__v1__run_checks_response__descriptor, &exit_code);
+                         &admin__run_checks_response__descriptor, &exit_code);
     if (!answer)
         return exit_code;
     size_t counts[4] = {0};

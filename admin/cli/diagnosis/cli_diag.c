@@ -10,7 +10,7 @@
 
 #define SERVICE "/presenced.admin.v1.DiagService/"
 
-static int diag_report_silent(Presenced__Admin__V1__SilentNode *const *nodes, size_t count)
+static int diag_report_silent(Admin__SilentNode *const *nodes, size_t count)
 {
     (void)fflush(stdout);
     for (size_t i = 0; i < count; i++)
@@ -19,7 +19,7 @@ static int diag_report_silent(Presenced__Admin__V1__SilentNode *const *nodes, si
 }
 
 static void diag_print_expiries(const struct cli_command *command,
-                                const Presenced__Admin__V1__ExpiryList *list)
+                                const Admin__ExpiryList *list)
 {
     static const char *const headers[] = {"EXPIRES", "STATE", "KIND",
                                           "NODE",    "NAME",  "RENEWAL"};
@@ -27,7 +27,7 @@ static void diag_print_expiries(const struct cli_command *command,
     struct cli_table *table = cli_output_table(headers, command->format == CLI_WIDE ? 6 : 5);
 
     for (size_t i = 0; i < list->n_expiries; i++) {
-        const Presenced__Admin__V1__Expiry *item = list->expiries[i];
+        const Admin__Expiry *item = list->expiries[i];
         char time[CLI_OUTPUT_CELL];
         const char *cells[] = {cli_output_time(time, item->expires_us),
                                states[(unsigned)item->state < 4 ? item->state : 0],
@@ -42,13 +42,11 @@ static void diag_print_expiries(const struct cli_command *command,
 
 static int diag_expiry(struct cli_command *command)
 {
-    const Presenced__Admin__V1__ListExpiriesRequest request =
-        PRESENCED__ADMIN__V1__LIST_EXPIRIES_REQUEST__INIT;
+    const Admin__ListExpiriesRequest request = ADMIN__LIST_EXPIRIES_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ExpiryList *list =
-        cli_command_call(command, SERVICE "ListExpiries", &request.base,
-                         &presenced__admin__v1__expiry_list__descriptor, &exit_code);
+    Admin__ExpiryList *list = cli_command_call(command, SERVICE "ListExpiries", &request.base,
+                                               &admin__expiry_list__descriptor, &exit_code);
     if (!list)
         return exit_code;
     if (!cli_command_print(command, list))
@@ -64,8 +62,7 @@ static char *diag_flag(const struct cli_command *command, const char *name)
 
 static int diag_log(struct cli_command *command)
 {
-    Presenced__Admin__V1__ListLogsRequest request =
-        PRESENCED__ADMIN__V1__LIST_LOGS_REQUEST__INIT;
+    Admin__ListLogsRequest request = ADMIN__LIST_LOGS_REQUEST__INIT;
     const char *limit = cli_command_flag(command, "limit");
     uint64_t count = 0;
     int exit_code = CLI_EXIT_OK;
@@ -80,13 +77,12 @@ static int diag_log(struct cli_command *command)
     if (command->arg_count > 0)
         request.text = (char *)(uintptr_t)command->args[0];
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__LogLineList *list =
-        cli_command_call(command, SERVICE "ListLogs", &request.base,
-                         &presenced__admin__v1__log_line_list__descriptor, &exit_code);
+    Admin__LogLineList *list = cli_command_call(command, SERVICE "ListLogs", &request.base,
+                                                &admin__log_line_list__descriptor, &exit_code);
     if (!list)
         return exit_code;
     for (size_t i = cli_command_print(command, list) ? 0 : list->n_lines; i-- > 0;) {
-        const Presenced__Admin__V1__LogLine *line = list->lines[i];
+        const Admin__LogLine *line = list->lines[i];
         char time[CLI_OUTPUT_CELL];
         cli_output_line("%s.%03u %s %-5s %s", cli_output_time(time, line->time_us),
                         (unsigned)(line->time_us / 1000 % 1000), line->node, line->level,

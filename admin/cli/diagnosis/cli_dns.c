@@ -19,13 +19,12 @@ const struct cli_flag cli_dns_flags[] = {
 
 static int dns_print_zone(struct cli_command *command)
 {
-    const Presenced__Admin__V1__ListDnsRequest request =
-        PRESENCED__ADMIN__V1__LIST_DNS_REQUEST__INIT;
+    const Admin__ListDnsRequest request = ADMIN__LIST_DNS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ListDnsResponse *answer =
+    Admin__ListDnsResponse *answer =
         cli_command_call(command, "/presenced.admin.v1.NodeService/ListDns", &request.base,
-                         &presenced__admin__v1__list_dns_response__descriptor, &exit_code);
+                         &admin__list_dns_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     for (size_t i = 0; i < answer->n_records; i++)

@@ -9,18 +9,18 @@ int cli_trace_print(struct cli_command *command)
 {
     static const char *const headers[] = {"TIME", "MESSAGE", "FROM", "TO",
                                           "NODE", "CLIENT",  "WHAT"};
-    Presenced__Admin__V1__TraceRequest request = PRESENCED__ADMIN__V1__TRACE_REQUEST__INIT;
+    Admin__TraceRequest request = ADMIN__TRACE_REQUEST__INIT;
     request.subject = (char *)(uintptr_t)command->args[0];
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__TraceResponse *answer =
+    Admin__TraceResponse *answer =
         cli_command_call(command, "/presenced.admin.v1.UserService/Trace", &request.base,
-                         &presenced__admin__v1__trace_response__descriptor, &exit_code);
+                         &admin__trace_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     struct cli_table *table = cli_output_table(headers, 7);
     for (size_t i = 0; i < answer->n_steps; i++) {
-        const Presenced__Admin__V1__TraceStep *s = answer->steps[i];
+        const Admin__TraceStep *s = answer->steps[i];
         char time[CLI_OUTPUT_CELL];
         const char *cells[] = {cli_output_time(time, s->time_us), s->message,  s->from, s->to,
                                s->node[0] ? s->node : "store",    s->resource, s->what};

@@ -22,7 +22,7 @@ struct import_state {
     struct cli_import_report *report;
     struct cli_command command; /* with the current file as its argument */
     struct arena arena;         /* holds the rows of one call */
-    Presenced__Admin__V1__ImportRow *rows[ROWS_A_CALL];
+    Admin__ImportRow *rows[ROWS_A_CALL];
     size_t row_count, row_bytes;
 };
 
@@ -32,13 +32,13 @@ static void import_send(struct import_state *s, bool has_more)
     if (s->row_count == 0 || r->exit_code != CLI_EXIT_OK)
         return;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ImportUsersResponse *answer =
+    Admin__ImportUsersResponse *answer =
         cli_import_report_create(r, s->rows, s->row_count, has_more);
     if (!answer)
         return;
     r->created += answer->created;
     for (size_t i = 0; i < answer->n_refused; i++) {
-        const Presenced__Admin__V1__ImportRefusal *row = answer->refused[i];
+        const Admin__ImportRefusal *row = answer->refused[i];
         if (r->is_merge && strcmp(row->code, "ALREADY_EXISTS") == 0)
             r->existing++;
         else
@@ -72,8 +72,8 @@ static void import_add(struct import_state *s, const struct table_reader *table)
     if (!import_check_name(s, table->line, user))
         return;
     s->row_bytes += table->cells[0].size + table->cells[1].size;
-    Presenced__Admin__V1__ImportRow *row = arena_zeroed(&s->arena, sizeof(*row));
-    presenced__admin__v1__import_row__init(row);
+    Admin__ImportRow *row = arena_zeroed(&s->arena, sizeof(*row));
+    admin__import_row__init(row);
     row->line = (uint32_t)table->line;
     row->user = user;
     row->password = arena_text(&s->arena, table->cells[1]);

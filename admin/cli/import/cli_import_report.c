@@ -12,19 +12,17 @@ static bool report_is_data(const struct cli_import_report *r)
     return r->command->format == CLI_JSON || r->command->format == CLI_YAML;
 }
 
-Presenced__Admin__V1__ImportUsersResponse *
-cli_import_report_create(struct cli_import_report *r, Presenced__Admin__V1__ImportRow **rows,
-                         size_t count, bool has_more)
+Admin__ImportUsersResponse *cli_import_report_create(struct cli_import_report *r,
+                                                     Admin__ImportRow **rows, size_t count,
+                                                     bool has_more)
 {
-    Presenced__Admin__V1__ImportUsersRequest request =
-        PRESENCED__ADMIN__V1__IMPORT_USERS_REQUEST__INIT;
+    Admin__ImportUsersRequest request = ADMIN__IMPORT_USERS_REQUEST__INIT;
     request.rows = rows;
     request.n_rows = count;
     request.more = has_more;
     request.is_dry_run = r->is_dry_run || count == 0;
     return cli_command_call(r->command, "/presenced.admin.v1.UserService/Import", &request.base,
-                            &presenced__admin__v1__import_users_response__descriptor,
-                            &r->exit_code);
+                            &admin__import_users_response__descriptor, &r->exit_code);
 }
 
 bool cli_import_report_begin(struct cli_import_report *r, struct cli_command *command)
@@ -38,8 +36,7 @@ bool cli_import_report_begin(struct cli_import_report *r, struct cli_command *co
         return true;
     /* An older node would ignore both options. */
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ImportUsersResponse *answer =
-        cli_import_report_create(r, NULL, 0, false);
+    Admin__ImportUsersResponse *answer = cli_import_report_create(r, NULL, 0, false);
     if (answer && !answer->is_dry_run) {
         cli_output_error("upgrade the node",
                          "this node supports neither --dry-run nor --merge");

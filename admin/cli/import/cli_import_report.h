@@ -21,9 +21,9 @@ struct cli_import_report {
 bool cli_import_report_begin(struct cli_import_report *r, struct cli_command *command);
 
 /* Calls UserService.Import. NULL after an error, which stops the import. */
-Presenced__Admin__V1__ImportUsersResponse *
-cli_import_report_create(struct cli_import_report *r, Presenced__Admin__V1__ImportRow **rows,
-                         size_t count, bool has_more);
+Admin__ImportUsersResponse *cli_import_report_create(struct cli_import_report *r,
+                                                     Admin__ImportRow **rows, size_t count,
+                                                     bool has_more);
 
 /* user may be empty. */
 void cli_import_report_refuse(struct cli_import_report *r, size_t line, const char *user,

@@ -75,7 +75,7 @@ void cli_import_user_add(struct cli_import_user *u, struct span xml, bool is_ear
 }
 
 static void import_user_count(struct cli_import_user *u,
-                              const Presenced__Admin__V1__RestoreUserResponse *answer)
+                              const Admin__RestoreUserResponse *answer)
 {
     struct cli_import_report *r = u->report;
     if (u->is_new) { /* older nodes do not set is_created */
@@ -97,8 +97,7 @@ static void import_user_restore(struct cli_import_user *u, struct span xml)
 {
     struct cli_import_report *r = u->report;
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
-    Presenced__Admin__V1__RestoreUserRequest request =
-        PRESENCED__ADMIN__V1__RESTORE_USER_REQUEST__INIT;
+    Admin__RestoreUserRequest request = ADMIN__RESTORE_USER_REQUEST__INIT;
     if (u->is_refused || r->exit_code != CLI_EXIT_OK || (xml.size == 0 && !u->is_new))
         return;
     request.user = u->address.data;
@@ -107,8 +106,7 @@ static void import_user_restore(struct cli_import_user *u, struct span xml)
     request.is_merge = u->is_new ? r->is_merge : u->is_merge;
     request.is_dry_run = r->is_dry_run;
     cli_client_call(r->command->client, "/presenced.admin.v1.UserService/Restore",
-                    &request.base, &presenced__admin__v1__restore_user_response__descriptor,
-                    &reply);
+                    &request.base, &admin__restore_user_response__descriptor, &reply);
     if (reply.status == RPC_STATUS_OK) {
         import_user_count(u, (const void *)reply.answer);
         return;
@@ -129,12 +127,11 @@ static void import_user_restore(struct cli_import_user *u, struct span xml)
  * without the password or reports the cause. */
 static void import_user_create(struct cli_import_user *u, struct strbuf *ret_refusal)
 {
-    Presenced__Admin__V1__ImportRow row = PRESENCED__ADMIN__V1__IMPORT_ROW__INIT, *rows = &row;
+    Admin__ImportRow row = ADMIN__IMPORT_ROW__INIT, *rows = &row;
     row.user = u->address.data;
     row.password = u->password.data;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ImportUsersResponse *answer =
-        cli_import_report_create(u->report, &rows, 1, false);
+    Admin__ImportUsersResponse *answer = cli_import_report_create(u->report, &rows, 1, false);
     if (answer && answer->n_refused > 0) {
         strbuf_add_text(ret_refusal, answer->refused[0]->reason);
     } else if (answer) {

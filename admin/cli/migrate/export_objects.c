@@ -58,7 +58,7 @@ static void objects_fail(struct objects_item *item)
 static int objects_find(struct objects_item *item, const struct object_kind *kind,
                         const char *name)
 {
-    Presenced__Admin__V1__ObjectRequest get = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest get = ADMIN__OBJECT_REQUEST__INIT;
     if (export_objects_is_planned(item->o, kind, name))
         return 1;
     get.name = (char *)(uintptr_t)name;
@@ -110,7 +110,7 @@ static bool objects_has_any(struct objects_item *item, const struct object_kind 
 /* Keeps the row from changing how the cluster's present users are served. */
 static void objects_protect_cluster(struct objects_item *item)
 {
-    Presenced__Admin__V1__ServiceProfile *profile = item->row.object;
+    Admin__ServiceProfile *profile = item->row.object;
     if (item->kind == &kinds_ldap_system &&
         objects_has_any(item, &kinds_ldap_directory, "servers"))
         item->row.skip_reason = "the cluster's LDAP directories rely on its present settings";

@@ -26,8 +26,7 @@ struct parts_import {
     uint64_t done; /* rows */
 };
 
-static void parts_take_line(const Presenced__Admin__V1__Job *job,
-                            const Presenced__Admin__V1__JobReportLine *line, void *arg)
+static void parts_take_line(const Admin__Job *job, const Admin__JobReportLine *line, void *arg)
 {
     const struct parts_import *import = arg;
     struct migration *m = import->m;
@@ -49,7 +48,7 @@ static void parts_await(struct parts_import *import, const char *id)
     const struct migration_place whole = {import->file_name, 0};
     CLEANUP(strbuf_done) struct strbuf text = {0};
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Job *job = cli_job_await(m->command, id, &m->exit_code);
+    Admin__Job *job = cli_job_await(m->command, id, &m->exit_code);
     if (!job)
         return;
     migration_count(m, import->kind, job->created, job->unchanged);
@@ -71,12 +70,12 @@ static void parts_run_jobs(struct migration *m, struct cli_upload *u, const char
 {
     struct parts_import import = {.m = m, .kind = kind, .file_name = u->file_name};
     const struct migration_place whole = {u->file_name, 0};
-    Presenced__Admin__V1__Job *running = NULL;
+    Admin__Job *running = NULL;
     do {
         int exit_code = CLI_EXIT_OK;
-        Presenced__Admin__V1__Job *next = !u->is_at_end && m->exit_code == CLI_EXIT_OK
-                                              ? cli_upload_submit(u, job_rows, &exit_code)
-                                              : NULL;
+        Admin__Job *next = !u->is_at_end && m->exit_code == CLI_EXIT_OK
+                               ? cli_upload_submit(u, job_rows, &exit_code)
+                               : NULL;
         if (running && m->exit_code == CLI_EXIT_OK && exit_code != CLI_EXIT_UNREACHABLE)
             parts_await(&import, running->name);
         if (u->is_unreadable)
@@ -141,8 +140,8 @@ bool export_parts_is_export(const char *path)
 }
 
 /* The node does not know the profiles that a dry run would have created. */
-static void parts_drop_planned_profile(const struct cli_upload *u,
-                                       Presenced__Admin__V1__BulkRow *row, void *arg)
+static void parts_drop_planned_profile(const struct cli_upload *u, Admin__BulkRow *row,
+                                       void *arg)
 {
     char **profile = cli_upload_cell(u, row, "service_profile");
     if (profile && export_objects_is_planned(arg, &kinds_telephony_profile, *profile))
@@ -230,8 +229,7 @@ bool export_parts_is_contact_list(const char *path)
            (strcasestr(basename(path), "contact") && !export_parts_is_export(path));
 }
 
-static void parts_mark_planned_user(const struct cli_upload *u,
-                                    Presenced__Admin__V1__BulkRow *row, void *arg)
+static void parts_mark_planned_user(const struct cli_upload *u, Admin__BulkRow *row, void *arg)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     CLEANUP(arena_done) struct arena arena = {0};

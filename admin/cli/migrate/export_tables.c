@@ -67,7 +67,7 @@ static const struct tables_column tables_service_columns[] = {
 
 static bool tables_finish_service(struct export_tables_row *row)
 {
-    const Presenced__Admin__V1__UcService *service = row->object;
+    const Admin__UcService *service = row->object;
     if (strcasestr(service->service_type, "Jabber Client Configuration"))
         row->skip_reason = "a Jabber client configuration is a file here: presencectl "
                            "jabberconfig add";

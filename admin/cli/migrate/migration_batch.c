@@ -65,13 +65,13 @@ static void batch_note_room(struct migration_batch *b, const char *room)
 
 static void batch_describe(const ProtobufCMessage *item, struct strbuf *out)
 {
-    const Presenced__Admin__V1__MigratedRoom *room = (const void *)item;
-    const Presenced__Admin__V1__MigratedMember *member = (const void *)item;
-    const Presenced__Admin__V1__MigratedMessage *message = (const void *)item;
+    const Admin__MigratedRoom *room = (const void *)item;
+    const Admin__MigratedMember *member = (const void *)item;
+    const Admin__MigratedMessage *message = (const void *)item;
 
-    if (item->descriptor == &presenced__admin__v1__migrated_room__descriptor)
+    if (item->descriptor == &admin__migrated_room__descriptor)
         strbuf_printf(out, "%.200s", room->room);
-    else if (item->descriptor == &presenced__admin__v1__migrated_member__descriptor)
+    else if (item->descriptor == &admin__migrated_member__descriptor)
         strbuf_printf(out, "%.200s in %.200s", member->user, member->room);
     else
         strbuf_printf(out, "%.200s to %.200s", message->sender, message->recipient);
@@ -79,50 +79,47 @@ static void batch_describe(const ProtobufCMessage *item, struct strbuf *out)
 }
 
 static void batch_report(struct migration_batch *b, size_t i,
-                         const Presenced__Admin__V1__MigrationResult *result)
+                         const Admin__MigrationResult *result)
 {
     CLEANUP(strbuf_done) struct strbuf item = {0};
     const struct batch_origin *from = &b->origins[i];
-    const bool is_imported =
-        result->outcome == PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__IMPORTED;
-    const bool is_present =
-        result->outcome == PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__PRESENT;
+    const bool is_imported = result->outcome == ADMIN__MIGRATION_RESULT__OUTCOME__IMPORTED;
+    const bool is_present = result->outcome == ADMIN__MIGRATION_RESULT__OUTCOME__PRESENT;
 
     if (result->n_warnings > 0 || (!is_imported && !is_present))
         batch_describe(b->items[i], &item);
     if (is_imported || is_present)
         migration_count(b->m, from->kind, is_imported, is_present);
-    else if (result->outcome == PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__SKIPPED)
+    else if (result->outcome == ADMIN__MIGRATION_RESULT__OUTCOME__SKIPPED)
         migration_skip(b->m, from->kind, from->at, item.data, result->reason);
     else
         migration_refuse(b->m, from->kind, from->at, item.data, result->reason);
     for (size_t k = 0; k < result->n_warnings; k++)
         migration_warn(b->m, from->kind, from->at, item.data, result->warnings[k]);
-    if (is_imported &&
-        b->items[i]->descriptor == &presenced__admin__v1__migrated_room__descriptor)
-        batch_note_room(b, ((const Presenced__Admin__V1__MigratedRoom *)b->items[i])->room);
+    if (is_imported && b->items[i]->descriptor == &admin__migrated_room__descriptor)
+        batch_note_room(b, ((const Admin__MigratedRoom *)b->items[i])->room);
 }
 
 static void batch_call(struct migration_batch *b)
 {
-    Presenced__Admin__V1__MigrationBatch request = PRESENCED__ADMIN__V1__MIGRATION_BATCH__INIT;
+    Admin__MigrationBatch request = ADMIN__MIGRATION_BATCH__INIT;
     const ProtobufCMessageDescriptor *type = b->items[0]->descriptor;
 
     request.is_dry_run = b->m->is_dry_run;
-    if (type == &presenced__admin__v1__migrated_room__descriptor) {
-        request.rooms = (Presenced__Admin__V1__MigratedRoom **)b->items;
+    if (type == &admin__migrated_room__descriptor) {
+        request.rooms = (Admin__MigratedRoom **)b->items;
         request.n_rooms = b->count;
-    } else if (type == &presenced__admin__v1__migrated_member__descriptor) {
-        request.members = (Presenced__Admin__V1__MigratedMember **)b->items;
+    } else if (type == &admin__migrated_member__descriptor) {
+        request.members = (Admin__MigratedMember **)b->items;
         request.n_members = b->count;
     } else {
-        request.messages = (Presenced__Admin__V1__MigratedMessage **)b->items;
+        request.messages = (Admin__MigratedMessage **)b->items;
         request.n_messages = b->count;
     }
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__MigrationResults *answer = cli_command_call(
+    Admin__MigrationResults *answer = cli_command_call(
         b->m->command, "/presenced.admin.v1.MigrationService/Import", &request.base,
-        &presenced__admin__v1__migration_results__descriptor, &b->m->exit_code);
+        &admin__migration_results__descriptor, &b->m->exit_code);
     if (!answer)
         cli_output_error("run the same command again to continue", "%s:%zu: stopped here",
                          b->origins[0].at.file, b->origins[0].at.line);
@@ -144,10 +141,9 @@ void migration_batch_add(struct migration_batch *b, const struct dump_file *f,
                          const ProtobufCMessage *item)
 {
     /* The node tells equal messages of one time from repetitions only within a batch. */
-    const uint64_t time_us =
-        item->descriptor == &presenced__admin__v1__migrated_message__descriptor
-            ? ((const Presenced__Admin__V1__MigratedMessage *)item)->time_us
-            : 0;
+    const uint64_t time_us = item->descriptor == &admin__migrated_message__descriptor
+                                 ? ((const Admin__MigratedMessage *)item)->time_us
+                                 : 0;
     const bool may_end = time_us == 0 || time_us != b->last_us;
 
     strbuf_clear(&b->packed);

@@ -17,7 +17,7 @@ static char *database_value(const struct dump_file *f, enum dump_value value)
 static void database_add_room(struct migration_history *h, const struct dump_file *f,
                               bool has_members)
 {
-    Presenced__Admin__V1__MigratedRoom room = PRESENCED__ADMIN__V1__MIGRATED_ROOM__INIT;
+    Admin__MigratedRoom room = ADMIN__MIGRATED_ROOM__INIT;
     const char *type = database_value(f, DUMP_TYPE);
     struct address_text storage;
     struct address address;
@@ -44,7 +44,7 @@ static void database_add_room(struct migration_history *h, const struct dump_fil
 
 static void database_add_member(struct migration_history *h, const struct dump_file *f)
 {
-    Presenced__Admin__V1__MigratedMember member = PRESENCED__ADMIN__V1__MIGRATED_MEMBER__INIT;
+    Admin__MigratedMember member = ADMIN__MIGRATED_MEMBER__INIT;
     const struct span role = f->values[DUMP_ROLE];
     char *slash = strchr(database_value(f, DUMP_NICK), '/');
 

@@ -19,7 +19,7 @@ enum {
 struct history_row {
     struct arena arena;
     struct xml_document_parser *parser;
-    Presenced__Admin__V1__MigratedMessage message;
+    Admin__MigratedMessage message;
     struct span body;
     struct address_text from_text, to_text;
     struct address from, to;
@@ -126,11 +126,11 @@ static const char *history_reason_to_skip(const struct migration_history *h,
 static bool history_read(const struct migration_history *h, const struct dump_file *f,
                          struct history_row *row)
 {
-    Presenced__Admin__V1__MigratedMessage *message = &row->message;
+    Admin__MigratedMessage *message = &row->message;
     const char type = history_letter(f, DUMP_TYPE);
 
     arena_reset(&row->arena);
-    presenced__admin__v1__migrated_message__init(message);
+    admin__migrated_message__init(message);
     row->skipped = row->refused = NULL;
     row->body = f->values[DUMP_BODY];
     message->sender = history_text(f->values[DUMP_FROM]);
@@ -299,7 +299,7 @@ static void history_drop_copies(const struct migration_history *h, struct row_so
 static void history_send(const struct migration_history *h, struct history_row *row,
                          struct row_sort *by_time)
 {
-    Presenced__Admin__V1__MigratedMessage *message = &row->message;
+    Admin__MigratedMessage *message = &row->message;
     struct row_sort_entry entry;
 
     for (uint64_t done = 0; row_sort_next(by_time, &entry); done++) {

@@ -7,7 +7,7 @@
 
 #define SERVICE "/presenced.admin.v1.IlsClusterService/"
 
-static void cli_ils_print(const Presenced__Admin__V1__IlsClusterList *list)
+static void cli_ils_print(const Admin__IlsClusterList *list)
 {
     static const char *const headers[] = {"CLUSTER", "ROLE",   "HUB",          "STATUS",
                                           "ADDRESS", ">USERS", "LAST CONTACT", "REASON"};
@@ -19,7 +19,7 @@ static void cli_ils_print(const Presenced__Admin__V1__IlsClusterList *list)
     }
     struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
     for (size_t i = 0; i < list->n_clusters; i++) {
-        const Presenced__Admin__V1__IlsClusterStatus *c = list->clusters[i];
+        const Admin__IlsClusterStatus *c = list->clusters[i];
         cli_output_row(
             table,
             (const char *[]){
@@ -33,13 +33,12 @@ static void cli_ils_print(const Presenced__Admin__V1__IlsClusterList *list)
 
 static int cli_ils_status(struct cli_command *command)
 {
-    const Presenced__Admin__V1__ListIlsClustersRequest request =
-        PRESENCED__ADMIN__V1__LIST_ILS_CLUSTERS_REQUEST__INIT;
+    const Admin__ListIlsClustersRequest request = ADMIN__LIST_ILS_CLUSTERS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__IlsClusterList *list =
+    Admin__IlsClusterList *list =
         cli_command_call(command, command->verb->data, &request.base,
-                         &presenced__admin__v1__ils_cluster_list__descriptor, &exit_code);
+                         &admin__ils_cluster_list__descriptor, &exit_code);
 
     if (!list)
         return exit_code;
@@ -53,16 +52,16 @@ static int cli_ils_status(struct cli_command *command)
 
 static int cli_ils_remove(struct cli_command *command)
 {
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     int exit_code = cli_command_confirm(command, "remove ILS cluster", command->args[0]);
 
     if (exit_code)
         return exit_code;
     request.name = (char *)(uintptr_t)command->args[0];
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__IlsClusterStatus *removed =
+    Admin__IlsClusterStatus *removed =
         cli_command_call(command, SERVICE "Remove", &request.base,
-                         &presenced__admin__v1__ils_cluster_status__descriptor, &exit_code);
+                         &admin__ils_cluster_status__descriptor, &exit_code);
     if (removed && !cli_command_print(command, removed))
         cli_output_line("ILS cluster %s removed", removed->cluster_id);
     return exit_code;

@@ -22,12 +22,12 @@ enum sip_column {
 
 static void sip_add_rows(struct cli_table *table, const void *page, const void *arg)
 {
-    const Presenced__Admin__V1__SipRecordList *list = page;
+    const Admin__SipRecordList *list = page;
     const enum sip_column *columns = arg;
     const char *cells[SIP_COLUMNS];
     char room[CLI_OUTPUT_CELL];
     for (size_t i = 0; i < list->n_records; i++) {
-        const Presenced__Admin__V1__SipRecord *r = list->records[i];
+        const Admin__SipRecord *r = list->records[i];
         const char *expires = cli_output_duration(room, r->expires_seconds);
         const char *values[SIP_COLUMNS] = {"",       r->user,    r->watcher,   r->event,
                                            r->state, r->contact, r->source,    r->transport,
@@ -45,7 +45,7 @@ static int sip_print_list(struct cli_command *command, const char *method,
     static const char *const titles[SIP_COLUMNS] = {
         "",       "USER",      "WATCHER",  "EVENT", "STATE",     "CONTACT",
         "SOURCE", "TRANSPORT", ">EXPIRES", "NODE",  "USER-AGENT"};
-    Presenced__Admin__V1__ListSipRequest request = PRESENCED__ADMIN__V1__LIST_SIP_REQUEST__INIT;
+    Admin__ListSipRequest request = ADMIN__LIST_SIP_REQUEST__INIT;
     const char *headers[SIP_COLUMNS];
     size_t count = 0;
     if (command->arg_count > 0)
@@ -55,7 +55,7 @@ static int sip_print_list(struct cli_command *command, const char *method,
     const struct cli_pages pages = {
         .path = method,
         .request = &request.base,
-        .answer = &presenced__admin__v1__sip_record_list__descriptor,
+        .answer = &admin__sip_record_list__descriptor,
         .name = "records",
         .total_key = "total",
         .headers = headers,

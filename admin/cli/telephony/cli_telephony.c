@@ -11,11 +11,11 @@
 
 static int cli_sync_telephony(struct cli_command *command)
 {
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     request.name = (char *)(uintptr_t)command->args[0];
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__TelephonyCluster *cluster =
+    Admin__TelephonyCluster *cluster =
         cli_command_call(command, "/presenced.admin.v1.TelephonyClusterService/Sync",
                          &request.base, kinds_telephony_cluster.type, &exit_code);
     if (!cluster)
@@ -31,10 +31,8 @@ static int cli_request_readdress(struct cli_command *command, char *password,
                                  struct cli_reply *ret_reply)
 {
     static const char path[] = "/presenced.admin.v1.PhonePresenceService/Readdress";
-    const ProtobufCMessageDescriptor *type =
-        &presenced__admin__v1__readdress_response__descriptor;
-    Presenced__Admin__V1__ReaddressRequest request =
-        PRESENCED__ADMIN__V1__READDRESS_REQUEST__INIT;
+    const ProtobufCMessageDescriptor *type = &admin__readdress_response__descriptor;
+    Admin__ReaddressRequest request = ADMIN__READDRESS_REQUEST__INIT;
 
     request.axl_password = password;
     request.name = (char *)(uintptr_t)command->args[0];
@@ -63,7 +61,7 @@ static int cli_readdress_telephony(struct cli_command *command)
         return exit_code;
     if (reply.status != RPC_STATUS_OK)
         return cli_command_fail(command, &reply);
-    const Presenced__Admin__V1__ReaddressResponse *answer = (const void *)reply.answer;
+    const Admin__ReaddressResponse *answer = (const void *)reply.answer;
     if (cli_command_print(command, answer))
         return CLI_EXIT_OK;
     for (size_t i = 0; i < answer->n_steps; i++)
@@ -74,16 +72,14 @@ static int cli_readdress_telephony(struct cli_command *command)
 /* `line state` and `line dnd`. */
 static int cli_set_line_state(struct cli_command *command)
 {
-    Presenced__Admin__V1__SetLineStateRequest request =
-        PRESENCED__ADMIN__V1__SET_LINE_STATE_REQUEST__INIT;
+    Admin__SetLineStateRequest request = ADMIN__SET_LINE_STATE_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     request.name = (char *)(uintptr_t)command->args[0];
     *(strcmp(command->verb->word, "dnd") == 0 ? &request.dnd : &request.state) =
         (char *)(uintptr_t)command->args[1];
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Line *line =
-        cli_command_call(command, "/presenced.admin.v1.LineService/SetState", &request.base,
-                         kinds_phone_line.type, &exit_code);
+    Admin__Line *line = cli_command_call(command, "/presenced.admin.v1.LineService/SetState",
+                                         &request.base, kinds_phone_line.type, &exit_code);
     if (line && !cli_command_print(command, line))
         (void)printf("line %s is %s%s\n", line->name, line->state,
                      line->dnd ? ", with DND" : "");

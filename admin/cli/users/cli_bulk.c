@@ -27,8 +27,7 @@
 
 /* Reads the --where options; false after printing an error. */
 static bool bulkcli_read_query(const struct cli_command *command, struct arena *arena,
-                               Presenced__Admin__V1__UserCondition ***ret_where,
-                               size_t *ret_count)
+                               Admin__UserCondition ***ret_where, size_t *ret_count)
 {
     *ret_where = arena_zeroed(arena, command->given_count * sizeof(void *));
     for (size_t i = 0; i < command->given_count; i++) {
@@ -40,8 +39,8 @@ static bool bulkcli_read_query(const struct cli_command *command, struct arena *
             cli_output_error("--where home_cluster=true", "--where needs FIELD=PATTERN");
             return false;
         }
-        Presenced__Admin__V1__UserCondition *condition =
-            object_value_new(&presenced__admin__v1__user_condition__descriptor, arena);
+        Admin__UserCondition *condition =
+            object_value_new(&admin__user_condition__descriptor, arena);
         condition->negate = equals[-1] == '!';
         condition->field = arena_text(arena, span_of(text, strcspn(text, "!=")));
         for (char *c = strchr(condition->field, '-'); c; c = strchr(c, '-'))
@@ -79,8 +78,7 @@ static const struct cli_flag *bulkcli_update_flags(struct arena *arena)
 static int bulkcli_update(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__UpdateUsersRequest request =
-        PRESENCED__ADMIN__V1__UPDATE_USERS_REQUEST__INIT;
+    Admin__UpdateUsersRequest request = ADMIN__UPDATE_USERS_REQUEST__INIT;
     struct cli_object_input input;
     if (!bulkcli_read_query(command, &arena, &request.where, &request.n_where) ||
         cli_object_options_read(command, &kinds_directory_user, false, &arena, &input) != 0)
@@ -119,12 +117,10 @@ struct bulkcli_method {
 
 static const struct bulkcli_method bulkcli_contacts = {
     "/presenced.admin.v1.BulkService/ExportContacts",
-    &presenced__admin__v1__export_contacts_request__descriptor,
-    &presenced__admin__v1__export_contacts_response__descriptor};
+    &admin__export_contacts_request__descriptor, &admin__export_contacts_response__descriptor};
 static const struct bulkcli_method bulkcli_users = {
-    "/presenced.admin.v1.BulkService/ExportUsers",
-    &presenced__admin__v1__export_users_request__descriptor,
-    &presenced__admin__v1__export_users_response__descriptor};
+    "/presenced.admin.v1.BulkService/ExportUsers", &admin__export_users_request__descriptor,
+    &admin__export_users_response__descriptor};
 
 static int bulkcli_write_pages(struct cli_command *command, void *request, FILE *file,
                                size_t *ret_rows)
@@ -206,8 +202,7 @@ static const struct cli_flag bulkcli_rebalance_flags[] = {
 
 static int bulkcli_rebalance(struct cli_command *command)
 {
-    Presenced__Admin__V1__RebalanceRequest request =
-        PRESENCED__ADMIN__V1__REBALANCE_REQUEST__INIT;
+    Admin__RebalanceRequest request = ADMIN__REBALANCE_REQUEST__INIT;
     if (command->arg_count > 0)
         request.group = (char *)(uintptr_t)command->args[0];
     request.dry_run = cli_command_flag(command, "dry-run") != NULL;
@@ -243,8 +238,7 @@ static char *bulkcli_text(const struct cli_command *command, const char *flag,
 static int bulkcli_convert(struct cli_command *command)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__ConvertAddressesRequest request =
-        PRESENCED__ADMIN__V1__CONVERT_ADDRESSES_REQUEST__INIT;
+    Admin__ConvertAddressesRequest request = ADMIN__CONVERT_ADDRESSES_REQUEST__INIT;
     if (!bulkcli_read_query(command, &arena, &request.where, &request.n_where))
         return CLI_EXIT_USAGE;
     request.scheme = bulkcli_text(command, "scheme", &arena);

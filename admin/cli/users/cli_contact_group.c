@@ -27,9 +27,9 @@ static char *group_flag(const struct cli_command *command, const char *name)
 
 static void group_rows(struct cli_table *table, const void *answer)
 {
-    const Presenced__Admin__V1__ListContactGroupsResponse *page = answer;
+    const Admin__ListContactGroupsResponse *page = answer;
     for (size_t i = 0; i < page->n_groups; i++) {
-        const Presenced__Admin__V1__ContactGroup *group = page->groups[i];
+        const Admin__ContactGroup *group = page->groups[i];
         char members[CLI_OUTPUT_CELL], added_by[CLI_OUTPUT_CELL];
         const char *cells[] = {group->name,
                                group->directory,
@@ -46,34 +46,31 @@ int cli_contact_group_list(struct cli_command *command)
 {
     static const char *const headers[] = {"GROUP",   "DIRECTORY", ">MEMBERS", "SHARED",
                                           "OPEN TO", ">ADDED BY", "PRESENCE"};
-    Presenced__Admin__V1__ListContactGroupsRequest request =
-        PRESENCED__ADMIN__V1__LIST_CONTACT_GROUPS_REQUEST__INIT;
+    Admin__ListContactGroupsRequest request = ADMIN__LIST_CONTACT_GROUPS_REQUEST__INIT;
     request.search = group_flag(command, "search");
     request.user = group_flag(command, "user");
     return cli_pages_print(
-        command, &(struct cli_pages){
-                     .path = SERVICE "List",
-                     .request = &request.base,
-                     .answer = &presenced__admin__v1__list_contact_groups_response__descriptor,
-                     .name = "groups",
-                     .headers = headers,
-                     .header_count = sizeof(headers) / sizeof(headers[0]),
-                     .add_rows = group_rows});
+        command, &(struct cli_pages){.path = SERVICE "List",
+                                     .request = &request.base,
+                                     .answer = &admin__list_contact_groups_response__descriptor,
+                                     .name = "groups",
+                                     .headers = headers,
+                                     .header_count = sizeof(headers) / sizeof(headers[0]),
+                                     .add_rows = group_rows});
 }
 
 static int group_assign(struct cli_command *command, bool is_removed)
 {
-    Presenced__Admin__V1__AssignContactGroupRequest request =
-        PRESENCED__ADMIN__V1__ASSIGN_CONTACT_GROUP_REQUEST__INIT;
+    Admin__AssignContactGroupRequest request = ADMIN__ASSIGN_CONTACT_GROUP_REQUEST__INIT;
     request.name = (char *)(uintptr_t)command->args[0];
     request.user = (char *)(uintptr_t)command->args[1];
     request.directory = group_flag(command, "directory");
     request.is_removed = is_removed;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ContactGroup *group =
+    Admin__ContactGroup *group =
         cli_command_call(command, SERVICE "Assign", &request.base,
-                         &presenced__admin__v1__contact_group__descriptor, &exit_code);
+                         &admin__contact_group__descriptor, &exit_code);
     if (group && !cli_command_print(command, group))
         cli_output_line("%s is %s the contact list of %s", group->name,
                         is_removed ? "no longer in" : "in", request.user);
@@ -92,8 +89,7 @@ int cli_contact_group_unassign(struct cli_command *command)
 
 int cli_contact_group_remove(struct cli_command *command)
 {
-    Presenced__Admin__V1__RemoveContactGroupRequest request =
-        PRESENCED__ADMIN__V1__REMOVE_CONTACT_GROUP_REQUEST__INIT;
+    Admin__RemoveContactGroupRequest request = ADMIN__REMOVE_CONTACT_GROUP_REQUEST__INIT;
     request.name = (char *)(uintptr_t)command->args[0];
     request.directory = group_flag(command, "directory");
     int exit_code =
@@ -101,9 +97,9 @@ int cli_contact_group_remove(struct cli_command *command)
     if (exit_code != 0)
         return exit_code;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ContactGroup *group =
+    Admin__ContactGroup *group =
         cli_command_call(command, SERVICE "Remove", &request.base,
-                         &presenced__admin__v1__contact_group__descriptor, &exit_code);
+                         &admin__contact_group__descriptor, &exit_code);
     if (group && !cli_command_print(command, group))
         cli_output_line("contact group %s removed", group->name);
     return exit_code;

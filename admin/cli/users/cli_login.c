@@ -16,15 +16,15 @@ const struct cli_flag cli_login_flags[] = {
     {0},
 };
 
-static void login_warn_silent(Presenced__Admin__V1__SilentNode *const *nodes, size_t count)
+static void login_warn_silent(Admin__SilentNode *const *nodes, size_t count)
 {
     for (size_t i = 0; i < count; i++)
         cli_output_error(NULL, "warning: %s did not answer: %s", nodes[i]->node,
                          nodes[i]->reason);
 }
 
-void cli_login_print(const struct cli_command *command,
-                     const Presenced__Admin__V1__LoginList *list, size_t max)
+void cli_login_print(const struct cli_command *command, const Admin__LoginList *list,
+                     size_t max)
 {
     static const char *const headers[] = {"TIME", "NAME",      "PROTOCOL", "ADDRESS",
                                           "NODE", ">TIMES",    "RESULT",   "FIRST",
@@ -32,7 +32,7 @@ void cli_login_print(const struct cli_command *command,
     struct cli_table *table = cli_output_table(headers, command->format == CLI_WIDE ? 11 : 7);
 
     for (size_t i = 0; i < list->n_events && i < max; i++) {
-        const Presenced__Admin__V1__LoginEvent *e = list->events[i];
+        const Admin__LoginEvent *e = list->events[i];
         char room[3][CLI_OUTPUT_CELL];
         cli_output_row(
             table, (const char *[]){
@@ -51,8 +51,7 @@ void cli_login_print(const struct cli_command *command,
 
 int cli_login_list(struct cli_command *command)
 {
-    Presenced__Admin__V1__ListLoginsRequest request =
-        PRESENCED__ADMIN__V1__LIST_LOGINS_REQUEST__INIT;
+    Admin__ListLoginsRequest request = ADMIN__LIST_LOGINS_REQUEST__INIT;
     const char *user = cli_command_flag(command, "user"),
                *address = cli_command_flag(command, "address");
     const char *limit = cli_command_flag(command, "limit");
@@ -66,9 +65,8 @@ int cli_login_list(struct cli_command *command)
     request.address = address ? (char *)(uintptr_t)address : request.address;
     request.failed_only = cli_command_flag(command, "failed") != NULL;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__LoginList *list =
-        cli_command_call(command, SERVICE "List", &request.base,
-                         &presenced__admin__v1__login_list__descriptor, &exit_code);
+    Admin__LoginList *list = cli_command_call(command, SERVICE "List", &request.base,
+                                              &admin__login_list__descriptor, &exit_code);
     if (!list || cli_command_print(command, list))
         return exit_code;
     cli_login_print(command, list, SIZE_MAX);
@@ -79,15 +77,14 @@ int cli_login_list(struct cli_command *command)
 
 int cli_login_unblock(struct cli_command *command)
 {
-    Presenced__Admin__V1__UnblockLoginRequest request =
-        PRESENCED__ADMIN__V1__UNBLOCK_LOGIN_REQUEST__INIT;
+    Admin__UnblockLoginRequest request = ADMIN__UNBLOCK_LOGIN_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
     request.user = (char *)(uintptr_t)command->args[0];
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__UnblockLoginResponse *answer =
+    Admin__UnblockLoginResponse *answer =
         cli_command_call(command, SERVICE "Unblock", &request.base,
-                         &presenced__admin__v1__unblock_login_response__descriptor, &exit_code);
+                         &admin__unblock_login_response__descriptor, &exit_code);
     if (!answer)
         return exit_code;
     if (!cli_command_print(command, answer)) {

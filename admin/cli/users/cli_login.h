@@ -10,5 +10,5 @@ int cli_login_list(struct cli_command *command);
 int cli_login_unblock(struct cli_command *command);
 
 /* Prints the first `max` events as a table, then the throttles and the silent nodes. */
-void cli_login_print(const struct cli_command *command,
-                     const Presenced__Admin__V1__LoginList *list, size_t max);
+void cli_login_print(const struct cli_command *command, const Admin__LoginList *list,
+                     size_t max);

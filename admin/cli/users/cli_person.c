@@ -17,7 +17,7 @@
 
 enum { PERSON_LOGIN_ROWS = 15 };
 
-typedef Presenced__Admin__V1__PersonDetails person_details;
+typedef Admin__PersonDetails person_details;
 
 static void person_line(const char *label, const char *text)
 {
@@ -29,10 +29,10 @@ static void person_line(const char *label, const char *text)
 
 static void person_print_sessions(const void *answer)
 {
-    const Presenced__Admin__V1__ListSessionsResponse *list = answer;
+    const Admin__ListSessionsResponse *list = answer;
     char since[CLI_OUTPUT_CELL];
     for (size_t i = 0; i < list->n_sessions; i++) {
-        const Presenced__Admin__V1__Session *s = list->sessions[i];
+        const Admin__Session *s = list->sessions[i];
         cli_output_line("session     %s: %s on %s%s%s, since %s", s->resource,
                         s->is_online ? "online" : "disconnected", s->node,
                         s->address[0] ? " from " : "", s->address,
@@ -42,9 +42,9 @@ static void person_print_sessions(const void *answer)
 
 static void person_print_registrations(const void *answer)
 {
-    const Presenced__Admin__V1__SipRecordList *list = answer;
+    const Admin__SipRecordList *list = answer;
     for (size_t i = 0; i < list->n_records; i++) {
-        const Presenced__Admin__V1__SipRecord *r = list->records[i];
+        const Admin__SipRecord *r = list->records[i];
         cli_output_line("sip device  %s on %s from %s (%s)",
                         r->user_agent[0] ? r->user_agent : r->contact, r->node, r->source,
                         r->transport);
@@ -53,9 +53,9 @@ static void person_print_registrations(const void *answer)
 
 static void person_print_push(const void *answer)
 {
-    const Presenced__Admin__V1__PushDeviceList *list = answer;
+    const Admin__PushDeviceList *list = answer;
     for (size_t i = 0; i < list->n_devices; i++) {
-        const Presenced__Admin__V1__PushDevice *d = list->devices[i];
+        const Admin__PushDevice *d = list->devices[i];
         cli_output_line("push device %s by %s%s%s", d->resource,
                         d->app[0] ? d->app : d->service, d->last_error[0] ? ": " : "",
                         d->last_error);
@@ -64,7 +64,7 @@ static void person_print_push(const void *answer)
 
 static void person_print_publications(const void *answer)
 {
-    const Presenced__Admin__V1__SipRecordList *list = answer;
+    const Admin__SipRecordList *list = answer;
     for (size_t i = 0; i < list->n_records; i++)
         cli_output_line("phone       %s, from %s", list->records[i]->state,
                         list->records[i]->source);
@@ -72,16 +72,16 @@ static void person_print_publications(const void *answer)
 
 static void person_print_calendar(const void *answer)
 {
-    const Presenced__Admin__V1__CalendarUser *c = answer;
+    const Admin__CalendarUser *c = answer;
     cli_output_line("calendar    %s, from %s%s%s", c->state, c->server, c->error[0] ? ": " : "",
                     c->error);
 }
 
 static void person_print_rooms(const void *answer)
 {
-    const Presenced__Admin__V1__ListRoomsResponse *list = answer;
+    const Admin__ListRoomsResponse *list = answer;
     for (size_t i = 0; i < list->n_rooms; i++) {
-        const Presenced__Admin__V1__RoomRelation *relation = list->rooms[i]->relation;
+        const Admin__RoomRelation *relation = list->rooms[i]->relation;
         if (relation)
             cli_output_line("room        %s: affiliation %s%s", list->rooms[i]->room,
                             relation->affiliation, relation->is_present ? ", present" : "");
@@ -92,8 +92,7 @@ static void person_print_rooms(const void *answer)
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): parts of names */
 #define PERSON_CALL(path_, in, out)                                                            \
-    API path_, &presenced__admin__v1__##in##__descriptor,                                      \
-        &presenced__admin__v1__##out##__descriptor
+    API path_, &admin__##in##__descriptor, &admin__##out##__descriptor
 /* NOLINTEND(bugprone-macro-parentheses) */
 
 static const struct person_part {
@@ -162,7 +161,7 @@ static void person_print_list(const char *label, char *const *items, size_t coun
 
 static void person_print_entry(const person_details *p)
 {
-    const Presenced__Admin__V1__EndUser *e = p->entry;
+    const Admin__EndUser *e = p->entry;
     char time[CLI_OUTPUT_CELL];
 
     person_line("user ID", e->name);
@@ -187,7 +186,7 @@ static void person_print_entry(const person_details *p)
 }
 
 /* p: NULL from a node of an earlier release. */
-static void person_print(const Presenced__Admin__V1__User *user, const person_details *p)
+static void person_print(const Admin__User *user, const person_details *p)
 {
     char time[CLI_OUTPUT_CELL];
 
@@ -229,14 +228,13 @@ static void person_print_history(const struct cli_command *command, const person
 /* Serves a node of an earlier release, and prints the error if the user cannot be read. */
 static int person_show_account(struct cli_command *command)
 {
-    Presenced__Admin__V1__GetUserRequest request = PRESENCED__ADMIN__V1__GET_USER_REQUEST__INIT;
+    Admin__GetUserRequest request = ADMIN__GET_USER_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
     request.user = (char *)(uintptr_t)command->args[0];
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__User *user =
-        cli_command_call(command, API "UserService/Get", &request.base,
-                         &presenced__admin__v1__user__descriptor, &exit_code);
+    Admin__User *user = cli_command_call(command, API "UserService/Get", &request.base,
+                                         &admin__user__descriptor, &exit_code);
     if (user && !cli_command_print(command, user))
         person_print(user, NULL);
     return exit_code;
@@ -244,8 +242,7 @@ static int person_show_account(struct cli_command *command)
 
 int cli_person_show(struct cli_command *command)
 {
-    Presenced__Admin__V1__GetPersonRequest request =
-        PRESENCED__ADMIN__V1__GET_PERSON_REQUEST__INIT;
+    Admin__GetPersonRequest request = ADMIN__GET_PERSON_REQUEST__INIT;
     CLEANUP(cli_client_reply_done) struct cli_reply reply = {0};
     json_t *document = NULL;
 
@@ -253,7 +250,7 @@ int cli_person_show(struct cli_command *command)
         return cli_object_show(command);
     request.user = (char *)(uintptr_t)command->args[0];
     cli_client_call(command->client, API "PersonService/Get", &request.base,
-                    &presenced__admin__v1__person_details__descriptor, &reply);
+                    &admin__person_details__descriptor, &reply);
     const person_details *p = (const person_details *)reply.answer;
     if (reply.status != RPC_STATUS_OK || !p->account || !p->entry || !p->login)
         return person_show_account(command);

@@ -11,9 +11,9 @@
 
 static void session_add_rows(struct cli_table *table, const void *page)
 {
-    const Presenced__Admin__V1__ListSessionsResponse *answer = page;
+    const Admin__ListSessionsResponse *answer = page;
     for (size_t i = 0; i < answer->n_sessions; i++) {
-        const Presenced__Admin__V1__Session *session = answer->sessions[i];
+        const Admin__Session *session = answer->sessions[i];
         char room[3][CLI_OUTPUT_CELL];
         (void)snprintf(room[0], CLI_OUTPUT_CELL, "%d", session->priority);
         const char *cells[] = {
@@ -38,14 +38,13 @@ int cli_session_list(struct cli_command *command)
     static const char *const headers[] = {"USER",     "RESOURCE", "STATE",   "SHOW",
                                           ">PRIO",    "SINCE",    "NODE",    "ADDRESS",
                                           "PROTOCOL", "TLS",      ">UNACKED"};
-    Presenced__Admin__V1__ListSessionsRequest request =
-        PRESENCED__ADMIN__V1__LIST_SESSIONS_REQUEST__INIT;
+    Admin__ListSessionsRequest request = ADMIN__LIST_SESSIONS_REQUEST__INIT;
     if (command->arg_count > 0)
         request.user = (char *)(uintptr_t)command->args[0];
     const struct cli_pages pages = {
         .path = SERVICE "List",
         .request = &request.base,
-        .answer = &presenced__admin__v1__list_sessions_response__descriptor,
+        .answer = &admin__list_sessions_response__descriptor,
         .name = "sessions",
         .more_key = "hasMore",
         .headers = headers,
@@ -65,17 +64,16 @@ int cli_session_end(struct cli_command *command)
     const size_t size = slash ? (size_t)(slash - command->args[0]) : strlen(command->args[0]);
     (void)snprintf(user, sizeof(user), "%.*s", (int)size, command->args[0]);
 
-    Presenced__Admin__V1__EndSessionsRequest request =
-        PRESENCED__ADMIN__V1__END_SESSIONS_REQUEST__INIT;
+    Admin__EndSessionsRequest request = ADMIN__END_SESSIONS_REQUEST__INIT;
     request.user = user;
     if (slash)
         request.resource = (char *)(uintptr_t)(slash + 1);
     request.revoke = command->is_revoke;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__EndSessionsResponse *answer =
+    Admin__EndSessionsResponse *answer =
         cli_command_call(command, SERVICE "End", &request.base,
-                         &presenced__admin__v1__end_sessions_response__descriptor, &exit_code);
+                         &admin__end_sessions_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("%llu sessions ended\n", (unsigned long long)answer->ended);

@@ -12,8 +12,7 @@
 
 static int team_change(struct cli_command *command, bool is_leaving)
 {
-    Presenced__Admin__V1__ChangeTeamRequest request =
-        PRESENCED__ADMIN__V1__CHANGE_TEAM_REQUEST__INIT;
+    Admin__ChangeTeamRequest request = ADMIN__CHANGE_TEAM_REQUEST__INIT;
     char **users = (char **)(uintptr_t)&command->args[1];
 
     request.team = (char *)(uintptr_t)command->args[0];
@@ -21,9 +20,8 @@ static int team_change(struct cli_command *command, bool is_leaving)
     *(is_leaving ? &request.n_leaving : &request.n_joining) = command->arg_count - 1;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Team *team =
-        cli_command_call(command, SERVICE "Change", &request.base,
-                         &presenced__admin__v1__team__descriptor, &exit_code);
+    Admin__Team *team = cli_command_call(command, SERVICE "Change", &request.base,
+                                         &admin__team__descriptor, &exit_code);
     if (team && !cli_command_print(command, team))
         (void)printf("%s: %u users, archive %s\n", team->team, team->users, team->archive);
     return exit_code;
@@ -54,9 +52,9 @@ static char *team_search(const struct cli_command *command)
 
 static void team_rows(struct cli_table *table, const void *answer)
 {
-    const Presenced__Admin__V1__ListTeamsResponse *page = answer;
+    const Admin__ListTeamsResponse *page = answer;
     for (size_t i = 0; i < page->n_teams; i++) {
-        const Presenced__Admin__V1__Team *team = page->teams[i];
+        const Admin__Team *team = page->teams[i];
         char users[CLI_OUTPUT_CELL], rooms[CLI_OUTPUT_CELL];
         const char *cells[] = {team->team, cli_output_number(users, team->users), team->archive,
                                cli_output_number(rooms, team->rooms)};
@@ -67,23 +65,21 @@ static void team_rows(struct cli_table *table, const void *answer)
 int cli_team_list(struct cli_command *command)
 {
     static const char *const headers[] = {"TEAM", ">USERS", "ARCHIVE", ">ROOMS"};
-    Presenced__Admin__V1__ListTeamsRequest request =
-        PRESENCED__ADMIN__V1__LIST_TEAMS_REQUEST__INIT;
+    Admin__ListTeamsRequest request = ADMIN__LIST_TEAMS_REQUEST__INIT;
     request.search = team_search(command);
     return cli_pages_print(
-        command,
-        &(struct cli_pages){.path = SERVICE "List",
-                            .request = &request.base,
-                            .answer = &presenced__admin__v1__list_teams_response__descriptor,
-                            .name = "teams",
-                            .headers = headers,
-                            .header_count = 4,
-                            .add_rows = team_rows});
+        command, &(struct cli_pages){.path = SERVICE "List",
+                                     .request = &request.base,
+                                     .answer = &admin__list_teams_response__descriptor,
+                                     .name = "teams",
+                                     .headers = headers,
+                                     .header_count = 4,
+                                     .add_rows = team_rows});
 }
 
 static void team_user_rows(struct cli_table *table, const void *answer)
 {
-    const Presenced__Admin__V1__ListTeamUsersResponse *page = answer;
+    const Admin__ListTeamUsersResponse *page = answer;
     for (size_t i = 0; i < page->n_users; i++)
         cli_output_row(table, (const char *[]){page->users[i]->user});
 }
@@ -91,19 +87,17 @@ static void team_user_rows(struct cli_table *table, const void *answer)
 int cli_team_show(struct cli_command *command)
 {
     static const char *const headers[] = {"USER"};
-    Presenced__Admin__V1__ListTeamUsersRequest request =
-        PRESENCED__ADMIN__V1__LIST_TEAM_USERS_REQUEST__INIT;
+    Admin__ListTeamUsersRequest request = ADMIN__LIST_TEAM_USERS_REQUEST__INIT;
     request.search = team_search(command);
     request.team = (char *)(uintptr_t)command->args[0];
     return cli_pages_print(
-        command, &(struct cli_pages){
-                     .path = SERVICE "ListUsers",
-                     .request = &request.base,
-                     .answer = &presenced__admin__v1__list_team_users_response__descriptor,
-                     .name = "users",
-                     .headers = headers,
-                     .header_count = 1,
-                     .add_rows = team_user_rows});
+        command, &(struct cli_pages){.path = SERVICE "ListUsers",
+                                     .request = &request.base,
+                                     .answer = &admin__list_team_users_response__descriptor,
+                                     .name = "users",
+                                     .headers = headers,
+                                     .header_count = 1,
+                                     .add_rows = team_user_rows});
 }
 
 /* ---- team remove ------------------------------------------------------------------------ */
@@ -115,14 +109,13 @@ int cli_team_remove(struct cli_command *command)
         cli_command_confirm(command, "remove, also from its rooms, the team", name);
     if (refused != 0)
         return refused;
-    Presenced__Admin__V1__RemoveTeamRequest request =
-        PRESENCED__ADMIN__V1__REMOVE_TEAM_REQUEST__INIT;
+    Admin__RemoveTeamRequest request = ADMIN__REMOVE_TEAM_REQUEST__INIT;
     request.team = (char *)(uintptr_t)name;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RemoveTeamResponse *answer =
+    Admin__RemoveTeamResponse *answer =
         cli_command_call(command, SERVICE "Remove", &request.base,
-                         &presenced__admin__v1__remove_team_response__descriptor, &exit_code);
+                         &admin__remove_team_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("team %s removed\n", name);

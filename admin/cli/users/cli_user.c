@@ -25,16 +25,13 @@ static int user_change(struct cli_command *command, const char *path, bool is_ne
         explicit_bzero(password, sizeof(password));
         return exit_code;
     }
-    Presenced__Admin__V1__CreateUserRequest create =
-        PRESENCED__ADMIN__V1__CREATE_USER_REQUEST__INIT;
-    Presenced__Admin__V1__SetPasswordRequest set =
-        PRESENCED__ADMIN__V1__SET_PASSWORD_REQUEST__INIT;
+    Admin__CreateUserRequest create = ADMIN__CREATE_USER_REQUEST__INIT;
+    Admin__SetPasswordRequest set = ADMIN__SET_PASSWORD_REQUEST__INIT;
     create.user = set.user = (char *)(uintptr_t)command->args[0];
     create.password = set.password = password;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__User *user =
-        cli_command_call(command, path, is_new ? &create.base : &set.base,
-                         &presenced__admin__v1__user__descriptor, &exit_code);
+    Admin__User *user = cli_command_call(command, path, is_new ? &create.base : &set.base,
+                                         &admin__user__descriptor, &exit_code);
     explicit_bzero(password, sizeof(password));
     if (!user || cli_command_print(command, user))
         return exit_code;
@@ -105,9 +102,9 @@ const struct cli_flag cli_user_list_flags[] = {
 
 static void user_rows(struct cli_table *table, const void *answer)
 {
-    const Presenced__Admin__V1__ListUsersResponse *page = answer;
+    const Admin__ListUsersResponse *page = answer;
     for (size_t i = 0; i < page->n_users; i++) {
-        const Presenced__Admin__V1__User *user = page->users[i];
+        const Admin__User *user = page->users[i];
         char room[4][CLI_OUTPUT_CELL];
         const char *cells[] = {
             user->user,
@@ -138,15 +135,14 @@ static char *user_option(const struct cli_command *command, const char *name)
 /* A node of an earlier release would ignore the filters and the order. Returns an exit code. */
 static int user_check_filters(struct cli_command *command)
 {
-    Presenced__Admin__V1__ListUsersRequest request =
-        PRESENCED__ADMIN__V1__LIST_USERS_REQUEST__INIT;
+    Admin__ListUsersRequest request = ADMIN__LIST_USERS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
     request.page_size = 1;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ListUsersResponse *page =
+    Admin__ListUsersResponse *page =
         cli_command_call(command, SERVICE "List", &request.base,
-                         &presenced__admin__v1__list_users_response__descriptor, &exit_code);
+                         &admin__list_users_response__descriptor, &exit_code);
     if (!page || page->total >= page->n_users)
         return exit_code;
     cli_output_error("upgrade the node", "this node cannot search, filter or sort users");
@@ -158,8 +154,7 @@ int cli_user_list(struct cli_command *command)
     static const char *const headers[] = {"USER",       "STATE", ">CONTACTS", ">WAITING",
                                           "CREATED",    "NAME",  "MAIL",      "NUMBER",
                                           "DEPARTMENT", "ROLE",  "SOURCE",    "LAST SEEN"};
-    Presenced__Admin__V1__ListUsersRequest request =
-        PRESENCED__ADMIN__V1__LIST_USERS_REQUEST__INIT;
+    Admin__ListUsersRequest request = ADMIN__LIST_USERS_REQUEST__INIT;
 
     if (cli_command_flag(command, "entry") && command->given_count > 1) {
         cli_output_error(NULL, "--entry takes a search text, but no other option");
@@ -179,14 +174,13 @@ int cli_user_list(struct cli_command *command)
     request.sort = user_option(command, "sort");
     request.descending = cli_command_flag(command, "descending") != NULL;
     return cli_pages_print(
-        command,
-        &(struct cli_pages){.path = SERVICE "List",
-                            .request = &request.base,
-                            .answer = &presenced__admin__v1__list_users_response__descriptor,
-                            .name = "users",
-                            .headers = headers,
-                            .header_count = command->format == CLI_WIDE ? 12 : 6,
-                            .add_rows = user_rows});
+        command, &(struct cli_pages){.path = SERVICE "List",
+                                     .request = &request.base,
+                                     .answer = &admin__list_users_response__descriptor,
+                                     .name = "users",
+                                     .headers = headers,
+                                     .header_count = command->format == CLI_WIDE ? 12 : 6,
+                                     .add_rows = user_rows});
 }
 
 const struct cli_flag cli_user_rename_flags[] = {
@@ -196,8 +190,8 @@ const struct cli_flag cli_user_rename_flags[] = {
 
 int cli_user_rename(struct cli_command *command)
 {
-    Presenced__Admin__V1__EndUser user = PRESENCED__ADMIN__V1__END_USER__INIT;
-    Presenced__Admin__V1__EndUserRequest request = PRESENCED__ADMIN__V1__END_USER_REQUEST__INIT;
+    Admin__EndUser user = ADMIN__END_USER__INIT;
+    Admin__EndUserRequest request = ADMIN__END_USER_REQUEST__INIT;
     const char *id = cli_command_flag(command, "user-id");
     char *fields[] = {(char *)(uintptr_t) "address", (char *)(uintptr_t) "name"};
     int exit_code = CLI_EXIT_OK;
@@ -209,9 +203,9 @@ int cli_user_rename(struct cli_command *command)
     request.fields = fields;
     request.n_fields = id ? 2 : 1;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__EndUser *answer =
+    Admin__EndUser *answer =
         cli_command_call(command, "/presenced.admin.v1.EndUserService/Update", &request.base,
-                         &presenced__admin__v1__end_user__descriptor, &exit_code);
+                         &admin__end_user__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     if (answer->notice[0])
@@ -231,15 +225,14 @@ int cli_user_remove(struct cli_command *command)
     const int refused = cli_command_confirm(command, "remove user", command->args[0]);
     if (refused != 0)
         return refused;
-    Presenced__Admin__V1__RemoveUserRequest request =
-        PRESENCED__ADMIN__V1__REMOVE_USER_REQUEST__INIT;
+    Admin__RemoveUserRequest request = ADMIN__REMOVE_USER_REQUEST__INIT;
     request.erase = cli_command_flag(command, "erase") != NULL;
     request.user = (char *)(uintptr_t)command->args[0];
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__RemoveUserResponse *answer =
+    Admin__RemoveUserResponse *answer =
         cli_command_call(command, SERVICE "Remove", &request.base,
-                         &presenced__admin__v1__remove_user_response__descriptor, &exit_code);
+                         &admin__remove_user_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("user %s removed, %llu sessions ended\n",
@@ -253,15 +246,14 @@ int cli_user_remove(struct cli_command *command)
 
 int cli_user_link(struct cli_command *command)
 {
-    Presenced__Admin__V1__LinkRosterRequest request =
-        PRESENCED__ADMIN__V1__LINK_ROSTER_REQUEST__INIT;
+    Admin__LinkRosterRequest request = ADMIN__LINK_ROSTER_REQUEST__INIT;
     request.user = (char *)command->args[0];
     request.contact = (char *)command->args[1];
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__LinkRosterResponse *answer =
+    Admin__LinkRosterResponse *answer =
         cli_command_call(command, "/presenced.admin.v1.RosterService/Link", &request.base,
-                         &presenced__admin__v1__link_roster_response__descriptor, &exit_code);
+                         &admin__link_roster_response__descriptor, &exit_code);
     if (!answer || cli_command_print(command, answer))
         return exit_code;
     (void)printf("%s and %s are contacts of each other\n",
@@ -278,8 +270,8 @@ static int user_alter(struct cli_command *command, const char *path,
 {
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__User *user = cli_command_call(
-        command, path, request, &presenced__admin__v1__user__descriptor, &exit_code);
+    Admin__User *user =
+        cli_command_call(command, path, request, &admin__user__descriptor, &exit_code);
     if (user && !cli_command_print(command, user))
         (void)printf("%s: %s\n", user->user, sentence);
     if (user && user->warning[0])
@@ -289,8 +281,7 @@ static int user_alter(struct cli_command *command, const char *path,
 
 static int user_switch(struct cli_command *command, bool is_disabled)
 {
-    Presenced__Admin__V1__SetUserDisabledRequest request =
-        PRESENCED__ADMIN__V1__SET_USER_DISABLED_REQUEST__INIT;
+    Admin__SetUserDisabledRequest request = ADMIN__SET_USER_DISABLED_REQUEST__INIT;
     request.user = (char *)(uintptr_t)command->args[0];
     request.is_disabled = is_disabled;
     return user_alter(command, SERVICE "SetDisabled", &request.base,
@@ -309,8 +300,7 @@ int cli_user_enable(struct cli_command *command)
 
 int cli_user_role(struct cli_command *command)
 {
-    Presenced__Admin__V1__SetUserRoleRequest request =
-        PRESENCED__ADMIN__V1__SET_USER_ROLE_REQUEST__INIT;
+    Admin__SetUserRoleRequest request = ADMIN__SET_USER_ROLE_REQUEST__INIT;
     request.user = (char *)(uintptr_t)command->args[0];
     request.role = (char *)(uintptr_t)command->args[1];
     return user_alter(command, SERVICE "SetRole", &request.base, command->args[1]);
@@ -320,9 +310,9 @@ int cli_user_role(struct cli_command *command)
 
 static void user_roster_rows(struct cli_table *table, const void *answer)
 {
-    const Presenced__Admin__V1__ListRosterResponse *page = answer;
+    const Admin__ListRosterResponse *page = answer;
     for (size_t i = 0; i < page->n_contacts; i++) {
-        const Presenced__Admin__V1__Contact *c = page->contacts[i];
+        const Admin__Contact *c = page->contacts[i];
         const char *cells[] = {c->contact, c->name, c->is_asked ? "asked" : c->subscription};
         cli_output_row(table, cells);
     }
@@ -331,29 +321,25 @@ static void user_roster_rows(struct cli_table *table, const void *answer)
 int cli_user_roster(struct cli_command *command)
 {
     static const char *const headers[] = {"CONTACT", "NAME", "SUBSCRIPTION"};
-    Presenced__Admin__V1__ListRosterRequest request =
-        PRESENCED__ADMIN__V1__LIST_ROSTER_REQUEST__INIT;
+    Admin__ListRosterRequest request = ADMIN__LIST_ROSTER_REQUEST__INIT;
     request.user = (char *)(uintptr_t)command->args[0];
     return cli_pages_print(
-        command,
-        &(struct cli_pages){.path = "/presenced.admin.v1.RosterService/List",
-                            .request = &request.base,
-                            .answer = &presenced__admin__v1__list_roster_response__descriptor,
-                            .name = "contacts",
-                            .headers = headers,
-                            .header_count = 3,
-                            .add_rows = user_roster_rows});
+        command, &(struct cli_pages){.path = "/presenced.admin.v1.RosterService/List",
+                                     .request = &request.base,
+                                     .answer = &admin__list_roster_response__descriptor,
+                                     .name = "contacts",
+                                     .headers = headers,
+                                     .header_count = 3,
+                                     .add_rows = user_roster_rows});
 }
 
 int cli_user_count(struct cli_command *command)
 {
-    Presenced__Admin__V1__CountUsersRequest request =
-        PRESENCED__ADMIN__V1__COUNT_USERS_REQUEST__INIT;
+    Admin__CountUsersRequest request = ADMIN__COUNT_USERS_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__UserCounts *counts =
-        cli_command_call(command, SERVICE "Count", &request.base,
-                         &presenced__admin__v1__user_counts__descriptor, &exit_code);
+    Admin__UserCounts *counts = cli_command_call(command, SERVICE "Count", &request.base,
+                                                 &admin__user_counts__descriptor, &exit_code);
     if (!counts || cli_command_print(command, counts))
         return exit_code;
     (void)printf("registered  %llu\ndisabled    %llu\nonline      %llu\nactive      %llu\n",

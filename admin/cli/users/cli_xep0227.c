@@ -53,15 +53,14 @@ static void portable_export_user(struct portable_export *e, const char *user)
     (void)fprintf(e->file, "<user%s>", name.data);
     strbuf_add_text(&cursor, "");
     do {
-        Presenced__Admin__V1__ExportUserRequest request =
-            PRESENCED__ADMIN__V1__EXPORT_USER_REQUEST__INIT;
+        Admin__ExportUserRequest request = ADMIN__EXPORT_USER_REQUEST__INIT;
         request.user = (char *)(uintptr_t)user;
         request.cursor = cursor.data;
         request.is_archive_only = e->is_archive_only;
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__ExportUserResponse *piece = cli_command_call(
-            e->command, SERVICE "Export", &request.base,
-            &presenced__admin__v1__export_user_response__descriptor, &e->exit_code);
+        Admin__ExportUserResponse *piece =
+            cli_command_call(e->command, SERVICE "Export", &request.base,
+                             &admin__export_user_response__descriptor, &e->exit_code);
         if (!piece)
             return;
         (void)fwrite(piece->xml.data, 1, piece->xml.len, e->file);
@@ -74,12 +73,12 @@ static void portable_export_user(struct portable_export *e, const char *user)
 
 static void portable_export_room(struct portable_export *e, const char *name)
 {
-    Presenced__Admin__V1__GetRoomRequest request = PRESENCED__ADMIN__V1__GET_ROOM_REQUEST__INIT;
+    Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
     request.room = (char *)(uintptr_t)name;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__Room *room =
+    Admin__Room *room =
         cli_command_call(e->command, "/presenced.admin.v1.RoomService/Get", &request.base,
-                         &presenced__admin__v1__room__descriptor, &e->exit_code);
+                         &admin__room__descriptor, &e->exit_code);
     if (room)
         portable_export_user(e, room->room);
 }
@@ -93,12 +92,11 @@ static void portable_export_named(struct portable_export *e, const char *name,
         portable_export_room(e, name);
         return;
     }
-    Presenced__Admin__V1__GetUserRequest request = PRESENCED__ADMIN__V1__GET_USER_REQUEST__INIT;
+    Admin__GetUserRequest request = ADMIN__GET_USER_REQUEST__INIT;
     request.user = (char *)(uintptr_t)name;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__User *user =
-        cli_command_call(e->command, SERVICE "Get", &request.base,
-                         &presenced__admin__v1__user__descriptor, &e->exit_code);
+    Admin__User *user = cli_command_call(e->command, SERVICE "Get", &request.base,
+                                         &admin__user__descriptor, &e->exit_code);
     if (user)
         portable_export_user(e, user->user);
 }
@@ -112,14 +110,13 @@ static void portable_export_domain(struct portable_export *e, struct span domain
     CLEANUP(strbuf_done) struct strbuf token = {0};
     strbuf_add_text(&token, "");
     do {
-        Presenced__Admin__V1__ListUsersRequest request =
-            PRESENCED__ADMIN__V1__LIST_USERS_REQUEST__INIT;
+        Admin__ListUsersRequest request = ADMIN__LIST_USERS_REQUEST__INIT;
         request.page_size = PORTABLE_PAGE;
         request.page_token = token.data;
         CLEANUP(cli_command_release)
-        Presenced__Admin__V1__ListUsersResponse *page = cli_command_call(
-            e->command, SERVICE "List", &request.base,
-            &presenced__admin__v1__list_users_response__descriptor, &e->exit_code);
+        Admin__ListUsersResponse *page =
+            cli_command_call(e->command, SERVICE "List", &request.base,
+                             &admin__list_users_response__descriptor, &e->exit_code);
         for (size_t i = 0; page && i < page->n_users && e->exit_code == CLI_EXIT_OK; i++) {
             const struct span other = portable_domain_of(page->users[i]->user);
             if (span_equal(other, domain)) {
@@ -150,12 +147,11 @@ static void portable_export_all(struct portable_export *e, struct span own)
 /* Appends the default domain, or nothing if the status call fails. */
 static void portable_domain(struct portable_export *e, struct strbuf *out)
 {
-    Presenced__Admin__V1__GetClusterStatusRequest request =
-        PRESENCED__ADMIN__V1__GET_CLUSTER_STATUS_REQUEST__INIT;
+    Admin__GetClusterStatusRequest request = ADMIN__GET_CLUSTER_STATUS_REQUEST__INIT;
     CLEANUP(cli_command_release)
-    Presenced__Admin__V1__ClusterStatus *status = cli_command_call(
-        e->command, "/presenced.admin.v1.ClusterService/GetStatus", &request.base,
-        &presenced__admin__v1__cluster_status__descriptor, &e->exit_code);
+    Admin__ClusterStatus *status =
+        cli_command_call(e->command, "/presenced.admin.v1.ClusterService/GetStatus",
+                         &request.base, &admin__cluster_status__descriptor, &e->exit_code);
     strbuf_add_text(out, status ? status->domain : "");
 }
 

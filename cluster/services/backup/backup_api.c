@@ -22,8 +22,8 @@ static const struct statedb_view *api_view(const struct rpc_call *call)
 
 void backup_api_status(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    Presenced__Admin__V1__BackupStatus answer = PRESENCED__ADMIN__V1__BACKUP_STATUS__INIT;
-    Presenced__Admin__V1__BackupSchedule **schedules = NULL;
+    Admin__BackupStatus answer = ADMIN__BACKUP_STATUS__INIT;
+    Admin__BackupSchedule **schedules = NULL;
     const uint64_t now_us = wallclock_us();
     const bool may_run = !egress_refusal(EGRESS_ACT);
     (void)request;
@@ -32,12 +32,12 @@ void backup_api_status(struct rpc_call *call, const ProtobufCMessage *request)
     const size_t count = backup_state_schedules(api_view(call), &call->arena, &schedules);
     answer.schedules = arena_zeroed(&call->arena, count * sizeof(void *));
     for (size_t i = 0; i < count; i++) {
-        const Presenced__Admin__V1__BackupState *state =
+        const Admin__BackupState *state =
             backup_state_read(api_view(call), schedules[i], &call->arena, NULL);
         if (!state)
             continue;
-        Presenced__Admin__V1__BackupScheduleStatus *s = object_value_new(
-            &presenced__admin__v1__backup_schedule_status__descriptor, &call->arena);
+        Admin__BackupScheduleStatus *s =
+            object_value_new(&admin__backup_schedule_status__descriptor, &call->arena);
         s->name = state->name;
         s->location = state->location;
         s->enabled = schedules[i]->enabled;
@@ -55,9 +55,8 @@ void backup_api_status(struct rpc_call *call, const ProtobufCMessage *request)
 
 void backup_api_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    Presenced__Admin__V1__BackupSummaryList answer =
-        PRESENCED__ADMIN__V1__BACKUP_SUMMARY_LIST__INIT;
-    Presenced__Admin__V1__BackupSchedule **schedules = NULL;
+    Admin__BackupSummaryList answer = ADMIN__BACKUP_SUMMARY_LIST__INIT;
+    Admin__BackupSchedule **schedules = NULL;
     (void)request;
     if (!services_context_has_directory(call))
         return;
@@ -65,8 +64,8 @@ void backup_api_list(struct rpc_call *call, const ProtobufCMessage *request)
     answer.backups =
         arena_zeroed(&call->arena, count * BACKUP_STATE_LISTED_MAX * sizeof(void *));
     for (size_t i = 0; i < count; i++) {
-        Presenced__Admin__V1__BackupSummary **backups = NULL;
-        const Presenced__Admin__V1__BackupState *state =
+        Admin__BackupSummary **backups = NULL;
+        const Admin__BackupState *state =
             backup_state_read(api_view(call), schedules[i], &call->arena, NULL);
         const size_t listed =
             state ? backup_state_backups(api_view(call), state, &call->arena, &backups) : 0;
@@ -80,20 +79,19 @@ void backup_api_list(struct rpc_call *call, const ProtobufCMessage *request)
 
 struct api_change {
     struct rpc_call *call;
-    const Presenced__Admin__V1__BackupRunRequest *request;
+    const Admin__BackupRunRequest *request;
     /* Changes the state and returns its run, or fails the call and returns NULL. */
-    Presenced__Admin__V1__BackupRun *(*apply)(
-        const struct api_change *change, const Presenced__Admin__V1__BackupSchedule *schedule,
-        Presenced__Admin__V1__BackupState *state);
-    Presenced__Admin__V1__BackupRun *run;
+    Admin__BackupRun *(*apply)(const struct api_change *change,
+                               const Admin__BackupSchedule *schedule,
+                               Admin__BackupState *state);
+    Admin__BackupRun *run;
     unsigned try_count;
     void (*again)(struct api_change *change);
 };
 
-static const Presenced__Admin__V1__BackupSchedule *api_schedule(struct rpc_call *call,
-                                                                const char *name)
+static const Admin__BackupSchedule *api_schedule(struct rpc_call *call, const char *name)
 {
-    Presenced__Admin__V1__BackupSchedule **schedules = NULL;
+    Admin__BackupSchedule **schedules = NULL;
     const size_t count = backup_state_schedules(api_view(call), &call->arena, &schedules);
     for (size_t i = 0; i < count; i++)
         if (name[0] ? strcasecmp(schedules[i]->name, name) == 0 : count == 1)
@@ -128,17 +126,15 @@ static void api_try(struct api_change *change)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct rpc_call *call = change->call;
-    const Presenced__Admin__V1__BackupSchedule *schedule =
-        api_schedule(call, change->request->schedule);
+    const Admin__BackupSchedule *schedule = api_schedule(call, change->request->schedule);
     if (!schedule)
         return;
-    Presenced__Admin__V1__BackupState *state =
-        backup_state_read(api_view(call), schedule, &call->arena, NULL);
+    Admin__BackupState *state = backup_state_read(api_view(call), schedule, &call->arena, NULL);
     if (!state) {
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "the schedule's state cannot be read");
         return;
     }
-    Presenced__Admin__V1__BackupRun *run = change->apply(change, schedule, state);
+    Admin__BackupRun *run = change->apply(change, schedule, state);
     if (!run)
         return;
     change->run = run;
@@ -160,8 +156,8 @@ static void api_change(struct rpc_call *call, const ProtobufCMessage *request,
     api_try(change);
 }
 
-static Presenced__Admin__V1__BackupRun *
-api_queue(struct rpc_call *call, Presenced__Admin__V1__BackupState *state, const char *backup)
+static Admin__BackupRun *api_queue(struct rpc_call *call, Admin__BackupState *state,
+                                   const char *backup)
 {
     const char *refusal = egress_refusal(EGRESS_ACT);
     if (refusal) {
@@ -179,21 +175,19 @@ api_queue(struct rpc_call *call, Presenced__Admin__V1__BackupState *state, const
     return state->run;
 }
 
-static Presenced__Admin__V1__BackupRun *
-api_apply_start(const struct api_change *change,
-                const Presenced__Admin__V1__BackupSchedule *schedule,
-                Presenced__Admin__V1__BackupState *state)
+static Admin__BackupRun *api_apply_start(const struct api_change *change,
+                                         const Admin__BackupSchedule *schedule,
+                                         Admin__BackupState *state)
 {
     (void)schedule;
     return api_queue(change->call, state, NULL);
 }
 
-static Presenced__Admin__V1__BackupRun *
-api_apply_verify(const struct api_change *change,
-                 const Presenced__Admin__V1__BackupSchedule *schedule,
-                 Presenced__Admin__V1__BackupState *state)
+static Admin__BackupRun *api_apply_verify(const struct api_change *change,
+                                          const Admin__BackupSchedule *schedule,
+                                          Admin__BackupState *state)
 {
-    Presenced__Admin__V1__BackupSummary **backups = NULL;
+    Admin__BackupSummary **backups = NULL;
     struct rpc_call *call = change->call;
     const char *name = change->request->backup;
     const size_t count = backup_state_backups(api_view(call), state, &call->arena, &backups);
@@ -211,12 +205,11 @@ api_apply_verify(const struct api_change *change,
 }
 
 /* A claimed run is ended by its node, so that no other run overlaps with its attempt. */
-static Presenced__Admin__V1__BackupRun *
-api_apply_cancel(const struct api_change *change,
-                 const Presenced__Admin__V1__BackupSchedule *schedule,
-                 Presenced__Admin__V1__BackupState *state)
+static Admin__BackupRun *api_apply_cancel(const struct api_change *change,
+                                          const Admin__BackupSchedule *schedule,
+                                          Admin__BackupState *state)
 {
-    Presenced__Admin__V1__BackupRun *run = state->run;
+    Admin__BackupRun *run = state->run;
     if (!run) {
         rpc_call_fail(change->call, RPC_STATUS_FAILED_PRECONDITION, NULL,
                       "schedule %s is not running", state->name);

@@ -47,7 +47,7 @@ static int attempt_commit(struct backup_work *w, uint64_t began_ms)
 {
     char path[REPOSITORY_PATH_SIZE];
     struct repository_object index = {0};
-    Presenced__Admin__V1__BackupSummary *s = &w->summary;
+    Admin__BackupSummary *s = &w->summary;
     const uint64_t before = w->repository.sent_size;
     entropy_fill(index.id, sizeof(index.id));
     const int rc = repository_index_store(&w->repository, w->index, &index);
@@ -104,7 +104,7 @@ static void attempt_prune(struct backup_work *w, bool has_failed)
 
 static int attempt_backup(struct backup_work *w)
 {
-    const Presenced__Admin__V1__BackupSummary *taken = NULL;
+    const Admin__BackupSummary *taken = NULL;
     /* An earlier attempt may have stopped after it had stored the summary. */
     int rc = repository_catalog_find(&w->repository, &w->catalog, w->summary.name, &taken);
     if (rc == 0) {
@@ -128,7 +128,7 @@ static void attempt_verified(uint64_t done, uint64_t total, void *arg)
 
 static int attempt_verify(struct backup_work *w)
 {
-    const Presenced__Admin__V1__BackupSummary *summary = NULL;
+    const Admin__BackupSummary *summary = NULL;
     const struct repository_verify_options options = {
         .index = w->index, .sets_aside = true, .progress = attempt_verified, .arg = w};
     const int rc =

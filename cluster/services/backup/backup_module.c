@@ -29,11 +29,10 @@ struct backup_service {
 
 /* The run that needs attention, or NULL. The next backup replaces what a verification missed.
  */
-static const Presenced__Admin__V1__BackupRun *
-backup_failure(const Presenced__Admin__V1__BackupState *state)
+static const Admin__BackupRun *backup_failure(const Admin__BackupState *state)
 {
-    const Presenced__Admin__V1__BackupRun *backup = state->last_backup;
-    const Presenced__Admin__V1__BackupRun *verification = state->last_verification;
+    const Admin__BackupRun *backup = state->last_backup;
+    const Admin__BackupRun *verification = state->last_verification;
     if (backup && backup->error[0] && !backup->is_cancelled)
         return backup;
     if (verification && verification->error[0] && !verification->is_cancelled &&
@@ -47,14 +46,13 @@ backup_failure(const Presenced__Admin__V1__BackupState *state)
 
 /* ---- The check --------------------------------------------------------------------------- */
 
-static void backup_check_one(struct check_report *report,
-                             const Presenced__Admin__V1__BackupSchedule *schedule,
-                             const Presenced__Admin__V1__BackupState *state)
+static void backup_check_one(struct check_report *report, const Admin__BackupSchedule *schedule,
+                             const Admin__BackupState *state)
 {
     const uint64_t now_us = wallclock_us();
     const uint64_t minutes = backup_plan_age_us(state, now_us) / BACKUP_PLAN_SECOND_US / 60;
     const bool is_overdue = backup_plan_is_overdue(schedule, state, now_us);
-    const Presenced__Admin__V1__BackupRun *failure = backup_failure(state);
+    const Admin__BackupRun *failure = backup_failure(state);
     if (failure)
         check_report_add(report, "backup.run", CHECK_REPORT_FAIL,
                          failure->hint[0] ? failure->hint : "presencectl backup run",
@@ -78,11 +76,11 @@ static void backup_check(struct check_report *report)
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct statedb_view *view = replica_view(report->services->replica);
     const char *refusal = egress_refusal(EGRESS_LOOKUP);
-    Presenced__Admin__V1__BackupSchedule **schedules = NULL;
+    Admin__BackupSchedule **schedules = NULL;
     const size_t count = refusal ? 0 : backup_state_schedules(view, &arena, &schedules);
     size_t checked = 0;
     for (size_t i = 0; i < count; i++) {
-        const Presenced__Admin__V1__BackupState *state =
+        const Admin__BackupState *state =
             schedules[i]->enabled ? backup_state_read(view, schedules[i], &arena, NULL) : NULL;
         if (state)
             backup_check_one(report, schedules[i], state);
@@ -101,14 +99,14 @@ static void backup_publish(const struct backup_service *b)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct statedb_view *view = replica_view(b->services->replica);
-    Presenced__Admin__V1__BackupSchedule **schedules = NULL;
+    Admin__BackupSchedule **schedules = NULL;
     const size_t count =
         egress_refusal(EGRESS_LOOKUP) ? 0 : backup_state_schedules(view, &arena, &schedules);
     const uint64_t now_us = wallclock_us();
     uint64_t age_us = 0;
     unsigned enabled = 0, overdue = 0, failed = 0;
     for (size_t i = 0; i < count; i++) {
-        const Presenced__Admin__V1__BackupState *state =
+        const Admin__BackupState *state =
             schedules[i]->enabled ? backup_state_read(view, schedules[i], &arena, NULL) : NULL;
         if (!state)
             continue;

@@ -19,8 +19,8 @@ bool backup_plan_parse_time(const char *text, uint32_t *ret_seconds)
     return true;
 }
 
-uint64_t backup_plan_next_us(const Presenced__Admin__V1__BackupSchedule *schedule,
-                             const Presenced__Admin__V1__BackupState *state, uint64_t now_us)
+uint64_t backup_plan_next_us(const Admin__BackupSchedule *schedule,
+                             const Admin__BackupState *state, uint64_t now_us)
 {
     uint32_t start_s = 0;
     if (!schedule->enabled || schedule->interval_seconds == 0)
@@ -36,28 +36,26 @@ uint64_t backup_plan_next_us(const Presenced__Admin__V1__BackupSchedule *schedul
     return state->retry_us > 0 && state->retry_us < next_us ? state->retry_us : next_us;
 }
 
-uint64_t backup_plan_retry_us(const Presenced__Admin__V1__BackupSchedule *schedule,
-                              uint64_t now_us)
+uint64_t backup_plan_retry_us(const Admin__BackupSchedule *schedule, uint64_t now_us)
 {
     return schedule->enabled ? now_us + PLAN_RETRY_S * BACKUP_PLAN_SECOND_US : 0;
 }
 
-uint64_t backup_plan_age_us(const Presenced__Admin__V1__BackupState *state, uint64_t now_us)
+uint64_t backup_plan_age_us(const Admin__BackupState *state, uint64_t now_us)
 {
     const uint64_t since_us = state->success_us ? state->success_us : state->created_us;
     return now_us > since_us ? now_us - since_us : 0;
 }
 
-bool backup_plan_is_overdue(const Presenced__Admin__V1__BackupSchedule *schedule,
-                            const Presenced__Admin__V1__BackupState *state, uint64_t now_us)
+bool backup_plan_is_overdue(const Admin__BackupSchedule *schedule,
+                            const Admin__BackupState *state, uint64_t now_us)
 {
     return schedule->enabled && backup_plan_age_us(state, now_us) >
                                     2 * BACKUP_PLAN_SECOND_US * schedule->interval_seconds;
 }
 
-uint64_t backup_plan_wait_ms(const Presenced__Admin__V1__BackupSchedule *schedule,
-                             const Presenced__Admin__V1__BackupState *state, uint64_t preferred,
-                             uint64_t self)
+uint64_t backup_plan_wait_ms(const Admin__BackupSchedule *schedule,
+                             const Admin__BackupState *state, uint64_t preferred, uint64_t self)
 {
     const uint64_t order[] = {state->run ? state->run->node_id : 0, preferred, state->node_id};
     uint64_t ahead = 0;

@@ -12,11 +12,10 @@
 enum { RULES_NAME_MAX = 40 };
 
 /* The name is part of a folder's name in the target. */
-static bool rules_check_name(struct object_edit *edit,
-                             const Presenced__Admin__V1__BackupSchedule *s)
+static bool rules_check_name(struct object_edit *edit, const Admin__BackupSchedule *s)
 {
-    const Presenced__Admin__V1__BackupSchedule *former = edit->former;
-    Presenced__Admin__V1__BackupSchedule **all = NULL;
+    const Admin__BackupSchedule *former = edit->former;
+    Admin__BackupSchedule **all = NULL;
     const size_t size = strlen(s->name);
     if (former && strcmp(former->name, s->name) != 0)
         return INVALID(edit, "add a new schedule", "a backup schedule cannot be renamed");
@@ -32,8 +31,7 @@ static bool rules_check_name(struct object_edit *edit,
     return true;
 }
 
-static bool rules_check_target(struct object_edit *edit,
-                               const Presenced__Admin__V1__BackupSchedule *s)
+static bool rules_check_target(struct object_edit *edit, const Admin__BackupSchedule *s)
 {
     struct target_location location;
     const char *problem = target_parse(s->target, &location);
@@ -71,7 +69,7 @@ static void rules_note_node(struct object_edit *edit, const char *name)
 static bool rules_remove(struct object_edit *edit)
 {
     const struct span name = span_text(*object_value_name(edit->former));
-    Presenced__Admin__V1__BackupState *state = NULL;
+    Admin__BackupState *state = NULL;
     if (!object_edit_put(edit))
         return false;
     object_batch_delete(edit->batch, &kinds_backup_catalog, name)->is_required = false;
@@ -91,7 +89,7 @@ static bool rules_remove(struct object_edit *edit)
 
 bool backup_rules_stage(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__BackupSchedule *s = edit->object;
+    const Admin__BackupSchedule *s = edit->object;
     uint32_t seconds = 0;
     if (!s)
         return rules_remove(edit);

@@ -41,8 +41,8 @@ struct backup_runner {
 /* A schedule as the local replica has it now. */
 struct runner_view {
     struct arena *arena;
-    Presenced__Admin__V1__BackupSchedule *schedule;
-    Presenced__Admin__V1__BackupState *state; /* NULL: the schedule is gone */
+    Admin__BackupSchedule *schedule;
+    Admin__BackupState *state; /* NULL: the schedule is gone */
     bool is_stored, is_ready;
     uint64_t self;
 };
@@ -108,7 +108,7 @@ static void runner_start(struct runner_slot *slot)
     w->services = services;
     w->schedule = v.schedule;
     w->state = v.state;
-    presenced__admin__v1__backup_summary__init(&w->summary);
+    admin__backup_summary__init(&w->summary);
     w->summary.name = v.state->run->backup;
     atomic_cell_set(&w->lease_ms, slot->lease_ms);
     atomic_cell_set(&w->active_ms, monoclock_ms());
@@ -176,7 +176,7 @@ static void runner_copy_progress(struct backup_work *w, const struct runner_view
 static void runner_end(struct runner_slot *slot, const struct runner_view *v)
 {
     struct backup_work *w = slot->work;
-    Presenced__Admin__V1__BackupRun *run = v->state->run;
+    Admin__BackupRun *run = v->state->run;
     runner_copy_progress(w, v);
     run->backup = w->summary.name;
     run->warning = runner_text(v, strbuf_span(&w->warning).ptr);
@@ -210,7 +210,7 @@ static bool runner_is_stalled(const struct backup_work *w)
  * run goes to another node. */
 static void runner_abandon(struct runner_slot *slot, const struct runner_view *v)
 {
-    Presenced__Admin__V1__BackupRun *run = v->state->run;
+    Admin__BackupRun *run = v->state->run;
     atomic_cell_set(&slot->work->is_cancelled, true);
     run->error = runner_text(v, "the target does not respond");
     run->hint = runner_text(v, "check the mount or the server");
@@ -266,7 +266,7 @@ static void runner_claim(struct runner_slot *slot, const struct runner_view *v)
 {
     if (!v->state->run)
         backup_state_queue(v->state, NULL, v->arena);
-    Presenced__Admin__V1__BackupRun *run = v->state->run;
+    Admin__BackupRun *run = v->state->run;
     if (run->is_cancelled) {
         run->error = runner_text(v, "it was cancelled");
         backup_state_end(v->schedule, v->state);
@@ -312,7 +312,7 @@ static void runner_free_slot(struct runner_slot *slot)
 
 static bool runner_add_slot(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__BackupSchedule *schedule = object;
+    const Admin__BackupSchedule *schedule = object;
     struct backup_runner *runner = arg;
     struct runner_slot **at = &runner->slots;
     while (*at && strcmp((*at)->name, schedule->name) != 0)

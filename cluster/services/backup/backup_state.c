@@ -11,7 +11,7 @@
 enum { STATE_CLUSTER_ID_SIZE = 8 /* bytes in a folder's name */, STATE_SKEW_S = 60 };
 
 size_t backup_state_schedules(const struct statedb_view *view, struct arena *arena,
-                              Presenced__Admin__V1__BackupSchedule ***ret_schedules)
+                              Admin__BackupSchedule ***ret_schedules)
 {
     size_t count = 0;
     if (object_store_version(view, &kinds_backup_schedule) == 0 ||
@@ -21,8 +21,7 @@ size_t backup_state_schedules(const struct statedb_view *view, struct arena *are
 }
 
 static char *state_location(const struct statedb_view *view,
-                            const Presenced__Admin__V1__BackupSchedule *schedule,
-                            struct arena *arena)
+                            const Admin__BackupSchedule *schedule, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     char digits[2 * STATE_CLUSTER_ID_SIZE];
@@ -38,12 +37,11 @@ static char *state_location(const struct statedb_view *view,
     return arena_text(arena, strbuf_span(&text));
 }
 
-Presenced__Admin__V1__BackupState *
-backup_state_read(const struct statedb_view *view,
-                  const Presenced__Admin__V1__BackupSchedule *schedule, struct arena *arena,
-                  bool *ret_is_stored)
+Admin__BackupState *backup_state_read(const struct statedb_view *view,
+                                      const Admin__BackupSchedule *schedule,
+                                      struct arena *arena, bool *ret_is_stored)
 {
-    Presenced__Admin__V1__BackupState *stored = NULL;
+    Admin__BackupState *stored = NULL;
     char *location = state_location(view, schedule, arena);
     const int rc =
         object_store_read(view, &kinds_backup_state, span_text(schedule->name), arena, &stored);
@@ -54,7 +52,7 @@ backup_state_read(const struct statedb_view *view,
         *ret_is_stored = is_stored;
     if (is_stored)
         return stored;
-    Presenced__Admin__V1__BackupState *state = object_value_new(kinds_backup_state.type, arena);
+    Admin__BackupState *state = object_value_new(kinds_backup_state.type, arena);
     state->name = schedule->name;
     state->version = rc == 1 ? stored->version : 0;
     state->run_count = rc == 1 ? stored->run_count : 0;
@@ -67,17 +65,15 @@ backup_state_read(const struct statedb_view *view,
     return state;
 }
 
-const char *backup_state_folder(const Presenced__Admin__V1__BackupState *state)
+const char *backup_state_folder(const Admin__BackupState *state)
 {
     return strrchr(state->location, '/') + 1;
 }
 
-void backup_state_queue(Presenced__Admin__V1__BackupState *state, const char *backup,
-                        struct arena *arena)
+void backup_state_queue(Admin__BackupState *state, const char *backup, struct arena *arena)
 {
     char name[REPOSITORY_CATALOG_NAME_SIZE];
-    Presenced__Admin__V1__BackupRun *run =
-        object_value_new(&presenced__admin__v1__backup_run__descriptor, arena);
+    Admin__BackupRun *run = object_value_new(&admin__backup_run__descriptor, arena);
     run->is_verification = backup != NULL;
     if (!backup) {
         /* Names must differ, even for two backups in one second or from two clocks. */
@@ -97,18 +93,16 @@ void backup_state_queue(Presenced__Admin__V1__BackupState *state, const char *ba
     state->run = run;
 }
 
-void backup_state_end(const Presenced__Admin__V1__BackupSchedule *schedule,
-                      Presenced__Admin__V1__BackupState *state)
+void backup_state_end(const Admin__BackupSchedule *schedule, Admin__BackupState *state)
 {
-    Presenced__Admin__V1__BackupRun *run = STEAL(state->run);
+    Admin__BackupRun *run = STEAL(state->run);
     run->ended_us = wallclock_us();
     *(run->is_verification ? &state->last_verification : &state->last_backup) = run;
     if (!run->is_verification && run->error[0] && !run->is_cancelled)
         state->retry_us = backup_plan_retry_us(schedule, run->ended_us);
 }
 
-void backup_state_put(struct object_batch *batch,
-                      const Presenced__Admin__V1__BackupState *state)
+void backup_state_put(struct object_batch *batch, const Admin__BackupState *state)
 {
     (void)object_batch_put(batch, &kinds_backup_state, state,
                            state->version ? OBJECT_BATCH_REPLACE : OBJECT_BATCH_CREATE);
@@ -121,11 +115,10 @@ bool backup_state_was_put(const Store__Result *result)
 
 /* ---- The list of backups ----------------------------------------------------------------- */
 
-size_t backup_state_backups(const struct statedb_view *view,
-                            const Presenced__Admin__V1__BackupState *state, struct arena *arena,
-                            Presenced__Admin__V1__BackupSummary ***ret_backups)
+size_t backup_state_backups(const struct statedb_view *view, const Admin__BackupState *state,
+                            struct arena *arena, Admin__BackupSummary ***ret_backups)
 {
-    Presenced__Admin__V1__BackupCatalog *catalog = NULL;
+    Admin__BackupCatalog *catalog = NULL;
     if (object_store_read(view, &kinds_backup_catalog, span_text(state->name), arena,
                           &catalog) != 1 ||
         strcmp(catalog->location, state->location) != 0)
@@ -138,18 +131,17 @@ size_t backup_state_backups(const struct statedb_view *view,
     return catalog->n_backups;
 }
 
-void backup_state_put_backups(struct object_batch *batch,
-                              const Presenced__Admin__V1__BackupState *state,
-                              Presenced__Admin__V1__BackupSummary *const *backups, size_t count)
+void backup_state_put_backups(struct object_batch *batch, const Admin__BackupState *state,
+                              Admin__BackupSummary *const *backups, size_t count)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__BackupCatalog catalog = PRESENCED__ADMIN__V1__BACKUP_CATALOG__INIT;
+    Admin__BackupCatalog catalog = ADMIN__BACKUP_CATALOG__INIT;
     const size_t first = count > BACKUP_STATE_LISTED_MAX ? count - BACKUP_STATE_LISTED_MAX : 0;
     catalog.name = state->name;
     catalog.location = state->location;
     catalog.backups = arena_zeroed(&arena, (count - first) * sizeof(void *));
     for (size_t i = first; i < count; i++) {
-        Presenced__Admin__V1__BackupSummary *brief = object_value_clone(backups[i], &arena);
+        Admin__BackupSummary *brief = object_value_clone(backups[i], &arena);
         brief->schedule = brief->index_object = catalog.notice; /* empty */
         brief->reference.len = 0;
         if (brief->error[0])

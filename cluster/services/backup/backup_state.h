@@ -12,38 +12,31 @@ enum { BACKUP_STATE_SCHEDULES_MAX = 8, BACKUP_STATE_LISTED_MAX = 500 /* the newe
 
 /* All schedules. Returns their number. */
 size_t backup_state_schedules(const struct statedb_view *view, struct arena *arena,
-                              Presenced__Admin__V1__BackupSchedule ***ret_schedules);
+                              Admin__BackupSchedule ***ret_schedules);
 
 /* The stored state. A new schedule, a new target and a restored cluster get a fresh one, and
  * *ret_is_stored (which may be NULL) false. NULL if the store cannot be read. */
-Presenced__Admin__V1__BackupState *
-backup_state_read(const struct statedb_view *view,
-                  const Presenced__Admin__V1__BackupSchedule *schedule, struct arena *arena,
-                  bool *ret_is_stored);
+Admin__BackupState *backup_state_read(const struct statedb_view *view,
+                                      const Admin__BackupSchedule *schedule,
+                                      struct arena *arena, bool *ret_is_stored);
 
 /* The name of the repository in the target: "SCHEDULE-CLUSTER", with a part of the cluster's
  * ID. A restored cluster thus never writes to the original's. */
-const char *backup_state_folder(const Presenced__Admin__V1__BackupState *state);
+const char *backup_state_folder(const Admin__BackupState *state);
 
 /* Sets state->run. backup: the one to verify ("": the newest), or NULL to take one. */
-void backup_state_queue(Presenced__Admin__V1__BackupState *state, const char *backup,
-                        struct arena *arena);
+void backup_state_queue(Admin__BackupState *state, const char *backup, struct arena *arena);
 
 /* Ends state->run, whose error is set. */
-void backup_state_end(const Presenced__Admin__V1__BackupSchedule *schedule,
-                      Presenced__Admin__V1__BackupState *state);
+void backup_state_end(const Admin__BackupSchedule *schedule, Admin__BackupState *state);
 
-void backup_state_put(struct object_batch *batch,
-                      const Presenced__Admin__V1__BackupState *state);
+void backup_state_put(struct object_batch *batch, const Admin__BackupState *state);
 
 /* Whether a batch that begins with that operation was applied. */
 bool backup_state_was_put(const Store__Result *result);
 
 /* The backups in the state's location, oldest first. Returns their number. */
-size_t backup_state_backups(const struct statedb_view *view,
-                            const Presenced__Admin__V1__BackupState *state, struct arena *arena,
-                            Presenced__Admin__V1__BackupSummary ***ret_backups);
-void backup_state_put_backups(struct object_batch *batch,
-                              const Presenced__Admin__V1__BackupState *state,
-                              Presenced__Admin__V1__BackupSummary *const *backups,
-                              size_t count);
+size_t backup_state_backups(const struct statedb_view *view, const Admin__BackupState *state,
+                            struct arena *arena, Admin__BackupSummary ***ret_backups);
+void backup_state_put_backups(struct object_batch *batch, const Admin__BackupState *state,
+                              Admin__BackupSummary *const *backups, size_t count);

@@ -53,7 +53,7 @@ static int work_fence(void *arg)
 
 int backup_work_open(struct backup_work *w)
 {
-    const Presenced__Admin__V1__BackupSchedule *s = w->schedule;
+    const Admin__BackupSchedule *s = w->schedule;
     w->target.config = (struct target_config){.location = s->target,
                                               .password = s->sftp_password,
                                               .private_key = s->private_key,

@@ -26,8 +26,8 @@ struct backup_work {
 
     /* Inputs, in the arena. */
     struct services_context *services;
-    const Presenced__Admin__V1__BackupSchedule *schedule;
-    const Presenced__Admin__V1__BackupState *state; /* with the claimed run */
+    const Admin__BackupSchedule *schedule;
+    const Admin__BackupState *state; /* with the claimed run */
 
     /* From the loop. */
     struct atomic_cell is_cancelled;
@@ -43,7 +43,7 @@ struct backup_work {
     int rc;
     bool has_key, has_catalog; /* repository.key and catalog are the target's */
     struct strbuf warning;
-    Presenced__Admin__V1__BackupSummary summary; /* of the backup taken or verified */
+    Admin__BackupSummary summary; /* of the backup taken or verified */
 
     struct target target;
     struct repository repository;

@@ -17,7 +17,7 @@ struct upload_restore {
     struct pool_job job;
     const char *data_dir;
     struct rpc_call *call;
-    const Presenced__Admin__V1__UploadChunk *chunk;
+    const Admin__UploadChunk *chunk;
     int rc;
     bool is_stored;
 
@@ -81,7 +81,7 @@ static void upload_restore_work(struct pool_job *job)
 static void upload_restore_answer(struct message *self, void *owner)
 {
     struct upload_restore *u = CONTAINER_OF(self, struct upload_restore, job.done);
-    Presenced__Admin__V1__UploadState answer = PRESENCED__ADMIN__V1__UPLOAD_STATE__INIT;
+    Admin__UploadState answer = ADMIN__UPLOAD_STATE__INIT;
     struct rpc_call *call = u->call;
     (void)owner;
     u->call = NULL;
@@ -108,7 +108,7 @@ static void upload_restore_chunk(struct rpc_call *call, const ProtobufCMessage *
 {
     struct services_context *services = services_context_of(call);
     struct upload_restore *u = services_module_state(services, &upload_restore_module);
-    const Presenced__Admin__V1__UploadChunk *chunk = (const void *)request;
+    const Admin__UploadChunk *chunk = (const void *)request;
     if (!services_context_has_users(call))
         return;
     if (services_context_is_initialised(services)) {
@@ -150,8 +150,8 @@ static void upload_restore_free(void *state)
 
 static const struct rpc_method upload_restore_methods[] = {
     {.path = "/presenced.admin.v1.ScheduledBackupService/RestoreUpload",
-     .in = &presenced__admin__v1__upload_chunk__descriptor,
-     .out = &presenced__admin__v1__upload_state__descriptor,
+     .in = &admin__upload_chunk__descriptor,
+     .out = &admin__upload_state__descriptor,
      .kind = RPC_KIND_UNARY,
      .role = RPC_ROLE_ADMIN,
      .handle = upload_restore_chunk,

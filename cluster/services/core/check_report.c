@@ -8,9 +8,8 @@
 #include "cluster/services/config/node_config.h"
 #include "cluster/services/core/services_context.h"
 
-void check_report_add(struct check_report *report, const char *id,
-                      Presenced__Admin__V1__Finding__State state, const char *fix,
-                      const char *format, ...)
+void check_report_add(struct check_report *report, const char *id, Admin__Finding__State state,
+                      const char *fix, const char *format, ...)
 {
     if (report->count == CHECK_REPORT_FINDINGS_MAX)
         return;
@@ -21,8 +20,8 @@ void check_report_add(struct check_report *report, const char *id,
     (void)vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     utf8_repair(text);
-    Presenced__Admin__V1__Finding *finding = arena_zeroed(arena, sizeof(*finding));
-    presenced__admin__v1__finding__init(finding);
+    Admin__Finding *finding = arena_zeroed(arena, sizeof(*finding));
+    admin__finding__init(finding);
     finding->id = (char *)(uintptr_t)id;
     finding->family = arena_text(arena, span_of(id, strcspn(id, ".")));
     finding->state = state;

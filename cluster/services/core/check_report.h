@@ -12,16 +12,16 @@
 
 struct services_context;
 
-#define CHECK_REPORT_PASS PRESENCED__ADMIN__V1__FINDING__STATE__PASS
-#define CHECK_REPORT_WARN PRESENCED__ADMIN__V1__FINDING__STATE__WARN
-#define CHECK_REPORT_FAIL PRESENCED__ADMIN__V1__FINDING__STATE__FAIL
+#define CHECK_REPORT_PASS ADMIN__FINDING__STATE__PASS
+#define CHECK_REPORT_WARN ADMIN__FINDING__STATE__WARN
+#define CHECK_REPORT_FAIL ADMIN__FINDING__STATE__FAIL
 
 enum { CHECK_REPORT_FINDINGS_MAX = 512 }; /* further findings are dropped */
 
 struct check_report {
     struct arena arena; /* holds the findings */
     struct services_context *services;
-    Presenced__Admin__V1__Finding *findings[CHECK_REPORT_FINDINGS_MAX];
+    Admin__Finding *findings[CHECK_REPORT_FINDINGS_MAX];
     size_t count, hold_count;
     bool is_bind_rejected; /* by an LDAP server, which may lock the account after a few */
     void (*released)(struct check_report *report); /* the last hold has ended */
@@ -36,9 +36,9 @@ struct check_report_family {
 };
 
 /* Adds a finding. id: static, "family.what". fix is copied and may be NULL. */
-void check_report_add(struct check_report *report, const char *id,
-                      Presenced__Admin__V1__Finding__State state, const char *fix,
-                      const char *format, ...) __attribute__((format(printf, 5, 6)));
+void check_report_add(struct check_report *report, const char *id, Admin__Finding__State state,
+                      const char *fix, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
 
 /* Lets a family on the loop wait asynchronously. The run continues once every hold is released.
  * Admin loop only. */

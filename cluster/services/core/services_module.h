@@ -38,10 +38,9 @@ struct services_module {
 /* Initializers. SERVICES_METHOD("JobService", "Get", job_request, job, VIEWER, job_api_get). */
 #define SERVICES_METHOD(service, method, in_, out_, role_, handle_)                            \
     {                                                                                          \
-        .path = "/presenced.admin.v1." service "/" method,                                     \
-        .in = &presenced__admin__v1__##in_##__descriptor,                                      \
-        .out = &presenced__admin__v1__##out_##__descriptor, .kind = RPC_KIND_UNARY,            \
-        .role = RPC_ROLE_##role_, .handle = (handle_)                                          \
+        .path = "/presenced.admin.v1." service "/" method, .in = &admin__##in_##__descriptor,  \
+        .out = &admin__##out_##__descriptor, .kind = RPC_KIND_UNARY, .role = RPC_ROLE_##role_, \
+        .handle = (handle_)                                                                    \
     }
 #define SERVICES_METHODS(array)                                                                \
     .methods = (array), .method_count = sizeof(array) / sizeof((array)[0])

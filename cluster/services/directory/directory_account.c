@@ -63,7 +63,7 @@ static const char *account_spelled(const struct statedb_view *view, struct arena
 const char *directory_account_new(const struct statedb_view *view, struct arena *arena,
                                   const char *text, struct object_error *ret_error)
 {
-    Presenced__Admin__V1__EndUser *existing = NULL;
+    Admin__EndUser *existing = NULL;
     const char *user = account_spelled(view, arena, text, ret_error);
 
     if (user && directory_user_by_address(view, span_text(user), arena, &existing) != 1 &&
@@ -74,7 +74,7 @@ const char *directory_account_new(const struct statedb_view *view, struct arena 
 
 const char *directory_account_jid(struct rpc_call *call, const char *text)
 {
-    Presenced__Admin__V1__EndUser *entry = NULL;
+    Admin__EndUser *entry = NULL;
     struct object_error error;
     const char *user = NULL;
 

@@ -27,7 +27,7 @@ bool directory_address_uses_uri(const struct statedb_view *view)
 }
 
 const char *directory_address_derive(const struct statedb_view *view,
-                                     const Presenced__Admin__V1__EndUser *user, bool is_uri,
+                                     const Admin__EndUser *user, bool is_uri,
                                      const char *domain, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
@@ -56,8 +56,8 @@ static bool rename_is_local_part(const char *id, const char *address, struct are
     return folded && span_is(directory_user_local_part(span_text(address)), folded);
 }
 
-bool directory_address_is_derived(const Presenced__Admin__V1__EndUser *user,
-                                  const char *address, struct arena *arena)
+bool directory_address_is_derived(const Admin__EndUser *user, const char *address,
+                                  struct arena *arena)
 {
     return rename_is_local_part(user->name, address, arena) ||
            rename_spells(user->directory_uri, address, arena);
@@ -66,7 +66,7 @@ bool directory_address_is_derived(const Presenced__Admin__V1__EndUser *user,
 /* Prepares an address that an administrator gave or a scheme derived. */
 static bool rename_set_address(struct object_edit *edit, const char *text)
 {
-    Presenced__Admin__V1__EndUser *user = edit->object;
+    Admin__EndUser *user = edit->object;
     char hint[sizeof(edit->error.hint)];
     struct address address;
 
@@ -93,8 +93,8 @@ bool directory_address_can_rename(const struct statedb_view *view)
 
 static bool rename_is_allowed(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__EndUser *user = edit->object, *former = edit->former;
-    const Presenced__Admin__V1__LdapDirectory *directory = NULL;
+    const Admin__EndUser *user = edit->object, *former = edit->former;
+    const Admin__LdapDirectory *directory = NULL;
     struct read_address_periods periods;
 
     if (!directory_address_can_rename(edit->view))
@@ -121,15 +121,14 @@ static bool rename_is_allowed(struct object_edit *edit)
 /* The ID that the user would get by default with the new address. */
 static char *rename_new_id(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__EndUser *user = edit->object;
+    const Admin__EndUser *user = edit->object;
     const struct span local = directory_user_local_part(span_text(user->address));
     struct directory_user_holders holders;
 
     const bool is_free =
         directory_user_holders(edit->view, local, edit->arena, &holders) == 0 &&
         (holders.count == 0 ||
-         strcmp(holders.at[0].address,
-                ((const Presenced__Admin__V1__EndUser *)edit->former)->address) == 0);
+         strcmp(holders.at[0].address, ((const Admin__EndUser *)edit->former)->address) == 0);
     return is_free && span_index(local, '\\') == local.size ? arena_text(edit->arena, local)
                                                             : user->address;
 }
@@ -139,8 +138,8 @@ static char *rename_new_id(struct object_edit *edit)
 static void rename_follow_names(struct object_edit *edit, struct strbuf *notice)
 {
     static const char *const fields[] = {"mail", "directory_uri", "user_principal_name"};
-    Presenced__Admin__V1__EndUser *user = edit->object;
-    const Presenced__Admin__V1__EndUser *former = edit->former;
+    Admin__EndUser *user = edit->object;
+    const Admin__EndUser *former = edit->former;
     struct arena *arena = edit->arena;
 
     if (user->ldap_directory[0] || rename_spells(user->directory_uri, user->address, arena))
@@ -168,8 +167,8 @@ static void rename_follow_names(struct object_edit *edit, struct strbuf *notice)
 static bool rename_stage(struct object_edit *edit)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0}, notice = {0};
-    Presenced__Admin__V1__EndUser *user = edit->object;
-    const Presenced__Admin__V1__EndUser *former = edit->former;
+    Admin__EndUser *user = edit->object;
+    const Admin__EndUser *former = edit->former;
 
     strbuf_add_text(&text, user->address);
     if (user->address[0] && !strchr(user->address, '@'))
@@ -190,7 +189,7 @@ static bool rename_stage(struct object_edit *edit)
 
 bool directory_address_stage(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__EndUser *user = edit->object, *former = edit->former;
+    const Admin__EndUser *user = edit->object, *former = edit->former;
 
     if (former)
         return strcmp(user->address, former->address) == 0 || rename_stage(edit);
@@ -216,7 +215,7 @@ void directory_address_update_objects(const struct statedb_view *view,
 
 void directory_address_finish(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__EndUser *user = edit->object, *former = edit->former;
+    const Admin__EndUser *user = edit->object, *former = edit->former;
     struct object_batch *batch = edit->batch;
     struct cluster_settings settings;
 

@@ -16,12 +16,12 @@ bool directory_address_uses_uri(const struct statedb_view *view);
 /* The directory URI as an address if is_uri and the user has one; otherwise the user ID at a
  * domain (NULL: the default one). The result is not validated; NULL if there is none. */
 const char *directory_address_derive(const struct statedb_view *view,
-                                     const Presenced__Admin__V1__EndUser *user, bool is_uri,
+                                     const Admin__EndUser *user, bool is_uri,
                                      const char *domain, struct arena *arena);
 
 /* Whether an address is the user's ID at any domain, or the directory URI. */
-bool directory_address_is_derived(const Presenced__Admin__V1__EndUser *user,
-                                  const char *address, struct arena *arena);
+bool directory_address_is_derived(const Admin__EndUser *user, const char *address,
+                                  struct arena *arena);
 
 /* Whether every node can apply a rename. */
 bool directory_address_can_rename(const struct statedb_view *view);

@@ -6,7 +6,7 @@
 #include "cluster/services/directory/directory_password.h"
 #include "proto/auth/verifier_record.h"
 
-bool directory_appuser_has_role(const Presenced__Admin__V1__AppUser *user, const char *role)
+bool directory_appuser_has_role(const Admin__AppUser *user, const char *role)
 {
     for (size_t i = 0; i < user->n_roles; i++)
         if (strcmp(user->roles[i], role) == 0)
@@ -14,8 +14,7 @@ bool directory_appuser_has_role(const Presenced__Admin__V1__AppUser *user, const
     return false;
 }
 
-static bool appuser_has_good_password(struct object_edit *edit,
-                                      const Presenced__Admin__V1__AppUser *user)
+static bool appuser_has_good_password(struct object_edit *edit, const Admin__AppUser *user)
 {
     struct cluster_settings settings;
 
@@ -26,7 +25,7 @@ static bool appuser_has_good_password(struct object_edit *edit,
 
 bool directory_appuser_stage(struct object_edit *edit)
 {
-    Presenced__Admin__V1__AppUser *user = edit->object;
+    Admin__AppUser *user = edit->object;
 
     /* RFC 7617, section 2: an HTTP Basic user name cannot contain a colon. */
     if (user && strchr(user->name, ':'))

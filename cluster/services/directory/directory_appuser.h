@@ -7,7 +7,7 @@
 #include "proto/rpc/object/kinds_directory.h"
 
 /* role: "axl", "axl-read-only" or "presence-api". */
-bool directory_appuser_has_role(const Presenced__Admin__V1__AppUser *user, const char *role);
+bool directory_appuser_has_role(const Admin__AppUser *user, const char *role);
 
 /* The stage hook of the kind. */
 bool directory_appuser_stage(struct object_edit *edit);

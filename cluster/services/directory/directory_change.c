@@ -17,9 +17,9 @@
 
 enum { CHANGE_PERSON_FIELD_MAX = 256 };
 
-static bool change_apply_template(struct object_edit *edit, Presenced__Admin__V1__EndUser *user)
+static bool change_apply_template(struct object_edit *edit, Admin__EndUser *user)
 {
-    const Presenced__Admin__V1__FeatureGroupTemplate *group = NULL;
+    const Admin__FeatureGroupTemplate *group = NULL;
 
     if (!user->feature_group_template[0])
         return true;
@@ -37,14 +37,13 @@ static bool change_apply_template(struct object_edit *edit, Presenced__Admin__V1
     return true;
 }
 
-static bool change_has_good_password(struct object_edit *edit,
-                                     const Presenced__Admin__V1__EndUser *user)
+static bool change_has_good_password(struct object_edit *edit, const Admin__EndUser *user)
 {
     struct cluster_settings settings;
 
     if (!user->password[0])
         return true;
-    const Presenced__Admin__V1__EndUser *stored = edit->former ? edit->former : user;
+    const Admin__EndUser *stored = edit->former ? edit->former : user;
     directory_password_settings(edit->view, stored->address, &settings);
     return directory_password_check(&settings, span_text(user->password), user->name,
                                     user->address, &edit->error);
@@ -52,8 +51,7 @@ static bool change_has_good_password(struct object_edit *edit,
 
 /* Changing how an administrator logs in requires that administrator's role; otherwise the
  * caller could take over the account. */
-static bool change_is_allowed(struct object_edit *edit,
-                              const Presenced__Admin__V1__EndUser *user)
+static bool change_is_allowed(struct object_edit *edit, const Admin__EndUser *user)
 {
     Store__UserRow *account = NULL;
 
@@ -93,7 +91,7 @@ static Store__Person *change_person(const struct object_edit *edit, struct arena
 
 static Store__ObjectAccount *change_account(const struct object_edit *edit, struct arena *arena)
 {
-    const Presenced__Admin__V1__EndUser *user = edit->object, *former = edit->former;
+    const Admin__EndUser *user = edit->object, *former = edit->former;
     Store__ObjectAccount *account = object_value_new(&store__object_account__descriptor, arena);
 
     account->sets_disabled = !former || former->disabled != user->disabled;
@@ -111,7 +109,7 @@ static Store__ObjectAccount *change_account(const struct object_edit *edit, stru
 
 bool directory_change_stage(struct object_edit *edit)
 {
-    Presenced__Admin__V1__EndUser *user = edit->object;
+    Admin__EndUser *user = edit->object;
     struct object_batch *batch = edit->batch;
 
     if (!user)

@@ -28,7 +28,7 @@ bool directory_domain_is_served(const struct statedb_view *view, struct span dom
 bool directory_domain_uses_ldap(const struct statedb_view *view, struct span domain)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__Domain *object = NULL;
+    const Admin__Domain *object = NULL;
     return object_store_read(view, &kinds_directory_domain, domain, &arena, &object) == 1 &&
            strcmp(object->authentication, "ldap") == 0;
 }
@@ -37,7 +37,7 @@ struct directory_domain_list directory_domain_all(const struct statedb_view *vie
                                                   struct arena *arena)
 {
     struct directory_domain_list list = {0};
-    Presenced__Admin__V1__Domain **objects = NULL;
+    Admin__Domain **objects = NULL;
     size_t count = 0;
     const char *own = directory_domain_default(view, arena);
 
@@ -62,7 +62,7 @@ static bool domain_is_reserved(struct span domain, struct span own)
 
 bool directory_domain_stage(struct object_edit *edit)
 {
-    Presenced__Admin__V1__Domain *domain = edit->object;
+    Admin__Domain *domain = edit->object;
     const struct span own = span_text(directory_domain_default(edit->view, edit->arena));
     struct address_part storage;
     struct span prepared;

@@ -33,8 +33,8 @@ static const struct password_hash *grant_void_password(const struct object_edit 
 
 void directory_grant_prepare(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__EndUser *former = edit->former;
-    Presenced__Admin__V1__EndUser *user = edit->object;
+    const Admin__EndUser *former = edit->former;
+    Admin__EndUser *user = edit->object;
 
     if (!former || former->ldap_id[0] || !user->ldap_id[0])
         return;
@@ -45,7 +45,7 @@ void directory_grant_prepare(struct object_edit *edit)
 
 void directory_grant_stage(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__EndUser *former = edit->former, *user = edit->object;
+    const Admin__EndUser *former = edit->former, *user = edit->object;
 
     if (!former)
         return;

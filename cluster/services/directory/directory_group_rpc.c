@@ -22,11 +22,10 @@ static const struct statedb_view *group_store(const struct rpc_call *call)
     return replica_view(services_context_of(call)->replica);
 }
 
-static Presenced__Admin__V1__ContactGroup *group_make(struct arena *arena,
-                                                      const Store__ContactGroupRow *row)
+static Admin__ContactGroup *group_make(struct arena *arena, const Store__ContactGroupRow *row)
 {
-    Presenced__Admin__V1__ContactGroup *group = arena_zeroed(arena, sizeof(*group));
-    presenced__admin__v1__contact_group__init(group);
+    Admin__ContactGroup *group = arena_zeroed(arena, sizeof(*group));
+    admin__contact_group__init(group);
     group->name = arena_text(arena, span_text(row->options->name));
     group->directory = arena_text(arena, span_text(row->options->directory));
     group->members = row->member_count;
@@ -41,9 +40,9 @@ static Presenced__Admin__V1__ContactGroup *group_make(struct arena *arena,
 
 struct group_page {
     struct arena *arena;
-    const Presenced__Admin__V1__ListContactGroupsRequest *ask;
+    const Admin__ListContactGroupsRequest *ask;
     Store__UserContactGroupsRow *of_user;
-    Presenced__Admin__V1__ListContactGroupsResponse answer;
+    Admin__ListContactGroupsResponse answer;
     size_t max;
     char *last; /* the token that continues after the page's last group */
 };
@@ -72,12 +71,11 @@ static bool group_page_add(uint64_t id, const Store__ContactGroupRow *row, void 
 
 void directory_group_rpc_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListContactGroupsRequest *ask = (const void *)request;
+    const Admin__ListContactGroupsRequest *ask = (const void *)request;
     const bool is_small = ask->page_size > 0 && ask->page_size < GROUP_PAGE_MAX;
     struct group_page page = {.arena = &call->arena,
                               .ask = ask,
-                              .answer =
-                                  PRESENCED__ADMIN__V1__LIST_CONTACT_GROUPS_RESPONSE__INIT,
+                              .answer = ADMIN__LIST_CONTACT_GROUPS_RESPONSE__INIT,
                               .max = is_small ? ask->page_size : GROUP_PAGE_MAX};
     const char *user = ask->user[0] ? directory_account_existing(call, ask->user) : "";
     if (!user)
@@ -101,7 +99,7 @@ struct group_target {
     struct arena *arena;
     const char *name, *directory;
     uint64_t id;
-    Presenced__Admin__V1__ContactGroup *group;
+    Admin__ContactGroup *group;
     size_t count;
 };
 
@@ -143,7 +141,7 @@ static const struct group_target *group_find(struct rpc_call *call, const char *
 
 static void group_assigned(struct rpc_call *call, const Store__Result *result)
 {
-    const Presenced__Admin__V1__AssignContactGroupRequest *ask = (const void *)call->request;
+    const Admin__AssignContactGroupRequest *ask = (const void *)call->request;
     struct group_target *target = call->user;
     Store__ContactGroupRow *row = NULL;
     if (strcmp(result->reason, "over-quota") == 0) {
@@ -170,7 +168,7 @@ static void group_assigned(struct rpc_call *call, const Store__Result *result)
 
 void directory_group_rpc_assign(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__AssignContactGroupRequest *ask = (const void *)request;
+    const Admin__AssignContactGroupRequest *ask = (const void *)request;
     const char *user = directory_account_existing(call, ask->user);
     const struct group_target *target =
         user ? group_find(call, ask->name, ask->directory) : NULL;
@@ -213,7 +211,7 @@ static void group_remove_next(struct rpc_call *call, const Store__Result *result
 
 void directory_group_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RemoveContactGroupRequest *ask = (const void *)request;
+    const Admin__RemoveContactGroupRequest *ask = (const void *)request;
     if (group_find(call, ask->name, ask->directory))
         group_remove_next(call, NULL);
 }

@@ -25,7 +25,7 @@ enum directory_index_flag {
 };
 
 struct directory_index_user {
-    Presenced__Admin__V1__EndUser *entry;
+    Admin__EndUser *entry;
     const Store__Person *person; /* may be NULL */
     uint64_t peer;               /* 0: a local user */
     unsigned flags;

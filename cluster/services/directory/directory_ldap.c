@@ -4,13 +4,12 @@
 #include "base/util/cleanup.h"
 #include "proto/rpc/object/kinds_ldap.h"
 
-bool directory_ldap_allows_password(const struct statedb_view *view,
-                                    const Presenced__Admin__V1__EndUser *user,
+bool directory_ldap_allows_password(const struct statedb_view *view, const Admin__EndUser *user,
                                     struct object_error *ret_error)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    const Presenced__Admin__V1__LdapAuthentication *authentication = NULL;
-    const Presenced__Admin__V1__LdapDirectory *directory = NULL;
+    const Admin__LdapAuthentication *authentication = NULL;
+    const Admin__LdapDirectory *directory = NULL;
 
     if (!user->ldap_directory[0] ||
         object_store_read(view, &kinds_ldap_authentication, SPAN(OBJECT_SINGLETON_NAME), &arena,
@@ -26,7 +25,7 @@ bool directory_ldap_allows_password(const struct statedb_view *view,
         directory->name);
 }
 
-static bool convert_to_local(struct object_edit *edit, Presenced__Admin__V1__EndUser *user)
+static bool convert_to_local(struct object_edit *edit, Admin__EndUser *user)
 {
     /* The help desk could otherwise take over any account of the directory. */
     if (edit->role < RPC_ROLE_OPERATOR)
@@ -47,7 +46,7 @@ static bool convert_to_local(struct object_edit *edit, Presenced__Admin__V1__End
 
 bool directory_ldap_stage(struct object_edit *edit)
 {
-    Presenced__Admin__V1__EndUser *user = edit->object;
+    Admin__EndUser *user = edit->object;
     const bool converts = user->convert_to_local && user->ldap_directory[0];
 
     user->convert_to_local = false;

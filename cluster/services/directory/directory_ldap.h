@@ -8,8 +8,7 @@
 
 /* False if a local password would have no effect, because the user's is checked by LDAP bind.
  */
-bool directory_ldap_allows_password(const struct statedb_view *view,
-                                    const Presenced__Admin__V1__EndUser *user,
+bool directory_ldap_allows_password(const struct statedb_view *view, const Admin__EndUser *user,
                                     struct object_error *ret_error);
 
 /* For the stage hook: carries out convert_to_local, then applies the rule above. */

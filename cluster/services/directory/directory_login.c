@@ -7,7 +7,7 @@
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/kinds_telephony.h"
 
-struct directory_login_facts directory_login_facts(const Presenced__Admin__V1__EndUser *entry,
+struct directory_login_facts directory_login_facts(const Admin__EndUser *entry,
                                                    const Store__UserRow *account)
 {
     return (struct directory_login_facts){
@@ -28,8 +28,8 @@ struct directory_login_policy directory_login_policy(const struct statedb_view *
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct span name = SPAN(OBJECT_SINGLETON_NAME);
-    const Presenced__Admin__V1__LdapAuthentication *ldap = NULL;
-    const Presenced__Admin__V1__SingleSignOn *sso = NULL;
+    const Admin__LdapAuthentication *ldap = NULL;
+    const Admin__SingleSignOn *sso = NULL;
     struct directory_login_policy policy = {
         .has_ldap_bind =
             object_store_read(view, &kinds_ldap_authentication, name, &arena, &ldap) == 1 &&

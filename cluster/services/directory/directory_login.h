@@ -22,7 +22,7 @@ struct directory_login_policy {
     bool has_tokens; /* from single sign-on or from a telephony cluster */
 };
 
-struct directory_login_facts directory_login_facts(const Presenced__Admin__V1__EndUser *entry,
+struct directory_login_facts directory_login_facts(const Admin__EndUser *entry,
                                                    const Store__UserRow *account);
 struct directory_login_policy directory_login_policy(const struct statedb_view *view);
 

@@ -14,7 +14,7 @@
 static int directory_read_user(const struct statedb_view *view, struct span name,
                                struct arena *arena, void *ret_object)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     struct object_error unused;
     const int rc = directory_user_resolve(view, name, arena, &user, &unused);
     memcpy(ret_object, &user, sizeof(void *));
@@ -24,13 +24,13 @@ static int directory_read_user(const struct statedb_view *view, struct span name
 static void directory_explain_user(const struct statedb_view *view, struct span name,
                                    struct arena *arena, struct object_error *ret_error)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     (void)directory_user_resolve(view, name, arena, &user, ret_error);
 }
 
 static void directory_remove_user(struct rpc_call *call, const void *object)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     directory_user_rpc_remove_account(call, user->address, &user->base);
 }
 

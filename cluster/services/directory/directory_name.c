@@ -95,7 +95,7 @@ bool directory_name_is_free(const struct statedb_view *view, struct span name,
 
 bool directory_name_check(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__EndUser *former = edit->former;
+    const Admin__EndUser *former = edit->former;
 
     for (size_t n = 0; n < NAME_FIELDS; n++) {
         const char *name = name_at(edit->object, n);
@@ -133,7 +133,7 @@ static bool name_is_claimed_by(const struct statedb_view *view, const char *key,
 void directory_name_claim(struct object_edit *edit)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__EndUser *former = edit->former;
+    const Admin__EndUser *former = edit->former;
     const char *domain = directory_domain_default(edit->view, &arena);
     const char *keys[NAME_FIELDS];
     size_t count = 0;
@@ -165,12 +165,12 @@ struct name_walk {
 static bool name_report_user(const void *object, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct name_walk *walk = arg;
 
     for (size_t n = 0; walk->rc >= 0 && n < NAME_FIELDS; n++) {
         struct directory_user_holder other = {0};
-        Presenced__Admin__V1__EndUser *rival = NULL;
+        Admin__EndUser *rival = NULL;
         const char *name = name_at(user, n);
         if (!name || (n > 1 && strcmp(name, user->address) == 0))
             continue;

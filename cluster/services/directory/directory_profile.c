@@ -136,7 +136,7 @@ static struct span profile_name(const struct statedb_view *view, struct span add
     const Peering__DirectoryEntry *entry =
         peer ? read_peer_entry(view, peer, PEERING__DIRECTORY_ENTRY__KIND__USER, address, arena)
              : NULL;
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
 
     if (entry)
         return directory_profile_full_name(arena, profile_attribute(entry, "display_name"),

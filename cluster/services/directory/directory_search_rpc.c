@@ -91,7 +91,7 @@ static bool search_take_role(struct directory_index_query *query, const char *te
 
 /* Sets the filters, the order and the page. Returns what is wrong with the request, or NULL. */
 static const char *search_take(struct directory_index_query *query,
-                               const Presenced__Admin__V1__ListUsersRequest *ask)
+                               const Admin__ListUsersRequest *ask)
 {
     if (strlen(ask->search) > DIRECTORY_TERMS_TEXT_MAX)
         return "the search text is longer than 256 bytes";
@@ -118,8 +118,7 @@ static const char *search_take(struct directory_index_query *query,
     return NULL;
 }
 
-void directory_search_rpc_find(struct rpc_call *call,
-                               const Presenced__Admin__V1__ListUsersRequest *ask,
+void directory_search_rpc_find(struct rpc_call *call, const Admin__ListUsersRequest *ask,
                                directory_search_rpc_fn found)
 {
     const struct services_context *services = services_context_of(call);
@@ -156,11 +155,11 @@ static void search_entries_found(struct rpc_call *call,
                                  const struct directory_search_rpc_page *page)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    Presenced__Admin__V1__EndUserList answer = PRESENCED__ADMIN__V1__END_USER_LIST__INIT;
+    Admin__EndUserList answer = ADMIN__END_USER_LIST__INIT;
 
     answer.objects = arena_zeroed(&call->arena, (page->count + 1) * sizeof(void *));
     for (size_t i = 0; i < page->count; i++) {
-        Presenced__Admin__V1__EndUser *entry = NULL;
+        Admin__EndUser *entry = NULL;
         if (directory_user_by_address(view, page->addresses[i], &call->arena, &entry) == 1)
             answer.objects[answer.n_objects++] =
                 object_rpc_public(call, &kinds_directory_user, entry);
@@ -171,9 +170,8 @@ static void search_entries_found(struct rpc_call *call,
 
 void directory_search_rpc_entries(struct rpc_call *call)
 {
-    const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)call->request;
-    Presenced__Admin__V1__ListUsersRequest users =
-        PRESENCED__ADMIN__V1__LIST_USERS_REQUEST__INIT;
+    const Admin__ListObjectsRequest *ask = (const void *)call->request;
+    Admin__ListUsersRequest users = ADMIN__LIST_USERS_REQUEST__INIT;
 
     users.page_size = ask->page_size < SEARCH_ENTRIES_MAX ? ask->page_size : SEARCH_ENTRIES_MAX;
     users.page_token = ask->page_token;

@@ -27,13 +27,13 @@ static bool team_count_room(struct span room, void *count)
     return true;
 }
 
-static Presenced__Admin__V1__Team *team_make(struct rpc_call *call, struct span name,
-                                             const Store__TeamRow *row)
+static Admin__Team *team_make(struct rpc_call *call, struct span name,
+                              const Store__TeamRow *row)
 {
     struct arena *arena = &call->arena;
     static const Store__ArchivePolicy standard = STORE__ARCHIVE_POLICY__INIT;
-    Presenced__Admin__V1__Team *team = arena_zeroed(arena, sizeof(*team));
-    presenced__admin__v1__team__init(team);
+    Admin__Team *team = arena_zeroed(arena, sizeof(*team));
+    admin__team__init(team);
     team->team = arena_text(arena, name);
     team->users = row->user_count;
     (void)read_team_rooms(team_view(call), team->team, team_count_room, &team->rooms);
@@ -82,7 +82,7 @@ static void team_changed(struct rpc_call *call, const Store__Result *result)
 
 void directory_team_rpc_change(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ChangeTeamRequest *ask = (const void *)request;
+    const Admin__ChangeTeamRequest *ask = (const void *)request;
     Store__TeamChange change = STORE__TEAM_CHANGE__INIT;
     change.team = ask->team;
     change.joining = directory_account_jids(call, ask->joining, ask->n_joining);
@@ -100,7 +100,7 @@ void directory_team_rpc_change(struct rpc_call *call, const ProtobufCMessage *re
 struct team_removal {
     struct arena *arena;
     char *team;
-    Presenced__Admin__V1__RemoveTeamResponse answer;
+    Admin__RemoveTeamResponse answer;
 };
 
 static void team_remove_next(struct rpc_call *call);
@@ -136,12 +136,10 @@ static bool team_note_room(struct span room, void *arg)
 
 void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RemoveTeamRequest *ask = (const void *)request;
+    const Admin__RemoveTeamRequest *ask = (const void *)request;
     struct team_removal *removal = arena_zeroed(&call->arena, sizeof(*removal));
-    *removal =
-        (struct team_removal){.arena = &call->arena,
-                              .team = ask->team,
-                              .answer = PRESENCED__ADMIN__V1__REMOVE_TEAM_RESPONSE__INIT};
+    *removal = (struct team_removal){
+        .arena = &call->arena, .team = ask->team, .answer = ADMIN__REMOVE_TEAM_RESPONSE__INIT};
     removal->answer.rooms =
         arena_zeroed(&call->arena, APPLY_ROOM_TEAM_ROOMS_MAX * sizeof(char *));
     (void)read_team_rooms(team_view(call), ask->team, team_note_room, removal);
@@ -199,7 +197,7 @@ static bool team_page_add(struct span name, const Store__TeamRow *row, void *arg
     struct team_page *page = arg;
     if (!team_page_takes(page, name))
         return true;
-    Presenced__Admin__V1__Team *team = team_make(page->call, name, row);
+    Admin__Team *team = team_make(page->call, name, row);
     page->last = team->team;
     page->items[page->count++] = team;
     return true;
@@ -207,16 +205,15 @@ static bool team_page_add(struct span name, const Store__TeamRow *row, void *arg
 
 void directory_team_rpc_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListTeamsRequest *ask = (const void *)request;
+    const Admin__ListTeamsRequest *ask = (const void *)request;
     struct team_page page = team_page_new(call, ask->page_size, ask->page_token, ask->search);
     const int rc = read_team_list(team_view(call), SPAN_NONE, team_page_add, &page);
     if (rc < 0) {
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
     }
-    Presenced__Admin__V1__ListTeamsResponse answer =
-        PRESENCED__ADMIN__V1__LIST_TEAMS_RESPONSE__INIT;
-    answer.teams = (Presenced__Admin__V1__Team **)page.items;
+    Admin__ListTeamsResponse answer = ADMIN__LIST_TEAMS_RESPONSE__INIT;
+    answer.teams = (Admin__Team **)page.items;
     answer.n_teams = page.count;
     answer.total = page.total;
     answer.next_page_token = (char *)(uintptr_t)page.next;
@@ -228,8 +225,8 @@ static bool team_page_add_user(struct span name, void *arg)
     struct team_page *page = arg;
     if (!team_page_takes(page, name))
         return true;
-    Presenced__Admin__V1__TeamUser *user = arena_zeroed(page->arena, sizeof(*user));
-    presenced__admin__v1__team_user__init(user);
+    Admin__TeamUser *user = arena_zeroed(page->arena, sizeof(*user));
+    admin__team_user__init(user);
     user->user = arena_text(page->arena, name);
     page->last = user->user;
     page->items[page->count++] = user;
@@ -238,7 +235,7 @@ static bool team_page_add_user(struct span name, void *arg)
 
 void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListTeamUsersRequest *ask = (const void *)request;
+    const Admin__ListTeamUsersRequest *ask = (const void *)request;
     struct team_page page = team_page_new(call, ask->page_size, ask->page_token, ask->search);
     Store__TeamRow *row = NULL;
     int rc = read_team(team_view(call), ask->team, &row);
@@ -253,9 +250,8 @@ void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
         return;
     }
-    Presenced__Admin__V1__ListTeamUsersResponse answer =
-        PRESENCED__ADMIN__V1__LIST_TEAM_USERS_RESPONSE__INIT;
-    answer.users = (Presenced__Admin__V1__TeamUser **)page.items;
+    Admin__ListTeamUsersResponse answer = ADMIN__LIST_TEAM_USERS_RESPONSE__INIT;
+    answer.users = (Admin__TeamUser **)page.items;
     answer.n_users = page.count;
     answer.total = page.total;
     answer.next_page_token = (char *)(uintptr_t)page.next;
@@ -272,7 +268,7 @@ static bool team_add_name(struct span name, void *arg)
     return true;
 }
 
-void directory_team_rpc_fill(struct rpc_call *call, Presenced__Admin__V1__User *user)
+void directory_team_rpc_fill(struct rpc_call *call, Admin__User *user)
 {
     void *names[TEAM_PAGE_MAX];
     struct team_page page = {

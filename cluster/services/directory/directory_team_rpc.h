@@ -12,4 +12,4 @@ void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage
 void directory_team_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request);
 
 /* Fills in the user's teams and the resulting archive policy. */
-void directory_team_rpc_fill(struct rpc_call *call, Presenced__Admin__V1__User *user);
+void directory_team_rpc_fill(struct rpc_call *call, Admin__User *user);

@@ -176,8 +176,7 @@ static void terms_add_joined(struct directory_terms *terms, struct span one, str
     terms_add(terms, DIRECTORY_TERMS_NAME_PART, span_of(both, one.size + other.size));
 }
 
-static void terms_add_names(struct directory_terms *terms,
-                            const Presenced__Admin__V1__EndUser *user,
+static void terms_add_names(struct directory_terms *terms, const Admin__EndUser *user,
                             const Store__Person *person)
 {
     const uint32_t part = DIRECTORY_TERMS_NAME_PART;
@@ -201,7 +200,7 @@ static void terms_add_names(struct directory_terms *terms,
     (void)terms_add_words(terms, DIRECTORY_TERMS_NICK_WORD, part, span_text(person->name));
 }
 
-void directory_terms_of(const Presenced__Admin__V1__EndUser *user, const Store__Person *person,
+void directory_terms_of(const Admin__EndUser *user, const Store__Person *person,
                         struct arena *arena, struct directory_terms *ret_terms)
 {
     struct directory_terms *terms = ret_terms;

@@ -66,7 +66,7 @@ struct directory_terms {
 };
 
 /* person may be NULL. */
-void directory_terms_of(const Presenced__Admin__V1__EndUser *user, const Store__Person *person,
+void directory_terms_of(const Admin__EndUser *user, const Store__Person *person,
                         struct arena *arena, struct directory_terms *ret_terms);
 
 /* A stable key of 53 bits for an SQL row that is stored without one. Users have the owner

@@ -65,13 +65,11 @@ static char *entry_derived_uuid(const struct statedb_view *view, struct span add
     return uuid;
 }
 
-static Presenced__Admin__V1__EndUser *entry_defaults(const struct statedb_view *view,
-                                                     struct span address,
-                                                     const Store__UserRow *account,
-                                                     struct arena *arena)
+static Admin__EndUser *entry_defaults(const struct statedb_view *view, struct span address,
+                                      const Store__UserRow *account, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf owner = {0};
-    Presenced__Admin__V1__EndUser *user = object_rules_new(&kinds_directory_user, arena);
+    Admin__EndUser *user = object_rules_new(&kinds_directory_user, arena);
     const struct span local = span_first(address, span_index(address, '@'));
     const bool is_short =
         span_is(address_domain_of(address), directory_domain_default(view, arena)) &&
@@ -87,16 +85,15 @@ static Presenced__Admin__V1__EndUser *entry_defaults(const struct statedb_view *
 
 int directory_user_of_account(const struct statedb_view *view, struct span address,
                               const Store__UserRow *account, struct arena *arena,
-                              Presenced__Admin__V1__EndUser **ret_user)
+                              Admin__EndUser **ret_user)
 {
     Store__ObjectRow *row = NULL;
     const int rc = read_object(view, READ_OBJECT_USER, address, &row);
 
     if (rc < 0)
         return rc;
-    Presenced__Admin__V1__EndUser *user =
-        rc == 0 ? entry_defaults(view, address, account, arena)
-                : object_store_decode(&kinds_directory_user, row, arena);
+    Admin__EndUser *user = rc == 0 ? entry_defaults(view, address, account, arena)
+                                   : object_store_decode(&kinds_directory_user, row, arena);
     if (row)
         store__object_row__free_unpacked(row, NULL);
     if (!user)
@@ -111,7 +108,7 @@ int directory_user_of_account(const struct statedb_view *view, struct span addre
 }
 
 int directory_user_by_address(const struct statedb_view *view, struct span address,
-                              struct arena *arena, Presenced__Admin__V1__EndUser **ret_user)
+                              struct arena *arena, Admin__EndUser **ret_user)
 {
     Store__UserRow *account = NULL;
     int rc = read_user(view, address, &account);
@@ -124,7 +121,7 @@ int directory_user_by_address(const struct statedb_view *view, struct span addre
 }
 
 static int entry_by_index(const struct statedb_view *view, uint32_t index, const char *value,
-                          struct arena *arena, Presenced__Admin__V1__EndUser **ret_user)
+                          struct arena *arena, Admin__EndUser **ret_user)
 {
     CLEANUP(strbuf_done) struct strbuf address = {0};
     const int rc =
@@ -135,7 +132,7 @@ static int entry_by_index(const struct statedb_view *view, uint32_t index, const
 
 /* Looks up a user by an address that has not been prepared yet. */
 static int entry_by_text(const struct statedb_view *view, struct span text, struct arena *arena,
-                         Presenced__Admin__V1__EndUser **ret_user)
+                         Admin__EndUser **ret_user)
 {
     struct address address;
 
@@ -146,10 +143,10 @@ static int entry_by_text(const struct statedb_view *view, struct span text, stru
 }
 
 int directory_user_by_id(const struct statedb_view *view, struct span user_id,
-                         struct arena *arena, Presenced__Admin__V1__EndUser **ret_user)
+                         struct arena *arena, Admin__EndUser **ret_user)
 {
     CLEANUP(strbuf_done) struct strbuf address = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     const char *folded = directory_user_fold_id(user_id, arena);
     const char *domain = directory_domain_default(view, arena);
 
@@ -201,8 +198,7 @@ static int entry_search_derived(struct entry_search *search)
 }
 
 int directory_user_by_field(const struct statedb_view *view, const char *field,
-                            struct span value, struct arena *arena,
-                            Presenced__Admin__V1__EndUser **ret_user)
+                            struct span value, struct arena *arena, Admin__EndUser **ret_user)
 {
     enum { UUID_VERSION_AT = 14 };
     const uint32_t index =
@@ -372,7 +368,7 @@ static void name_explain(const struct statedb_view *view, struct span name,
                          const struct directory_user_holder *two, struct arena *arena,
                          struct object_error *error)
 {
-    Presenced__Admin__V1__EndUser *first = NULL, *second = NULL;
+    Admin__EndUser *first = NULL, *second = NULL;
     char hint[sizeof(error->hint)] = "";
 
     if (directory_user_by_address(view, span_text(two[0].address), arena, &first) == 1 &&
@@ -387,7 +383,7 @@ static void name_explain(const struct statedb_view *view, struct span name,
 
 /* Returns 0 with the status FAILED_PRECONDITION in *error for an ambiguous name. */
 static int name_resolve(const struct statedb_view *view, struct span name, struct arena *arena,
-                        Presenced__Admin__V1__EndUser **ret_user, struct object_error *error)
+                        Admin__EndUser **ret_user, struct object_error *error)
 {
     struct directory_user_holders holders;
     const int rc = directory_user_holders(view, name, arena, &holders);
@@ -405,7 +401,7 @@ static int name_resolve(const struct statedb_view *view, struct span name, struc
 }
 
 int directory_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
-                        Presenced__Admin__V1__EndUser **ret_user)
+                        Admin__EndUser **ret_user)
 {
     struct object_error error = {0};
     int rc = entry_by_text(view, name, arena, ret_user);
@@ -418,7 +414,7 @@ int directory_user_find(const struct statedb_view *view, struct span name, struc
 }
 
 int directory_user_resolve(const struct statedb_view *view, struct span name,
-                           struct arena *arena, Presenced__Admin__V1__EndUser **ret_user,
+                           struct arena *arena, Admin__EndUser **ret_user,
                            struct object_error *ret_error)
 {
     const bool is_uuid = name.size > 2 && name.ptr[0] == '{' && name.ptr[name.size - 1] == '}';
@@ -449,7 +445,7 @@ struct entry_walk {
 static bool entry_walk_account(struct span address, const Store__UserRow *account, void *arg)
 {
     struct entry_walk *walk = arg;
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
 
     arena_reset(&walk->arena);
     walk->rc = directory_user_of_account(walk->view, address, account, &walk->arena, &user);
@@ -478,8 +474,8 @@ enum rpc_role directory_user_role(const struct statedb_view *view, struct span u
     return role > RPC_ROLE_ANYONE ? role : RPC_ROLE_UNSET;
 }
 
-char *directory_user_full_name(const Presenced__Admin__V1__EndUser *entry,
-                               const Store__Person *person, struct arena *arena)
+char *directory_user_full_name(const Admin__EndUser *entry, const Store__Person *person,
+                               struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
     if (person && person->name[0])

@@ -21,24 +21,23 @@
 
 /* By prepared bare IM address. */
 int directory_user_by_address(const struct statedb_view *view, struct span address,
-                              struct arena *arena, Presenced__Admin__V1__EndUser **ret_user);
+                              struct arena *arena, Admin__EndUser **ret_user);
 
 /* The same with an account row that the caller has read. */
 int directory_user_of_account(const struct statedb_view *view, struct span address,
                               const Store__UserRow *account, struct arena *arena,
-                              Presenced__Admin__V1__EndUser **ret_user);
+                              Admin__EndUser **ret_user);
 
 /* By user ID alone. This and the next function match records of other systems, which say which
  * field they mean. A name that somebody typed goes to the resolver. */
 int directory_user_by_id(const struct statedb_view *view, struct span user_id,
-                         struct arena *arena, Presenced__Admin__V1__EndUser **ret_user);
+                         struct arena *arena, Admin__EndUser **ret_user);
 
 /* By "uuid", "directory_uri", "user_principal_name", "ldap_id" or "mail"; a mail address that
  * several users have finds none of them. The uuid of an account without an entry is found in
  * the directory index, so that lookup waits while the index is read. */
 int directory_user_by_field(const struct statedb_view *view, const char *field,
-                            struct span value, struct arena *arena,
-                            Presenced__Admin__V1__EndUser **ret_user);
+                            struct span value, struct arena *arena, Admin__EndUser **ret_user);
 
 /* The resolver. A name is a user ID, an IM address, a directory URI, a UPN or a mail address;
  * an address in the default domain may lack the domain, and any name may have "@DEFAULT-DOMAIN"
@@ -52,9 +51,9 @@ int directory_user_by_field(const struct statedb_view *view, const char *field,
  * administrators. It also takes "{UUID}", and fills ret_error unless it returns 1: NOT_FOUND,
  * or FAILED_PRECONDITION with both users of an ambiguous name. */
 int directory_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
-                        Presenced__Admin__V1__EndUser **ret_user);
+                        Admin__EndUser **ret_user);
 int directory_user_resolve(const struct statedb_view *view, struct span name,
-                           struct arena *arena, Presenced__Admin__V1__EndUser **ret_user,
+                           struct arena *arena, Admin__EndUser **ret_user,
                            struct object_error *ret_error);
 
 /* The accounts that have a name, each once, among which the resolver chooses. Returns 0. */
@@ -77,7 +76,7 @@ int directory_user_list(const struct statedb_view *view, struct span after,
                         object_store_fn each, void *arg);
 
 /* Whether the user may start an IM session here. */
-static inline bool directory_user_has_im(const Presenced__Admin__V1__EndUser *user)
+static inline bool directory_user_has_im(const Admin__EndUser *user)
 {
     return user->home_cluster && user->im_enabled && !user->disabled;
 }
@@ -96,5 +95,5 @@ const char *directory_user_fold_address(struct span name, struct arena *arena);
 enum rpc_role directory_user_role(const struct statedb_view *view, struct span user);
 
 /* The name that lists show and sort by; may be empty. person may be NULL. */
-char *directory_user_full_name(const Presenced__Admin__V1__EndUser *entry,
-                               const Store__Person *person, struct arena *arena);
+char *directory_user_full_name(const Admin__EndUser *entry, const Store__Person *person,
+                               struct arena *arena);

@@ -42,20 +42,19 @@ static bool user_count_session(const Store__SessionRow *row, void *arg)
 }
 
 /* NULL if the directory entry cannot be read. */
-static Presenced__Admin__V1__User *user_make(struct rpc_call *call, struct span name,
-                                             const Store__UserRow *row,
-                                             struct directory_login_policy policy)
+static Admin__User *user_make(struct rpc_call *call, struct span name,
+                              const Store__UserRow *row, struct directory_login_policy policy)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     struct arena *arena = &call->arena;
-    Presenced__Admin__V1__User *user = arena_zeroed(arena, sizeof(*user));
-    Presenced__Admin__V1__EndUser *entry = NULL;
+    Admin__User *user = arena_zeroed(arena, sizeof(*user));
+    Admin__EndUser *entry = NULL;
 
     if (directory_user_of_account(view, name, row, arena, &entry) != 1)
         return NULL;
     const enum login_reason state =
         directory_login_state(directory_login_facts(entry, row), policy);
-    presenced__admin__v1__user__init(user);
+    admin__user__init(user);
     user->user = arena_text(arena, name);
     user->is_disabled = row->is_disabled;
     user->created_us = row->created_us;
@@ -75,7 +74,7 @@ static Presenced__Admin__V1__User *user_make(struct rpc_call *call, struct span 
     return user;
 }
 
-Presenced__Admin__V1__User *directory_user_rpc_read(struct rpc_call *call, const char *name)
+Admin__User *directory_user_rpc_read(struct rpc_call *call, const char *name)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     CLEANUP(user_row_free) Store__UserRow *row = NULL;
@@ -85,8 +84,7 @@ Presenced__Admin__V1__User *directory_user_rpc_read(struct rpc_call *call, const
                       "presencectl user list", "there is no user %s", name);
         return NULL;
     }
-    Presenced__Admin__V1__User *user =
-        user_make(call, span_text(name), row, directory_login_policy(view));
+    Admin__User *user = user_make(call, span_text(name), row, directory_login_policy(view));
     if (!user) {
         rpc_call_fail(call, rpc_status_of_err(ERR_CORRUPT), NULL, "the store cannot be read");
         return NULL;
@@ -103,9 +101,9 @@ Presenced__Admin__V1__User *directory_user_rpc_read(struct rpc_call *call, const
 
 void directory_user_rpc_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__GetUserRequest *ask = (const void *)request;
+    const Admin__GetUserRequest *ask = (const void *)request;
     const char *name = directory_account_jid(call, ask->user);
-    const Presenced__Admin__V1__User *user = name ? directory_user_rpc_read(call, name) : NULL;
+    const Admin__User *user = name ? directory_user_rpc_read(call, name) : NULL;
     if (user)
         rpc_call_finish(call, &user->base);
 }
@@ -114,16 +112,14 @@ static void user_page_found(struct rpc_call *call, const struct directory_search
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     const struct directory_login_policy policy = directory_login_policy(view);
-    Presenced__Admin__V1__ListUsersResponse answer =
-        PRESENCED__ADMIN__V1__LIST_USERS_RESPONSE__INIT;
+    Admin__ListUsersResponse answer = ADMIN__LIST_USERS_RESPONSE__INIT;
 
     answer.users = arena_zeroed(&call->arena, (page->count + 1) * sizeof(void *));
     for (size_t i = 0; i < page->count; i++) {
         CLEANUP(user_row_free) Store__UserRow *row = NULL;
-        Presenced__Admin__V1__User *user =
-            read_user(view, page->addresses[i], &row) == 1
-                ? user_make(call, page->addresses[i], row, policy)
-                : NULL;
+        Admin__User *user = read_user(view, page->addresses[i], &row) == 1
+                                ? user_make(call, page->addresses[i], row, policy)
+                                : NULL;
         if (user)
             answer.users[answer.n_users++] = user;
     }
@@ -238,7 +234,7 @@ static bool user_find_admin(struct span name, const Store__UserRow *row, void *a
 static void user_answer(struct rpc_call *call, const struct user_change *change)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    Presenced__Admin__V1__User *user = directory_user_rpc_read(call, change->name);
+    Admin__User *user = directory_user_rpc_read(call, change->name);
     CLEANUP(strbuf_done) struct strbuf warning = {0};
     bool has_admin = false;
 
@@ -316,7 +312,7 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
         return;
     struct cluster_settings settings;
     struct object_error error;
-    Presenced__Admin__V1__EndUser *entry = NULL;
+    Admin__EndUser *entry = NULL;
     const struct statedb_view *view = replica_view(services->replica);
     directory_password_settings(view, name, &settings);
     (void)directory_user_by_address(view, span_text(name), &call->arena, &entry);
@@ -339,13 +335,13 @@ static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
 
 void directory_user_rpc_create(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__CreateUserRequest *ask = (const void *)request;
+    const Admin__CreateUserRequest *ask = (const void *)request;
     user_change_begin(call, STORE__USER_PUT__MODE__CREATE, ask->user, ask->password);
 }
 
 void directory_user_rpc_set_password(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__SetPasswordRequest *ask = (const void *)request;
+    const Admin__SetPasswordRequest *ask = (const void *)request;
     user_change_begin(call, STORE__USER_PUT__MODE__REPLACE, ask->user, ask->password);
 }
 
@@ -368,11 +364,11 @@ static bool user_keep_disabled(struct rpc_call *call, const char *name)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    Presenced__Admin__V1__EndUser *former = NULL;
+    Admin__EndUser *former = NULL;
     if (directory_user_by_address(view, span_text(name), &call->arena, &former) != 1 ||
         !former->ldap_missing)
         return false;
-    Presenced__Admin__V1__EndUser *user = object_value_clone(former, &call->arena);
+    Admin__EndUser *user = object_value_clone(former, &call->arena);
     user->ldap_missing = false;
     struct object_edit edit = {.view = view,
                                .arena = &call->arena,
@@ -389,7 +385,7 @@ static bool user_keep_disabled(struct rpc_call *call, const char *name)
 
 static void user_set_disabled(struct rpc_call *call, const Store__Result *result)
 {
-    const Presenced__Admin__V1__SetUserDisabledRequest *ask = (const void *)call->request;
+    const Admin__SetUserDisabledRequest *ask = (const void *)call->request;
     Store__UserPut body = STORE__USER_PUT__INIT;
     Store__Command command = STORE__COMMAND__INIT;
     (void)result;
@@ -404,8 +400,8 @@ static void user_set_disabled(struct rpc_call *call, const Store__Result *result
 void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const Presenced__Admin__V1__SetUserDisabledRequest *ask = (const void *)request;
-    Presenced__Admin__V1__EndUser *user = NULL;
+    const Admin__SetUserDisabledRequest *ask = (const void *)request;
+    Admin__EndUser *user = NULL;
     const char *name = user_to_change(call, ask->user);
     if (!name || (ask->is_disabled && user_keep_disabled(call, name)))
         return;
@@ -422,7 +418,7 @@ void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *re
 
 void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__SetUserRoleRequest *ask = (const void *)request;
+    const Admin__SetUserRoleRequest *ask = (const void *)request;
     const bool is_none = strcmp(ask->role, "none") == 0;
     if (!is_none && rpc_table_role_parse(span_text(ask->role)) < RPC_ROLE_VIEWER) {
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT,
@@ -433,14 +429,14 @@ void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *
     const char *name = directory_account_jid(call, ask->user);
     if (!name)
         return;
-    Store__UserOffice office = STORE__USER_OFFICE__INIT;
-    Store__UserNote body = STORE__USER_NOTE__INIT;
+    Store__UserRole user_role = STORE__USER_ROLE__INIT;
+    Store__UserUpdate body = STORE__USER_UPDATE__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    office.role = is_none ? (char *)"" : ask->role;
+    user_role.role = is_none ? (char *)"" : ask->role;
     body.user = (char *)(uintptr_t)name;
-    body.office = &office;
-    command.body_case = STORE__COMMAND__BODY_USER_NOTE;
-    command.user_note = &body;
+    body.role = &user_role;
+    command.body_case = STORE__COMMAND__BODY_USER_UPDATE;
+    command.user_update = &body;
     user_propose(call, name, &command);
 }
 
@@ -456,8 +452,7 @@ struct user_removal {
 static void user_removal_finish(struct rpc_call *call, const Store__Result *result)
 {
     const struct user_removal *removal = call->user;
-    Presenced__Admin__V1__RemoveUserResponse answer =
-        PRESENCED__ADMIN__V1__REMOVE_USER_RESPONSE__INIT;
+    Admin__RemoveUserResponse answer = ADMIN__REMOVE_USER_RESPONSE__INIT;
 
     if (result->outcome != STORE__RESULT__OUTCOME__DONE) {
         rpc_call_fail(call, RPC_STATUS_ABORTED, "presencectl line list",
@@ -529,7 +524,7 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases,
 
 void directory_user_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RemoveUserRequest *ask = (const void *)request;
+    const Admin__RemoveUserRequest *ask = (const void *)request;
     const char *address = directory_account_jid(call, ask->user);
     if (address)
         user_remove(call, address, ask->erase, NULL);

@@ -16,7 +16,7 @@ void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *re
 void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *request);
 
 /* The user with this address as Get returns it; otherwise fails the call and returns NULL. */
-Presenced__Admin__V1__User *directory_user_rpc_read(struct rpc_call *call, const char *name);
+Admin__User *directory_user_rpc_read(struct rpc_call *call, const char *name);
 
 /* Deletes the account with this address and completes the call with reply (NULL: a
  * RemoveUserResponse). */

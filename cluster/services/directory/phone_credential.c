@@ -23,7 +23,7 @@ static void digests_add_hash(struct strbuf *out, const EVP_MD *algorithm, struct
     strbuf_add(out, hex_write(span_of(hash, size), digits));
 }
 
-static void digests_add_name(struct strbuf *out, const Presenced__Admin__V1__EndUser *user,
+static void digests_add_name(struct strbuf *out, const Admin__EndUser *user,
                              struct span username)
 {
     CLEANUP(strbuf_wipe) struct strbuf a1 = {0};
@@ -35,7 +35,7 @@ static void digests_add_name(struct strbuf *out, const Presenced__Admin__V1__End
     strbuf_printf(out, "%.*s\n", SPAN_ARG(username));
 }
 
-void phone_credential_set(Presenced__Admin__V1__EndUser *user, struct arena *arena)
+void phone_credential_set(Admin__EndUser *user, struct arena *arena)
 {
     CLEANUP(strbuf_wipe) struct strbuf digests = {0};
     const struct span address = span_text(user->address);
@@ -57,7 +57,7 @@ void phone_credential_set(Presenced__Admin__V1__EndUser *user, struct arena *are
 
 bool phone_credential_stage(struct object_edit *edit)
 {
-    Presenced__Admin__V1__EndUser *user = edit->object;
+    Admin__EndUser *user = edit->object;
 
     if (user->sip_password[0])
         phone_credential_set(user, edit->arena);
@@ -69,7 +69,7 @@ bool phone_credential_stage(struct object_edit *edit)
                              "has_sip_password becomes true only by setting sip_password");
 }
 
-bool phone_credential_get(const Presenced__Admin__V1__EndUser *user, struct span username,
+bool phone_credential_get(const Admin__EndUser *user, struct span username,
                           struct phone_credential *ret_credential)
 {
     for (struct span rest = span_text(user->sip_digests); rest.size > 0;) {
@@ -86,7 +86,7 @@ bool phone_credential_get(const Presenced__Admin__V1__EndUser *user, struct span
     return false;
 }
 
-bool phone_credential_rename(Presenced__Admin__V1__EndUser *user, const char *former_address,
+bool phone_credential_rename(Admin__EndUser *user, const char *former_address,
                              struct arena *arena)
 {
     CLEANUP(strbuf_wipe) struct strbuf kept = {0};

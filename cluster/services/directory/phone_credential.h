@@ -18,16 +18,16 @@ struct phone_credential {
 };
 
 /* Replaces user->sip_password by user->sip_digests. The user has a name and an address. */
-void phone_credential_set(Presenced__Admin__V1__EndUser *user, struct arena *arena);
+void phone_credential_set(Admin__EndUser *user, struct arena *arena);
 
 /* Part of the stage hook of users: sets, keeps or removes the credential. */
 bool phone_credential_stage(struct object_edit *edit);
 
 /* False when the user has no credential for exactly this user name. */
-bool phone_credential_get(const Presenced__Admin__V1__EndUser *user, struct span username,
+bool phone_credential_get(const Admin__EndUser *user, struct span username,
                           struct phone_credential *ret_credential);
 
 /* After the user's address has changed: keeps the digests that are still valid. They include
  * the user name and the realm. Returns false if the user has lost the SIP password. */
-bool phone_credential_rename(Presenced__Admin__V1__EndUser *user, const char *former_address,
+bool phone_credential_rename(Admin__EndUser *user, const char *former_address,
                              struct arena *arena);

@@ -29,7 +29,7 @@ static bool edge_check_networks(struct object_edit *edit, char *const *networks,
 
 static bool edge_stage(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__RemoteAccess *c = edit->object;
+    const Admin__RemoteAccess *c = edit->object;
     if (c && c->enabled && (!c->host[0] || c->n_proxies == 0))
         return object_value_fail(
             &edit->error, RPC_STATUS_FAILED_PRECONDITION,
@@ -44,7 +44,7 @@ static void edge_check_run(struct check_report *check)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct statedb_view *view = replica_view(check->services->replica);
-    const Presenced__Admin__V1__RemoteAccess *c = edge_policy_read(view, &arena);
+    const Admin__RemoteAccess *c = edge_policy_read(view, &arena);
     const bool is_saml = strcmp(c->authentication_path, "saml") == 0;
     const bool is_ldap = strcmp(c->authentication_path, "ldap") == 0;
     const bool is_issuer = oauth_keys_is_enabled(view);

@@ -12,7 +12,7 @@
 #include "proto/rpc/object/kinds_sso.h"
 #include "proto/rpc/object/object_rules.h"
 
-typedef Presenced__Admin__V1__RemoteAccess edge_config;
+typedef Admin__RemoteAccess edge_config;
 
 const edge_config *edge_policy_read(const struct statedb_view *view, struct arena *arena)
 {

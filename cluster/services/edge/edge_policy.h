@@ -31,8 +31,8 @@ static inline bool edge_policy_has(const struct sockaddr_storage *peer, enum edg
 }
 
 /* Never NULL; remote access is disabled if the store cannot be read. */
-const Presenced__Admin__V1__RemoteAccess *edge_policy_read(const struct statedb_view *view,
-                                                           struct arena *arena);
+const Admin__RemoteAccess *edge_policy_read(const struct statedb_view *view,
+                                            struct arena *arena);
 
 /* Sets the flags of a new connection. Returns whether a PROXY header must follow. */
 bool edge_policy_accept(const struct statedb_view *view, bool is_http,

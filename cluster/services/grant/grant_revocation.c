@@ -49,7 +49,7 @@ static char *revocation_name(const char *scope, struct span subject, const char 
 static Store__ObjectOp *revocation_stage(struct object_batch *batch, char *name,
                                          uint64_t revoked_ms, uint64_t expires_s)
 {
-    Presenced__Admin__V1__TokenRevocation row = PRESENCED__ADMIN__V1__TOKEN_REVOCATION__INIT;
+    Admin__TokenRevocation row = ADMIN__TOKEN_REVOCATION__INIT;
     row.name = name;
     row.revoked_ms = revoked_ms;
     Store__ObjectOp *op =
@@ -60,8 +60,7 @@ static Store__ObjectOp *revocation_stage(struct object_batch *batch, char *name,
 }
 
 /* Stages a second row, for key sync. Its name sorts newest first. */
-static void revocation_stage_recent(struct object_batch *batch,
-                                    Presenced__Admin__V1__TokenRevocation *row)
+static void revocation_stage_recent(struct object_batch *batch, Admin__TokenRevocation *row)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
     row->revoked_ms = monoclock_wall_us() / 1000;
@@ -83,7 +82,7 @@ static Store__ObjectOp *revocation_stage_now(struct object_batch *batch, const c
 
 void grant_revocation_stage_id(struct object_batch *batch, const char *id, uint64_t expires_s)
 {
-    Presenced__Admin__V1__TokenRevocation recent = PRESENCED__ADMIN__V1__TOKEN_REVOCATION__INIT;
+    Admin__TokenRevocation recent = ADMIN__TOKEN_REVOCATION__INIT;
     (void)revocation_stage_now(batch, "id", id, "", expires_s);
     recent.token_id = arena_text(&batch->arena, span_text(id));
     if (expires_s == 0) /* an OAuth grant; SOAP sessions are local to a cluster */
@@ -100,11 +99,10 @@ void grant_revocation_stage_user(struct object_batch *batch, enum grant_kind kin
         (void)revocation_stage_now(batch, REVOCATION_SIP, "", "", expires_s);
 }
 
-void grant_revocation_stage_tokens(struct object_batch *batch,
-                                   const Presenced__Admin__V1__EndUser *user,
+void grant_revocation_stage_tokens(struct object_batch *batch, const Admin__EndUser *user,
                                    const char *client_id)
 {
-    Presenced__Admin__V1__TokenRevocation recent = PRESENCED__ADMIN__V1__TOKEN_REVOCATION__INIT;
+    Admin__TokenRevocation recent = ADMIN__TOKEN_REVOCATION__INIT;
     grant_revocation_stage_user(batch, GRANT_TOKEN, user->address, client_id);
     recent.address = user->address;
     recent.user_id = user->name;
@@ -143,7 +141,7 @@ static int revocation_find(const struct statedb_view *view, const char *scope,
                            struct span subject, const char *client, uint64_t since_ms)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__TokenRevocation *row = NULL;
+    const Admin__TokenRevocation *row = NULL;
     const char *name = revocation_name(scope, subject, client, &arena);
     const int rc =
         object_store_read(view, &kinds_oauth_revocation, span_text(name), &arena, &row);
@@ -154,7 +152,7 @@ static int revocation_version(const struct statedb_view *view, const char *scope
                               struct span subject, uint64_t *ret_version)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__TokenRevocation *row = NULL;
+    const Admin__TokenRevocation *row = NULL;
     const char *name = revocation_name(scope, subject, "", &arena);
     const int rc =
         object_store_read(view, &kinds_oauth_revocation, span_text(name), &arena, &row);
@@ -187,7 +185,7 @@ struct revocation_poll {
 
 static bool revocation_poll_row(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__TokenRevocation *row = object;
+    const Admin__TokenRevocation *row = object;
     const struct revocation_poll *poll = arg;
     const struct span rest = span_from(span_text(row->name), strlen(REVOCATION_SIP " "));
     if (row->version > poll->seen_index)

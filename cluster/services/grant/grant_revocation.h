@@ -20,8 +20,7 @@ void grant_revocation_stage_id(struct object_batch *batch, const char *id, uint6
 
 /* Revokes a user's tokens and session keys so far, also for the clusters that sync keys from
  * this one. client_id "": through any client, or none. */
-void grant_revocation_stage_tokens(struct object_batch *batch,
-                                   const Presenced__Admin__V1__EndUser *user,
+void grant_revocation_stage_tokens(struct object_batch *batch, const Admin__EndUser *user,
                                    const char *client_id);
 
 /* Revokes a user's grants of one kind so far, in this cluster; not for GRANT_PUSH. client: as

@@ -232,7 +232,7 @@ static void http_client_set_policy(CURL *easy, const struct http_client_request 
     }
 }
 
-static void http_client_set_proxy(CURL *easy, const Presenced__Admin__V1__OutboundProxy *proxy)
+static void http_client_set_proxy(CURL *easy, const Admin__OutboundProxy *proxy)
 {
     CLEANUP(strbuf_done) struct strbuf url = {0}, exceptions = {0};
 

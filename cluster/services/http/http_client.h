@@ -40,7 +40,7 @@ struct http_client_request {
     struct span body;            /* SPAN_NONE: GET, otherwise POST */
     const char *user, *password; /* user NULL: no authentication */
     enum http_client_scheme scheme;
-    const Presenced__Admin__V1__OutboundProxy *proxy; /* NULL: none. Not with `networks`. */
+    const Admin__OutboundProxy *proxy; /* NULL: none. Not with `networks`. */
     struct span ca;      /* PEM, trusted instead of the system's CAs; may be empty */
     const char *ca_file; /* the same from a file; may be NULL */
     /* The only networks to connect to (cidr.h), checked after name resolution. NULL: any. */

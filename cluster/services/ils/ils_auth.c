@@ -45,8 +45,8 @@ static X509_STORE *ils_auth_trust(const char *pem)
 }
 
 /* No key usage is required: public CAs no longer issue server certificates for client use. */
-bool ils_auth_check_certificate(const Presenced__Admin__V1__IlsConfig *config,
-                                struct bytestream *stream, const char *host, struct strbuf *why)
+bool ils_auth_check_certificate(const Admin__IlsConfig *config, struct bytestream *stream,
+                                const char *host, struct strbuf *why)
 {
     const SSL *ssl = bytestream_tls(stream);
     X509 *leaf = SSL_get0_peer_certificate(ssl);
@@ -100,8 +100,7 @@ static bool ils_auth_prove(const char *key, const struct bytestream *stream,
            HMAC(EVP_sha256(), key, (int)strlen(key), message, sizeof(message), ret_proof, NULL);
 }
 
-Peering__IlsHello *ils_auth_hello(const Presenced__Admin__V1__IlsConfig *config,
-                                  const Peering__IlsMember *own,
+Peering__IlsHello *ils_auth_hello(const Admin__IlsConfig *config, const Peering__IlsMember *own,
                                   const struct bytestream *stream, enum ils_auth_side side,
                                   struct arena *arena)
 {
@@ -122,9 +121,9 @@ static const char *ils_auth_methods(bool uses_tls, bool uses_password)
     return names[(uses_tls ? 1 : 0) + (uses_password ? 2 : 0)];
 }
 
-bool ils_auth_check_hello(const Presenced__Admin__V1__IlsConfig *config,
-                          const Peering__IlsHello *hello, const struct bytestream *stream,
-                          enum ils_auth_side side, struct strbuf *why)
+bool ils_auth_check_hello(const Admin__IlsConfig *config, const Peering__IlsHello *hello,
+                          const struct bytestream *stream, enum ils_auth_side side,
+                          struct strbuf *why)
 {
     const char *ours = ils_auth_methods(config->use_tls, config->use_password);
     const char *theirs = ils_auth_methods(hello->uses_tls, hello->proof.len > 0);

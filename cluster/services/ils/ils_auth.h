@@ -27,17 +27,15 @@ char *ils_auth_derive(const char *password, struct arena *arena);
 
 /* Whether TLS authentication is off or accepts the other side. host: the name that the
  * certificate must have, or NULL. */
-bool ils_auth_check_certificate(const Presenced__Admin__V1__IlsConfig *config,
-                                struct bytestream *stream, const char *host,
-                                struct strbuf *why);
+bool ils_auth_check_certificate(const Admin__IlsConfig *config, struct bytestream *stream,
+                                const char *host, struct strbuf *why);
 
 /* Builds the Hello of the given side, in the arena. */
-Peering__IlsHello *ils_auth_hello(const Presenced__Admin__V1__IlsConfig *config,
-                                  const Peering__IlsMember *own,
+Peering__IlsHello *ils_auth_hello(const Admin__IlsConfig *config, const Peering__IlsMember *own,
                                   const struct bytestream *stream, enum ils_auth_side side,
                                   struct arena *arena);
 
 /* Whether a Hello from the given side uses the same methods and password as this cluster. */
-bool ils_auth_check_hello(const Presenced__Admin__V1__IlsConfig *config,
-                          const Peering__IlsHello *hello, const struct bytestream *stream,
-                          enum ils_auth_side side, struct strbuf *why);
+bool ils_auth_check_hello(const Admin__IlsConfig *config, const Peering__IlsHello *hello,
+                          const struct bytestream *stream, enum ils_auth_side side,
+                          struct strbuf *why);

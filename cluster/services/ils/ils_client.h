@@ -15,7 +15,7 @@ typedef void (*ils_client_fn)(void *answer, const char *why, void *arg);
 
 /* Copied by ils_client_open(). */
 struct ils_client_config {
-    const Presenced__Admin__V1__IlsConfig *config;
+    const Admin__IlsConfig *config;
     const Peering__IlsMember *own;
     const Peering__Endpoint *to;
     bool is_join;

@@ -41,7 +41,7 @@ static bool ils_directory_add_user(const void *object, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf key = {0};
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct ils_directory *directory = arg;
     const struct span id = span_text(user->name);
     const char *const names[] = {

@@ -24,7 +24,7 @@ static void ils_module_list(struct rpc_call *call, const ProtobufCMessage *reque
     if (!services_context_has_directory(call))
         return;
     const struct ils_network network = ils_store_read(view, &call->arena);
-    Presenced__Admin__V1__IlsClusterList *list = ils_status_list(&network, &call->arena);
+    Admin__IlsClusterList *list = ils_status_list(&network, &call->arena);
     if (!network.own) {
         const char *obstacle = ils_setup_obstacle(services->node, view);
         list->notice = arena_text(
@@ -73,7 +73,7 @@ static void ils_module_sync(struct rpc_call *call, const ProtobufCMessage *reque
 static void ils_module_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const char *id = ((const Presenced__Admin__V1__ObjectRequest *)request)->name;
+    const char *id = ((const Admin__ObjectRequest *)request)->name;
     struct ils_network network;
 
     if (!ils_module_read(call, &network))
@@ -108,7 +108,7 @@ static void ils_module_configured(struct rpc_call *call, const struct object_edi
 
 static bool ils_module_stage_remote(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__RemoteCluster *remote = edit->object;
+    const Admin__RemoteCluster *remote = edit->object;
 
     if (!remote)
         return object_edit_put(edit);

@@ -38,8 +38,7 @@ const char *ils_setup_obstacle(const struct node_config *node, const struct stat
 
 /* ---- Validation ------------------------------------------------------------------------- */
 
-static const char *ils_setup_fault(const Presenced__Admin__V1__IlsConfig *config,
-                                   struct arena *arena)
+static const char *ils_setup_fault(const Admin__IlsConfig *config, struct arena *arena)
 {
     CLEANUP(pem_release_certificate)
     X509 *ca = pem_read_certificate(span_text(config->ca_certificate));
@@ -119,7 +118,7 @@ static char *ils_setup_instance(const struct object_edit *edit)
 static Peering__IlsCluster *ils_setup_own(const struct object_edit *edit,
                                           const struct ils_network *network)
 {
-    const Presenced__Admin__V1__IlsConfig *config = edit->object;
+    const Admin__IlsConfig *config = edit->object;
     Peering__IlsMember first = PEERING__ILS_MEMBER__INIT;
     struct cluster_settings settings;
 
@@ -142,7 +141,7 @@ static Peering__IlsCluster *ils_setup_own(const struct object_edit *edit,
 
 static void ils_setup_put(struct object_edit *edit, const struct ils_network *network)
 {
-    const Presenced__Admin__V1__IlsConfig *config = edit->object;
+    const Admin__IlsConfig *config = edit->object;
 
     (void)object_edit_put(edit);
     if (network->own || ils_store_is_active(config->role))
@@ -151,7 +150,7 @@ static void ils_setup_put(struct object_edit *edit, const struct ils_network *ne
 
 bool ils_setup_stage(struct object_edit *edit)
 {
-    Presenced__Admin__V1__IlsConfig *config = edit->object;
+    Admin__IlsConfig *config = edit->object;
     const struct ils_network network = ils_store_read(edit->view, edit->arena);
     const bool is_active = ils_store_is_active(config->role);
     const char *fault = ils_setup_fault(config, edit->arena);
@@ -190,7 +189,7 @@ static void ils_setup_joined(void *answer, const char *why, void *arg)
     const struct ils_setup *setup = arg;
     const Peering__IlsHello *hello = answer;
     struct object_edit *edit = setup->edit;
-    Presenced__Admin__V1__IlsConfig *config = edit->object;
+    Admin__IlsConfig *config = edit->object;
 
     if (!hello) {
         object_rpc_proceed(
@@ -256,7 +255,7 @@ static bool ils_setup_needs_registration(const struct object_edit *edit)
 {
     static const char *const fields[] = {"role",         "registration_server", "use_tls",
                                          "use_password", "ca_certificate",      "password"};
-    const Presenced__Admin__V1__IlsConfig *config = edit->object;
+    const Admin__IlsConfig *config = edit->object;
 
     if (!ils_store_is_active(config->role) || !config->registration_server[0])
         return false;
@@ -268,7 +267,7 @@ static bool ils_setup_needs_registration(const struct object_edit *edit)
 
 void ils_setup_approve(struct rpc_call *call, struct object_edit *edit)
 {
-    const Presenced__Admin__V1__IlsConfig *config = edit->object;
+    const Admin__IlsConfig *config = edit->object;
     const struct ils_network network = ils_store_read(edit->view, edit->arena);
     struct services_context *services = services_context_of(call);
     struct replica_status status;

@@ -31,16 +31,16 @@ enum ils_status ils_status_of(const struct ils_network *network, const Peering__
                : ILS_STATUS_UP_TO_DATE;
 }
 
-Presenced__Admin__V1__IlsClusterStatus *ils_status_describe(const struct ils_network *network,
-                                                            const Peering__IlsCluster *row,
-                                                            struct arena *arena)
+Admin__IlsClusterStatus *ils_status_describe(const struct ils_network *network,
+                                             const Peering__IlsCluster *row,
+                                             struct arena *arena)
 {
     static const char *const names[] = {"Local", "Up to Date", "Syncing", "Unreachable"};
     CLEANUP(strbuf_done) struct strbuf reason = {0};
     const Peering__IlsCluster *neighbour = ils_status_neighbour(network, row);
     const Peering__IlsMember *member = row->member;
-    Presenced__Admin__V1__IlsClusterStatus *status =
-        object_value_new(&presenced__admin__v1__ils_cluster_status__descriptor, arena);
+    Admin__IlsClusterStatus *status =
+        object_value_new(&admin__ils_cluster_status__descriptor, arena);
 
     if (neighbour != row && neighbour->error[0])
         strbuf_printf(&reason, "its data comes through %s, which is unreachable",
@@ -63,11 +63,9 @@ Presenced__Admin__V1__IlsClusterStatus *ils_status_describe(const struct ils_net
     return status;
 }
 
-Presenced__Admin__V1__IlsClusterList *ils_status_list(const struct ils_network *network,
-                                                      struct arena *arena)
+Admin__IlsClusterList *ils_status_list(const struct ils_network *network, struct arena *arena)
 {
-    Presenced__Admin__V1__IlsClusterList *list =
-        object_value_new(&presenced__admin__v1__ils_cluster_list__descriptor, arena);
+    Admin__IlsClusterList *list = object_value_new(&admin__ils_cluster_list__descriptor, arena);
 
     if (!network->own)
         return list;
@@ -85,8 +83,7 @@ Presenced__Admin__V1__IlsClusterList *ils_status_list(const struct ils_network *
 static void ils_status_check_cluster(struct check_report *c, const struct ils_network *network,
                                      const Peering__IlsCluster *row, struct arena *arena)
 {
-    const Presenced__Admin__V1__IlsClusterStatus *status =
-        ils_status_describe(network, row, arena);
+    const Admin__IlsClusterStatus *status = ils_status_describe(network, row, arena);
 
     check_report_add(c, "ils.cluster",
                      status->reason[0] ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
@@ -126,7 +123,7 @@ static void ils_status_check_network(struct check_report *c, const struct stated
 static void ils_status_check_central(struct check_report *c, const struct statedb_view *view,
                                      struct arena *arena)
 {
-    Presenced__Admin__V1__TelephonyCluster **all = NULL;
+    Admin__TelephonyCluster **all = NULL;
     size_t count = 0;
     bool has_hub = false;
 

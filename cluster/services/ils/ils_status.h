@@ -20,13 +20,12 @@ enum ils_status {
 enum ils_status ils_status_of(const struct ils_network *network,
                               const Peering__IlsCluster *row);
 
-Presenced__Admin__V1__IlsClusterStatus *ils_status_describe(const struct ils_network *network,
-                                                            const Peering__IlsCluster *row,
-                                                            struct arena *arena);
+Admin__IlsClusterStatus *ils_status_describe(const struct ils_network *network,
+                                             const Peering__IlsCluster *row,
+                                             struct arena *arena);
 
 /* This cluster first; none while ILS is off. */
-Presenced__Admin__V1__IlsClusterList *ils_status_list(const struct ils_network *network,
-                                                      struct arena *arena);
+Admin__IlsClusterList *ils_status_list(const struct ils_network *network, struct arena *arena);
 
 /* The `ils` checks of both kinds of cluster. */
 void ils_status_check(struct check_report *c);

@@ -11,10 +11,9 @@
 #include "proto/rpc/rpc_message.h"
 #include "replication/state/keyspace.h"
 
-Presenced__Admin__V1__IlsConfig *ils_store_config(const struct statedb_view *view,
-                                                  struct arena *arena)
+Admin__IlsConfig *ils_store_config(const struct statedb_view *view, struct arena *arena)
 {
-    Presenced__Admin__V1__IlsConfig *config = NULL;
+    Admin__IlsConfig *config = NULL;
 
     if (object_store_read(view, &kinds_ils_config, SPAN(OBJECT_SINGLETON_NAME), arena,
                           &config) != 1)

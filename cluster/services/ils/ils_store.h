@@ -25,15 +25,14 @@ enum {
 };
 
 struct ils_network {
-    Presenced__Admin__V1__IlsConfig *config; /* never NULL */
-    Peering__IlsCluster *own;                /* NULL while ILS is off */
-    Peering__IlsCluster **rows;              /* including own */
+    Admin__IlsConfig *config;   /* never NULL */
+    Peering__IlsCluster *own;   /* NULL while ILS is off */
+    Peering__IlsCluster **rows; /* including own */
     size_t count;
 };
 
 struct ils_network ils_store_read(const struct statedb_view *view, struct arena *arena);
-Presenced__Admin__V1__IlsConfig *ils_store_config(const struct statedb_view *view,
-                                                  struct arena *arena);
+Admin__IlsConfig *ils_store_config(const struct statedb_view *view, struct arena *arena);
 
 /* Whether a role is hub or spoke, and whether a member is a hub. */
 bool ils_store_is_active(const char *role);

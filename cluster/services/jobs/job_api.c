@@ -18,19 +18,19 @@ const struct statedb_view *job_api_view(struct rpc_call *call)
                : NULL;
 }
 
-Presenced__Admin__V1__Job *job_api_read(struct rpc_call *call, const char *id)
+Admin__Job *job_api_read(struct rpc_call *call, const char *id)
 {
     const struct statedb_view *view = job_api_view(call);
     if (!view)
         return NULL;
-    Presenced__Admin__V1__Job *job = job_store_read(view, id, &call->arena);
+    Admin__Job *job = job_store_read(view, id, &call->arena);
     if (!job)
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, "presencectl job list",
                       "there is no job %.64s", id);
     return job;
 }
 
-void job_api_present(struct rpc_call *call, Presenced__Admin__V1__Job *job)
+void job_api_present(struct rpc_call *call, Admin__Job *job)
 {
     job->cancel_requested =
         !job->finished_us &&
@@ -49,7 +49,7 @@ static void job_reply_finished(void *arg)
 /* A job that is reported as finished has had its effect on this node's clients. */
 static void job_reply(struct rpc_call *call, const char *id)
 {
-    Presenced__Admin__V1__Job *job = job_api_read(call, id);
+    Admin__Job *job = job_api_read(call, id);
     if (!job)
         return;
     job_api_present(call, job);
@@ -62,7 +62,7 @@ static void job_reply(struct rpc_call *call, const char *id)
 
 void job_api_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    job_reply(call, ((const Presenced__Admin__V1__ObjectRequest *)request)->name);
+    job_reply(call, ((const Admin__ObjectRequest *)request)->name);
 }
 
 static void job_submitted(struct rpc_call *call, const Store__Result *result)
@@ -80,7 +80,7 @@ void job_api_submit(struct rpc_call *call, struct object_batch *batch, const cha
     services_propose(call, object_batch_command(batch), job_submitted);
 }
 
-void job_api_cancel_job(struct rpc_call *call, Presenced__Admin__V1__Job *job)
+void job_api_cancel_job(struct rpc_call *call, Admin__Job *job)
 {
     if (job->finished_us) {
         rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, NULL,
@@ -89,7 +89,7 @@ void job_api_cancel_job(struct rpc_call *call, Presenced__Admin__V1__Job *job)
     }
     /* A running job ends itself when it sees the request, so that its counts are complete. */
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    Presenced__Admin__V1__JobChunk request = PRESENCED__ADMIN__V1__JOB_CHUNK__INIT;
+    Admin__JobChunk request = ADMIN__JOB_CHUNK__INIT;
     (void)job_store_put_chunk(&batch, job, JOB_CANCEL, 0, &request);
     if (!job_store_is(job, JOB_RUNNING)) {
         job_store_end(job, JOB_CANCELLED, "cancelled before it started");
@@ -101,8 +101,7 @@ void job_api_cancel_job(struct rpc_call *call, Presenced__Admin__V1__Job *job)
 
 void job_api_cancel(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    Presenced__Admin__V1__Job *job =
-        job_api_read(call, ((const Presenced__Admin__V1__ObjectRequest *)request)->name);
+    Admin__Job *job = job_api_read(call, ((const Admin__ObjectRequest *)request)->name);
     if (job)
         job_api_cancel_job(call, job);
 }
@@ -110,21 +109,21 @@ void job_api_cancel(struct rpc_call *call, const ProtobufCMessage *request)
 struct job_page {
     struct rpc_call *call;
     const struct statedb_view *view;
-    Presenced__Admin__V1__JobList list;
+    Admin__JobList list;
     size_t max;
 };
 
 static bool job_page_add(const void *object, void *arg)
 {
     struct job_page *page = arg;
-    Presenced__Admin__V1__JobList *list = &page->list;
+    Admin__JobList *list = &page->list;
     if (job_store_is_expired(object))
         return true;
     if (list->n_objects == page->max) {
         list->next_page_token = list->objects[list->n_objects - 1]->name;
         return false;
     }
-    Presenced__Admin__V1__Job *job =
+    Admin__Job *job =
         job_store_read(page->view, *object_value_name(object), &page->call->arena);
     if (job) {
         job_api_present(page->call, job);
@@ -136,8 +135,8 @@ static bool job_page_add(const void *object, void *arg)
 
 void job_api_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)request;
-    struct job_page page = {call, job_api_view(call), PRESENCED__ADMIN__V1__JOB_LIST__INIT,
+    const Admin__ListObjectsRequest *ask = (const void *)request;
+    struct job_page page = {call, job_api_view(call), ADMIN__JOB_LIST__INIT,
                             ask->page_size ? ask->page_size : JOB_PAGE_DEFAULT};
     if (!page.view)
         return;
@@ -153,8 +152,8 @@ void job_api_list(struct rpc_call *call, const ProtobufCMessage *request)
 
 void job_api_get_report(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__JobReportRequest *ask = (const void *)request;
-    const Presenced__Admin__V1__Job *job = job_api_read(call, ask->name);
+    const Admin__JobReportRequest *ask = (const void *)request;
+    const Admin__Job *job = job_api_read(call, ask->name);
     if (!job)
         return;
     char *end = NULL;
@@ -163,8 +162,8 @@ void job_api_get_report(struct rpc_call *call, const ProtobufCMessage *request)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL, "the page token is not valid");
         return;
     }
-    Presenced__Admin__V1__JobReport report = PRESENCED__ADMIN__V1__JOB_REPORT__INIT;
-    const Presenced__Admin__V1__JobChunk *chunk = job_store_read_chunk(
+    Admin__JobReport report = ADMIN__JOB_REPORT__INIT;
+    const Admin__JobChunk *chunk = job_store_read_chunk(
         job_api_view(call), job->name, JOB_REPORT, (uint32_t)number, &call->arena);
     if (chunk && number < job->checkpoint->report_count) {
         report.lines = chunk->lines;

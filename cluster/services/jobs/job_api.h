@@ -14,13 +14,13 @@ void job_api_cancel(struct rpc_call *call, const ProtobufCMessage *request);
 const struct statedb_view *job_api_view(struct rpc_call *call);
 
 /* Reads a job into the call's arena, or fails the call and returns NULL. */
-Presenced__Admin__V1__Job *job_api_read(struct rpc_call *call, const char *id);
+Admin__Job *job_api_read(struct rpc_call *call, const char *id);
 
 /* Proposes a batch that writes a job, and answers with the job. Replaces call->user. */
 void job_api_submit(struct rpc_call *call, struct object_batch *batch, const char *id);
 
 /* Cancels a job and answers with it. */
-void job_api_cancel_job(struct rpc_call *call, Presenced__Admin__V1__Job *job);
+void job_api_cancel_job(struct rpc_call *call, Admin__Job *job);
 
 /* Prepares a job for a reply. */
-void job_api_present(struct rpc_call *call, Presenced__Admin__V1__Job *job);
+void job_api_present(struct rpc_call *call, Admin__Job *job);

@@ -54,7 +54,7 @@ static bool job_fits_slot(const struct job_type *type, size_t slot)
 
 static bool job_start_if_due(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__Job *job = object;
+    const Admin__Job *job = object;
     struct job_scheduler *s = arg;
     const struct job_type *type = job_type_named(job->type);
     if (!type || (job_store_is(job, JOB_UPLOADING) &&
@@ -121,13 +121,13 @@ static void job_scheduler_free(void *state)
 
 struct job_review {
     struct check_report *report;
-    const Presenced__Admin__V1__Job *failed;
+    const Admin__Job *failed;
     bool is_repeated;
 };
 
 static bool job_find_repetition(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__Job *job = object;
+    const Admin__Job *job = object;
     struct job_review *r = arg;
     r->is_repeated = !job->dry_run && job->finished_us > r->failed->finished_us &&
                      job_store_is(job, JOB_SUCCEEDED) && !strcmp(job->type, r->failed->type) &&
@@ -138,7 +138,7 @@ static bool job_find_repetition(const void *object, void *arg)
 /* The finding ldap.sync reports the syncs. */
 static bool job_report_failure(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__Job *job = object;
+    const Admin__Job *job = object;
     struct job_review review = {.report = arg, .failed = job};
     CLEANUP(strbuf_done) struct strbuf fix = {0};
 

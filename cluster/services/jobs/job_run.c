@@ -56,7 +56,7 @@ static char *job_printable(struct arena *arena, const char *text, size_t size_ma
 void job_run_report(struct job_run *run, struct job_item item, const char *kind,
                     const char *format, ...)
 {
-    Presenced__Admin__V1__Job *job = run->job;
+    Admin__Job *job = run->job;
     const bool is_error = strcmp(kind, "error") == 0;
     job->failed += is_error;
     job->warnings += strcmp(kind, "warning") == 0;
@@ -73,8 +73,7 @@ void job_run_report(struct job_run *run, struct job_item item, const char *kind,
     va_end(arguments);
 
     struct arena *arena = &run->report_arena;
-    Presenced__Admin__V1__JobReportLine *line =
-        object_value_new(&presenced__admin__v1__job_report_line__descriptor, arena);
+    Admin__JobReportLine *line = object_value_new(&admin__job_report_line__descriptor, arena);
     line->line = item.line;
     line->subject = job_printable(arena, item.subject, JOB_LINE_SUBJECT_MAX);
     line->kind = arena_text(arena, span_text(kind));
@@ -129,7 +128,7 @@ static struct job_change *job_add_change(struct job_run *run, struct job_item it
 static void job_report_preview(struct job_run *run, struct job_item item,
                                const struct object_edit *edit)
 {
-    const Presenced__Admin__V1__EndUser *former = edit->former, *user = edit->object;
+    const Admin__EndUser *former = edit->former, *user = edit->object;
     CLEANUP(strbuf_done) struct strbuf text = {0};
     for (size_t i = 0; former && i < kinds_directory_user.field_count; i++) {
         const char *field = kinds_directory_user.fields[i].name;
@@ -177,15 +176,13 @@ static Store__ObjectOp *job_stage_edit(struct job_run *run, struct job_item item
 }
 
 Store__ObjectOp *job_run_edit(struct job_run *run, struct job_item item,
-                              const Presenced__Admin__V1__EndUser *former,
-                              Presenced__Admin__V1__EndUser *user)
+                              const Admin__EndUser *former, Admin__EndUser *user)
 {
     return job_run_edit_account(run, item, former, user, NULL);
 }
 
 Store__ObjectOp *job_run_edit_account(struct job_run *run, struct job_item item,
-                                      const Presenced__Admin__V1__EndUser *former,
-                                      Presenced__Admin__V1__EndUser *user,
+                                      const Admin__EndUser *former, Admin__EndUser *user,
                                       const struct password_hash *password)
 {
     const struct object_edit edit = {
@@ -375,8 +372,8 @@ static void job_clear_step(struct job_run *run)
 /* Stages the job's row with the report lines and the input of the previous step. */
 static void job_stage_checkpoint(struct job_run *run)
 {
-    Presenced__Admin__V1__JobCheckpoint *checkpoint = run->job->checkpoint;
-    Presenced__Admin__V1__JobChunk chunk = PRESENCED__ADMIN__V1__JOB_CHUNK__INIT;
+    Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
+    Admin__JobChunk chunk = ADMIN__JOB_CHUNK__INIT;
     chunk.lines = run->lines;
     chunk.n_lines = run->line_count < JOB_CHUNK_LINES ? run->line_count : JOB_CHUNK_LINES;
     checkpoint->report_count += chunk.n_lines > 0;

@@ -46,7 +46,7 @@ struct job_item {
 struct job_run {
     struct services_context *services;
     const struct statedb_view *view;
-    Presenced__Admin__V1__Job *job;
+    Admin__Job *job;
     void *state;               /* owned by the job type */
     bool is_repeat;            /* this step may have been applied before a takeover */
     struct arena scratch;      /* reset for each step */
@@ -59,7 +59,7 @@ struct job_run {
     struct job_change *changes, **changes_tail;
     struct job_change *unsent; /* where to look for the step's next command */
     size_t change_count, pending_count;
-    Presenced__Admin__V1__JobReportLine **lines;
+    Admin__JobReportLine **lines;
     size_t line_count;
     char *cursor;
     const char *end_state;
@@ -85,13 +85,11 @@ bool job_run_is_full(const struct job_run *run);
 /* Validates and stages a change of a user (former NULL: creation), or reports the error. In a
  * dry run the change is only reported. Returns the operation, or NULL. */
 Store__ObjectOp *job_run_edit(struct job_run *run, struct job_item item,
-                              const Presenced__Admin__V1__EndUser *former,
-                              Presenced__Admin__V1__EndUser *user);
+                              const Admin__EndUser *former, Admin__EndUser *user);
 
 /* The same with a new password, which may be NULL. */
 Store__ObjectOp *job_run_edit_account(struct job_run *run, struct job_item item,
-                                      const Presenced__Admin__V1__EndUser *former,
-                                      Presenced__Admin__V1__EndUser *user,
+                                      const Admin__EndUser *former, Admin__EndUser *user,
                                       const struct password_hash *password);
 
 /* The same for an object of any kind, in a job that has no dry run. */

@@ -9,7 +9,7 @@
 
 enum { JOB_NAME_SIZE = 96, JOB_SUBJECT_MAX = 256 };
 
-static uint64_t job_expiry_us(const Presenced__Admin__V1__Job *job)
+static uint64_t job_expiry_us(const Admin__Job *job)
 {
     return job->submitted_us + JOB_STORE_RETENTION_DAYS * UINT64_C(86400000000);
 }
@@ -20,10 +20,10 @@ static char *job_chunk_name(char *room, const char *id, const char *part, uint32
     return room;
 }
 
-Presenced__Admin__V1__Job *job_store_new(const char *type, const char *subject,
-                                         const char *submitted_by, struct arena *arena)
+Admin__Job *job_store_new(const char *type, const char *subject, const char *submitted_by,
+                          struct arena *arena)
 {
-    Presenced__Admin__V1__Job *job = object_value_new(kinds_ldap_job.type, arena);
+    Admin__Job *job = object_value_new(kinds_ldap_job.type, arena);
     job->submitted_us = wallclock_us();
     char time[UTC_TIME_SIZE];
     job->name = arena_zeroed(arena, JOB_NAME_SIZE);
@@ -34,38 +34,35 @@ Presenced__Admin__V1__Job *job_store_new(const char *type, const char *subject,
     job->state = arena_text(arena, SPAN(JOB_QUEUED));
     job->subject = arena_text(arena, utf8_cut(span_text(subject), JOB_SUBJECT_MAX));
     job->submitted_by = arena_text(arena, span_text(submitted_by));
-    job->checkpoint =
-        object_value_new(&presenced__admin__v1__job_checkpoint__descriptor, arena);
+    job->checkpoint = object_value_new(&admin__job_checkpoint__descriptor, arena);
     return job;
 }
 
-bool job_store_is_expired(const Presenced__Admin__V1__Job *job)
+bool job_store_is_expired(const Admin__Job *job)
 {
     return job->finished_us && job_expiry_us(job) < wallclock_us();
 }
 
-Presenced__Admin__V1__Job *job_store_read(const struct statedb_view *view, const char *id,
-                                          struct arena *arena)
+Admin__Job *job_store_read(const struct statedb_view *view, const char *id, struct arena *arena)
 {
-    Presenced__Admin__V1__Job *job = NULL;
+    Admin__Job *job = NULL;
     if (!id[0] || object_store_read(view, &kinds_ldap_job, span_text(id), arena, &job) != 1)
         return NULL;
     return job->checkpoint && !job_store_is_expired(job) ? job : NULL;
 }
 
-Presenced__Admin__V1__JobChunk *job_store_read_chunk(const struct statedb_view *view,
-                                                     const char *id, const char *part,
-                                                     uint32_t number, struct arena *arena)
+Admin__JobChunk *job_store_read_chunk(const struct statedb_view *view, const char *id,
+                                      const char *part, uint32_t number, struct arena *arena)
 {
     char name[JOB_NAME_SIZE];
-    Presenced__Admin__V1__JobChunk *chunk = NULL;
+    Admin__JobChunk *chunk = NULL;
     const int rc =
         object_store_read(view, &kinds_ldap_job_chunk,
                           span_text(job_chunk_name(name, id, part, number)), arena, &chunk);
     return rc == 1 ? chunk : NULL;
 }
 
-Store__ObjectOp *job_store_put(struct object_batch *batch, Presenced__Admin__V1__Job *job)
+Store__ObjectOp *job_store_put(struct object_batch *batch, Admin__Job *job)
 {
     job->updated_us = wallclock_us();
     Store__ObjectOp *op = object_batch_put(
@@ -74,9 +71,8 @@ Store__ObjectOp *job_store_put(struct object_batch *batch, Presenced__Admin__V1_
     return op;
 }
 
-Store__ObjectOp *job_store_put_chunk(struct object_batch *batch,
-                                     const Presenced__Admin__V1__Job *job, const char *part,
-                                     uint32_t number, Presenced__Admin__V1__JobChunk *chunk)
+Store__ObjectOp *job_store_put_chunk(struct object_batch *batch, const Admin__Job *job,
+                                     const char *part, uint32_t number, Admin__JobChunk *chunk)
 {
     chunk->name =
         job_chunk_name(arena_zeroed(&batch->arena, JOB_NAME_SIZE), job->name, part, number);
@@ -86,8 +82,8 @@ Store__ObjectOp *job_store_put_chunk(struct object_batch *batch,
     return op;
 }
 
-void job_store_delete_chunk(struct object_batch *batch, const Presenced__Admin__V1__Job *job,
-                            const char *part, uint32_t number)
+void job_store_delete_chunk(struct object_batch *batch, const Admin__Job *job, const char *part,
+                            uint32_t number)
 {
     char name[JOB_NAME_SIZE];
     object_batch_delete(batch, &kinds_ldap_job_chunk,
@@ -95,7 +91,7 @@ void job_store_delete_chunk(struct object_batch *batch, const Presenced__Admin__
         ->is_required = false;
 }
 
-void job_store_end(Presenced__Admin__V1__Job *job, const char *state, const char *message)
+void job_store_end(Admin__Job *job, const char *state, const char *message)
 {
     job->state = (char *)(uintptr_t)state;
     job->message = (char *)(uintptr_t)message;
@@ -103,7 +99,7 @@ void job_store_end(Presenced__Admin__V1__Job *job, const char *state, const char
     object_value_clear(job, "lock");
 }
 
-void job_store_delete_input(struct object_batch *batch, const Presenced__Admin__V1__Job *job)
+void job_store_delete_input(struct object_batch *batch, const Admin__Job *job)
 {
     for (uint32_t i = job->checkpoint->input_done;
          i < job->checkpoint->input_count && !object_batch_is_full(batch); i++)

@@ -23,33 +23,31 @@
 enum { JOB_STORE_RETENTION_DAYS = 30 };
 
 /* A queued job with a new ID. */
-Presenced__Admin__V1__Job *job_store_new(const char *type, const char *subject,
-                                         const char *submitted_by, struct arena *arena);
+Admin__Job *job_store_new(const char *type, const char *subject, const char *submitted_by,
+                          struct arena *arena);
 
 /* NULL if there is none, it has expired, or it cannot be read. */
-Presenced__Admin__V1__Job *job_store_read(const struct statedb_view *view, const char *id,
-                                          struct arena *arena);
-Presenced__Admin__V1__JobChunk *job_store_read_chunk(const struct statedb_view *view,
-                                                     const char *id, const char *part,
-                                                     uint32_t number, struct arena *arena);
+Admin__Job *job_store_read(const struct statedb_view *view, const char *id,
+                           struct arena *arena);
+Admin__JobChunk *job_store_read_chunk(const struct statedb_view *view, const char *id,
+                                      const char *part, uint32_t number, struct arena *arena);
 
-bool job_store_is_expired(const Presenced__Admin__V1__Job *job);
+bool job_store_is_expired(const Admin__Job *job);
 
-static inline bool job_store_is(const Presenced__Admin__V1__Job *job, const char *state)
+static inline bool job_store_is(const Admin__Job *job, const char *state)
 {
     return strcmp(job->state, state) == 0;
 }
 
 /* Creates the job, or replaces the version that was read. */
-Store__ObjectOp *job_store_put(struct object_batch *batch, Presenced__Admin__V1__Job *job);
-Store__ObjectOp *job_store_put_chunk(struct object_batch *batch,
-                                     const Presenced__Admin__V1__Job *job, const char *part,
-                                     uint32_t number, Presenced__Admin__V1__JobChunk *chunk);
-void job_store_delete_chunk(struct object_batch *batch, const Presenced__Admin__V1__Job *job,
-                            const char *part, uint32_t number);
+Store__ObjectOp *job_store_put(struct object_batch *batch, Admin__Job *job);
+Store__ObjectOp *job_store_put_chunk(struct object_batch *batch, const Admin__Job *job,
+                                     const char *part, uint32_t number, Admin__JobChunk *chunk);
+void job_store_delete_chunk(struct object_batch *batch, const Admin__Job *job, const char *part,
+                            uint32_t number);
 
 /* Gives a job its final state and releases its lock. The texts are borrowed. */
-void job_store_end(Presenced__Admin__V1__Job *job, const char *state, const char *message);
+void job_store_end(Admin__Job *job, const char *state, const char *message);
 
 /* Deletes the remaining input of a finished job, as far as the batch has room. */
-void job_store_delete_input(struct object_batch *batch, const Presenced__Admin__V1__Job *job);
+void job_store_delete_input(struct object_batch *batch, const Admin__Job *job);

@@ -89,11 +89,10 @@ static const char *ldap_check_join(struct arena *arena, const char *start, const
 }
 
 static void ldap_check_last_sync(struct check_report *c, const struct statedb_view *view,
-                                 const Presenced__Admin__V1__LdapDirectory *d,
-                                 struct arena *arena)
+                                 const Admin__LdapDirectory *d, struct arena *arena)
 {
-    const Presenced__Admin__V1__LdapSyncState *state = ldap_sync_state(view, d, arena);
-    const Presenced__Admin__V1__Job *job = job_store_read(view, state->last_job, arena);
+    const Admin__LdapSyncState *state = ldap_sync_state(view, d, arena);
+    const Admin__Job *job = job_store_read(view, state->last_job, arena);
     const char *show = ldap_check_join(arena, "presencectl job show", state->last_job);
     if (job && job->finished_us && !job_store_is(job, JOB_SUCCEEDED))
         check_report_add(c, "ldap.sync", CHECK_REPORT_WARN, show,
@@ -112,8 +111,7 @@ static void ldap_check_last_sync(struct check_report *c, const struct statedb_vi
                          ldap_schedule_write_time(state->last_success_us, arena));
 }
 
-static void ldap_check_schedule(struct check_report *c,
-                                const Presenced__Admin__V1__LdapDirectory *d,
+static void ldap_check_schedule(struct check_report *c, const Admin__LdapDirectory *d,
                                 struct arena *arena)
 {
     const char *update = ldap_check_join(arena, "presencectl ldap update", d->name);
@@ -129,11 +127,11 @@ void ldap_check_run(struct check_report *c)
     const struct statedb_view *view = replica_view(c->services->replica);
     const uint64_t deadline_ms = monoclock_ms() + LDAP_CHECK_BUDGET_MS;
     CLEANUP(arena_wipe) struct arena arena = {0};
-    Presenced__Admin__V1__LdapDirectory **directories = NULL;
+    Admin__LdapDirectory **directories = NULL;
     size_t count = 0;
     (void)object_store_all(view, &kinds_ldap_directory, &arena, &directories, &count);
     for (size_t i = 0; i < count; i++) {
-        const Presenced__Admin__V1__LdapDirectory *d = directories[i];
+        const Admin__LdapDirectory *d = directories[i];
         const struct ldap_check_target target = {
             "ldap.directory", ldap_check_join(&arena, "directory", d->name),
             ldap_check_join(&arena, "check the server, or presencectl ldap update", d->name),
@@ -142,8 +140,7 @@ void ldap_check_run(struct check_report *c)
         ldap_check_last_sync(c, view, d, &arena);
         ldap_check_schedule(c, d, &arena);
     }
-    const Presenced__Admin__V1__LdapAuthentication *a =
-        ldap_source_authentication(view, &arena);
+    const Admin__LdapAuthentication *a = ldap_source_authentication(view, &arena);
     if (a && a->n_servers > 0) {
         const struct ldap_check_target target = {
             "ldap.authentication", "authentication",

@@ -11,17 +11,16 @@ enum {
     CONTACTS_STEP_COMPARED = 5000, /* members */
 };
 
-static uint64_t contacts_id(const Presenced__Admin__V1__LdapDirectory *directory,
-                            const char *name)
+static uint64_t contacts_id(const Admin__LdapDirectory *directory, const char *name)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     strbuf_printf(&text, "%s\n%s", directory->name, name);
     return ldap_teams_digest(text.data) | 1; /* never 0 */
 }
 
-Store__ContactGroupChange *
-ldap_contacts_change(const Presenced__Admin__V1__LdapDirectory *directory, const char *name,
-                     size_t user_max, struct arena *arena)
+Store__ContactGroupChange *ldap_contacts_change(const Admin__LdapDirectory *directory,
+                                                const char *name, size_t user_max,
+                                                struct arena *arena)
 {
     Store__ContactGroupChange *change =
         object_value_new(&store__contact_group_change__descriptor, arena);
@@ -140,7 +139,7 @@ static void contacts_send_members(struct contacts_step *step,
                                   const Store__ContactGroupRow *stored)
 {
     struct ldap_sync *s = step->sync;
-    const Presenced__Admin__V1__LdapDirectory *directory = s->source.directory;
+    const Admin__LdapDirectory *directory = s->source.directory;
     const size_t left = group->user_count - s->member_position;
     const size_t count =
         left < READ_CONTACT_GROUP_STEP_MAX ? left : READ_CONTACT_GROUP_STEP_MAX;
@@ -172,7 +171,7 @@ static bool contacts_sync_group(struct contacts_step *step,
                                 const struct ldap_fetch_group *group)
 {
     struct ldap_sync *s = step->sync;
-    const Presenced__Admin__V1__LdapDirectory *directory = s->source.directory;
+    const Admin__LdapDirectory *directory = s->source.directory;
     const uint64_t id = contacts_id(directory, group->name);
     Store__ContactGroupRow *stored = NULL;
     if (!group->is_team || strcmp(group->name, LDAP_TEAMS_PERSONAL) == 0 ||

@@ -13,9 +13,9 @@ bool ldap_contacts_remove(struct ldap_sync *s);
 
 /* An empty change of the directory's group with this name. It has the options of a shared
  * group, and room for user_max users in each list. */
-Store__ContactGroupChange *
-ldap_contacts_change(const Presenced__Admin__V1__LdapDirectory *directory, const char *name,
-                     size_t user_max, struct arena *arena);
+Store__ContactGroupChange *ldap_contacts_change(const Admin__LdapDirectory *directory,
+                                                const char *name, size_t user_max,
+                                                struct arena *arena);
 /* Borrows both texts. */
 void ldap_contacts_join(Store__ContactGroupChange *change, char *user, char *name,
                         struct arena *arena);

@@ -209,7 +209,7 @@ static bool groups_remove_contact(struct groups_roster *r, struct span contact)
  * group with the same name. */
 static bool groups_is_synced(const struct ldap_sync *s, struct span contact)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     return directory_user_by_address(s->run->view, contact, &s->run->scratch, &user) == 1 &&
            strcasecmp(user->ldap_directory, s->source.directory->name) == 0;
 }

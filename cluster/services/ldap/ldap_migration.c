@@ -27,14 +27,14 @@ struct migration {
 struct migration_step {
     struct job_run *run;
     struct migration *migration;
-    const Presenced__Admin__V1__LdapDirectory *directory;
+    const Admin__LdapDirectory *directory;
     struct hashmap shared;  /* names of the shared groups; see ldap_teams_has() */
     struct hashmap changes; /* by name */
     size_t user_count, row_count;
     bool is_full;
     int rc;
     /* The current user. */
-    const Presenced__Admin__V1__EndUser *user;
+    const Admin__EndUser *user;
     struct hashmap decided; /* names of groups */
     bool has_rows;          /* of a shared group */
 };
@@ -153,7 +153,7 @@ static int migration_pass(struct migration_step *step)
 
 static void migration_step(struct job_run *run)
 {
-    Presenced__Admin__V1__LdapDirectory *directory = NULL;
+    Admin__LdapDirectory *directory = NULL;
     struct migration *m = run->state = run->state ? run->state : mem_zeroed(1, sizeof(*m));
     if (object_store_find(run->view, &kinds_ldap_directory, "uuid",
                           span_text(run->job->checkpoint->directory_uuid), &run->scratch,
@@ -162,8 +162,7 @@ static void migration_step(struct job_run *run)
         job_run_finish(run, JOB_SUCCEEDED);
         return;
     }
-    Presenced__Admin__V1__LdapSyncState *state =
-        ldap_sync_state(run->view, directory, &run->scratch);
+    Admin__LdapSyncState *state = ldap_sync_state(run->view, directory, &run->scratch);
     struct migration_step step = {.run = run, .migration = m, .directory = directory};
     ldap_teams_load_shared(state, &step.shared, &run->scratch);
     const int rc = migration_pass(&step);

@@ -31,7 +31,7 @@ static void photos_format(const struct ldap_image_request *photo, struct strbuf 
 }
 
 /* photo: NULL removes it. The empty metadata stays, for clients that were offline. */
-static void photos_write(struct ldap_sync *s, const Presenced__Admin__V1__EndUser *user,
+static void photos_write(struct ldap_sync *s, const Admin__EndUser *user,
                          const struct ldap_image_request *photo)
 {
     CLEANUP(strbuf_done) struct strbuf metadata_text = {0}, data_text = {0};
@@ -63,7 +63,7 @@ static void photos_write(struct ldap_sync *s, const Presenced__Admin__V1__EndUse
     job_run_send(s->run, (struct job_item){0, user->name, &s->photos.changed}, &command);
 }
 
-void ldap_photos_remove(struct ldap_sync *s, const Presenced__Admin__V1__EndUser *user)
+void ldap_photos_remove(struct ldap_sync *s, const Admin__EndUser *user)
 {
     Store__ItemNodeRow *node = NULL;
 
@@ -78,10 +78,9 @@ void ldap_photos_remove(struct ldap_sync *s, const Presenced__Admin__V1__EndUser
 }
 
 /* The user that this directory syncs from an entry, or NULL. */
-static const Presenced__Admin__V1__EndUser *photos_user(struct ldap_sync *s,
-                                                        const char *entry_id)
+static const Admin__EndUser *photos_user(struct ldap_sync *s, const char *entry_id)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
 
     return entry_id &&
                    directory_user_by_field(s->run->view, "ldap_id", span_text(entry_id),
@@ -93,7 +92,7 @@ static const Presenced__Admin__V1__EndUser *photos_user(struct ldap_sync *s,
 
 static void photos_store(struct ldap_sync *s, const struct ldap_image_request *request)
 {
-    const Presenced__Admin__V1__EndUser *user = photos_user(s, request->entry_id);
+    const Admin__EndUser *user = photos_user(s, request->entry_id);
 
     if (user && request->image.type) /* otherwise changed meanwhile; the next sync sees it */
         photos_write(s, user, request);
@@ -118,7 +117,7 @@ static void photos_warn(struct ldap_sync *s, const struct ldap_fetch_user *entry
 
 static void photos_compare(struct ldap_sync *s, const struct ldap_fetch_user *entry)
 {
-    const Presenced__Admin__V1__EndUser *user = photos_user(s, entry->id);
+    const Admin__EndUser *user = photos_user(s, entry->id);
     const bool has_photo = entry->photo && entry->photo->type;
     struct ldap_image_batch *batch = &s->photos.batch;
     uint64_t number = 0;

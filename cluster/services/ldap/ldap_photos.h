@@ -14,4 +14,4 @@ enum ldap_photos_state {
 enum ldap_photos_state ldap_photos_step(struct ldap_sync *s);
 
 /* Removes the user's photo, if there is one. */
-void ldap_photos_remove(struct ldap_sync *s, const Presenced__Admin__V1__EndUser *user);
+void ldap_photos_remove(struct ldap_sync *s, const Admin__EndUser *user);

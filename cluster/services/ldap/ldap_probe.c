@@ -155,13 +155,13 @@ void ldap_probe_directory(struct rpc_call *call, const ProtobufCMessage *request
 void ldap_probe_authentication(struct rpc_call *call, const ProtobufCMessage *request)
 {
     struct object_probe *probe = object_probe_begin(call, &kinds_ldap_authentication);
-    Presenced__Admin__V1__LdapDirectory **directories = NULL;
+    Admin__LdapDirectory **directories = NULL;
     size_t total = 0, count = 0;
 
     (void)request;
     if (!probe)
         return;
-    const Presenced__Admin__V1__LdapAuthentication *a = probe->object;
+    const Admin__LdapAuthentication *a = probe->object;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     (void)object_store_all(view, &kinds_ldap_directory, &call->arena, &directories, &total);
     if (total == 0 && a->n_servers > 0) {

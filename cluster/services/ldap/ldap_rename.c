@@ -21,9 +21,9 @@ struct ldap_rename_change {
 };
 
 /* The user as far as the entry decides the address. */
-static Presenced__Admin__V1__EndUser change_sources(const struct ldap_fetch_user *entry)
+static Admin__EndUser change_sources(const struct ldap_fetch_user *entry)
 {
-    Presenced__Admin__V1__EndUser user = PRESENCED__ADMIN__V1__END_USER__INIT;
+    Admin__EndUser user = ADMIN__END_USER__INIT;
 
     user.name = (char *)(uintptr_t)entry->values[LDAP_SCHEMA_USER_ID];
     if (strchr(entry->values[LDAP_SCHEMA_DIRECTORY_URI], '@'))
@@ -33,8 +33,7 @@ static Presenced__Admin__V1__EndUser change_sources(const struct ldap_fetch_user
 
 /* A user's ID at the default domain, which counts as the same name; and the scheme's address.
  */
-static const char *change_name_of(struct ldap_sync *s,
-                                  const Presenced__Admin__V1__EndUser *user, bool is_uri)
+static const char *change_name_of(struct ldap_sync *s, const Admin__EndUser *user, bool is_uri)
 {
     return directory_address_derive(s->run->view, user, is_uri, s->domain, &s->run->scratch);
 }
@@ -47,7 +46,7 @@ bool ldap_rename_collect(struct ldap_sync *s)
     s->renames.is_possible = directory_address_can_rename(s->run->view);
     for (size_t n = 0; n < LDAP_SYNC_STEP_USERS && s->position < s->fetch.user_count; n++) {
         const struct ldap_fetch_user *entry = s->fetch.users[s->position++];
-        const Presenced__Admin__V1__EndUser user = change_sources(entry);
+        const Admin__EndUser user = change_sources(entry);
         if (!entry->id || !user.name[0] || ldap_values_lacks_last_name(s, entry))
             continue;
         for (int is_uri = 0; is_uri <= s->renames.uses_uri; is_uri++) {
@@ -70,14 +69,13 @@ static const struct ldap_fetch_user *change_rival(struct ldap_sync *s, const cha
 }
 
 /* The address that the user should have by the entry. */
-static const char *change_new_address(struct ldap_sync *s,
-                                      const Presenced__Admin__V1__EndUser *user,
+static const char *change_new_address(struct ldap_sync *s, const Admin__EndUser *user,
                                       const struct ldap_fetch_user *entry)
 {
     struct arena *arena = &s->run->scratch;
-    const Presenced__Admin__V1__EndUser sources = change_sources(entry);
+    const Admin__EndUser sources = change_sources(entry);
     const struct ldap_fetch_user *rival = change_rival(s, user->address, entry);
-    const Presenced__Admin__V1__EndUser other = change_sources(rival ? rival : entry);
+    const Admin__EndUser other = change_sources(rival ? rival : entry);
     const bool is_stale = !directory_address_is_derived(&sources, user->address, arena);
     const char *id_name = change_name_of(s, &other, false);
     /* A user ID wins over a directory URI. */
@@ -102,8 +100,7 @@ static const char *change_new_address(struct ldap_sync *s,
 
 /* An entry that was deleted and created again looks like the same person. The administrator has
  * the time until the next sync to relink it. */
-static bool change_may_be_relinked(const struct ldap_sync *s,
-                                   const Presenced__Admin__V1__EndUser *user,
+static bool change_may_be_relinked(const struct ldap_sync *s, const Admin__EndUser *user,
                                    const struct ldap_fetch_user *rival)
 {
     return s->run->job->checkpoint->relink ||
@@ -113,8 +110,8 @@ static bool change_may_be_relinked(const struct ldap_sync *s,
 }
 
 /* The user's address with a word and a part of the uuid, which nobody else has. */
-static const char *change_spare_address(const Presenced__Admin__V1__EndUser *user,
-                                        const char *word, struct arena *arena)
+static const char *change_spare_address(const Admin__EndUser *user, const char *word,
+                                        struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     const struct span address = span_text(user->address);
@@ -124,7 +121,7 @@ static const char *change_spare_address(const Presenced__Admin__V1__EndUser *use
     return arena_text(arena, strbuf_span(&text));
 }
 
-bool ldap_rename_note_user(struct ldap_sync *s, const Presenced__Admin__V1__EndUser *user,
+bool ldap_rename_note_user(struct ldap_sync *s, const Admin__EndUser *user,
                            const struct ldap_fetch_user *entry)
 {
     if (!s->renames.is_possible || (entry && !entry->values[LDAP_SCHEMA_USER_ID][0]))
@@ -157,8 +154,8 @@ bool ldap_rename_note_user(struct ldap_sync *s, const Presenced__Admin__V1__EndU
 /* ---- Applying --------------------------------------------------------------------------- */
 
 /* Gives the user a spare address, and takes away all names that spell the former one. */
-static void change_set_aside(struct ldap_sync *s, const Presenced__Admin__V1__EndUser *former,
-                             Presenced__Admin__V1__EndUser *user, const char *address)
+static void change_set_aside(struct ldap_sync *s, const Admin__EndUser *former,
+                             Admin__EndUser *user, const char *address)
 {
     struct arena *arena = &s->run->scratch;
 
@@ -174,10 +171,10 @@ static void change_set_aside(struct ldap_sync *s, const Presenced__Admin__V1__En
 }
 
 static void change_leaver(struct ldap_sync *s, const struct ldap_rename_change *change,
-                          const Presenced__Admin__V1__EndUser *former)
+                          const Admin__EndUser *former)
 {
     struct job_run *run = s->run;
-    Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+    Admin__EndUser *user = object_value_clone(former, &run->scratch);
     const bool is_counted = !former->disabled && !run->job->dry_run;
     const struct job_item item = {0, former->name, is_counted ? &run->job->disabled : NULL};
 
@@ -213,10 +210,10 @@ static const char *change_holder(struct ldap_sync *s, const char *name, const ch
 
 /* Returns false if another user still has one of the new names. */
 static bool change_entry_user(struct ldap_sync *s, struct ldap_rename_change *change,
-                              const Presenced__Admin__V1__EndUser *former)
+                              const Admin__EndUser *former)
 {
     struct job_run *run = s->run;
-    const Presenced__Admin__V1__EndUser sources = change_sources(change->entry);
+    const Admin__EndUser sources = change_sources(change->entry);
     const struct job_item item = {0, change->entry->dn, NULL};
     const struct span domain = address_domain_of(span_text(change->new_address));
     const char *blocker = change_holder(s, change->new_address, former->address);
@@ -235,7 +232,7 @@ static bool change_entry_user(struct ldap_sync *s, struct ldap_rename_change *ch
     } else if (run->job->dry_run) {
         job_run_report(run, item, "update", "address=%s", change->new_address);
     } else {
-        Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+        Admin__EndUser *user = object_value_clone(former, &run->scratch);
         user->name = sources.name;
         user->address = (char *)(uintptr_t)change->new_address;
         if (!directory_address_is_derived(user, user->address, &run->scratch) &&
@@ -264,14 +261,14 @@ static bool change_is_in_cycle(const struct ldap_sync *s,
 static bool change_break_cycle(struct ldap_sync *s)
 {
     struct job_run *run = s->run;
-    Presenced__Admin__V1__EndUser *former = NULL;
+    Admin__EndUser *former = NULL;
 
     for (struct ldap_rename_change *c = s->renames.pending; c; c = c->next) {
         if (c->is_parked || !change_is_in_cycle(s, c) ||
             directory_user_by_address(run->view, span_text(c->address), &run->scratch,
                                       &former) != 1)
             continue;
-        Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+        Admin__EndUser *user = object_value_clone(former, &run->scratch);
         c->is_parked = true;
         c->address = change_spare_address(former, "renaming", &s->arena);
         change_set_aside(s, former, user, c->address);
@@ -289,7 +286,7 @@ bool ldap_rename_apply(struct ldap_sync *s)
 
     for (size_t n = 0; r->pending && n < LDAP_SYNC_STEP_USERS && !job_run_is_full(run); n++) {
         struct ldap_rename_change *change = r->pending;
-        Presenced__Admin__V1__EndUser *former = NULL;
+        Admin__EndUser *former = NULL;
         r->pending = change->next;
         change->blocker = NULL;
         if (directory_user_by_address(run->view, span_text(change->address), &run->scratch,
@@ -318,7 +315,7 @@ bool ldap_rename_apply(struct ldap_sync *s)
 
 bool ldap_rename_inherits_name(struct ldap_sync *s, const struct ldap_fetch_user *entry)
 {
-    const Presenced__Admin__V1__EndUser sources = change_sources(entry);
+    const Admin__EndUser sources = change_sources(entry);
 
     for (int is_uri = 0; hashmap_count(&s->renames.by_address) && is_uri <= s->renames.uses_uri;
          is_uri++) {

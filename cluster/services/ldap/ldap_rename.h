@@ -15,7 +15,7 @@ bool ldap_rename_apply(struct ldap_sync *s);
 
 /* Between those two, for each stored user of the directory and each who has left another one.
  * `entry` is NULL if it is gone. Returns whether the user's ID or address will change. */
-bool ldap_rename_note_user(struct ldap_sync *s, const Presenced__Admin__V1__EndUser *user,
+bool ldap_rename_note_user(struct ldap_sync *s, const Admin__EndUser *user,
                            const struct ldap_fetch_user *entry);
 
 /* For a preview, which frees no name: whether the entry would get one that another user has. */

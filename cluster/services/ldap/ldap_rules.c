@@ -73,8 +73,8 @@ static bool ldap_rules_check(struct object_edit *edit)
 
 bool ldap_rules_stage_directory(struct object_edit *edit)
 {
-    Presenced__Admin__V1__LdapDirectory *d = edit->object;
-    const Presenced__Admin__V1__LdapDirectory *former = edit->former;
+    Admin__LdapDirectory *d = edit->object;
+    const Admin__LdapDirectory *former = edit->former;
     if (!d) {
         edit->notice =
             "the directory's users stay, but are no longer synced or checked by LDAP";
@@ -105,7 +105,7 @@ bool ldap_rules_stage_directory(struct object_edit *edit)
 
 bool ldap_rules_stage_authentication(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__LdapAuthentication *a = edit->object;
+    const Admin__LdapAuthentication *a = edit->object;
     void *directories = NULL;
     size_t count = 0;
     if (!ldap_rules_check(edit))

@@ -32,7 +32,7 @@ char *ldap_schedule_write_time(uint64_t us, struct arena *arena)
     return utc_time_format(us, UTC_TIME_SQL, arena_zeroed(arena, UTC_TIME_SIZE));
 }
 
-uint64_t ldap_schedule_interval_us(const Presenced__Admin__V1__LdapDirectory *directory)
+uint64_t ldap_schedule_interval_us(const Admin__LdapDirectory *directory)
 {
     static const struct {
         const char *name;
@@ -45,8 +45,7 @@ uint64_t ldap_schedule_interval_us(const Presenced__Admin__V1__LdapDirectory *di
     return 0;
 }
 
-uint64_t ldap_schedule_next_us(const Presenced__Admin__V1__LdapDirectory *directory,
-                               uint64_t last_start_us)
+uint64_t ldap_schedule_next_us(const Admin__LdapDirectory *directory, uint64_t last_start_us)
 {
     uint64_t first_us = 0;
     if (!ldap_schedule_read_time(directory->first_sync_time, &first_us))

@@ -13,8 +13,7 @@ bool ldap_schedule_read_time(const char *text, uint64_t *ret_us);
 char *ldap_schedule_write_time(uint64_t us, struct arena *arena);
 
 /* Returns 0 if the directory has no interval. */
-uint64_t ldap_schedule_interval_us(const Presenced__Admin__V1__LdapDirectory *directory);
+uint64_t ldap_schedule_interval_us(const Admin__LdapDirectory *directory);
 
 /* The first scheduled time after the last sync began; it may have passed. 0: there is none. */
-uint64_t ldap_schedule_next_us(const Presenced__Admin__V1__LdapDirectory *directory,
-                               uint64_t last_start_us);
+uint64_t ldap_schedule_next_us(const Admin__LdapDirectory *directory, uint64_t last_start_us);

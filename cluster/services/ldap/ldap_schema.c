@@ -88,7 +88,7 @@ static void ldap_schema_override(struct ldap_schema *schema, size_t field,
 int ldap_schema_resolve(struct ldap_conn *c, const struct ldap_source *source,
                         struct ldap_schema *ret_schema)
 {
-    const Presenced__Admin__V1__LdapDirectory *d = source->directory;
+    const Admin__LdapDirectory *d = source->directory;
     bool is_ad = strcmp(source->server_type, "active-directory") == 0;
     if (strcmp(source->server_type, "auto") == 0) {
         struct ldap_conn_search root = {

@@ -7,7 +7,7 @@
 static bool source_load_filter(const struct statedb_view *view, const char *name,
                                struct arena *arena, const char **ret_filter)
 {
-    const Presenced__Admin__V1__LdapFilter *filter = NULL;
+    const Admin__LdapFilter *filter = NULL;
     if (name[0] &&
         object_store_read(view, &kinds_ldap_filter, span_text(name), arena, &filter) != 1)
         return false;
@@ -18,17 +18,16 @@ static bool source_load_filter(const struct statedb_view *view, const char *name
 bool ldap_source_load(const struct statedb_view *view, const char *name, struct arena *arena,
                       struct ldap_source *ret_source)
 {
-    const Presenced__Admin__V1__LdapDirectory *d = NULL;
+    const Admin__LdapDirectory *d = NULL;
     return name && name[0] &&
            object_store_read(view, &kinds_ldap_directory, span_text(name), arena, &d) == 1 &&
            ldap_source_of(view, d, arena, ret_source);
 }
 
-bool ldap_source_of(const struct statedb_view *view,
-                    const Presenced__Admin__V1__LdapDirectory *d, struct arena *arena,
-                    struct ldap_source *ret_source)
+bool ldap_source_of(const struct statedb_view *view, const Admin__LdapDirectory *d,
+                    struct arena *arena, struct ldap_source *ret_source)
 {
-    const Presenced__Admin__V1__LdapSystem *system = NULL;
+    const Admin__LdapSystem *system = NULL;
     if (object_store_read(view, &kinds_ldap_system, SPAN(OBJECT_SINGLETON_NAME), arena,
                           &system) != 1)
         return false;
@@ -46,10 +45,10 @@ bool ldap_source_of(const struct statedb_view *view,
            source_load_filter(view, d->group_filter, arena, &ret_source->group_filter);
 }
 
-const Presenced__Admin__V1__LdapAuthentication *
-ldap_source_authentication(const struct statedb_view *view, struct arena *arena)
+const Admin__LdapAuthentication *ldap_source_authentication(const struct statedb_view *view,
+                                                            struct arena *arena)
 {
-    const Presenced__Admin__V1__LdapAuthentication *a = NULL;
+    const Admin__LdapAuthentication *a = NULL;
     const int rc = object_store_read(view, &kinds_ldap_authentication,
                                      SPAN(OBJECT_SINGLETON_NAME), arena, &a);
     return rc == 1 && a->enabled ? a : NULL;
@@ -58,7 +57,7 @@ ldap_source_authentication(const struct statedb_view *view, struct arena *arena)
 bool ldap_source_load_for_bind(const struct statedb_view *view, const char *name,
                                struct arena *arena, struct ldap_source *ret_source)
 {
-    const Presenced__Admin__V1__LdapAuthentication *a = ldap_source_authentication(view, arena);
+    const Admin__LdapAuthentication *a = ldap_source_authentication(view, arena);
     if (!a || !ldap_source_load(view, name, arena, ret_source))
         return false;
     if (a->n_servers == 0)
@@ -77,7 +76,7 @@ size_t ldap_source_load_others(const struct statedb_view *view, const struct lda
                                bool is_for_bind, struct arena *arena,
                                struct ldap_source **ret_sources)
 {
-    Presenced__Admin__V1__LdapDirectory **all = NULL;
+    Admin__LdapDirectory **all = NULL;
     size_t total = 0, count = 0;
     if (object_store_all(view, &kinds_ldap_directory, arena, &all, &total) < 0)
         total = 0;

@@ -17,7 +17,7 @@ struct statedb_view;
     }
 
 struct ldap_source {
-    const Presenced__Admin__V1__LdapDirectory *directory;
+    const Admin__LdapDirectory *directory;
     struct ldap_conn_config connection;
     const char *search_base;
     const char *server_type;                /* "auto", "active-directory" or "openldap" */
@@ -33,9 +33,8 @@ bool ldap_source_load(const struct statedb_view *view, const char *name, struct 
                       struct ldap_source *ret_source);
 
 /* The same for a directory that need not be stored. */
-bool ldap_source_of(const struct statedb_view *view,
-                    const Presenced__Admin__V1__LdapDirectory *d, struct arena *arena,
-                    struct ldap_source *ret_source);
+bool ldap_source_of(const struct statedb_view *view, const Admin__LdapDirectory *d,
+                    struct arena *arena, struct ldap_source *ret_source);
 
 /* The same with the servers of LDAP authentication, if it has any. False if that is disabled.
  */
@@ -51,5 +50,5 @@ size_t ldap_source_load_others(const struct statedb_view *view, const struct lda
 uint64_t ldap_source_version(const struct statedb_view *view);
 
 /* The settings of LDAP authentication, with their password; NULL if it is disabled. */
-const Presenced__Admin__V1__LdapAuthentication *
-ldap_source_authentication(const struct statedb_view *view, struct arena *arena);
+const Admin__LdapAuthentication *ldap_source_authentication(const struct statedb_view *view,
+                                                            struct arena *arena);

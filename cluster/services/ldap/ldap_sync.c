@@ -15,11 +15,11 @@
 #include "cluster/services/ldap/ldap_users.h"
 #include "cluster/services/ldap/ldap_values.h"
 
-Presenced__Admin__V1__LdapSyncState *
-ldap_sync_state(const struct statedb_view *view,
-                const Presenced__Admin__V1__LdapDirectory *directory, struct arena *arena)
+Admin__LdapSyncState *ldap_sync_state(const struct statedb_view *view,
+                                      const Admin__LdapDirectory *directory,
+                                      struct arena *arena)
 {
-    Presenced__Admin__V1__LdapSyncState *state = NULL;
+    Admin__LdapSyncState *state = NULL;
     if (object_store_read(view, &kinds_ldap_sync_state, span_text(directory->uuid), arena,
                           &state) == 1)
         return state;
@@ -105,7 +105,7 @@ static bool sync_submit(struct ldap_sync *s, void (*work)(struct pool_job *job))
 }
 
 /* A resumed sync compares every entry again, so it counts and reports from the beginning. */
-static void sync_reset_counts(Presenced__Admin__V1__Job *job)
+static void sync_reset_counts(Admin__Job *job)
 {
     job->total = job->processed = job->created = job->updated = job->unchanged = 0;
     job->disabled = job->enabled = job->failed = job->warnings = job->omitted_lines = 0;
@@ -223,7 +223,7 @@ static bool sync_end(struct ldap_sync *s)
     job_run_finish(run, JOB_SUCCEEDED);
     if (run->job->dry_run)
         return false;
-    Presenced__Admin__V1__LdapSyncState *state =
+    Admin__LdapSyncState *state =
         ldap_sync_state(run->view, s->source.directory, &run->scratch);
     state->last_success_us = wallclock_us();
     ldap_teams_record(s, state);

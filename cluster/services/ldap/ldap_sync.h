@@ -15,9 +15,9 @@
 extern const struct job_type ldap_sync_type;
 
 /* The stored state of a directory, or a new one. Any thread. */
-Presenced__Admin__V1__LdapSyncState *
-ldap_sync_state(const struct statedb_view *view,
-                const Presenced__Admin__V1__LdapDirectory *directory, struct arena *arena);
+Admin__LdapSyncState *ldap_sync_state(const struct statedb_view *view,
+                                      const Admin__LdapDirectory *directory,
+                                      struct arena *arena);
 
 /* ---- Shared by the phases ------------------------------------------------------------- */
 

@@ -13,7 +13,7 @@
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
 
-static char *sync_lock(const Presenced__Admin__V1__LdapDirectory *directory, bool is_dry_run,
+static char *sync_lock(const Admin__LdapDirectory *directory, bool is_dry_run,
                        struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf lock = {0};
@@ -22,12 +22,11 @@ static char *sync_lock(const Presenced__Admin__V1__LdapDirectory *directory, boo
 }
 
 /* The directory's sync or preview that has not ended, or NULL. */
-static Presenced__Admin__V1__Job *
-sync_active(const struct statedb_view *view,
-            const Presenced__Admin__V1__LdapDirectory *directory, bool is_dry_run,
-            struct arena *arena)
+static Admin__Job *sync_active(const struct statedb_view *view,
+                               const Admin__LdapDirectory *directory, bool is_dry_run,
+                               struct arena *arena)
 {
-    Presenced__Admin__V1__Job *job = NULL;
+    Admin__Job *job = NULL;
     const struct span lock = span_text(sync_lock(directory, is_dry_run, arena));
     return object_store_find(view, &kinds_ldap_job, "lock", lock, arena, &job) == 1 ? job
                                                                                     : NULL;
@@ -35,11 +34,10 @@ sync_active(const struct statedb_view *view,
 
 /* Returns the ID of the new job. */
 static const char *sync_stage(struct object_batch *batch, const struct statedb_view *view,
-                              const Presenced__Admin__V1__LdapDirectory *directory,
-                              const Presenced__Admin__V1__LdapSyncRequest *ask, const char *by)
+                              const Admin__LdapDirectory *directory,
+                              const Admin__LdapSyncRequest *ask, const char *by)
 {
-    Presenced__Admin__V1__Job *job =
-        job_store_new(ldap_sync_type.name, directory->name, by, &batch->arena);
+    Admin__Job *job = job_store_new(ldap_sync_type.name, directory->name, by, &batch->arena);
     job->dry_run = ask->dry_run;
     job->lock = sync_lock(directory, ask->dry_run, &batch->arena);
     job->checkpoint->directory_uuid = directory->uuid;
@@ -47,8 +45,7 @@ static const char *sync_stage(struct object_batch *batch, const struct statedb_v
     job->checkpoint->relink = ask->relink;
     (void)job_store_put(batch, job);
     if (!ask->dry_run) {
-        Presenced__Admin__V1__LdapSyncState *state =
-            ldap_sync_state(view, directory, &batch->arena);
+        Admin__LdapSyncState *state = ldap_sync_state(view, directory, &batch->arena);
         state->last_job = job->name;
         state->last_start_us = job->submitted_us;
         (void)object_batch_put(batch, &kinds_ldap_sync_state, state, OBJECT_BATCH_PUT);
@@ -58,9 +55,9 @@ static const char *sync_stage(struct object_batch *batch, const struct statedb_v
 
 void ldap_sync_api_sync(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__LdapSyncRequest *ask = (const void *)request;
+    const Admin__LdapSyncRequest *ask = (const void *)request;
     const struct statedb_view *view = job_api_view(call);
-    const Presenced__Admin__V1__LdapDirectory *directory =
+    const Admin__LdapDirectory *directory =
         view ? object_rpc_read(call, &kinds_ldap_directory, ask->name) : NULL;
     struct ldap_source source;
     if (!directory)
@@ -71,8 +68,7 @@ void ldap_sync_api_sync(struct rpc_call *call, const ProtobufCMessage *request)
                       "presencectl ldapsystem update --sync-enabled", "LDAP sync is disabled");
         return;
     }
-    Presenced__Admin__V1__Job *active =
-        sync_active(view, directory, ask->dry_run, &call->arena);
+    Admin__Job *active = sync_active(view, directory, ask->dry_run, &call->arena);
     if (active) {
         const bool is_sync = strcmp(active->type, ldap_sync_type.name) == 0;
         rpc_call_fail(call, RPC_STATUS_ALREADY_EXISTS,
@@ -86,20 +82,19 @@ void ldap_sync_api_sync(struct rpc_call *call, const ProtobufCMessage *request)
     job_api_submit(call, &batch, sync_stage(&batch, view, directory, ask, call->caller.name));
 }
 
-static const Presenced__Admin__V1__LdapDirectory *sync_directory_of(struct rpc_call *call)
+static const Admin__LdapDirectory *sync_directory_of(struct rpc_call *call)
 {
-    const Presenced__Admin__V1__ObjectRequest *ask = (const void *)call->request;
+    const Admin__ObjectRequest *ask = (const void *)call->request;
     return job_api_view(call) ? object_rpc_read(call, &kinds_ldap_directory, ask->name) : NULL;
 }
 
 void ldap_sync_api_cancel(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__LdapDirectory *directory = sync_directory_of(call);
+    const Admin__LdapDirectory *directory = sync_directory_of(call);
     (void)request;
     if (!directory)
         return;
-    Presenced__Admin__V1__Job *job =
-        sync_active(job_api_view(call), directory, false, &call->arena);
+    Admin__Job *job = sync_active(job_api_view(call), directory, false, &call->arena);
     if (!job)
         job = sync_active(job_api_view(call), directory, true, &call->arena);
     if (job)
@@ -111,14 +106,13 @@ void ldap_sync_api_cancel(struct rpc_call *call, const ProtobufCMessage *request
 
 void ldap_sync_api_status(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__LdapDirectory *directory = sync_directory_of(call);
+    const Admin__LdapDirectory *directory = sync_directory_of(call);
     (void)request;
     if (!directory)
         return;
     const struct statedb_view *view = job_api_view(call);
-    const Presenced__Admin__V1__LdapSyncState *state =
-        ldap_sync_state(view, directory, &call->arena);
-    Presenced__Admin__V1__LdapSyncStatus status = PRESENCED__ADMIN__V1__LDAP_SYNC_STATUS__INIT;
+    const Admin__LdapSyncState *state = ldap_sync_state(view, directory, &call->arena);
+    Admin__LdapSyncStatus status = ADMIN__LDAP_SYNC_STATUS__INIT;
     status.name = directory->name;
     status.last_success_us = state->last_success_us;
     status.next_sync_us = ldap_schedule_next_us(directory, state->last_start_us);
@@ -143,16 +137,15 @@ static void sync_ignore_result(int rc, const Store__Result *result, void *arg)
 
 /* The job takes the lock of the directory's syncs. Returns whether it is due. */
 static bool sync_start_migration(struct services_context *services,
-                                 const Presenced__Admin__V1__LdapDirectory *directory)
+                                 const Admin__LdapDirectory *directory)
 {
     const struct statedb_view *view = replica_view(services->replica);
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const Presenced__Admin__V1__LdapSyncState *state =
-        ldap_sync_state(view, directory, &batch.arena);
+    const Admin__LdapSyncState *state = ldap_sync_state(view, directory, &batch.arena);
     if (state->n_contact_groups + state->n_contact_group_digests == 0 ||
         !read_node_has_level(view, 2) || sync_active(view, directory, false, &batch.arena))
         return false;
-    Presenced__Admin__V1__Job *job =
+    Admin__Job *job =
         job_store_new(ldap_migration_type.name, directory->name, "upgrade", &batch.arena);
     job->lock = sync_lock(directory, false, &batch.arena);
     job->checkpoint->directory_uuid = directory->uuid;
@@ -163,9 +156,8 @@ static bool sync_start_migration(struct services_context *services,
 
 static bool sync_start_if_due(const void *object, void *arg)
 {
-    static const Presenced__Admin__V1__LdapSyncRequest plain =
-        PRESENCED__ADMIN__V1__LDAP_SYNC_REQUEST__INIT;
-    const Presenced__Admin__V1__LdapDirectory *directory = object;
+    static const Admin__LdapSyncRequest plain = ADMIN__LDAP_SYNC_REQUEST__INIT;
+    const Admin__LdapDirectory *directory = object;
     struct services_context *services = arg;
     const struct statedb_view *view = replica_view(services->replica);
     CLEANUP(object_batch_done) struct object_batch batch = {0};

@@ -66,9 +66,9 @@ struct teams_list {
     }
 
 /* Submitting a sync stores the state, so only a preview may find none. */
-static Presenced__Admin__V1__LdapSyncState *teams_state(struct ldap_sync *s)
+static Admin__LdapSyncState *teams_state(struct ldap_sync *s)
 {
-    Presenced__Admin__V1__LdapSyncState *state = NULL;
+    Admin__LdapSyncState *state = NULL;
     const int rc =
         object_store_read(s->run->view, &kinds_ldap_sync_state,
                           span_text(s->source.directory->uuid), &s->run->scratch, &state);
@@ -84,7 +84,7 @@ static void teams_load(struct arena *arena, struct teams_list list, struct hashm
         (void)hashmap_set(names, span_of(*list.digests + i, sizeof(uint64_t)), unknown);
 }
 
-void ldap_teams_load_shared(Presenced__Admin__V1__LdapSyncState *state, struct hashmap *names,
+void ldap_teams_load_shared(Admin__LdapSyncState *state, struct hashmap *names,
                             struct arena *arena)
 {
     teams_load(arena, TEAMS_LIST(state, contact_groups, contact_group_digests), names);
@@ -110,7 +110,7 @@ bool ldap_teams_store(struct ldap_sync *s)
     struct job_run *run = s->run;
     if (!s->source.directory->sync_groups || run->job->dry_run)
         return true;
-    Presenced__Admin__V1__LdapSyncState *state = teams_state(s);
+    Admin__LdapSyncState *state = teams_state(s);
     if (!state)
         return true;
     teams_save(s, TEAMS_LIST(state, teams, team_digests), &s->teams);
@@ -119,7 +119,7 @@ bool ldap_teams_store(struct ldap_sync *s)
     return true;
 }
 
-void ldap_teams_record(struct ldap_sync *s, Presenced__Admin__V1__LdapSyncState *state)
+void ldap_teams_record(struct ldap_sync *s, Admin__LdapSyncState *state)
 {
     CLEANUP(hashmap_done) struct hashmap teams = {0}, shared = {0};
     if (!s->source.directory->sync_groups)
@@ -136,7 +136,7 @@ void ldap_teams_record(struct ldap_sync *s, Presenced__Admin__V1__LdapSyncState 
 
 char *ldap_teams_address(struct ldap_sync *s, struct ldap_fetch_user *entry)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     if (!entry->address) {
         const bool is_synced =
             entry->id &&
@@ -240,7 +240,7 @@ bool ldap_teams_begin(struct ldap_sync *s)
     if (!s->source.directory->sync_groups)
         return true;
     s->has_level_2 = read_node_has_level(run->view, 2);
-    Presenced__Admin__V1__LdapSyncState *state = teams_state(s);
+    Admin__LdapSyncState *state = teams_state(s);
     if (state) {
         teams_load(&s->arena, TEAMS_LIST(state, teams, team_digests), &s->teams);
         ldap_teams_load_shared(state, &s->contact_groups, &s->arena);

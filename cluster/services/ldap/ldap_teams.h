@@ -23,11 +23,11 @@ bool ldap_teams_has(const struct hashmap *names, const char *name);
 /* The first eight bytes of a text's SHA-256. */
 uint64_t ldap_teams_digest(const char *name);
 /* Adds the state's groups that are stored in each member's roster to a set of names. */
-void ldap_teams_load_shared(Presenced__Admin__V1__LdapSyncState *state, struct hashmap *names,
+void ldap_teams_load_shared(Admin__LdapSyncState *state, struct hashmap *names,
                             struct arena *arena);
 
 /* The IM address of an entry's user; NULL if this directory did not sync it. */
 char *ldap_teams_address(struct ldap_sync *s, struct ldap_fetch_user *entry);
 
 /* Puts the names of the teams and contact groups that exist now into the state. */
-void ldap_teams_record(struct ldap_sync *s, Presenced__Admin__V1__LdapSyncState *state);
+void ldap_teams_record(struct ldap_sync *s, Admin__LdapSyncState *state);

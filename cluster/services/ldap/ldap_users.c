@@ -13,14 +13,12 @@
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read_peer.h"
 
-static bool ldap_users_is_ours(const struct ldap_sync *s,
-                               const Presenced__Admin__V1__EndUser *user)
+static bool ldap_users_is_ours(const struct ldap_sync *s, const Admin__EndUser *user)
 {
     return strcasecmp(user->ldap_directory, s->source.directory->name) == 0;
 }
 
-static bool ldap_users_is_missing(const struct ldap_sync *s,
-                                  const Presenced__Admin__V1__EndUser *user)
+static bool ldap_users_is_missing(const struct ldap_sync *s, const Admin__EndUser *user)
 {
     return ldap_users_is_ours(s, user) && !s->fetch.is_incomplete &&
            !hashmap_find(&s->fetch.users_by_id, span_text(user->ldap_id));
@@ -35,7 +33,7 @@ struct ldap_users_scan {
 
 static bool ldap_users_visit(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct ldap_users_scan *scan = arg;
     struct ldap_sync *s = scan->sync;
     struct job_run *run = s->run;
@@ -91,12 +89,12 @@ bool ldap_users_disable(struct ldap_sync *s)
 {
     struct job_run *run = s->run;
     for (; s->missing && !job_run_is_full(run); s->missing = s->missing->next) {
-        Presenced__Admin__V1__EndUser *former = NULL;
+        Admin__EndUser *former = NULL;
         if (directory_user_by_address(run->view, span_text(s->missing->item), &run->scratch,
                                       &former) != 1 ||
             former->disabled || !ldap_users_is_missing(s, former))
             continue;
-        Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+        Admin__EndUser *user = object_value_clone(former, &run->scratch);
         const char *directory = ldap_sync_moved_to(s, user->ldap_id);
         if (directory)
             user->ldap_directory = (char *)(uintptr_t)directory;
@@ -130,7 +128,7 @@ static bool ldap_users_is_usable(struct ldap_sync *s, const struct ldap_fetch_us
 }
 
 static bool ldap_users_has_other_directory(const struct ldap_sync *s,
-                                           const Presenced__Admin__V1__EndUser *user)
+                                           const Admin__EndUser *user)
 {
     void *directory = NULL;
     return user->ldap_directory[0] && !ldap_users_is_ours(s, user) &&
@@ -140,8 +138,7 @@ static bool ldap_users_has_other_directory(const struct ldap_sync *s,
 }
 
 /* Whether the user's directory is known not to have the user's entry any more. */
-static bool ldap_users_has_left_directory(const struct ldap_sync *s,
-                                          const Presenced__Admin__V1__EndUser *user)
+static bool ldap_users_has_left_directory(const struct ldap_sync *s, const Admin__EndUser *user)
 {
     const struct ldap_lookup_query *query =
         hashmap_find(&s->lookup.ids, span_text(user->ldap_id));
@@ -150,11 +147,11 @@ static bool ldap_users_has_left_directory(const struct ldap_sync *s,
 
 /* Finds the user of an entry (NULL: it is new). False if the entry is reported and skipped. */
 static bool ldap_users_match(struct ldap_sync *s, const struct ldap_fetch_user *entry,
-                             Presenced__Admin__V1__EndUser **ret_user)
+                             Admin__EndUser **ret_user)
 {
     struct job_run *run = s->run;
     const struct job_item item = {0, entry->dn, NULL};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     int rc = directory_user_by_field(run->view, "ldap_id", span_text(entry->id), &run->scratch,
                                      &user);
     const bool is_same_entry = rc == 1;
@@ -192,8 +189,7 @@ static bool ldap_users_match(struct ldap_sync *s, const struct ldap_fetch_user *
 }
 
 /* Whether a peer cluster is home to a new user, for example after `user move`. */
-static bool ldap_users_is_at_peer(struct ldap_sync *s,
-                                  const Presenced__Admin__V1__EndUser *user)
+static bool ldap_users_is_at_peer(struct ldap_sync *s, const Admin__EndUser *user)
 {
     struct job_run *run = s->run;
     const char *address = directory_address_derive(run->view, user, s->renames.uses_uri,
@@ -202,14 +198,13 @@ static bool ldap_users_is_at_peer(struct ldap_sync *s,
     return address && read_peer_home(run->view, span_text(address));
 }
 
-static Presenced__Admin__V1__EndUser *
-ldap_users_merge(struct ldap_sync *s, const struct ldap_fetch_user *entry,
-                 const Presenced__Admin__V1__EndUser *former)
+static Admin__EndUser *ldap_users_merge(struct ldap_sync *s,
+                                        const struct ldap_fetch_user *entry,
+                                        const Admin__EndUser *former)
 {
     struct arena *arena = &s->run->scratch;
-    Presenced__Admin__V1__EndUser *user = former
-                                              ? object_value_clone(former, arena)
-                                              : object_rules_new(&kinds_directory_user, arena);
+    Admin__EndUser *user = former ? object_value_clone(former, arena)
+                                  : object_rules_new(&kinds_directory_user, arena);
     ldap_values_fill(s, entry, former, user);
     user->ldap_directory = s->source.directory->name;
     user->ldap_id = (char *)(uintptr_t)entry->id;
@@ -226,7 +221,7 @@ ldap_users_merge(struct ldap_sync *s, const struct ldap_fetch_user *entry,
 static void ldap_users_preview_heir(struct ldap_sync *s, const struct ldap_fetch_user *entry)
 {
     struct job_run *run = s->run;
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     const bool exists = directory_user_by_field(run->view, "ldap_id", span_text(entry->id),
                                                 &run->scratch, &user) == 1;
 
@@ -238,8 +233,8 @@ static void ldap_users_preview_heir(struct ldap_sync *s, const struct ldap_fetch
 static void ldap_users_apply_entry(struct ldap_sync *s, const struct ldap_fetch_user *entry)
 {
     struct job_run *run = s->run;
-    Presenced__Admin__V1__Job *job = run->job;
-    Presenced__Admin__V1__EndUser *former = NULL;
+    Admin__Job *job = run->job;
+    Admin__EndUser *former = NULL;
     if (!ldap_users_is_usable(s, entry))
         return;
     if (job->dry_run && ldap_rename_inherits_name(s, entry)) {
@@ -248,7 +243,7 @@ static void ldap_users_apply_entry(struct ldap_sync *s, const struct ldap_fetch_
     }
     if (!ldap_users_match(s, entry, &former))
         return;
-    Presenced__Admin__V1__EndUser *user = ldap_users_merge(s, entry, former);
+    Admin__EndUser *user = ldap_users_merge(s, entry, former);
     struct job_item item = {0, user->name, &job->created};
     const struct object_edit edit = {
         .kind = &kinds_directory_user, .former = former, .object = user};

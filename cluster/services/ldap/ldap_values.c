@@ -21,7 +21,7 @@ struct values_release {
     unsigned fields; /* a bit for each position in the attribute map */
 };
 
-static const char *values_field(const Presenced__Admin__V1__EndUser *user, size_t position)
+static const char *values_field(const Admin__EndUser *user, size_t position)
 {
     return object_value_text(user, ldap_schema_field(position), 0, NULL);
 }
@@ -87,8 +87,8 @@ bool ldap_values_collect_names(struct ldap_sync *s)
 
 /* Whether a stored user must give up a name that some entry has. */
 static bool values_must_release(struct ldap_sync *s, struct values_name *name,
-                                const Presenced__Admin__V1__EndUser *user,
-                                const struct ldap_fetch_user *entry, bool is_renamed)
+                                const Admin__EndUser *user, const struct ldap_fetch_user *entry,
+                                bool is_renamed)
 {
     bool is_wanted = false;
     for (size_t i = LDAP_SCHEMA_USER_ID; entry && i <= LDAP_SCHEMA_UPN; i++)
@@ -105,7 +105,7 @@ static bool values_must_release(struct ldap_sync *s, struct values_name *name,
     return false;
 }
 
-void ldap_values_note_user(struct ldap_sync *s, const Presenced__Admin__V1__EndUser *user,
+void ldap_values_note_user(struct ldap_sync *s, const Admin__EndUser *user,
                            const struct ldap_fetch_user *entry, bool is_renamed)
 {
     unsigned fields = 0;
@@ -136,13 +136,13 @@ bool ldap_values_release_names(struct ldap_sync *s)
         return true;
     for (; s->releases && !job_run_is_full(run); s->releases = s->releases->next) {
         const struct values_release *release = s->releases->item;
-        Presenced__Admin__V1__EndUser *former = NULL;
+        Admin__EndUser *former = NULL;
         if (ldap_sync_moved_to(s, release->ldap_id) ||
             directory_user_by_address(run->view, span_text(release->address), &run->scratch,
                                       &former) != 1 ||
             strcmp(former->ldap_id, release->ldap_id) != 0)
             continue;
-        Presenced__Admin__V1__EndUser *user = object_value_clone(former, &run->scratch);
+        Admin__EndUser *user = object_value_clone(former, &run->scratch);
         for (size_t i = LDAP_SCHEMA_MAIL; i <= LDAP_SCHEMA_UPN; i++)
             if (release->fields >> i & 1U)
                 object_value_clear(user, ldap_schema_field(i));
@@ -176,7 +176,7 @@ static bool values_take_name(struct ldap_sync *s, const struct ldap_fetch_user *
 
 static const char *values_manager(const struct ldap_sync *s,
                                   const struct ldap_fetch_user *entry,
-                                  const Presenced__Admin__V1__EndUser *former)
+                                  const Admin__EndUser *former)
 {
     if (!entry->manager_dn)
         return entry->values[LDAP_SCHEMA_MANAGER];
@@ -189,7 +189,7 @@ static const char *values_manager(const struct ldap_sync *s,
 }
 
 static const char *values_value(struct ldap_sync *s, const struct ldap_fetch_user *entry,
-                                const Presenced__Admin__V1__EndUser *former, size_t position)
+                                const Admin__EndUser *former, size_t position)
 {
     struct job_run *run = s->run;
     const struct job_item item = {0, entry->dn, NULL};
@@ -227,8 +227,7 @@ static const char *values_value(struct ldap_sync *s, const struct ldap_fetch_use
 }
 
 void ldap_values_fill(struct ldap_sync *s, const struct ldap_fetch_user *entry,
-                      const Presenced__Admin__V1__EndUser *former,
-                      Presenced__Admin__V1__EndUser *user)
+                      const Admin__EndUser *former, Admin__EndUser *user)
 {
     user->name = (char *)(uintptr_t)entry->values[LDAP_SCHEMA_USER_ID];
     for (size_t i = LDAP_SCHEMA_USER_ID + 1; i < LDAP_SCHEMA_FIELD_COUNT; i++)

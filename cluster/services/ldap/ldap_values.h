@@ -16,7 +16,7 @@ bool ldap_values_release_names(struct ldap_sync *s);
 
 /* Between those two, for each stored user of the directory. `entry` is NULL if it is gone.
  * is_renamed: the user gives up the present ID or address. */
-void ldap_values_note_user(struct ldap_sync *s, const Presenced__Admin__V1__EndUser *user,
+void ldap_values_note_user(struct ldap_sync *s, const Admin__EndUser *user,
                            const struct ldap_fetch_user *entry, bool is_renamed);
 
 /* Whether the entry lacks a last name although the directory maps one. */
@@ -25,5 +25,4 @@ bool ldap_values_lacks_last_name(const struct ldap_sync *s,
 
 /* Sets the mapped fields. `former` is the stored user, or NULL. */
 void ldap_values_fill(struct ldap_sync *s, const struct ldap_fetch_user *entry,
-                      const Presenced__Admin__V1__EndUser *former,
-                      Presenced__Admin__V1__EndUser *user);
+                      const Admin__EndUser *former, Admin__EndUser *user);

@@ -57,7 +57,7 @@ const struct login_reason_row *login_reason_row(enum login_reason reason)
     return &reasons[reason];
 }
 
-enum login_reason login_reason_of_entry(const Presenced__Admin__V1__EndUser *user)
+enum login_reason login_reason_of_entry(const Admin__EndUser *user)
 {
     if (user->disabled)
         return user->ldap_missing ? LOGIN_REASON_LDAP_MISSING : LOGIN_REASON_DISABLED;

@@ -40,4 +40,4 @@ struct login_reason_row {
 const struct login_reason_row *login_reason_row(enum login_reason reason);
 
 /* What in a directory entry forbids an IM login, whatever the credentials; or NONE. */
-enum login_reason login_reason_of_entry(const Presenced__Admin__V1__EndUser *user);
+enum login_reason login_reason_of_entry(const Admin__EndUser *user);

@@ -45,7 +45,7 @@ static void lockout_add(struct lockout_scan *scan, struct lockout *lockout, cons
 
 static bool lockout_scan_user(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct lockout_scan *scan = arg;
     if (user->ldap_directory[0] && strcmp(user->ldap_directory, scan->directory) != 0) {
         scan->directory = arena_text(&scan->arena, span_text(user->ldap_directory));

@@ -40,12 +40,12 @@ bool oauth_keys_has_sources(const struct statedb_view *view)
     return has_any;
 }
 
-static bool keys_is_expired(const Presenced__Admin__V1__TokenKey *row)
+static bool keys_is_expired(const Admin__TokenKey *row)
 {
     return row->expires_us != 0 && row->expires_us <= monoclock_wall_us();
 }
 
-static int keys_found(const Presenced__Admin__V1__TokenKey *row, struct oauth_key *ret_key)
+static int keys_found(const Admin__TokenKey *row, struct oauth_key *ret_key)
 {
     if (!row)
         return 0;
@@ -56,7 +56,7 @@ static int keys_found(const Presenced__Admin__V1__TokenKey *row, struct oauth_ke
 int oauth_keys_find(const struct statedb_view *view, const char *id, struct arena *arena,
                     struct oauth_key *ret_key)
 {
-    const Presenced__Admin__V1__TokenKey *row = NULL;
+    const Admin__TokenKey *row = NULL;
     const int rc = object_store_read(view, &kinds_oauth_key, span_text(id), arena, &row);
     return rc == 1 ? keys_found(keys_is_expired(row) ? NULL : row, ret_key) : rc;
 }
@@ -68,7 +68,7 @@ int oauth_keys_list(const struct statedb_view *view, struct span cluster, struct
     *ret_list = (struct oauth_key_list){0};
     const int rc = object_store_all(view, &kinds_oauth_key, arena, &ret_list->rows, &total);
     for (size_t i = 0; rc >= 0 && i < total; i++) {
-        Presenced__Admin__V1__TokenKey *row = ret_list->rows[i];
+        Admin__TokenKey *row = ret_list->rows[i];
         if (!keys_is_expired(row) && (span_is_none(cluster) || span_is(cluster, row->cluster)))
             ret_list->rows[ret_list->count++] = row;
     }
@@ -108,7 +108,7 @@ int oauth_keys_count(const struct statedb_view *view, struct span cluster)
 bool oauth_keys_has_empty_source(const struct statedb_view *view)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    Presenced__Admin__V1__TelephonyCluster **clusters = NULL;
+    Admin__TelephonyCluster **clusters = NULL;
     size_t count = 0;
     struct oauth_key_list keys;
     if (object_store_all(view, &kinds_telephony_cluster, &arena, (void *)&clusters, &count) <
@@ -135,7 +135,7 @@ int oauth_keys_export(const struct statedb_view *view, struct strbuf *out)
     int count = 0;
     strbuf_add_text(out, "{\"keys\":[");
     for (size_t i = 0; i < list.count; i++) {
-        const Presenced__Admin__V1__TokenKey *row = list.rows[i];
+        const Admin__TokenKey *row = list.rows[i];
         struct jwt_key *key =
             row->role == OAUTH_KEY_SESSION ? NULL : jwt_key_parse(span_text(row->jwk));
         if (!key)
@@ -155,7 +155,7 @@ void oauth_keys_stage_add(struct object_batch *batch, const struct jwt_key *key,
                           enum oauth_key_role role, struct span cluster)
 {
     CLEANUP(strbuf_wipe) struct strbuf jwk = {0};
-    Presenced__Admin__V1__TokenKey row = PRESENCED__ADMIN__V1__TOKEN_KEY__INIT;
+    Admin__TokenKey row = ADMIN__TOKEN_KEY__INIT;
     jwt_key_write(key, cluster.size == 0, &jwk);
     row.name = arena_text(&batch->arena, span_text(key->id));
     row.jwk = jwk.data;
@@ -165,8 +165,7 @@ void oauth_keys_stage_add(struct object_batch *batch, const struct jwt_key *key,
     (void)object_batch_put(batch, &kinds_oauth_key, &row, OBJECT_BATCH_PUT);
 }
 
-static const Presenced__Admin__V1__TokenKey *keys_in_list(const struct oauth_key_list *list,
-                                                          const char *id)
+static const Admin__TokenKey *keys_in_list(const struct oauth_key_list *list, const char *id)
 {
     for (size_t i = 0; i < list->count; i++)
         if (strcmp(list->rows[i]->name, id) == 0)
@@ -183,7 +182,7 @@ static int keys_stage_set(const struct statedb_view *view, struct span cluster,
     if (rc < 0)
         return rc;
     for (size_t i = 0; i < count; i++) {
-        const Presenced__Admin__V1__TokenKey *row = keys_in_list(&stored, keys[i]->id);
+        const Admin__TokenKey *row = keys_in_list(&stored, keys[i]->id);
         if (row && !span_is(cluster, row->cluster))
             return ERR_EXISTS;
     }

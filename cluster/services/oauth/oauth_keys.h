@@ -60,7 +60,7 @@ int oauth_keys_current(const struct statedb_view *view, enum oauth_key_role role
                        struct arena *arena, struct oauth_key *ret_key);
 
 struct oauth_key_list {
-    Presenced__Admin__V1__TokenKey **rows;
+    Admin__TokenKey **rows;
     size_t count;
 };
 

@@ -22,8 +22,8 @@
 
 static bool oauth_client_stage(struct object_edit *edit)
 {
-    Presenced__Admin__V1__OauthClient *client = edit->object;
-    const Presenced__Admin__V1__OauthClient *former = edit->former;
+    Admin__OauthClient *client = edit->object;
+    const Admin__OauthClient *former = edit->former;
     for (size_t i = 0; client && i < client->n_redirect_uris; i++)
         if (strchr(client->redirect_uris[i], '#')) /* RFC 6749, 3.1.2 */
             return object_value_fail(&edit->error, RPC_STATUS_INVALID_ARGUMENT, NULL,
@@ -49,8 +49,7 @@ static bool oauth_client_stage(struct object_edit *edit)
 
 static void oauth_tokens_revoked(struct rpc_call *call, const Store__Result *result)
 {
-    Presenced__Admin__V1__RevokeOauthTokensResponse answer =
-        PRESENCED__ADMIN__V1__REVOKE_OAUTH_TOKENS_RESPONSE__INIT;
+    Admin__RevokeOauthTokensResponse answer = ADMIN__REVOKE_OAUTH_TOKENS_RESPONSE__INIT;
     answer.user = call->user;
     if (grant_revocation_is_done(result))
         rpc_call_finish(call, &answer.base);
@@ -61,9 +60,9 @@ static void oauth_tokens_revoked(struct rpc_call *call, const Store__Result *res
 
 static void oauth_revoke_tokens(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RevokeOauthTokensRequest *ask = (const void *)request;
+    const Admin__RevokeOauthTokensRequest *ask = (const void *)request;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     const char *address = directory_account_existing(call, ask->user);
     if (!address)
         return;

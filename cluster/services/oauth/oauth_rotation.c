@@ -207,12 +207,10 @@ void oauth_rotation_close(void *state)
 
 /* ---- ListKeys and RotateKeys ------------------------------------------------------------ */
 
-static Presenced__Admin__V1__OauthKey *
-rotation_describe(struct rpc_call *call, const Presenced__Admin__V1__TokenKey *row)
+static Admin__OauthKey *rotation_describe(struct rpc_call *call, const Admin__TokenKey *row)
 {
     static const char *const uses[] = {"signing", "encryption", "session"};
-    Presenced__Admin__V1__OauthKey *key =
-        object_value_new(&presenced__admin__v1__oauth_key__descriptor, &call->arena);
+    Admin__OauthKey *key = object_value_new(&admin__oauth_key__descriptor, &call->arena);
     const void *source = NULL;
     key->id = row->name;
     key->use = arena_text(&call->arena, span_text(uses[row->role % OAUTH_KEY_ROLES]));
@@ -229,7 +227,7 @@ rotation_describe(struct rpc_call *call, const Presenced__Admin__V1__TokenKey *r
 
 void oauth_rotation_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    Presenced__Admin__V1__OauthKeyList answer = PRESENCED__ADMIN__V1__OAUTH_KEY_LIST__INIT;
+    Admin__OauthKeyList answer = ADMIN__OAUTH_KEY_LIST__INIT;
     struct oauth_key_list list;
     (void)request;
     if (!services_context_has_directory(call))
@@ -266,7 +264,7 @@ static size_t rotation_stage_old(const struct rotation_job *job,
     cluster_settings_get(&settings, replica_view(job->services->replica));
     size_t count = 0;
     for (size_t i = 0; i < own->count; i++) {
-        Presenced__Admin__V1__TokenKey *row = own->rows[i];
+        Admin__TokenKey *row = own->rows[i];
         if (row->role == OAUTH_KEY_SESSION && !job->is_revoking)
             continue;
         count += !job->is_revoking;
@@ -309,7 +307,7 @@ static void rotation_generated(struct message *message, void *owner)
 
 void oauth_rotation_rotate(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__RotateOauthKeysRequest *ask = (const void *)request;
+    const Admin__RotateOauthKeysRequest *ask = (const void *)request;
     const struct rotation_job job = {
         .services = services_context_of(call), .call = call, .is_revoking = ask->revoke};
     if (services_context_has_directory(call) && !rotation_submit(&job, rotation_generated))

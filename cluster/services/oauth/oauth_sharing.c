@@ -12,7 +12,7 @@ enum { SHARING_CLOCK_AHEAD_MAX_MS = 60000, SHARING_ID_MAX = 256 };
 
 int oauth_sharing_find_user(const struct statedb_view *view, const char *user_id,
                             const char *directory_uri, struct arena *arena,
-                            Presenced__Admin__V1__EndUser **ret_user)
+                            Admin__EndUser **ret_user)
 {
     int rc = 0;
     if (directory_uri[0])
@@ -25,7 +25,7 @@ int oauth_sharing_find_user(const struct statedb_view *view, const char *user_id
         return rc;
     if ((*ret_user)->directory_uri[0])
         return 0;
-    Presenced__Admin__V1__EndUser *named = NULL;
+    Admin__EndUser *named = NULL;
     rc = directory_user_find(view, span_text(directory_uri), arena, &named);
     return rc == 1 ? strcmp(named->address, (*ret_user)->address) == 0 : rc;
 }
@@ -38,10 +38,10 @@ struct sharing_export {
 
 static bool sharing_export_one(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__TokenRevocation *row = object;
+    const Admin__TokenRevocation *row = object;
     struct sharing_export *export = arg;
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     const json_int_t at = (json_int_t)row->revoked_ms;
     json_t *entry = NULL;
     if (row->token_id[0])
@@ -75,7 +75,7 @@ static void sharing_import_one(const struct statedb_view *view, json_t *entry,
                                struct object_batch *batch)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     const char *id = "", *user_id = "", *uri = "", *client_id = "";
     json_int_t at = 0;
     /* A time in the future would lock the user out until then. */

@@ -20,7 +20,7 @@ enum { OAUTH_SHARING_REVOCATIONS_MAX = 500 }; /* in one document: the newest */
  * store error. */
 int oauth_sharing_find_user(const struct statedb_view *view, const char *user_id,
                             const char *directory_uri, struct arena *arena,
-                            Presenced__Admin__V1__EndUser **ret_user);
+                            Admin__EndUser **ret_user);
 
 /* Appends the JSON array of this cluster's recent revocations. Returns 0 or a store error. */
 int oauth_sharing_export(const struct statedb_view *view, struct strbuf *out);

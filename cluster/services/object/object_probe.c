@@ -16,10 +16,8 @@ struct object_probe *object_probe_begin(struct rpc_call *call, const struct obje
     if (!object)
         return NULL;
     struct object_probe *probe = arena_zeroed(&call->arena, sizeof(*probe));
-    *probe = (struct object_probe){.call = call,
-                                   .object = object,
-                                   .server = "",
-                                   .result = PRESENCED__ADMIN__V1__CONNECTION_TEST__INIT};
+    *probe = (struct object_probe){
+        .call = call, .object = object, .server = "", .result = ADMIN__CONNECTION_TEST__INIT};
     probe->result.is_passed = true;
     probe->result.notice = object_secret_notice(call, NULL);
     probe->result.node =
@@ -42,8 +40,8 @@ bool object_probe_step(struct object_probe *probe, const char *name, bool is_pas
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
     utf8_repair(text);
-    Presenced__Admin__V1__ConnectionTestStep *step =
-        object_value_new(&presenced__admin__v1__connection_test_step__descriptor, arena);
+    Admin__ConnectionTestStep *step =
+        object_value_new(&admin__connection_test_step__descriptor, arena);
     step->server = arena_text(arena, span_text(probe->server));
     step->name = (char *)(uintptr_t)name;
     step->is_passed = is_passed;

@@ -17,7 +17,7 @@ struct object_probe {
     struct rpc_call *call;
     const void *object; /* as it would be stored, with its secrets */
     const char *server; /* for the next steps */
-    Presenced__Admin__V1__ConnectionTest result;
+    Admin__ConnectionTest result;
 };
 
 /* Builds and validates the request's object, or fails the call and returns NULL. */

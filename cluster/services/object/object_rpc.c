@@ -158,7 +158,7 @@ static bool object_page_add(const void *object, void *arg)
 
 static void object_call_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListObjectsRequest *ask = (const void *)request;
+    const Admin__ListObjectsRequest *ask = (const void *)request;
     const struct object_kind *kind = call->method->data;
     const char *key_field = object_edit_hooks(kind)->key_field;
     const size_t requested = ask->page_size ? ask->page_size : OBJECT_PAGE_DEFAULT;
@@ -467,8 +467,7 @@ const void *object_rpc_try(struct rpc_call *call, const struct object_kind *kind
 size_t object_rpc_methods(const struct object_kind *kind, struct arena *arena,
                           struct rpc_method *ret_methods)
 {
-    const ProtobufCMessageDescriptor *by_name =
-        &presenced__admin__v1__object_request__descriptor;
+    const ProtobufCMessageDescriptor *by_name = &admin__object_request__descriptor;
     /* Removing a user destroys messages; it needs the role that UserService/Remove needs. */
     const enum rpc_role delete_role =
         kind->write_role < RPC_ROLE_OPERATOR ? RPC_ROLE_OPERATOR : kind->write_role;
@@ -478,8 +477,8 @@ size_t object_rpc_methods(const struct object_kind *kind, struct arena *arena,
          .handle = object_call_update},
         {"Create", kind->request, kind->type, .role = kind->write_role,
          .handle = object_call_create},
-        {"List", &presenced__admin__v1__list_objects_request__descriptor, kind->list,
-         .role = kind->read_role, .handle = object_call_list},
+        {"List", &admin__list_objects_request__descriptor, kind->list, .role = kind->read_role,
+         .handle = object_call_list},
         {"Delete", by_name, kind->type, .role = delete_role, .handle = object_call_delete},
     };
     const size_t count = object_kind_is_singleton(kind) ? 2 : OBJECT_RPC_METHODS_MAX;

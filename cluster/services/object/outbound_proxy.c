@@ -4,10 +4,10 @@
 #include "cluster/services/object/object_store.h"
 #include "proto/rpc/object/kinds_proxy.h"
 
-const Presenced__Admin__V1__OutboundProxy *outbound_proxy_read(const struct statedb_view *view,
-                                                               struct arena *arena)
+const Admin__OutboundProxy *outbound_proxy_read(const struct statedb_view *view,
+                                                struct arena *arena)
 {
-    const Presenced__Admin__V1__OutboundProxy *proxy = NULL;
+    const Admin__OutboundProxy *proxy = NULL;
 
     if (object_store_read(view, &kinds_proxy, SPAN(""), arena, &proxy) != 1 || !proxy->host[0])
         return NULL;

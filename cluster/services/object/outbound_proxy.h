@@ -8,5 +8,5 @@ struct arena;
 struct statedb_view;
 
 /* NULL if none is set. It has its password, so the caller wipes the arena. */
-const Presenced__Admin__V1__OutboundProxy *outbound_proxy_read(const struct statedb_view *view,
-                                                               struct arena *arena);
+const Admin__OutboundProxy *outbound_proxy_read(const struct statedb_view *view,
+                                                struct arena *arena);

@@ -48,8 +48,8 @@ static void peer_propose(struct rpc_call *call, Store__PeerChange__Step step, ui
 
 static void peer_handle_list(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    Presenced__Admin__V1__PeerList answer = PRESENCED__ADMIN__V1__PEER_LIST__INIT;
-    Presenced__Admin__V1__Peer *peers[READ_PEER_COUNT_MAX];
+    Admin__PeerList answer = ADMIN__PEER_LIST__INIT;
+    Admin__Peer *peers[READ_PEER_COUNT_MAX];
     (void)request;
 
     if (!services_context_has_directory(call))
@@ -64,7 +64,7 @@ static void peer_handle_list(struct rpc_call *call, const ProtobufCMessage *requ
 
 static void peer_handle_get(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__PeerRequest *ask = (const void *)request;
+    const Admin__PeerRequest *ask = (const void *)request;
     const Store__PeerRow *row = peer_named(call, ask->name);
 
     if (row)
@@ -79,7 +79,7 @@ static void peer_sync_begun(struct rpc_call *call, const Store__Result *result)
 
 static void peer_handle_sync(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__PeerRequest *ask = (const void *)request;
+    const Admin__PeerRequest *ask = (const void *)request;
     const Store__PeerRow *row = peer_named(call, ask->name);
 
     if (row)
@@ -99,7 +99,7 @@ static void peer_removal_stepped(struct rpc_call *call, const Store__Result *res
 
 static void peer_handle_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__PeerRequest *ask = (const void *)request;
+    const Admin__PeerRequest *ask = (const void *)request;
     Store__PeerRow *row = peer_named(call, ask->name);
 
     if (!row)
@@ -110,7 +110,7 @@ static void peer_handle_remove(struct rpc_call *call, const ProtobufCMessage *re
 
 static void peer_handle_duplicates(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ListDuplicatesRequest *ask = (const void *)request;
+    const Admin__ListDuplicatesRequest *ask = (const void *)request;
 
     if (services_context_has_directory(call))
         rpc_call_finish(call,
@@ -140,8 +140,8 @@ static const char *peer_move_refusal(const char *reason)
 static void peer_answer_move(struct rpc_call *call, const char *user)
 {
     static const char *const states[] = {"offered", "sent", "done", "declined", "incoming"};
-    Presenced__Admin__V1__UserMove answer = PRESENCED__ADMIN__V1__USER_MOVE__INIT;
-    Presenced__Admin__V1__EndUser *entry = NULL;
+    Admin__UserMove answer = ADMIN__USER_MOVE__INIT;
+    Admin__EndUser *entry = NULL;
     const Store__PeerMoveRow *move =
         read_peer_move(peer_view(call), span_text(user), &call->arena);
     const Store__PeerRow *peer =
@@ -166,8 +166,8 @@ static void peer_answer_move(struct rpc_call *call, const char *user)
 
 static void peer_handle_get_move(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__MoveUserRequest *ask = (const void *)request;
-    Presenced__Admin__V1__EndUser *found = NULL;
+    const Admin__MoveUserRequest *ask = (const void *)request;
+    Admin__EndUser *found = NULL;
 
     if (!services_context_has_directory(call))
         return;
@@ -191,10 +191,10 @@ static void peer_move_offered(struct rpc_call *call, const Store__Result *result
 
 static void peer_handle_move(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__MoveUserRequest *ask = (const void *)request;
+    const Admin__MoveUserRequest *ask = (const void *)request;
     const Store__PeerRow *row = peer_named(call, ask->peer);
     const char *user = row ? directory_account_jid(call, ask->user) : NULL;
-    Presenced__Admin__V1__EndUser *entry = NULL;
+    Admin__EndUser *entry = NULL;
     const char *name = NULL, *rival = NULL;
     bool is_served = false;
 

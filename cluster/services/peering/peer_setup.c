@@ -152,7 +152,7 @@ static void setup_token_stored(struct rpc_call *call, const Store__Result *resul
 {
     CLEANUP(strbuf_wipe) struct strbuf text = {0};
     const struct peer_setup *setup = call->user;
-    Presenced__Admin__V1__PeerToken answer = PRESENCED__ADMIN__V1__PEER_TOKEN__INIT;
+    Admin__PeerToken answer = ADMIN__PEER_TOKEN__INIT;
 
     if (!setup_succeeded(call, result))
         return;
@@ -167,7 +167,7 @@ static void setup_token_stored(struct rpc_call *call, const Store__Result *resul
 
 static void setup_make_token(struct rpc_call *call)
 {
-    const Presenced__Admin__V1__CreatePeerTokenRequest *ask = (const void *)call->request;
+    const Admin__CreatePeerTokenRequest *ask = (const void *)call->request;
     const Store__PeeringRow *identity = read_peer_identity(setup_view(call), &call->arena);
     struct peer_setup *setup = call->user;
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
@@ -194,7 +194,7 @@ static void setup_make_token(struct rpc_call *call)
 
 void peer_setup_token(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__CreatePeerTokenRequest *ask = (const void *)request;
+    const Admin__CreatePeerTokenRequest *ask = (const void *)request;
 
     if (ask->valid_seconds > SETUP_VALID_MAX_S)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, NULL,
@@ -221,7 +221,7 @@ static void setup_added(struct rpc_call *call, const Store__Result *result)
 static void setup_store_peer(struct peer_setup *setup, struct span packed)
 {
     struct rpc_call *call = setup->call;
-    const Presenced__Admin__V1__AddPeerRequest *ask = (const void *)call->request;
+    const Admin__AddPeerRequest *ask = (const void *)call->request;
     uint8_t fingerprint[CLUSTER_CA_FINGERPRINT_SIZE] = {0};
     Store__PeerChange change = STORE__PEER_CHANGE__INIT;
     const Store__Command command = peer_info_command(&change);
@@ -300,7 +300,7 @@ static bool setup_is_name_taken(struct rpc_call *call, const char *name)
 void peer_setup_add(struct rpc_call *call, const ProtobufCMessage *request)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
-    const Presenced__Admin__V1__AddPeerRequest *ask = (const void *)request;
+    const Admin__AddPeerRequest *ask = (const void *)request;
     struct peer_setup *setup = setup_begin(call, ask->name);
 
     if (!setup)

@@ -31,15 +31,15 @@ static const char *status_state(const Store__PeerRow *row, const Store__PeerQueu
     return row->is_scanning || !row->synced_us ? "syncing" : "up";
 }
 
-Presenced__Admin__V1__Peer *peer_status_of(const struct statedb_view *view,
-                                           const Store__PeerRow *row, struct arena *arena)
+Admin__Peer *peer_status_of(const struct statedb_view *view, const Store__PeerRow *row,
+                            struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf digits = {0};
-    Presenced__Admin__V1__Peer *peer = arena_zeroed(arena, sizeof(*peer));
+    Admin__Peer *peer = arena_zeroed(arena, sizeof(*peer));
     const Store__PeerQueueRow *queue = read_peer_queue(view, row->id, arena);
     uint8_t fingerprint[CLUSTER_CA_FINGERPRINT_SIZE] = {0};
 
-    presenced__admin__v1__peer__init(peer);
+    admin__peer__init(peer);
     peer->name = row->name;
     peer->state = arena_text(arena, span_text(status_state(row, queue)));
     peer->error = row->error;
@@ -70,21 +70,21 @@ struct status_duplicates {
     const struct statedb_view *view;
     struct arena *arena;
     struct read_peer_list peers;
-    Presenced__Admin__V1__DuplicateList *list;
+    Admin__DuplicateList *list;
     size_t max;
 };
 
 static bool status_add_duplicate(struct span address, void *arg)
 {
     const struct status_duplicates *d = arg;
-    Presenced__Admin__V1__DuplicateList *list = d->list;
+    Admin__DuplicateList *list = d->list;
 
     if (list->n_duplicates == d->max) {
         list->next_page_token = list->duplicates[d->max - 1]->address;
         return false;
     }
-    Presenced__Admin__V1__Duplicate *one = arena_zeroed(d->arena, sizeof(*one));
-    presenced__admin__v1__duplicate__init(one);
+    Admin__Duplicate *one = arena_zeroed(d->arena, sizeof(*one));
+    admin__duplicate__init(one);
     one->address = arena_text(d->arena, address);
     one->is_local = read_peer_home(d->view, address) == 0;
     one->peers = arena_zeroed(d->arena, (d->peers.count + 1) * sizeof(void *));
@@ -100,14 +100,13 @@ static bool status_add_duplicate(struct span address, void *arg)
     return true;
 }
 
-Presenced__Admin__V1__DuplicateList *peer_status_duplicates(const struct statedb_view *view,
-                                                            struct span after, size_t max,
-                                                            struct arena *arena)
+Admin__DuplicateList *peer_status_duplicates(const struct statedb_view *view, struct span after,
+                                             size_t max, struct arena *arena)
 {
     struct status_duplicates d = {view, arena, read_peer_all(view, arena),
                                   arena_zeroed(arena, sizeof(*d.list)), max};
 
-    presenced__admin__v1__duplicate_list__init(d.list);
+    admin__duplicate_list__init(d.list);
     d.list->duplicates = arena_zeroed(arena, max * sizeof(void *));
     read_peer_duplicates(view, after, status_add_duplicate, &d);
     return d.list;
@@ -115,7 +114,7 @@ Presenced__Admin__V1__DuplicateList *peer_status_duplicates(const struct statedb
 
 /* ---- presencectl check ------------------------------------------------------------------ */
 
-static void status_check_peer(struct check_report *c, const Presenced__Admin__V1__Peer *peer,
+static void status_check_peer(struct check_report *c, const Admin__Peer *peer,
                               uint32_t queue_max)
 {
     if (strcmp(peer->state, "down") == 0)
@@ -169,7 +168,7 @@ void peer_status_check(struct check_report *c)
     for (size_t i = 0; i < all.count; i++)
         status_check_peer(c, peer_status_of(view, all.rows[i], &arena),
                           settings.peering_queue_max);
-    const Presenced__Admin__V1__DuplicateList *list =
+    const Admin__DuplicateList *list =
         peer_status_duplicates(view, SPAN(""), STATUS_DUPLICATES_NAMED, &arena);
     for (size_t i = 0; i < list->n_duplicates; i++)
         strbuf_printf(&names, "%s%s", i ? ", " : "", list->duplicates[i]->address);

@@ -12,12 +12,11 @@
 struct check_report;
 struct statedb_view;
 
-Presenced__Admin__V1__Peer *peer_status_of(const struct statedb_view *view,
-                                           const Store__PeerRow *row, struct arena *arena);
+Admin__Peer *peer_status_of(const struct statedb_view *view, const Store__PeerRow *row,
+                            struct arena *arena);
 
 /* At most max duplicates after an address (empty: from the first). */
-Presenced__Admin__V1__DuplicateList *peer_status_duplicates(const struct statedb_view *view,
-                                                            struct span after, size_t max,
-                                                            struct arena *arena);
+Admin__DuplicateList *peer_status_duplicates(const struct statedb_view *view, struct span after,
+                                             size_t max, struct arena *arena);
 
 void peer_status_check(struct check_report *c);

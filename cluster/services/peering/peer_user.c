@@ -11,7 +11,7 @@
 
 #define SHARED(field, is_key)                                                                  \
     {                                                                                          \
-#field, offsetof(Presenced__Admin__V1__EndUser, field), is_key                         \
+#field, offsetof(Admin__EndUser, field), is_key                                        \
     }
 
 static const struct {
@@ -30,7 +30,7 @@ static const struct {
 };
 enum { SHARED_COUNT = sizeof(shared_fields) / sizeof(shared_fields[0]) };
 
-static char **shared_field(Presenced__Admin__V1__EndUser *user, size_t n)
+static char **shared_field(Admin__EndUser *user, size_t n)
 {
     return (char **)(void *)((char *)user + shared_fields[n].offset);
 }
@@ -74,7 +74,7 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
     enum {
         SHARED_SIZE_MAX = 3500
     }; /* bytes of values; a page of 200 entries must fit an item */
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     size_t room = SHARED_SIZE_MAX;
 
     if (entry->is_removed || entry->kind != PEERING__DIRECTORY_ENTRY__KIND__USER ||
@@ -96,12 +96,11 @@ void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry
         shared_add(entry, PEER_USER_NO_SEARCH, "true", arena);
 }
 
-Presenced__Admin__V1__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry,
-                                                  struct arena *arena)
+Admin__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry, struct arena *arena)
 {
-    Presenced__Admin__V1__EndUser *user = arena_zeroed(arena, sizeof(*user));
+    Admin__EndUser *user = arena_zeroed(arena, sizeof(*user));
 
-    presenced__admin__v1__end_user__init(user);
+    admin__end_user__init(user);
     user->name = user->address = arena_text(arena, span_text(entry->address));
     user->disabled = entry->is_hidden;
     for (size_t i = 0; i < entry->n_attributes; i++)
@@ -114,7 +113,7 @@ Presenced__Admin__V1__EndUser *peer_user_of_entry(const Peering__DirectoryEntry 
 
 struct peer_user_match {
     struct arena *arena;
-    Presenced__Admin__V1__EndUser **user;
+    Admin__EndUser **user;
     uint64_t peer;
     bool is_ambiguous;
 };
@@ -132,7 +131,7 @@ static bool peer_user_matched(uint64_t peer, const Peering__DirectoryEntry *entr
 }
 
 uint64_t peer_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
-                        Presenced__Admin__V1__EndUser **ret_user)
+                        Admin__EndUser **ret_user)
 {
     struct peer_user_match match = {.arena = arena, .user = ret_user};
     const struct span key = span_text(shared_key(name, arena));
@@ -165,7 +164,7 @@ static bool peer_user_rival_matched(uint64_t peer, const Peering__DirectoryEntry
 }
 
 const char *peer_user_rival(const struct statedb_view *view, uint64_t peer,
-                            const Presenced__Admin__V1__EndUser *user, struct arena *arena,
+                            const Admin__EndUser *user, struct arena *arena,
                             const char **ret_name)
 {
     const char *const names[] = {user->name, user->address, user->directory_uri,

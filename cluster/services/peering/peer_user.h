@@ -11,13 +11,12 @@
 void peer_user_describe(const struct statedb_view *view, Peering__DirectoryEntry *entry,
                         struct arena *arena);
 
-Presenced__Admin__V1__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry,
-                                                  struct arena *arena);
+Admin__EndUser *peer_user_of_entry(const Peering__DirectoryEntry *entry, struct arena *arena);
 
 /* By IM address, user ID, directory URI, UPN or mail address. Returns the user's peer, or 0,
  * also if the name is not an IM address and several users have it. */
 uint64_t peer_user_find(const struct statedb_view *view, struct span name, struct arena *arena,
-                        Presenced__Admin__V1__EndUser **ret_user);
+                        Admin__EndUser **ret_user);
 
 /* Whether `search.allowed` lets peers' users find ours. Each entry that is sent says so. */
 bool peer_user_allows_search(const struct statedb_view *view);
@@ -26,5 +25,5 @@ bool peer_user_is_searchable(const Peering__DirectoryEntry *entry);
 /* The address of another user of the peer who has one of the user's names, which is then in
  * *ret_name; or NULL. */
 const char *peer_user_rival(const struct statedb_view *view, uint64_t peer,
-                            const Presenced__Admin__V1__EndUser *user, struct arena *arena,
+                            const Admin__EndUser *user, struct arena *arena,
                             const char **ret_name);

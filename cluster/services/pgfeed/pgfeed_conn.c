@@ -109,7 +109,7 @@ static void conn_ignore_notice(void *arg, const char *message)
     (void)message;
 }
 
-static PGconn *conn_start(const Presenced__Admin__V1__Feed *feed, const char *address,
+static PGconn *conn_start(const Admin__Feed *feed, const char *address,
                           const struct conn_files *files)
 {
     char port[16];
@@ -173,7 +173,7 @@ static bool conn_establish(struct pgfeed_conn *c, bool is_plaintext)
 
 /* libpq's own walk over the addresses has no timeout in asynchronous mode. Of several errors,
  * that of the attempt that got furthest is kept. */
-static bool conn_try_addresses(struct pgfeed_conn *c, const Presenced__Admin__V1__Feed *feed,
+static bool conn_try_addresses(struct pgfeed_conn *c, const Admin__Feed *feed,
                                const struct addrinfo *a, const struct conn_files *files)
 {
     for (size_t n = 0; a && n < CONN_ADDRESSES_MAX && !c->pg; a = a->ai_next, n++) {
@@ -193,7 +193,7 @@ static bool conn_try_addresses(struct pgfeed_conn *c, const Presenced__Admin__V1
     return c->pg != NULL;
 }
 
-bool pgfeed_conn_open(struct pgfeed_conn *c, const Presenced__Admin__V1__Feed *feed)
+bool pgfeed_conn_open(struct pgfeed_conn *c, const Admin__Feed *feed)
 {
     CLEANUP(conn_files_done)
     struct conn_files files = {.ca.fd = -1, .certificate.fd = -1, .key.fd = -1};

@@ -37,7 +37,7 @@ struct pgfeed_conn {
 };
 
 /* Tries each address of the host, if the egress gate allows it. */
-bool pgfeed_conn_open(struct pgfeed_conn *c, const Presenced__Admin__V1__Feed *feed);
+bool pgfeed_conn_open(struct pgfeed_conn *c, const Admin__Feed *feed);
 
 /* The server rolls an open transaction back. `error` stays. */
 void pgfeed_conn_close(struct pgfeed_conn *c);

@@ -33,7 +33,7 @@ enum {
     "presencectl setting set " READ_COMPLIANCE_SETTING                                         \
     " true, or presencectl archive keep hold USER"
 
-typedef Presenced__Admin__V1__Feed feed_config;
+typedef Admin__Feed feed_config;
 
 struct pgfeed_service {
     struct services_context *services;
@@ -95,7 +95,7 @@ static bool pgfeed_stage(struct object_edit *edit)
         return true;
     }
     if (!former || !pgfeed_has_same_tables(former, feed)) {
-        Presenced__Admin__V1__FeedState state = PRESENCED__ADMIN__V1__FEED_STATE__INIT;
+        Admin__FeedState state = ADMIN__FEED_STATE__INIT;
         state.name = feed->name;
         (void)object_batch_put(edit->batch, &kinds_feed_state, &state, OBJECT_BATCH_PUT);
     }

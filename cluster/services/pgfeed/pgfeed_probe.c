@@ -20,7 +20,7 @@ struct pgfeed_probe {
 
 static bool probe_open(struct object_probe *p, struct pgfeed_conn *c)
 {
-    const Presenced__Admin__V1__Feed *feed = p->object;
+    const Admin__Feed *feed = p->object;
     const struct {
         const char *name, *text;
     } steps[PGFEED_CONN_OPEN] = {
@@ -77,7 +77,7 @@ void pgfeed_probe_test(struct rpc_call *call, const ProtobufCMessage *request)
     (void)request;
     if (!probe)
         return;
-    probe->server = ((const Presenced__Admin__V1__Feed *)probe->object)->host;
+    probe->server = ((const Admin__Feed *)probe->object)->host;
     struct pgfeed_probe *run = mem_zeroed(1, sizeof(*run));
     *run = (struct pgfeed_probe){
         .job = {.done = {.deliver = probe_worked, .discard = probe_discard},

@@ -51,7 +51,7 @@ struct pgfeed_runner *pgfeed_runner_new(struct services_context *services)
 static bool runner_is_current(const struct runner_slot *slot)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
-    const Presenced__Admin__V1__Feed *feed = NULL;
+    const Admin__Feed *feed = NULL;
 
     return !atomic_cell_get(&slot->cancel) &&
            object_store_read(slot->send.view, &kinds_feed, span_text(slot->send.feed->name),
@@ -105,8 +105,8 @@ static void runner_stored(int rc, const Store__Result *result, void *arg)
 }
 
 /* Returns whether the state has changed. */
-static bool runner_update(const struct pgfeed_send *send,
-                          Presenced__Admin__V1__FeedState *state, struct arena *arena)
+static bool runner_update(const struct pgfeed_send *send, Admin__FeedState *state,
+                          struct arena *arena)
 {
     const char *error = send->is_failed ? strbuf_span(&send->conn.error).ptr : "";
     const bool is_new_error = strcmp(error, state->error) != 0;
@@ -138,7 +138,7 @@ static void runner_worked(struct message *message, void *owner)
     struct runner_slot *slot = CONTAINER_OF(message, struct runner_slot, job.done);
     struct services_context *services = slot->runner->services;
     const struct pgfeed_send *send = &slot->send;
-    Presenced__Admin__V1__FeedState *state = pgfeed_state_read(send->view, send->feed, &arena);
+    Admin__FeedState *state = pgfeed_state_read(send->view, send->feed, &arena);
 
     (void)owner;
     metric_add(slot->runner->sent, (int64_t)send->sent_count);
@@ -166,7 +166,7 @@ static void runner_slot_free(struct runner_slot *slot)
 
 static bool runner_add(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__Feed *feed = object;
+    const Admin__Feed *feed = object;
     struct pgfeed_runner *runner = arg;
     struct runner_slot *slot = runner->slots;
 

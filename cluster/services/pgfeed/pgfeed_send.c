@@ -310,7 +310,7 @@ static bool send_all(struct pgfeed_send *s)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const uint64_t deadline_ms = monoclock_ms() + SEND_ROUND_MS;
-    const Presenced__Admin__V1__FeedState *state = pgfeed_state_read(s->view, s->feed, &arena);
+    const Admin__FeedState *state = pgfeed_state_read(s->view, s->feed, &arena);
     uint64_t known_position = state ? state->position : 0;
     struct send_source *sources = NULL;
     size_t count = 0;

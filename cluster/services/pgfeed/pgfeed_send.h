@@ -20,7 +20,7 @@ struct statedb_view;
 struct pgfeed_send {
     const struct replica *replica;
     const struct statedb_view *view; /* its view */
-    const Presenced__Admin__V1__Feed *feed;
+    const Admin__Feed *feed;
     struct pgfeed_conn conn; /* stays open between rounds */
     struct pgfeed_schema schema;
 

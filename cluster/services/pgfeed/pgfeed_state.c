@@ -6,17 +6,16 @@
 #include "replication/read/read_compliance.h"
 
 size_t pgfeed_state_feeds(const struct statedb_view *view, struct arena *arena,
-                          Presenced__Admin__V1__Feed ***ret_feeds)
+                          Admin__Feed ***ret_feeds)
 {
     size_t count = 0;
     return object_store_all(view, &kinds_feed, arena, ret_feeds, &count) < 0 ? 0 : count;
 }
 
-Presenced__Admin__V1__FeedState *pgfeed_state_read(const struct statedb_view *view,
-                                                   const Presenced__Admin__V1__Feed *feed,
-                                                   struct arena *arena)
+Admin__FeedState *pgfeed_state_read(const struct statedb_view *view, const Admin__Feed *feed,
+                                    struct arena *arena)
 {
-    Presenced__Admin__V1__FeedState *state = NULL;
+    Admin__FeedState *state = NULL;
     return object_store_read(view, &kinds_feed_state, span_text(feed->name), arena, &state) == 1
                ? state
                : NULL;
@@ -31,11 +30,10 @@ static bool state_take_lag(uint64_t position, const Store__ComplianceRow *row, v
 }
 
 struct pgfeed_state_status pgfeed_state_status(const struct statedb_view *view,
-                                               const Presenced__Admin__V1__Feed *feed,
-                                               struct arena *arena)
+                                               const Admin__Feed *feed, struct arena *arena)
 {
-    static const Presenced__Admin__V1__FeedState none = PRESENCED__ADMIN__V1__FEED_STATE__INIT;
-    const Presenced__Admin__V1__FeedState *state = pgfeed_state_read(view, feed, arena);
+    static const Admin__FeedState none = ADMIN__FEED_STATE__INIT;
+    const Admin__FeedState *state = pgfeed_state_read(view, feed, arena);
     const char *refusal = egress_refusal(EGRESS_ACT);
     struct pgfeed_state_status status = {.problem = ""};
 
@@ -70,7 +68,7 @@ const char *pgfeed_state_name(enum pgfeed_state_phase phase)
 
 static bool state_lower_floor(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__FeedState *state = object;
+    const Admin__FeedState *state = object;
     uint64_t *lowest = arg;
     if (state->position < *lowest)
         *lowest = state->position;

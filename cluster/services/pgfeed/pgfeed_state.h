@@ -28,16 +28,14 @@ struct pgfeed_state_status {
 
 /* All feeds, with their secrets. Returns their number. */
 size_t pgfeed_state_feeds(const struct statedb_view *view, struct arena *arena,
-                          Presenced__Admin__V1__Feed ***ret_feeds);
+                          Admin__Feed ***ret_feeds);
 
 /* NULL if the feed is gone or the state cannot be read. */
-Presenced__Admin__V1__FeedState *pgfeed_state_read(const struct statedb_view *view,
-                                                   const Presenced__Admin__V1__Feed *feed,
-                                                   struct arena *arena);
+Admin__FeedState *pgfeed_state_read(const struct statedb_view *view, const Admin__Feed *feed,
+                                    struct arena *arena);
 
 struct pgfeed_state_status pgfeed_state_status(const struct statedb_view *view,
-                                               const Presenced__Admin__V1__Feed *feed,
-                                               struct arena *arena);
+                                               const Admin__Feed *feed, struct arena *arena);
 
 /* "starting" and so on. */
 const char *pgfeed_state_name(enum pgfeed_state_phase phase);

@@ -20,12 +20,11 @@ _Static_assert((int)KINDS_PUSH_DEVICE == (int)READ_OBJECT_PUSH_DEVICE,
 
 enum { REGISTRATION_HASH_SIZE = 12 };
 
-const Presenced__Admin__V1__PushSettings *push_device_settings(const struct statedb_view *view,
-                                                               struct arena *arena)
+const Admin__PushSettings *push_device_settings(const struct statedb_view *view,
+                                                struct arena *arena)
 {
-    static const Presenced__Admin__V1__PushSettings off =
-        PRESENCED__ADMIN__V1__PUSH_SETTINGS__INIT;
-    Presenced__Admin__V1__PushSettings *settings = NULL;
+    static const Admin__PushSettings off = ADMIN__PUSH_SETTINGS__INIT;
+    Admin__PushSettings *settings = NULL;
 
     if (object_store_read(view, &kinds_push_settings, SPAN(OBJECT_SINGLETON_NAME), arena,
                           &settings) != 1)
@@ -35,8 +34,7 @@ const Presenced__Admin__V1__PushSettings *push_device_settings(const struct stat
     return settings;
 }
 
-bool push_device_permits(const Presenced__Admin__V1__PushSettings *settings,
-                         struct span service)
+bool push_device_permits(const Admin__PushSettings *settings, struct span service)
 {
     for (size_t i = 0; i < settings->n_services; i++)
         if (span_is(routing_domain(service), settings->services[i]))
@@ -44,7 +42,7 @@ bool push_device_permits(const Presenced__Admin__V1__PushSettings *settings,
     return settings->n_services == 0;
 }
 
-uint64_t push_device_expiry_us(const Presenced__Admin__V1__PushDevice *device)
+uint64_t push_device_expiry_us(const Admin__PushDevice *device)
 {
     return device->registered_us + PUSH_DEVICE_LIFETIME_DAYS * REGISTRATION_DAY_US;
 }
@@ -66,7 +64,7 @@ static bool registration_keep(const void *object, void *arg)
     CLEANUP(strbuf_done) struct strbuf packed = {0};
     struct registration_walk *walk = arg;
     ProtobufCMessage *copy = NULL;
-    const Presenced__Admin__V1__PushDevice *device = object;
+    const Admin__PushDevice *device = object;
     const struct grant grant = {.kind = GRANT_PUSH,
                                 .user = walk->user,
                                 .stamp.credentials_index = device->credentials_index};
@@ -77,7 +75,7 @@ static bool registration_keep(const void *object, void *arg)
     rpc_message_pack(object, &packed);
     if (rpc_message_unpack(kinds_push_device.type, strbuf_span(&packed), walk->arena, &copy) ==
         0)
-        walk->list.devices[walk->list.count++] = (Presenced__Admin__V1__PushDevice *)copy;
+        walk->list.devices[walk->list.count++] = (Admin__PushDevice *)copy;
     return walk->list.count < PUSH_DEVICE_COUNT_MAX;
 }
 
@@ -93,8 +91,7 @@ struct push_device_list push_device_list(const struct statedb_view *view, struct
     return walk.list;
 }
 
-char *push_device_name(struct span user, const Presenced__Admin__V1__PushDevice *device,
-                       struct arena *arena)
+char *push_device_name(struct span user, const Admin__PushDevice *device, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     unsigned char hash[SHA256_DIGEST_LENGTH];
@@ -108,16 +105,14 @@ char *push_device_name(struct span user, const Presenced__Admin__V1__PushDevice 
     return arena_text(arena, strbuf_span(&text));
 }
 
-void push_device_stage(struct object_batch *batch,
-                       const Presenced__Admin__V1__PushDevice *device,
+void push_device_stage(struct object_batch *batch, const Admin__PushDevice *device,
                        Store__ObjectOp__Mode mode)
 {
     object_batch_put(batch, &kinds_push_device, device, mode)->row->expires_us =
         push_device_expiry_us(device);
 }
 
-void push_device_stage_removal(struct object_batch *batch,
-                               const Presenced__Admin__V1__PushDevice *device)
+void push_device_stage_removal(struct object_batch *batch, const Admin__PushDevice *device)
 {
     object_batch_delete(batch, &kinds_push_device, span_text(device->name))->is_required =
         false;

@@ -18,19 +18,18 @@ enum {
 };
 
 struct push_device_list {
-    Presenced__Admin__V1__PushDevice *devices[PUSH_DEVICE_COUNT_MAX];
+    Admin__PushDevice *devices[PUSH_DEVICE_COUNT_MAX];
     size_t count;
 };
 
 /* Never NULL. */
-const Presenced__Admin__V1__PushSettings *push_device_settings(const struct statedb_view *view,
-                                                               struct arena *arena);
+const Admin__PushSettings *push_device_settings(const struct statedb_view *view,
+                                                struct arena *arena);
 
 /* Whether the settings permit an XEP-0357 service. */
-bool push_device_permits(const Presenced__Admin__V1__PushSettings *settings,
-                         struct span service);
+bool push_device_permits(const Admin__PushSettings *settings, struct span service);
 
-uint64_t push_device_expiry_us(const Presenced__Admin__V1__PushDevice *device);
+uint64_t push_device_expiry_us(const Admin__PushDevice *device);
 
 /* Whether a registration ends because its service has answered only errors since since_us. */
 bool push_device_is_refused(uint64_t since_us, uint64_t now_us);
@@ -40,11 +39,8 @@ struct push_device_list push_device_list(const struct statedb_view *view, struct
                                          struct arena *arena);
 
 /* The name for this user and the device's service, app and token. */
-char *push_device_name(struct span user, const Presenced__Admin__V1__PushDevice *device,
-                       struct arena *arena);
+char *push_device_name(struct span user, const Admin__PushDevice *device, struct arena *arena);
 
-void push_device_stage(struct object_batch *batch,
-                       const Presenced__Admin__V1__PushDevice *device,
+void push_device_stage(struct object_batch *batch, const Admin__PushDevice *device,
                        Store__ObjectOp__Mode mode);
-void push_device_stage_removal(struct object_batch *batch,
-                               const Presenced__Admin__V1__PushDevice *device);
+void push_device_stage_removal(struct object_batch *batch, const Admin__PushDevice *device);

@@ -15,8 +15,8 @@
 
 static bool push_stage_app(struct object_edit *edit)
 {
-    Presenced__Admin__V1__PushApp *app = edit->object;
-    const Presenced__Admin__V1__PushApp *former = edit->former;
+    Admin__PushApp *app = edit->object;
+    const Admin__PushApp *former = edit->former;
     const char *fault = app ? push_provider_fault(app) : NULL;
 
     if (fault)
@@ -33,8 +33,8 @@ static bool push_stage_app(struct object_edit *edit)
 static void push_complete_app(struct services_context *services, void *object,
                               struct arena *arena)
 {
-    Presenced__Admin__V1__PushApp *app = object;
-    Presenced__Admin__V1__PushAppStatus *status = NULL;
+    Admin__PushApp *app = object;
+    Admin__PushAppStatus *status = NULL;
 
     if (object_store_read(replica_view(services->replica), &kinds_push_status,
                           span_text(app->uuid), arena, &status) == 1)
@@ -44,21 +44,21 @@ static void push_complete_app(struct services_context *services, void *object,
 /* ---- Registrations ---------------------------------------------------------------------- */
 
 /* On error, fails the call and returns NULL. */
-static Presenced__Admin__V1__PushDeviceList *push_find_devices(struct rpc_call *call,
-                                                               const ProtobufCMessage *request)
+static Admin__PushDeviceList *push_find_devices(struct rpc_call *call,
+                                                const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__PushDevicesRequest *ask = (const void *)request;
+    const Admin__PushDevicesRequest *ask = (const void *)request;
     const char *user = directory_account_existing(call, ask->user);
 
     if (!user)
         return NULL;
     struct push_device_list *found = arena_zeroed(&call->arena, sizeof(*found));
-    Presenced__Admin__V1__PushDeviceList *list =
-        object_value_new(&presenced__admin__v1__push_device_list__descriptor, &call->arena);
+    Admin__PushDeviceList *list =
+        object_value_new(&admin__push_device_list__descriptor, &call->arena);
     *found = push_device_list(replica_view(services_context_of(call)->replica), span_text(user),
                               &call->arena);
     for (size_t i = 0; i < found->count; i++) {
-        Presenced__Admin__V1__PushAppStatus *status = NULL;
+        Admin__PushAppStatus *status = NULL;
         if (object_store_read(replica_view(services_context_of(call)->replica),
                               &kinds_push_status, span_text(found->devices[i]->handle),
                               &call->arena, &status) == 1)
@@ -74,7 +74,7 @@ static Presenced__Admin__V1__PushDeviceList *push_find_devices(struct rpc_call *
 
 static void push_list_devices(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__PushDeviceList *list = push_find_devices(call, request);
+    const Admin__PushDeviceList *list = push_find_devices(call, request);
     if (list)
         rpc_call_finish(call, &list->base);
 }
@@ -88,7 +88,7 @@ static void push_devices_removed(struct rpc_call *call, const Store__Result *res
 static void push_remove_devices(struct rpc_call *call, const ProtobufCMessage *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    Presenced__Admin__V1__PushDeviceList *list = push_find_devices(call, request);
+    Admin__PushDeviceList *list = push_find_devices(call, request);
 
     if (!list)
         return;
@@ -109,7 +109,7 @@ static void push_check(struct check_report *c)
     struct services_context *services = c->services;
     const struct statedb_view *view = replica_view(services->replica);
     const bool is_enabled = push_device_settings(view, &arena)->enabled;
-    Presenced__Admin__V1__PushApp **apps = NULL;
+    Admin__PushApp **apps = NULL;
     struct cluster_settings settings;
     size_t count = 0;
 

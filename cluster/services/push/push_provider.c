@@ -76,7 +76,7 @@ static bool provider_has_key(const char *pem, const char *algorithm)
 
 /* ---- Configuration ---------------------------------------------------------------------- */
 
-const char *push_provider_fault(const Presenced__Admin__V1__PushApp *app)
+const char *push_provider_fault(const Admin__PushApp *app)
 {
     if (app->url[0] && !provider_is_https(app->url))
         return "url must start with https://";
@@ -100,7 +100,7 @@ const char *push_provider_fault(const Presenced__Admin__V1__PushApp *app)
                  "client_email and token_uri";
 }
 
-bool push_provider_is_token(const Presenced__Admin__V1__PushApp *app, struct span token)
+bool push_provider_is_token(const Admin__PushApp *app, struct span token)
 {
     return push_provider_is_apns(app)
                ? token.size <= PROVIDER_APNS_TOKEN_MAX &&
@@ -111,7 +111,7 @@ bool push_provider_is_token(const Presenced__Admin__V1__PushApp *app, struct spa
 
 /* ---- Requests --------------------------------------------------------------------------- */
 
-static struct http_client_request provider_request_for(const Presenced__Admin__V1__PushApp *app)
+static struct http_client_request provider_request_for(const Admin__PushApp *app)
 {
     return (struct http_client_request){.ca = span_text(app->ca_certificate),
                                         .keeps_connection = true,
@@ -120,8 +120,8 @@ static struct http_client_request provider_request_for(const Presenced__Admin__V
                                         .response_max = PROVIDER_RESPONSE_MAX};
 }
 
-const char *push_provider_log_in(const Presenced__Admin__V1__PushApp *app, uint64_t now_s,
-                                 struct arena *arena, struct http_client_request *ret_request)
+const char *push_provider_log_in(const Admin__PushApp *app, uint64_t now_s, struct arena *arena,
+                                 struct http_client_request *ret_request)
 {
     CLEANUP(strbuf_wipe) struct strbuf jws = {0};
     CLEANUP(provider_release) json_t *claims = NULL;
@@ -150,8 +150,7 @@ const char *push_provider_log_in(const Presenced__Admin__V1__PushApp *app, uint6
     return NULL;
 }
 
-struct http_client_request push_provider_request(const Presenced__Admin__V1__PushApp *app,
-                                                 const char *bearer,
+struct http_client_request push_provider_request(const Admin__PushApp *app, const char *bearer,
                                                  const struct push_provider_message *m,
                                                  struct arena *arena)
 {

@@ -40,25 +40,24 @@ struct push_provider_result {
 };
 
 /* Why the app cannot be used (static), or NULL. */
-const char *push_provider_fault(const Presenced__Admin__V1__PushApp *app);
-bool push_provider_is_token(const Presenced__Admin__V1__PushApp *app, struct span token);
+const char *push_provider_fault(const Admin__PushApp *app);
+bool push_provider_is_token(const Admin__PushApp *app, struct span token);
 
 /* Returns the bearer token for APNs. For FCM returns NULL and the request that obtains one; its
  * url is NULL if the key is unusable. */
-const char *push_provider_log_in(const Presenced__Admin__V1__PushApp *app, uint64_t now_s,
-                                 struct arena *arena, struct http_client_request *ret_request);
+const char *push_provider_log_in(const Admin__PushApp *app, uint64_t now_s, struct arena *arena,
+                                 struct http_client_request *ret_request);
 struct push_provider_result
 push_provider_read_login(const struct http_client_response *response, struct arena *arena);
 
-struct http_client_request push_provider_request(const Presenced__Admin__V1__PushApp *app,
-                                                 const char *bearer,
+struct http_client_request push_provider_request(const Admin__PushApp *app, const char *bearer,
                                                  const struct push_provider_message *message,
                                                  struct arena *arena);
 struct push_provider_result
 push_provider_read_response(bool is_apns, const struct http_client_response *response,
                             struct arena *arena);
 
-static inline bool push_provider_is_apns(const Presenced__Admin__V1__PushApp *app)
+static inline bool push_provider_is_apns(const Admin__PushApp *app)
 {
     return strcmp(app->type, "apns") == 0;
 }

@@ -15,11 +15,11 @@ static bool push_room_name(struct span room, struct span device, struct strbuf *
 }
 
 void push_room_stage(struct object_batch *batch, const struct statedb_view *view,
-                     struct span room, const Presenced__Admin__V1__PushDevice *device,
+                     struct span room, const Admin__PushDevice *device,
                      const Store__RoomOccupantRow *occupant)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
-    Presenced__Admin__V1__PushRoom joined = PRESENCED__ADMIN__V1__PUSH_ROOM__INIT;
+    Admin__PushRoom joined = ADMIN__PUSH_ROOM__INIT;
     Store__RoomRow *row = NULL;
 
     if (!push_room_name(room, span_text(device->name), &name) ||
@@ -39,7 +39,7 @@ struct push_room_walk {
     struct object_batch *batch;
     const struct statedb_view *view;
     struct span session_id;
-    const Presenced__Admin__V1__PushDevice *device;
+    const Admin__PushDevice *device;
 };
 
 static bool push_room_stage_one(struct span room, void *arg)
@@ -55,8 +55,7 @@ static bool push_room_stage_one(struct span room, void *arg)
 }
 
 void push_room_stage_entered(struct object_batch *batch, const struct statedb_view *view,
-                             struct span session_id,
-                             const Presenced__Admin__V1__PushDevice *device)
+                             struct span session_id, const Admin__PushDevice *device)
 {
     struct push_room_walk walk = {
         .batch = batch, .view = view, .session_id = session_id, .device = device};
@@ -85,8 +84,8 @@ void push_room_each(const struct statedb_view *view, struct span room, object_st
                                 arg);
 }
 
-enum push_room_access push_room_access(const Presenced__Admin__V1__PushRoom *joined,
-                                       const Presenced__Admin__V1__PushDevice *device,
+enum push_room_access push_room_access(const Admin__PushRoom *joined,
+                                       const Admin__PushDevice *device,
                                        const Store__RoomRow *room, bool is_occupant,
                                        Store__RoomAffiliation affiliation)
 {

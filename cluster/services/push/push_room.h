@@ -21,23 +21,22 @@ enum push_room_access {
 
 /* Records that the device's session is this occupant. Does nothing if the room is gone. */
 void push_room_stage(struct object_batch *batch, const struct statedb_view *view,
-                     struct span room, const Presenced__Admin__V1__PushDevice *device,
+                     struct span room, const Admin__PushDevice *device,
                      const Store__RoomOccupantRow *occupant);
 /* The same for all rooms of a session, until the batch is full. */
 void push_room_stage_entered(struct object_batch *batch, const struct statedb_view *view,
-                             struct span session_id,
-                             const Presenced__Admin__V1__PushDevice *device);
+                             struct span session_id, const Admin__PushDevice *device);
 
 /* version: removes only that version of the object; 0: any. */
 void push_room_stage_removal(struct object_batch *batch, struct span room, struct span device,
                              uint64_t version);
 
-/* Walks a room's objects, which are Presenced__Admin__V1__PushRoom. */
+/* Walks a room's objects, which are Admin__PushRoom. */
 void push_room_each(const struct statedb_view *view, struct span room, object_store_fn each,
                     void *arg);
 
 /* is_occupant: the device has a session that is in the room. affiliation: the user's. Pure. */
-enum push_room_access push_room_access(const Presenced__Admin__V1__PushRoom *joined,
-                                       const Presenced__Admin__V1__PushDevice *device,
+enum push_room_access push_room_access(const Admin__PushRoom *joined,
+                                       const Admin__PushDevice *device,
                                        const Store__RoomRow *room, bool is_occupant,
                                        Store__RoomAffiliation affiliation);

@@ -46,15 +46,15 @@ static int catalog_read_one(struct repository *r, const char *name,
     ProtobufCMessage *message = NULL;
     catalog_path(name, path);
     int rc = repository_get_bytes(r, path, true, &bytes);
-    if (rc == 0 && rpc_message_unpack(&presenced__admin__v1__backup_summary__descriptor,
-                                      strbuf_span(&bytes), &catalog->arena, &message) < 0)
+    if (rc == 0 && rpc_message_unpack(&admin__backup_summary__descriptor, strbuf_span(&bytes),
+                                      &catalog->arena, &message) < 0)
         rc = repository_fail(r, ERR_CORRUPT, path, "is damaged");
     if (rc < 0 && rc != ERR_CORRUPT && rc != ERR_FOREIGN)
         return rc;
-    Presenced__Admin__V1__BackupSummary *summary = (void *)message;
+    Admin__BackupSummary *summary = (void *)message;
     if (rc < 0 || !summary) {
         summary = arena_zeroed(&catalog->arena, sizeof(*summary));
-        presenced__admin__v1__backup_summary__init(summary);
+        admin__backup_summary__init(summary);
         summary->taken_us = repository_catalog_time(name);
         summary->error = arena_text(&catalog->arena, span_text(r->target->error));
     }
@@ -82,11 +82,10 @@ void repository_catalog_done(struct repository_catalog *catalog)
 }
 
 int repository_catalog_find(struct repository *r, const struct repository_catalog *catalog,
-                            const char *name,
-                            const Presenced__Admin__V1__BackupSummary **ret_summary)
+                            const char *name, const Admin__BackupSummary **ret_summary)
 {
     for (size_t i = catalog->count; i-- > 0;) {
-        const Presenced__Admin__V1__BackupSummary *summary = catalog->backups[i];
+        const Admin__BackupSummary *summary = catalog->backups[i];
         if (name[0] && strcmp(name, summary->name) != 0)
             continue;
         if (summary->error[0])
@@ -100,8 +99,7 @@ int repository_catalog_find(struct repository *r, const struct repository_catalo
                        name);
 }
 
-int repository_catalog_add(struct repository *r,
-                           const Presenced__Admin__V1__BackupSummary *summary)
+int repository_catalog_add(struct repository *r, const Admin__BackupSummary *summary)
 {
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     char path[REPOSITORY_PATH_SIZE];

@@ -12,7 +12,7 @@ enum { REPOSITORY_CATALOG_NAME_SIZE = 16 }; /* with the NUL */
  * empty. */
 struct repository_catalog {
     struct arena arena;
-    Presenced__Admin__V1__BackupSummary **backups;
+    Admin__BackupSummary **backups;
     size_t count;
 };
 
@@ -26,9 +26,7 @@ void repository_catalog_done(struct repository_catalog *catalog);
 
 /* A backup by name, or with "" the newest. Fails if it is missing or its summary is damaged. */
 int repository_catalog_find(struct repository *r, const struct repository_catalog *catalog,
-                            const char *name,
-                            const Presenced__Admin__V1__BackupSummary **ret_summary);
+                            const char *name, const Admin__BackupSummary **ret_summary);
 
 /* Stores a summary, after passing the fence. */
-int repository_catalog_add(struct repository *r,
-                           const Presenced__Admin__V1__BackupSummary *summary);
+int repository_catalog_add(struct repository *r, const Admin__BackupSummary *summary);

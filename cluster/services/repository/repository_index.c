@@ -133,8 +133,7 @@ int repository_index_store(struct repository *r, FILE *index,
                                          : repository_put(r, path, index_read, &stream);
 }
 
-int repository_index_object(struct repository *r,
-                            const Presenced__Admin__V1__BackupSummary *summary,
+int repository_index_object(struct repository *r, const Admin__BackupSummary *summary,
                             struct repository_object *ret_object)
 {
     ret_object->is_upload = false;
@@ -144,8 +143,8 @@ int repository_index_object(struct repository *r,
                              "backup %s was created by a newer version", summary->name);
 }
 
-int repository_index_fetch(struct repository *r,
-                           const Presenced__Admin__V1__BackupSummary *summary, FILE *index)
+int repository_index_fetch(struct repository *r, const Admin__BackupSummary *summary,
+                           FILE *index)
 {
     char path[REPOSITORY_PATH_SIZE];
     struct repository_object object;

@@ -48,13 +48,12 @@ int repository_index_store(struct repository *r, FILE *index,
                            const struct repository_object *object);
 
 /* The object that holds a backup's index. */
-int repository_index_object(struct repository *r,
-                            const Presenced__Admin__V1__BackupSummary *summary,
+int repository_index_object(struct repository *r, const Admin__BackupSummary *summary,
                             struct repository_object *ret_object);
 
 /* Replaces the file's content with a backup's index. */
-int repository_index_fetch(struct repository *r,
-                           const Presenced__Admin__V1__BackupSummary *summary, FILE *index);
+int repository_index_fetch(struct repository *r, const Admin__BackupSummary *summary,
+                           FILE *index);
 
 /* Calls `each` for all entries, until it fails. It may use the repository. */
 int repository_index_walk(struct repository *r, FILE *index, repository_index_fn each,

@@ -14,11 +14,11 @@ enum { FILTER_BITS = 1 << 27, FILTER_HASHES = 4 };
 bool repository_prune_keeps(const struct repository_catalog *catalog, size_t n,
                             const struct repository_prune_policy *policy)
 {
-    const Presenced__Admin__V1__BackupSummary *backup = catalog->backups[n];
+    const Admin__BackupSummary *backup = catalog->backups[n];
     size_t newer = 0;
     bool has_newer_complete = false;
     for (size_t i = n + 1; i < catalog->count; i++) {
-        const Presenced__Admin__V1__BackupSummary *other = catalog->backups[i];
+        const Admin__BackupSummary *other = catalog->backups[i];
         newer += !other->error[0];
         has_newer_complete = has_newer_complete || (!other->error[0] && !other->warning[0]);
         if (newer >= policy->count && has_newer_complete)
@@ -83,8 +83,8 @@ static int prune_mark_entry(const struct repository_index_entry *entry, void *ar
     return 0;
 }
 
-static int prune_mark(struct repository *r, const Presenced__Admin__V1__BackupSummary *backup,
-                      FILE *index, struct filter *used)
+static int prune_mark(struct repository *r, const Admin__BackupSummary *backup, FILE *index,
+                      struct filter *used)
 {
     struct repository_object object;
     if (backup->error[0])

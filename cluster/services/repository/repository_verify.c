@@ -35,8 +35,7 @@ static int verify_entry(const struct repository_index_entry *entry, void *arg)
                : 0;
 }
 
-int repository_verify_backup(struct repository *r,
-                             const Presenced__Admin__V1__BackupSummary *summary,
+int repository_verify_backup(struct repository *r, const Admin__BackupSummary *summary,
                              const struct repository_verify_options *options)
 {
     struct verification v = {.repository = r, .options = options, .total = summary->total_size};

@@ -13,6 +13,5 @@ struct repository_verify_options {
 
 /* Continues after a damaged or missing object, and then returns ERR_CORRUPT, with an error that
  * names the first one and counts the others. */
-int repository_verify_backup(struct repository *r,
-                             const Presenced__Admin__V1__BackupSummary *summary,
+int repository_verify_backup(struct repository *r, const Admin__BackupSummary *summary,
                              const struct repository_verify_options *options);

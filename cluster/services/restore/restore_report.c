@@ -40,13 +40,12 @@ const char *restore_report_state(const Store__RestoreRecord *record)
     return report_states[report_row(record)].name;
 }
 
-Presenced__Admin__V1__RestoreReport *restore_report_make(const struct statedb_view *view,
-                                                         const Store__RestoreRecord *record,
-                                                         struct arena *arena)
+Admin__RestoreReport *restore_report_make(const struct statedb_view *view,
+                                          const Store__RestoreRecord *record,
+                                          struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    Presenced__Admin__V1__RestoreReport *report =
-        object_value_new(&presenced__admin__v1__restore_report__descriptor, arena);
+    Admin__RestoreReport *report = object_value_new(&admin__restore_report__descriptor, arena);
 
     strbuf_printf(&text, "%s%s%s", report_states[report_row(record)].text,
                   record->reason[0] ? ": " : "", record->reason);
@@ -63,8 +62,8 @@ Presenced__Admin__V1__RestoreReport *restore_report_make(const struct statedb_vi
     }
     report->waiting_groups = arena_zeroed(arena, (record->n_groups + 1) * sizeof(void *));
     for (size_t i = 0; i < record->n_groups; i++) {
-        Presenced__Admin__V1__RestoreWaitingGroup *group =
-            object_value_new(&presenced__admin__v1__restore_waiting_group__descriptor, arena);
+        Admin__RestoreWaitingGroup *group =
+            object_value_new(&admin__restore_waiting_group__descriptor, arena);
         group->name = record->groups[i]->name;
         group->nodes = record->groups[i]->nodes;
         group->n_nodes = record->groups[i]->n_nodes;

@@ -11,6 +11,6 @@
 const char *restore_report_state(const Store__RestoreRecord *record);
 
 /* Without the credentials. */
-Presenced__Admin__V1__RestoreReport *restore_report_make(const struct statedb_view *view,
-                                                         const Store__RestoreRecord *record,
-                                                         struct arena *arena);
+Admin__RestoreReport *restore_report_make(const struct statedb_view *view,
+                                          const Store__RestoreRecord *record,
+                                          struct arena *arena);

@@ -26,14 +26,14 @@ struct sso_checker {
 struct sso_probe {
     struct check_report *check;
     struct arena arena;
-    const Presenced__Admin__V1__IdentityProvider *provider;
+    const Admin__IdentityProvider *provider;
 };
 
-Presenced__Admin__V1__SsoTest *
-sso_check_read_test(const struct statedb_view *view,
-                    const Presenced__Admin__V1__IdentityProvider *provider, struct arena *arena)
+Admin__SsoTest *sso_check_read_test(const struct statedb_view *view,
+                                    const Admin__IdentityProvider *provider,
+                                    struct arena *arena)
 {
-    Presenced__Admin__V1__SsoTest *test = NULL;
+    Admin__SsoTest *test = NULL;
     if (object_store_read(view, &kinds_sso_test, span_text(provider->uuid), arena, &test) != 1)
         return NULL;
     if (strcmp(test->state, "waiting") == 0 &&
@@ -43,29 +43,27 @@ sso_check_read_test(const struct statedb_view *view,
 }
 
 const char *sso_check_test_state(const struct statedb_view *view,
-                                 const Presenced__Admin__V1__IdentityProvider *provider,
-                                 struct arena *arena)
+                                 const Admin__IdentityProvider *provider, struct arena *arena)
 {
-    const Presenced__Admin__V1__SsoTest *test = sso_check_read_test(view, provider, arena);
+    const Admin__SsoTest *test = sso_check_read_test(view, provider, arena);
     if (!test)
         return "never";
     return test->provider_version == provider->version ? test->state : "outdated";
 }
 
 /* NULL while single sign-on is off. */
-static const Presenced__Admin__V1__IdentityProvider *
-sso_check_provider(const struct statedb_view *view, struct arena *arena)
+static const Admin__IdentityProvider *sso_check_provider(const struct statedb_view *view,
+                                                         struct arena *arena)
 {
     const char *name = sso_site_settings(view, arena)->provider;
-    Presenced__Admin__V1__IdentityProvider *provider = NULL;
+    Admin__IdentityProvider *provider = NULL;
     return name[0] && object_store_read(view, &kinds_sso_provider, span_text(name), arena,
                                         &provider) == 1
                ? provider
                : NULL;
 }
 
-static void sso_check_saml(struct check_report *c,
-                           const Presenced__Admin__V1__IdentityProvider *provider,
+static void sso_check_saml(struct check_report *c, const Admin__IdentityProvider *provider,
                            struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
@@ -86,7 +84,7 @@ static void sso_check_saml(struct check_report *c,
 
 static bool sso_check_options(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__IdentityProvider *provider = object;
+    const Admin__IdentityProvider *provider = object;
     if (sso_site_lacks_key_transport(provider))
         check_report_add(arg, "sso.key_transport", CHECK_REPORT_WARN,
                          "presencectl idp update NAME --key-transport rsa-oaep, then idp test "
@@ -110,7 +108,7 @@ struct sso_recovery_scan {
 
 static bool sso_check_recovery_user(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct sso_recovery_scan *scan = arg;
     scan->is_found = sso_site_is_recovery_user(scan->view, span_text(user->address));
     return !scan->is_found;
@@ -120,8 +118,8 @@ void sso_check_run(struct check_report *c)
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct statedb_view *view = replica_view(c->services->replica);
-    const Presenced__Admin__V1__SingleSignOn *settings = sso_site_settings(view, &arena);
-    const Presenced__Admin__V1__IdentityProvider *provider = sso_check_provider(view, &arena);
+    const Admin__SingleSignOn *settings = sso_site_settings(view, &arena);
+    const Admin__IdentityProvider *provider = sso_check_provider(view, &arena);
     struct sso_recovery_scan scan = {.view = view};
     (void)object_store_list(view, &kinds_sso_provider, SPAN(""), SPAN(""), sso_check_options,
                             c);

@@ -6,15 +6,13 @@
 #include "cluster/services/sso/sso_site.h"
 
 /* The provider's last test, or NULL. One that has waited too long has the state "expired". */
-Presenced__Admin__V1__SsoTest *
-sso_check_read_test(const struct statedb_view *view,
-                    const Presenced__Admin__V1__IdentityProvider *provider,
-                    struct arena *arena);
+Admin__SsoTest *sso_check_read_test(const struct statedb_view *view,
+                                    const Admin__IdentityProvider *provider,
+                                    struct arena *arena);
 
 /* That test's state; "never"; or "outdated" if the provider has changed since. */
 const char *sso_check_test_state(const struct statedb_view *view,
-                                 const Presenced__Admin__V1__IdentityProvider *provider,
-                                 struct arena *arena);
+                                 const Admin__IdentityProvider *provider, struct arena *arena);
 
 void sso_check_run(struct check_report *c);
 

@@ -29,7 +29,7 @@ enum { SSO_NONCE_SIZE = 16 };
 static void sso_stage_key(struct object_batch *batch, bool is_renewal)
 {
     CLEANUP(strbuf_wipe) struct strbuf pem = {0}, certificate = {0};
-    Presenced__Admin__V1__SamlKey key = PRESENCED__ADMIN__V1__SAML_KEY__INIT;
+    Admin__SamlKey key = ADMIN__SAML_KEY__INIT;
     char name[] = OBJECT_SINGLETON_NAME;
     saml_request_make_key((int64_t)(wallclock_us() / 1000000), &pem, &certificate);
     key.name = name;
@@ -40,7 +40,7 @@ static void sso_stage_key(struct object_batch *batch, bool is_renewal)
         ->is_required = false;
 }
 
-static bool sso_stage_saml(struct object_edit *edit, Presenced__Admin__V1__IdentityProvider *p)
+static bool sso_stage_saml(struct object_edit *edit, Admin__IdentityProvider *p)
 {
     struct saml_metadata metadata;
     const char *error = saml_metadata_parse(span_text(p->metadata), edit->arena, &metadata);
@@ -60,8 +60,8 @@ static bool sso_stage_saml(struct object_edit *edit, Presenced__Admin__V1__Ident
 
 static bool sso_stage_provider(struct object_edit *edit)
 {
-    Presenced__Admin__V1__IdentityProvider *p = edit->object;
-    const Presenced__Admin__V1__IdentityProvider *former = edit->former;
+    Admin__IdentityProvider *p = edit->object;
+    const Admin__IdentityProvider *former = edit->former;
     if (!p) {
         (void)object_edit_put(edit);
         object_batch_delete(edit->batch, &kinds_sso_test, span_text(former->uuid))
@@ -92,7 +92,7 @@ static bool sso_stage_provider(struct object_edit *edit)
 static void sso_complete_provider(struct services_context *services, void *object,
                                   struct arena *arena)
 {
-    Presenced__Admin__V1__IdentityProvider *p = object;
+    Admin__IdentityProvider *p = object;
     p->last_test = arena_text(
         arena, span_text(sso_check_test_state(replica_view(services->replica), p, arena)));
 }
@@ -110,7 +110,7 @@ static bool sso_check_origins(struct object_edit *edit, char *const *urls, size_
 
 static bool sso_stage_settings(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__SingleSignOn *s = edit->object;
+    const Admin__SingleSignOn *s = edit->object;
     return (!s || (sso_check_origins(edit, s->base_urls, s->n_base_urls) &&
                    sso_check_origins(edit, s->console_urls, s->n_console_urls))) &&
            object_edit_put(edit);
@@ -133,7 +133,7 @@ static bool sso_load_site(struct rpc_call *call, struct sso_site *ret_site)
 
 static void sso_answer_metadata(struct rpc_call *call, const Store__Result *result)
 {
-    Presenced__Admin__V1__SsoMetadata answer = PRESENCED__ADMIN__V1__SSO_METADATA__INIT;
+    Admin__SsoMetadata answer = ADMIN__SSO_METADATA__INIT;
     struct arena *arena = &call->arena;
     struct sso_site site;
     (void)result;
@@ -153,7 +153,7 @@ static void sso_answer_metadata(struct rpc_call *call, const Store__Result *resu
 
 static void sso_export_metadata(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ExportSsoMetadataRequest *ask = (const void *)request;
+    const Admin__ExportSsoMetadataRequest *ask = (const void *)request;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     struct sso_site site;
     if (!sso_load_site(call, &site))
@@ -166,11 +166,11 @@ static void sso_export_metadata(struct rpc_call *call, const ProtobufCMessage *r
     services_propose(call, object_batch_command(&batch), sso_answer_metadata);
 }
 
-static const Presenced__Admin__V1__IdentityProvider *
-sso_tested_provider(struct rpc_call *call, const ProtobufCMessage *request)
+static const Admin__IdentityProvider *sso_tested_provider(struct rpc_call *call,
+                                                          const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__SsoTestRequest *ask = (const void *)request;
-    Presenced__Admin__V1__IdentityProvider *provider = NULL;
+    const Admin__SsoTestRequest *ask = (const void *)request;
+    Admin__IdentityProvider *provider = NULL;
     if (!services_context_has_directory(call))
         return NULL;
     if (object_store_read(replica_view(services_context_of(call)->replica), &kinds_sso_provider,
@@ -183,7 +183,7 @@ sso_tested_provider(struct rpc_call *call, const ProtobufCMessage *request)
 
 static void sso_answer_test(struct rpc_call *call, const Store__Result *result)
 {
-    Presenced__Admin__V1__SsoTest *test = call->user;
+    Admin__SsoTest *test = call->user;
     (void)result;
     object_value_clear(test, "nonce");
     rpc_call_finish(call, &test->base);
@@ -191,14 +191,14 @@ static void sso_answer_test(struct rpc_call *call, const Store__Result *result)
 
 static void sso_start_test(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__IdentityProvider *provider = sso_tested_provider(call, request);
+    const Admin__IdentityProvider *provider = sso_tested_provider(call, request);
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     CLEANUP(strbuf_done) struct strbuf url = {0};
     char random[SSO_NONCE_SIZE], digits[2 * SSO_NONCE_SIZE];
     struct sso_site site;
     if (!provider || !sso_load_site(call, &site))
         return;
-    Presenced__Admin__V1__SsoTest *test = object_value_new(kinds_sso_test.type, &call->arena);
+    Admin__SsoTest *test = object_value_new(kinds_sso_test.type, &call->arena);
     entropy_fill(random, sizeof(random));
     test->name = provider->uuid;
     test->state = arena_text(&call->arena, SPAN("waiting"));
@@ -216,7 +216,7 @@ static void sso_start_test(struct rpc_call *call, const ProtobufCMessage *reques
 
 static void sso_get_test(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__IdentityProvider *provider = sso_tested_provider(call, request);
+    const Admin__IdentityProvider *provider = sso_tested_provider(call, request);
     if (!provider)
         return;
     call->user = sso_check_read_test(replica_view(services_context_of(call)->replica), provider,

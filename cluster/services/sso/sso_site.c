@@ -16,10 +16,10 @@
 #include "proto/rpc/object/object_rules.h"
 #include "replication/read/read.h"
 
-const Presenced__Admin__V1__SingleSignOn *sso_site_settings(const struct statedb_view *view,
-                                                            struct arena *arena)
+const Admin__SingleSignOn *sso_site_settings(const struct statedb_view *view,
+                                             struct arena *arena)
 {
-    Presenced__Admin__V1__SingleSignOn *settings = NULL;
+    Admin__SingleSignOn *settings = NULL;
     if (object_store_read(view, &kinds_sso_settings, SPAN(OBJECT_SINGLETON_NAME), arena,
                           &settings) == 1)
         return settings;
@@ -55,7 +55,7 @@ static const char *site_add_host(struct sso_site *site, const char *host, unsign
 
 static void site_add_nodes(struct sso_site *site, const struct node_config *node,
                            const struct topology *topology, const char *domain,
-                           const Presenced__Admin__V1__RemoteAccess *edge, struct arena *arena)
+                           const Admin__RemoteAccess *edge, struct arena *arena)
 {
     const unsigned port = node->listeners.services.port;
     for (size_t i = 0; i < topology->count; i++) {
@@ -82,8 +82,8 @@ int sso_site_read(const struct statedb_view *view, const struct node_config *nod
 {
     CLEANUP(strbuf_done) struct strbuf urn = {0};
     const struct span name = SPAN(OBJECT_SINGLETON_NAME);
-    const Presenced__Admin__V1__SingleSignOn *settings = sso_site_settings(view, arena);
-    Presenced__Admin__V1__RemoteAccess *edge = NULL;
+    const Admin__SingleSignOn *settings = sso_site_settings(view, arena);
+    Admin__RemoteAccess *edge = NULL;
     Store__ClusterRow *cluster = NULL;
     struct topology topology;
     *ret_site = (struct sso_site){.settings = settings};
@@ -158,7 +158,7 @@ const char *sso_site_find_host(const struct sso_site *site, struct span host)
 bool sso_site_is_recovery_user(const struct statedb_view *view, struct span address)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     return directory_user_role(view, address) == RPC_ROLE_ADMIN &&
            directory_user_by_address(view, address, &arena, &user) == 1 &&
            !(user->ldap_directory[0] && ldap_auth_is_enabled(view, user->ldap_directory));

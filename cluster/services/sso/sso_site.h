@@ -18,8 +18,8 @@ struct node_config;
 enum { SSO_SITE_LOGIN_S = 600 }; /* time allowed for a login at the provider */
 
 struct sso_site {
-    const Presenced__Admin__V1__SingleSignOn *settings;
-    const Presenced__Admin__V1__SamlKey *key; /* NULL: there is none yet */
+    const Admin__SingleSignOn *settings;
+    const Admin__SamlKey *key; /* NULL: there is none yet */
     const char *entity_id;
     /* Without a final '/'. The first inside_count are for browsers on the internal network; the
      * rest lead through the edge proxy. */
@@ -35,8 +35,8 @@ int sso_site_read(const struct statedb_view *view, const struct node_config *nod
 
 /* Never NULL. If the store cannot be read, single sign-on appears to be on with an unknown
  * provider, so that no password is accepted in its place. */
-const Presenced__Admin__V1__SingleSignOn *sso_site_settings(const struct statedb_view *view,
-                                                            struct arena *arena);
+const Admin__SingleSignOn *sso_site_settings(const struct statedb_view *view,
+                                             struct arena *arena);
 
 /* Each base URL with the path appended. */
 char **sso_site_endpoints(const struct sso_site *site, const char *path, struct arena *arena);
@@ -55,13 +55,12 @@ const char *sso_site_find_host(const struct sso_site *site, struct span host);
  * enabled admin whose password is not checked by a directory. */
 bool sso_site_is_recovery_user(const struct statedb_view *view, struct span address);
 
-static inline bool sso_site_is_saml(const Presenced__Admin__V1__IdentityProvider *provider)
+static inline bool sso_site_is_saml(const Admin__IdentityProvider *provider)
 {
     return provider->metadata[0] != '\0';
 }
 
-static inline const char *
-sso_site_attribute(const Presenced__Admin__V1__IdentityProvider *provider)
+static inline const char *sso_site_attribute(const Admin__IdentityProvider *provider)
 {
     if (provider->user_attribute[0])
         return provider->user_attribute;
@@ -70,14 +69,12 @@ sso_site_attribute(const Presenced__Admin__V1__IdentityProvider *provider)
 
 /* A provider that was stored before the option key_transport or unverified_email existed keeps
  * its behaviour until an administrator sets the option. */
-static inline bool
-sso_site_lacks_key_transport(const Presenced__Admin__V1__IdentityProvider *provider)
+static inline bool sso_site_lacks_key_transport(const Admin__IdentityProvider *provider)
 {
     return sso_site_is_saml(provider) && !provider->key_transport[0];
 }
 
-static inline bool
-sso_site_lacks_email_rule(const Presenced__Admin__V1__IdentityProvider *provider)
+static inline bool sso_site_lacks_email_rule(const Admin__IdentityProvider *provider)
 {
     return !sso_site_is_saml(provider) && !provider->unverified_email[0] &&
            strcmp(sso_site_attribute(provider), "email") == 0;

@@ -8,9 +8,9 @@
 #include "proto/xml/xml_document.h"
 
 int service_profile_default(const struct statedb_view *view, struct arena *arena,
-                            Presenced__Admin__V1__ServiceProfile **ret_profile)
+                            Admin__ServiceProfile **ret_profile)
 {
-    Presenced__Admin__V1__ServiceProfile **all = NULL;
+    Admin__ServiceProfile **all = NULL;
     size_t count = 0;
     const int rc = object_store_all(view, &kinds_telephony_profile, arena, &all, &count);
     *ret_profile = NULL;
@@ -21,9 +21,8 @@ int service_profile_default(const struct statedb_view *view, struct arena *arena
     return rc < 0 ? rc : *ret_profile != NULL;
 }
 
-int service_profile_of(const struct statedb_view *view,
-                       const Presenced__Admin__V1__EndUser *user, struct arena *arena,
-                       Presenced__Admin__V1__ServiceProfile **ret_profile)
+int service_profile_of(const struct statedb_view *view, const Admin__EndUser *user,
+                       struct arena *arena, Admin__ServiceProfile **ret_profile)
 {
     int rc = 0;
     *ret_profile = NULL;
@@ -34,7 +33,7 @@ int service_profile_of(const struct statedb_view *view,
 }
 
 int service_profile_section(const struct statedb_view *view,
-                            const Presenced__Admin__V1__ServiceProfile *profile,
+                            const Admin__ServiceProfile *profile,
                             const struct kinds_telephony_section *section, struct arena *arena,
                             struct service_profile_servers *ret_servers)
 {
@@ -43,7 +42,7 @@ int service_profile_section(const struct statedb_view *view,
         profile ? kinds_telephony_section_services(profile, section, names) : 0;
     *ret_servers = (struct service_profile_servers){0};
     for (size_t i = 0; i < count; i++) {
-        Presenced__Admin__V1__UcService *service = NULL;
+        Admin__UcService *service = NULL;
         const int rc = object_store_read(view, &kinds_telephony_service, span_text(names[i]),
                                          arena, &service);
         if (rc < 0)
@@ -61,7 +60,7 @@ int service_profile_section(const struct statedb_view *view,
 static int profile_central_servers(const struct statedb_view *view, struct arena *arena,
                                    struct service_profile_servers *servers)
 {
-    Presenced__Admin__V1__CentralProfile **all = NULL;
+    Admin__CentralProfile **all = NULL;
     size_t count = 0;
     const int rc =
         object_store_all(view, &kinds_telephony_central_profile, arena, &all, &count);
@@ -73,11 +72,10 @@ static int profile_central_servers(const struct statedb_view *view, struct arena
 }
 
 int service_profile_im_servers(const struct statedb_view *view,
-                               const Presenced__Admin__V1__ServiceProfile *profile,
-                               bool is_central, struct arena *arena,
-                               struct service_profile_servers *ret_servers)
+                               const Admin__ServiceProfile *profile, bool is_central,
+                               struct arena *arena, struct service_profile_servers *ret_servers)
 {
-    Presenced__Admin__V1__ServiceProfile *fallback = NULL;
+    Admin__ServiceProfile *fallback = NULL;
     struct topology topology = {0};
     int rc = 0;
     if (!profile || !profile->im_primary[0]) {
@@ -107,7 +105,7 @@ static bool profile_check_section(struct object_edit *edit,
     const char *names[KINDS_TELEPHONY_RANKS];
     const size_t count = kinds_telephony_section_services(edit->object, section, names);
     for (size_t i = 0; i < count; i++) {
-        Presenced__Admin__V1__UcService *service = NULL;
+        Admin__UcService *service = NULL;
         if (!names[i][0])
             return object_value_fail(&edit->error, RPC_STATUS_FAILED_PRECONDITION, NULL,
                                      "the profile needs a %s %s service before a later one",
@@ -130,11 +128,11 @@ static bool profile_check_section(struct object_edit *edit,
 static bool profile_clear_default(const void *object, void *arg)
 {
     struct object_edit *edit = arg;
-    const Presenced__Admin__V1__ServiceProfile *other = object, *former = edit->former;
+    const Admin__ServiceProfile *other = object, *former = edit->former;
     CLEANUP(strbuf_done) struct strbuf notice = {0};
     if (!other->is_default || (former && strcmp(other->uuid, former->uuid) == 0))
         return true;
-    Presenced__Admin__V1__ServiceProfile changed = *other;
+    Admin__ServiceProfile changed = *other;
     changed.is_default = false;
     object_batch_put(edit->batch, edit->kind, &changed, OBJECT_BATCH_REPLACE)->is_required =
         false;
@@ -145,7 +143,7 @@ static bool profile_clear_default(const void *object, void *arg)
 
 bool service_profile_stage(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__ServiceProfile *profile = edit->object;
+    const Admin__ServiceProfile *profile = edit->object;
     for (const struct kinds_telephony_section *s = kinds_telephony_sections; profile && s->type;
          s++)
         if (!profile_check_section(edit, s))
@@ -159,7 +157,7 @@ bool service_profile_stage(struct object_edit *edit)
 
 bool service_profile_stage_service(struct object_edit *edit)
 {
-    Presenced__Admin__V1__UcService *service = edit->object;
+    Admin__UcService *service = edit->object;
     const struct kinds_telephony_section *section = kinds_telephony_sections;
     if (!service)
         return object_edit_put(edit);
@@ -193,7 +191,7 @@ static bool profile_is_config_name(const char *name)
 
 bool service_profile_stage_jabber_config(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__JabberConfig *file = edit->object;
+    const Admin__JabberConfig *file = edit->object;
     struct xml_node *root = NULL;
     const char *why = "";
     if (!file)

@@ -10,12 +10,11 @@
 #include "proto/rpc/object/kinds_telephony.h"
 
 int service_profile_default(const struct statedb_view *view, struct arena *arena,
-                            Presenced__Admin__V1__ServiceProfile **ret_profile);
+                            Admin__ServiceProfile **ret_profile);
 
 /* The user's own profile, or else the cluster's default. */
-int service_profile_of(const struct statedb_view *view,
-                       const Presenced__Admin__V1__EndUser *user, struct arena *arena,
-                       Presenced__Admin__V1__ServiceProfile **ret_profile);
+int service_profile_of(const struct statedb_view *view, const Admin__EndUser *user,
+                       struct arena *arena, Admin__ServiceProfile **ret_profile);
 
 /* Primary first. */
 struct service_profile_servers {
@@ -29,7 +28,7 @@ struct service_profile_servers {
 
 /* The servers of one section. Returns 0 or a store error. */
 int service_profile_section(const struct statedb_view *view,
-                            const Presenced__Admin__V1__ServiceProfile *profile,
+                            const Admin__ServiceProfile *profile,
                             const struct kinds_telephony_section *section, struct arena *arena,
                             struct service_profile_servers *ret_servers);
 
@@ -37,8 +36,8 @@ int service_profile_section(const struct statedb_view *view,
  * default profile. Failing that, a telephony cluster uses the default of the central cluster,
  * and a central cluster its own first nodes. Returns 0 or a store error. */
 int service_profile_im_servers(const struct statedb_view *view,
-                               const Presenced__Admin__V1__ServiceProfile *profile,
-                               bool is_central, struct arena *arena,
+                               const Admin__ServiceProfile *profile, bool is_central,
+                               struct arena *arena,
                                struct service_profile_servers *ret_servers);
 
 /* The stage hooks of profiles, UC services and Jabber configuration files. */

@@ -27,7 +27,7 @@ enum {
 struct audit {
     struct check_report *check;
     struct arena arena;
-    Presenced__Admin__V1__TelephonyCluster *cluster;
+    Admin__TelephonyCluster *cluster;
     uint64_t deadline_ms;
     bool has_default_profile;
     size_t listed_count, home_count;
@@ -81,7 +81,7 @@ static void audit_compare_user(struct audit *a, const struct xml_node *record,
     const char *id = telephony_remote_text(record, "userid");
     const char *uri = telephony_remote_text(record, "directoryUri");
     const char *name = utf8_printable(id, arena);
-    Presenced__Admin__V1__EndUser *ours = NULL;
+    Admin__EndUser *ours = NULL;
     if (!audit_flag(record, "homeCluster") ||
         strcmp(telephony_remote_text(record, "status"), "2") == 0)
         return;

@@ -46,7 +46,7 @@ void telephony_check_listeners(struct check_report *c)
 }
 
 struct user_census {
-    Presenced__Admin__V1__ServiceProfile **profiles;
+    Admin__ServiceProfile **profiles;
     size_t profile_count;
     bool has_default; /* with an IM server */
     size_t count;
@@ -55,7 +55,7 @@ struct user_census {
 
 static bool census_add_user(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct user_census *census = arg;
     bool has_server = census->has_default;
     if (!user->home_cluster || user->disabled)

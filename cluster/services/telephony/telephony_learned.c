@@ -14,8 +14,8 @@
 
 enum { LEARNED_OPS_FULL = 400 }; /* a further cluster may bring 500 revocations */
 
-void telephony_learned_export(const struct statedb_view *view,
-                              Presenced__Admin__V1__TokenKeyExport *answer, struct arena *arena)
+void telephony_learned_export(const struct statedb_view *view, Admin__TokenKeyExport *answer,
+                              struct arena *arena)
 {
     const struct ils_network network = ils_store_read(view, arena);
 
@@ -28,8 +28,7 @@ void telephony_learned_export(const struct statedb_view *view,
         const Peering__Endpoint *server = ils_directory_server(member);
         if (network.rows[i] == network.own || !server)
             continue;
-        Presenced__Admin__V1__IlsKeyExport *one =
-            object_value_new(&presenced__admin__v1__ils_key_export__descriptor, arena);
+        Admin__IlsKeyExport *one = object_value_new(&admin__ils_key_export__descriptor, arena);
         one->cluster_id = member->cluster_id;
         one->role = member->role;
         one->address = server->client_host;
@@ -45,15 +44,14 @@ void telephony_learned_export(const struct statedb_view *view,
 
 struct learned_sync {
     const struct statedb_view *view;
-    const Presenced__Admin__V1__TelephonyCluster *hub;
+    const Admin__TelephonyCluster *hub;
     const char *former_id; /* the hub's cluster ID before this sync */
-    Presenced__Admin__V1__TelephonyCluster **all;
+    Admin__TelephonyCluster **all;
     size_t count;
     struct object_batch *batch;
 };
 
-static bool learned_is_ours(const struct learned_sync *s,
-                            const Presenced__Admin__V1__TelephonyCluster *entry)
+static bool learned_is_ours(const struct learned_sync *s, const Admin__TelephonyCluster *entry)
 {
     return entry->learned_from[0] &&
            (ils_store_is_same(entry->learned_from, s->hub->cluster_id) ||
@@ -61,8 +59,8 @@ static bool learned_is_ours(const struct learned_sync *s,
 }
 
 /* The administrator's entry of a cluster, or the learned one. */
-static Presenced__Admin__V1__TelephonyCluster *learned_find(const struct learned_sync *s,
-                                                            const char *id, bool is_learned)
+static Admin__TelephonyCluster *learned_find(const struct learned_sync *s, const char *id,
+                                             bool is_learned)
 {
     for (size_t i = 0; i < s->count; i++)
         if (ils_store_is_same(s->all[i]->cluster_id, id) &&
@@ -71,10 +69,9 @@ static Presenced__Admin__V1__TelephonyCluster *learned_find(const struct learned
     return NULL;
 }
 
-Presenced__Admin__V1__TelephonyCluster *
-telephony_learned_hub(const struct statedb_view *view,
-                      const Presenced__Admin__V1__TelephonyCluster *cluster,
-                      struct arena *arena)
+Admin__TelephonyCluster *telephony_learned_hub(const struct statedb_view *view,
+                                               const Admin__TelephonyCluster *cluster,
+                                               struct arena *arena)
 {
     struct learned_sync s = {0};
 
@@ -87,23 +84,20 @@ telephony_learned_hub(const struct statedb_view *view,
 
 /* Whether another working hub also advertises the entry. */
 static bool learned_has_other_hub(const struct learned_sync *s,
-                                  const Presenced__Admin__V1__TelephonyCluster *entry)
+                                  const Admin__TelephonyCluster *entry)
 {
-    const Presenced__Admin__V1__TelephonyCluster *hub =
-        learned_find(s, entry->learned_from, false);
+    const Admin__TelephonyCluster *hub = learned_find(s, entry->learned_from, false);
     return !learned_is_ours(s, entry) && hub && !hub->reason[0];
 }
 
 /* NULL if it is malformed, or if its name or address belongs to another entry. */
-static Presenced__Admin__V1__TelephonyCluster *
-learned_entry(const struct learned_sync *s,
-              const Presenced__Admin__V1__TelephonyCluster *stored,
-              const struct xml_node *element)
+static Admin__TelephonyCluster *learned_entry(const struct learned_sync *s,
+                                              const Admin__TelephonyCluster *stored,
+                                              const struct xml_node *element)
 {
     struct arena *arena = &s->batch->arena;
-    Presenced__Admin__V1__TelephonyCluster *entry =
-        stored ? object_value_clone(stored, arena)
-               : object_rules_new(&kinds_telephony_cluster, arena);
+    Admin__TelephonyCluster *entry = stored ? object_value_clone(stored, arena)
+                                            : object_rules_new(&kinds_telephony_cluster, arena);
     struct object_error error;
 
     entry->name = entry->cluster_id =
@@ -126,8 +120,7 @@ learned_entry(const struct learned_sync *s,
 }
 
 /* If the hub has not received the keys yet, the stored ones are kept. */
-static void learned_stage_keys(const struct learned_sync *s,
-                               Presenced__Admin__V1__TelephonyCluster *entry,
+static void learned_stage_keys(const struct learned_sync *s, Admin__TelephonyCluster *entry,
                                const struct xml_node *element, struct object_batch *batch)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
@@ -158,13 +151,13 @@ static void learned_stage_keys(const struct learned_sync *s,
 static void learned_stage_cluster(const struct learned_sync *s, const struct xml_node *element)
 {
     const char *id = telephony_remote_text(element, "clusterId");
-    const Presenced__Admin__V1__TelephonyCluster *stored = learned_find(s, id, true);
+    const Admin__TelephonyCluster *stored = learned_find(s, id, true);
     struct object_batch *batch = s->batch;
 
     if (!ils_message_is_cluster_id(id) || learned_find(s, id, false) ||
         (stored && learned_has_other_hub(s, stored)))
         return;
-    Presenced__Admin__V1__TelephonyCluster *entry = learned_entry(s, stored, element);
+    Admin__TelephonyCluster *entry = learned_entry(s, stored, element);
     if (!entry)
         return;
     /* The entry precedes its keys, which need its uuid, and gets its status after them. */
@@ -195,9 +188,9 @@ static bool learned_is_listed(const struct xml_node *first, const char *id)
 
 /* An entry that a presence gateway refers to stays, without keys. */
 static void learned_stage_drop(const struct learned_sync *s,
-                               const Presenced__Admin__V1__TelephonyCluster *stored)
+                               const Admin__TelephonyCluster *stored)
 {
-    Presenced__Admin__V1__TelephonyCluster entry = *stored;
+    Admin__TelephonyCluster entry = *stored;
     struct arena *arena = &s->batch->arena;
 
     entry.key_count = 0;
@@ -211,8 +204,8 @@ static void learned_stage_drop(const struct learned_sync *s,
 }
 
 bool telephony_learned_stage(const struct statedb_view *view,
-                             const Presenced__Admin__V1__TelephonyCluster *hub,
-                             const struct xml_node *answer, struct object_batch *batch)
+                             const Admin__TelephonyCluster *hub, const struct xml_node *answer,
+                             struct object_batch *batch)
 {
     struct learned_sync s = {.view = view, .hub = hub, .former_id = "", .batch = batch};
     const struct xml_node *first = answer ? xml_node_child(answer, "ilsCluster", NULL) : NULL;

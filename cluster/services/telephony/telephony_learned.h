@@ -15,17 +15,15 @@ struct xml_node;
 /* Stages the differences from a hub's response to getTokenKeys; NULL removes everything learned
  * from that hub. Returns false if the batch could not hold all changes. Threads: any. */
 bool telephony_learned_stage(const struct statedb_view *view,
-                             const Presenced__Admin__V1__TelephonyCluster *hub,
-                             const struct xml_node *answer, struct object_batch *batch);
+                             const Admin__TelephonyCluster *hub, const struct xml_node *answer,
+                             struct object_batch *batch);
 
 /* The entry whose sync brings a cluster's keys: its hub's, or its own if it is not learned.
  * NULL: the hub's entry is gone. Threads: any. */
-Presenced__Admin__V1__TelephonyCluster *
-telephony_learned_hub(const struct statedb_view *view,
-                      const Presenced__Admin__V1__TelephonyCluster *cluster,
-                      struct arena *arena);
+Admin__TelephonyCluster *telephony_learned_hub(const struct statedb_view *view,
+                                               const Admin__TelephonyCluster *cluster,
+                                               struct arena *arena);
 
 /* On a telephony cluster: adds its ILS role and, on a hub, the other clusters. Threads: any. */
-void telephony_learned_export(const struct statedb_view *view,
-                              Presenced__Admin__V1__TokenKeyExport *answer,
+void telephony_learned_export(const struct statedb_view *view, Admin__TokenKeyExport *answer,
                               struct arena *arena);

@@ -27,7 +27,7 @@
 
 /* Whether the next sync of a hub would bring the entry back. */
 static bool telephony_has_hub(const struct object_edit *edit,
-                              const Presenced__Admin__V1__TelephonyCluster *cluster)
+                              const Admin__TelephonyCluster *cluster)
 {
     return cluster->learned_from[0] && cluster->key_count > 0 &&
            telephony_learned_hub(edit->view, cluster, edit->arena);
@@ -35,8 +35,8 @@ static bool telephony_has_hub(const struct object_edit *edit,
 
 static bool telephony_stage_cluster(struct object_edit *edit)
 {
-    Presenced__Admin__V1__TelephonyCluster *cluster = edit->object;
-    const Presenced__Admin__V1__TelephonyCluster *former = edit->former;
+    Admin__TelephonyCluster *cluster = edit->object;
+    const Admin__TelephonyCluster *former = edit->former;
     if (!phone_setup_check_order(edit))
         return false;
     if (!cluster && telephony_has_hub(edit, former))
@@ -107,7 +107,7 @@ static void telephony_synced(const struct object_error *error, void *arg)
 {
     struct telephony_call *c = arg;
     struct object_edit *edit = &c->edit;
-    const Presenced__Admin__V1__TelephonyCluster *asked = edit->object, *now = NULL;
+    const Admin__TelephonyCluster *asked = edit->object, *now = NULL;
     CLEANUP(strbuf_done) struct strbuf notice = {0};
     if (error && !c->is_saved) {
         object_rpc_fail(c->call, error);
@@ -126,10 +126,9 @@ static void telephony_synced(const struct object_error *error, void *arg)
 }
 
 static void telephony_sync_and_reply(struct rpc_call *call, const char *name,
-                                     const Presenced__Admin__V1__TelephonyCluster *saved)
+                                     const Admin__TelephonyCluster *saved)
 {
-    Presenced__Admin__V1__TelephonyCluster *cluster =
-        object_rpc_read(call, &kinds_telephony_cluster, name);
+    Admin__TelephonyCluster *cluster = object_rpc_read(call, &kinds_telephony_cluster, name);
     if (!cluster)
         return;
     struct services_context *services = services_context_of(call);
@@ -161,7 +160,7 @@ static void telephony_export_keys(struct rpc_call *call, const ProtobufCMessage 
 {
     const struct services_context *services = services_context_of(call);
     const struct statedb_view *view = replica_view(services->replica);
-    Presenced__Admin__V1__TokenKeyExport answer = PRESENCED__ADMIN__V1__TOKEN_KEY_EXPORT__INIT;
+    Admin__TokenKeyExport answer = ADMIN__TOKEN_KEY_EXPORT__INIT;
     CLEANUP(strbuf_wipe) struct strbuf keys = {0};
     struct cluster_settings settings;
     (void)request;
@@ -196,9 +195,9 @@ static void telephony_described(struct rpc_call *call, const Store__Result *resu
 static void telephony_describe_group(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const struct object_kind *kind = &kinds_telephony_group_description;
-    const Presenced__Admin__V1__GroupDescription *ask = (const void *)request;
+    const Admin__GroupDescription *ask = (const void *)request;
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    Presenced__Admin__V1__GroupDescription note = PRESENCED__ADMIN__V1__GROUP_DESCRIPTION__INIT;
+    Admin__GroupDescription note = ADMIN__GROUP_DESCRIPTION__INIT;
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     Store__GroupRow *group = NULL;
     void *stored = NULL;
@@ -238,8 +237,8 @@ static const struct rpc_method telephony_methods[] = {
     /* Called every minute, so only failures are logged. Consistent, because the caller drops
      * the keys that the answer lacks. */
     {.path = "/presenced.admin.v1.TelephonyClusterService/ExportTokenKeys",
-     .in = &presenced__admin__v1__export_token_keys_request__descriptor,
-     .out = &presenced__admin__v1__token_key_export__descriptor,
+     .in = &admin__export_token_keys_request__descriptor,
+     .out = &admin__token_key_export__descriptor,
      .role = RPC_ROLE_ADMIN,
      .is_consistent = true,
      .is_piece = true,

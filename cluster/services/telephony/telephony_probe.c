@@ -36,7 +36,7 @@ void telephony_probe_test(struct rpc_call *call, const ProtobufCMessage *request
     (void)request;
     if (!probe)
         return;
-    const Presenced__Admin__V1__TelephonyCluster *cluster = probe->object;
+    const Admin__TelephonyCluster *cluster = probe->object;
     struct http_client *client = telephony_sync_client(services_context_of(call));
     probe->server = cluster->address;
     if (cluster->learned_from[0])

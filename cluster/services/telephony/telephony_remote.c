@@ -95,8 +95,7 @@ static void remote_answered(const struct http_client_response *response, void *a
     request->done(&reply, request->arg);
 }
 
-void telephony_remote_ask(struct http_client *client,
-                          const Presenced__Admin__V1__TelephonyCluster *cluster,
+void telephony_remote_ask(struct http_client *client, const Admin__TelephonyCluster *cluster,
                           const char *operation, const char *arguments, uint32_t timeout_ms,
                           telephony_remote_fn done, void *arg)
 {

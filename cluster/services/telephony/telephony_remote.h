@@ -25,14 +25,13 @@ typedef void (*telephony_remote_fn)(const struct telephony_remote_reply *reply, 
 
 /* operation is static; arguments is the XML inside its element. done is called exactly once,
  * never from inside this call. */
-void telephony_remote_ask(struct http_client *client,
-                          const Presenced__Admin__V1__TelephonyCluster *cluster,
+void telephony_remote_ask(struct http_client *client, const Admin__TelephonyCluster *cluster,
                           const char *operation, const char *arguments, uint32_t timeout_ms,
                           telephony_remote_fn done, void *arg);
 
 /* The operation of a sync. For a cluster with uds_tokens it only tests the connection. */
 static inline const char *
-telephony_remote_sync_operation(const Presenced__Admin__V1__TelephonyCluster *cluster)
+telephony_remote_sync_operation(const Admin__TelephonyCluster *cluster)
 {
     return cluster->uds_tokens ? "getCCMVersion" : "getTokenKeys";
 }

@@ -84,10 +84,9 @@ static void keysync_end(struct keysync_run *run, enum rpc_status status, const c
 }
 
 /* Reads the cluster to sync, or its hub. On failure ends the run and returns NULL. */
-static Presenced__Admin__V1__TelephonyCluster *keysync_read(struct keysync_run *run,
-                                                            struct arena *arena)
+static Admin__TelephonyCluster *keysync_read(struct keysync_run *run, struct arena *arena)
 {
-    Presenced__Admin__V1__TelephonyCluster *cluster = NULL;
+    Admin__TelephonyCluster *cluster = NULL;
     if (!run->sync->client)
         keysync_end(run, RPC_STATUS_UNAVAILABLE, "the node is stopping");
     else if (object_store_find(replica_view(run->sync->services->replica),
@@ -112,7 +111,7 @@ static void keysync_attempt(struct keysync_run *run)
                     "the telephony cluster kept changing during the sync");
         return;
     }
-    const Presenced__Admin__V1__TelephonyCluster *cluster = keysync_read(run, &arena);
+    const Admin__TelephonyCluster *cluster = keysync_read(run, &arena);
     if (!cluster)
         return;
     (void)snprintf(run->uuid, sizeof(run->uuid), "%s", cluster->uuid);
@@ -141,10 +140,11 @@ static void keysync_stored(int rc, const Store__Result *result, void *arg)
 
 /* Stages the keys of a reply and copies its other fields into cluster. Appends a reason unless
  * the result is OK. */
-static enum telephony_remote_status
-keysync_take_keys(const struct statedb_view *view, const struct xml_node *result,
-                  Presenced__Admin__V1__TelephonyCluster *cluster, struct object_batch *batch,
-                  struct strbuf *reason)
+static enum telephony_remote_status keysync_take_keys(const struct statedb_view *view,
+                                                      const struct xml_node *result,
+                                                      Admin__TelephonyCluster *cluster,
+                                                      struct object_batch *batch,
+                                                      struct strbuf *reason)
 {
     CLEANUP(strbuf_done) struct strbuf why = {0};
     struct arena *arena = &batch->arena;
@@ -185,13 +185,12 @@ static void keysync_profile_sent(const struct telephony_remote_reply *reply, voi
 
 /* Sends the IM servers of this cluster's default profile, possibly none. Returns whether there
  * were any. */
-static bool keysync_send_profile(struct keysync *sync,
-                                 const Presenced__Admin__V1__TelephonyCluster *cluster,
+static bool keysync_send_profile(struct keysync *sync, const Admin__TelephonyCluster *cluster,
                                  struct arena *arena)
 {
     const struct statedb_view *view = replica_view(sync->services->replica);
     CLEANUP(xml_builder_done) struct xml_builder arguments = {0};
-    Presenced__Admin__V1__ServiceProfile *profile = NULL;
+    Admin__ServiceProfile *profile = NULL;
     struct service_profile_servers servers;
     const struct span id = restore_record_deployment_id(view, arena);
     if (service_profile_default(view, arena, &profile) < 0 ||
@@ -209,8 +208,8 @@ static bool keysync_send_profile(struct keysync *sync,
 
 /* Whether a background sync has something to store. The reason is left out of the comparison
  * while the cluster stays unreachable, because it holds durations. */
-static bool keysync_is_news(const Presenced__Admin__V1__TelephonyCluster *old,
-                            const Presenced__Admin__V1__TelephonyCluster *now,
+static bool keysync_is_news(const Admin__TelephonyCluster *old,
+                            const Admin__TelephonyCluster *now,
                             enum telephony_remote_status status)
 {
     return strcmp(old->status, now->status) != 0 || old->gets_profile != now->gets_profile ||
@@ -229,7 +228,7 @@ static void keysync_fetched(const struct telephony_remote_reply *reply, void *ar
     CLEANUP(arena_wipe) struct arena arena = {0};
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     CLEANUP(strbuf_done) struct strbuf reason = {0};
-    const Presenced__Admin__V1__TelephonyCluster *old = keysync_read(run, &arena);
+    const Admin__TelephonyCluster *old = keysync_read(run, &arena);
     if (!old)
         return;
     if (old->version != run->version) { /* another address, or a newer sync */
@@ -238,7 +237,7 @@ static void keysync_fetched(const struct telephony_remote_reply *reply, void *ar
     }
     /* The first operation fences the keys: none is stored if the cluster changes meanwhile. */
     (void)object_batch_put(&batch, &kinds_telephony_cluster, old, OBJECT_BATCH_REPLACE);
-    Presenced__Admin__V1__TelephonyCluster now = *old;
+    Admin__TelephonyCluster now = *old;
     enum telephony_remote_status status = reply->status;
     strbuf_add_text(&reason, reply->reason);
     if (status == TELEPHONY_REMOTE_OK)
@@ -321,7 +320,7 @@ static const char *keysync_redirect_to_hub(struct keysync *sync, const char *uui
                                            struct arena *arena)
 {
     const struct statedb_view *view = replica_view(sync->services->replica);
-    const Presenced__Admin__V1__TelephonyCluster *cluster = NULL;
+    const Admin__TelephonyCluster *cluster = NULL;
     if (!uuid || !uuid[0] ||
         object_store_find(view, &kinds_telephony_cluster, "uuid", span_text(uuid), arena,
                           &cluster) != 1 ||
@@ -340,7 +339,7 @@ static void keysync_look(struct keysync *sync, const char *wanted)
     CLEANUP(arena_wipe) struct arena arena = {0};
     const struct statedb_view *view = replica_view(sync->services->replica);
     const uint64_t now_ms = loop_now_ms(sync->services->loop);
-    Presenced__Admin__V1__TelephonyCluster **all = NULL;
+    Admin__TelephonyCluster **all = NULL;
     struct replica_status status;
     size_t count = 0;
     replica_status(sync->services->replica, &status);

@@ -21,7 +21,7 @@
 
 enum { TOKEN_TIMEOUT_MS = 4000, TOKEN_RESPONSE_MAX = 256 << 10, TOKEN_CACHE_ENTRIES = 10000 };
 
-typedef Presenced__Admin__V1__TelephonyCluster telephony_cluster;
+typedef Admin__TelephonyCluster telephony_cluster;
 
 struct token_verifier {
     struct services_context *services;
@@ -180,7 +180,7 @@ static bool token_is_same_user(struct token_run *run, const struct xml_node *use
                                const char *id_element)
 {
     const char *user_id = telephony_remote_text(user, id_element);
-    Presenced__Admin__V1__EndUser *local = NULL;
+    Admin__EndUser *local = NULL;
 
     return strcasecmp(user_id, run->request->user_id.data) == 0 &&
            strcmp(telephony_remote_text(user, "homeCluster"), "false") != 0 &&

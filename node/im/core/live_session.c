@@ -305,15 +305,15 @@ void live_session_pack_taken(const struct live_session *l, uint64_t n,
     live_session_pack_note(l, &note, out);
 }
 
-void live_session_pack_echo(struct span user, uint64_t ticket, bool is_answer,
-                            struct strbuf *out)
+void live_session_pack_barrier(struct span user, uint64_t ticket, bool is_answer,
+                               struct strbuf *out)
 {
-    Live__Echo m = LIVE__ECHO__INIT;
+    Live__Barrier m = LIVE__BARRIER__INIT;
     m.ticket = ticket;
     m.is_answer = is_answer;
     Live__Note note = LIVE__NOTE__INIT;
-    note.body_case = LIVE__NOTE__BODY_ECHO;
-    note.echo = &m;
+    note.body_case = LIVE__NOTE__BODY_BARRIER;
+    note.barrier = &m;
     live_session_pack_for(user, &note, out);
 }
 

@@ -126,8 +126,8 @@ void live_session_pack_bounce(const struct live_session *l, const struct packet 
                               const char *reason, struct strbuf *out);
 void live_session_pack_taken(const struct live_session *l, uint64_t n,
                              const struct send_marks_mark *by, struct strbuf *out);
-void live_session_pack_echo(struct span user, uint64_t ticket, bool is_answer,
-                            struct strbuf *out);
+void live_session_pack_barrier(struct span user, uint64_t ticket, bool is_answer,
+                               struct strbuf *out);
 
 /* Whether l is older than (epoch, version). */
 bool live_session_is_older(const struct live_session *l, uint64_t epoch, uint64_t version);

@@ -85,12 +85,12 @@ static struct gate_place *remote_domain_place(struct im_worker *w, struct span d
 }
 
 static void remote_domain_send_note(struct im_worker *w, uint64_t to, struct span user,
-                                    Live__Gate *gate, uint64_t after_index)
+                                    Live__RemoteDomain *gate, uint64_t after_index)
 {
     Live__Note note = LIVE__NOTE__INIT;
     note.after_index = after_index;
-    note.body_case = LIVE__NOTE__BODY_GATE;
-    note.gate = gate;
+    note.body_case = LIVE__NOTE__BODY_REMOTE_DOMAIN;
+    note.remote_domain = gate;
     if (w->is_open && !w->is_closing && w->peer_count > 0)
         live_send_note(w, to, user, &note);
 }
@@ -98,7 +98,7 @@ static void remote_domain_send_note(struct im_worker *w, uint64_t to, struct spa
 static void remote_domain_notify_place(struct im_worker *w, uint64_t to,
                                        const struct gate_place *place)
 {
-    Live__Gate news = LIVE__GATE__INIT;
+    Live__RemoteDomain news = LIVE__REMOTE_DOMAIN__INIT;
     news.is_news = true;
     news.is_open = place->here != NULL;
     news.node_epoch = w->im->config.node_epoch;
@@ -164,7 +164,7 @@ static void remote_domain_receive_news(struct im_worker *w, uint64_t from,
                                        const Live__Note *note)
 {
     struct gate_place *place = remote_domain_place(w, span_text(note->user));
-    const Live__Gate *news = note->gate;
+    const Live__RemoteDomain *news = note->remote_domain;
     size_t at = 0, free_at = REMOTE_DOMAIN_NODES_MAX;
     for (; at < REMOTE_DOMAIN_NODES_MAX && place->nodes[at].id != from; at++)
         if (place->nodes[at].id == 0)
@@ -189,7 +189,7 @@ static void remote_domain_packet(struct im_worker *w, struct gate_place *place,
     if (place->here && (!may_pass || node == w->im->config.node_id)) {
         place->here->frontend->packet(place->here->arg, n->packet, reason);
     } else if (node) {
-        Live__Gate gate = LIVE__GATE__INIT;
+        Live__RemoteDomain gate = LIVE__REMOTE_DOMAIN__INIT;
         struct packet_row row;
         packet_borrow_row(n->packet, &row);
         gate.stanza = &row.message;
@@ -213,7 +213,7 @@ static void remote_domain_presence(struct im_worker *w, struct gate_place *place
     if (place->here && (node == 0 || node == w->im->config.node_id)) {
         place->here->frontend->presence(place->here->arg, p);
     } else if (node) {
-        Live__Gate gate = LIVE__GATE__INIT;
+        Live__RemoteDomain gate = LIVE__REMOTE_DOMAIN__INIT;
         Live__Presence presence;
         live_session_fill_presence(p, &presence);
         gate.presence = &presence;
@@ -299,7 +299,7 @@ void remote_domain_introduce(struct im_worker *w, uint64_t node, struct span use
                              struct span contact)
 {
     const struct presence fields = {.kind = PRESENCE_PROBE, .from = contact, .to = user};
-    Live__Gate gate = LIVE__GATE__INIT;
+    Live__RemoteDomain gate = LIVE__REMOTE_DOMAIN__INIT;
     Live__Presence presence;
     if (node == w->im->config.node_id) {
         availability_probed(w, user, contact, 0);
@@ -336,7 +336,7 @@ static void remote_domain_received_for_user(struct im_worker *w, struct span use
 void remote_domain_received(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
     const struct span user = span_text(note->user);
-    const Live__Gate *gate = note->gate;
+    const Live__RemoteDomain *gate = note->remote_domain;
     struct presence *presence = live_session_presence(gate->presence);
     if (gate->peer) {
         im_set_peered(w->im);
@@ -376,7 +376,7 @@ static void remote_domain_pass(void *arg, struct actor_msg *n)
 {
     const struct gate_place *place = arg;
     struct im_worker *w = place->ops.worker;
-    Live__Gate gate = LIVE__GATE__INIT;
+    Live__RemoteDomain gate = LIVE__REMOTE_DOMAIN__INIT;
     Live__Presence presence;
     if (n->kind == ACTOR_MSG_PRESENCE && im_is_local(w->im, n->presence->to)) {
         live_session_fill_presence(n->presence, &presence);

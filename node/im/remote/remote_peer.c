@@ -339,15 +339,15 @@ void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span fra
 void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
                         uint64_t after_index)
 {
-    Live__Gate gate = LIVE__GATE__INIT;
+    Live__RemoteDomain gate = LIVE__REMOTE_DOMAIN__INIT;
     Live__Note note = LIVE__NOTE__INIT;
     char key[IM_PEER_KEY_SIZE];
 
     gate.peer = peer;
     gate.frame = (ProtobufCBinaryData){frame.size, (uint8_t *)(uintptr_t)frame.ptr};
     note.after_index = after_index;
-    note.body_case = LIVE__NOTE__BODY_GATE;
-    note.gate = &gate;
+    note.body_case = LIVE__NOTE__BODY_REMOTE_DOMAIN;
+    note.remote_domain = &gate;
     if (w->peer_count > 0)
         live_send_note(w, 0, im_peer_key(peer, key), &note);
     remote_peer_spread_here(w, peer, frame, after_index);

@@ -140,7 +140,7 @@ static uint64_t resumption_full_h(uint64_t known, uint32_t h)
 static void resumption_look(struct session_request *r);
 static void resumption_taken_over(struct session_request *r);
 
-static void resumption_echoed(void *arg)
+static void resumption_barrier_passed(void *arg)
 {
     resumption_taken_over(arg);
 }
@@ -156,9 +156,9 @@ static void resumption_taken_over(struct session_request *r)
         row = NULL;
     }
     /* Wait for the other nodes' mirrors, or presence may be stale. */
-    if (row && !r->echo.is_done) {
-        r->echo.done = resumption_echoed;
-        r->echo.arg = r;
+    if (row && !r->live_barrier.is_done) {
+        r->live_barrier.done = resumption_barrier_passed;
+        r->live_barrier.arg = r;
         store__session_row__free_unpacked(row, NULL);
         return;
     }
@@ -192,9 +192,9 @@ static void resumption_taken_over(struct session_request *r)
 /* The other nodes answer with their mirrors of the user's sessions. */
 static void resumption_ask_peers(struct session_request *r)
 {
-    live_receive_forget(&r->worker->live_receive, &r->echo);
-    r->echo.done = NULL;
-    live_receive_ask(&r->worker->live_receive, span_text(r->user_name), &r->echo);
+    live_receive_forget(&r->worker->live_receive, &r->live_barrier);
+    r->live_barrier.done = NULL;
+    live_receive_ask(&r->worker->live_receive, span_text(r->user_name), &r->live_barrier);
 }
 
 static void resumption_take_over(struct session_request *r, const Store__SessionRow *row)

@@ -193,8 +193,8 @@ static void live_receive_note_arrived(struct message *m, void *owner)
         live_receive_note_free(n);
         return;
     }
-    /* An echo confirms what has arrived, and the others do not depend on the log. */
-    if (n->note->body_case == LIVE__NOTE__BODY_ECHO ||
+    /* A barrier confirms what has arrived, and the others do not depend on the log. */
+    if (n->note->body_case == LIVE__NOTE__BODY_BARRIER ||
         n->note->body_case == LIVE__NOTE__BODY_RESERVED ||
         n->note->body_case == LIVE__NOTE__BODY_RECORD) {
         live_receive_process(n->worker, n);
@@ -236,52 +236,54 @@ void live_receive_input(struct im *im, uint64_t from, struct span bytes)
 
 /* ---- Echoes ----------------------------------------------------------------------------- */
 
-void live_receive_forget(struct live_receive *in, struct live_receive_echo *echo)
+void live_receive_forget(struct live_receive *in, struct live_receive_barrier *barrier)
 {
-    struct live_receive_echo **link = &in->echoes;
-    while (*link && *link != echo)
+    struct live_receive_barrier **link = &in->barriers;
+    while (*link && *link != barrier)
         link = &(*link)->next;
     if (*link)
-        *link = echo->next;
-    wheel_cancel(loop_wheel(in->worker->loop), &echo->timer);
+        *link = barrier->next;
+    wheel_cancel(loop_wheel(in->worker->loop), &barrier->timer);
 }
 
-static void live_receive_finish(struct live_receive *in, struct live_receive_echo *echo)
+static void live_receive_finish(struct live_receive *in, struct live_receive_barrier *barrier)
 {
-    live_receive_forget(in, echo);
-    echo->is_done = true;
-    if (echo->done)
-        echo->done(echo->arg);
+    live_receive_forget(in, barrier);
+    barrier->is_done = true;
+    if (barrier->done)
+        barrier->done(barrier->arg);
 }
 
-static void live_receive_echo_overdue(struct wheel_timer *t, void *arg)
+static void live_receive_barrier_overdue(struct wheel_timer *t, void *arg)
 {
-    struct live_receive_echo *echo = CONTAINER_OF(t, struct live_receive_echo, timer);
-    live_receive_finish(arg, echo);
+    struct live_receive_barrier *barrier = CONTAINER_OF(t, struct live_receive_barrier, timer);
+    live_receive_finish(arg, barrier);
 }
 
-void live_receive_ask(struct live_receive *in, struct span user, struct live_receive_echo *echo)
+void live_receive_ask(struct live_receive *in, struct span user,
+                      struct live_receive_barrier *barrier)
 {
     struct im_worker *w = in->worker;
-    echo->ticket = ++in->last_ticket;
-    echo->missing_count = w->peer_count;
-    echo->is_done = w->peer_count == 0;
-    if (echo->is_done)
+    barrier->ticket = ++in->last_ticket;
+    barrier->missing_count = w->peer_count;
+    barrier->is_done = w->peer_count == 0;
+    if (barrier->is_done)
         return;
-    echo->next = in->echoes;
-    in->echoes = echo;
-    echo->timer = (struct wheel_timer){.expired = live_receive_echo_overdue, .arg = in};
-    wheel_set(loop_wheel(w->loop), &echo->timer, im_worker_now_ms(w) + LIVE_RECEIVE_ECHO_MS);
-    live_send_echo(w, 0, user, echo->ticket, false);
+    barrier->next = in->barriers;
+    in->barriers = barrier;
+    barrier->timer = (struct wheel_timer){.expired = live_receive_barrier_overdue, .arg = in};
+    wheel_set(loop_wheel(w->loop), &barrier->timer,
+              im_worker_now_ms(w) + LIVE_RECEIVE_BARRIER_MS);
+    live_send_barrier(w, 0, user, barrier->ticket, false);
 }
 
 void live_receive_answered(struct live_receive *in, uint64_t ticket)
 {
-    struct live_receive_echo *echo = in->echoes;
-    while (echo && echo->ticket != ticket)
-        echo = echo->next;
-    if (echo && --echo->missing_count == 0)
-        live_receive_finish(in, echo);
+    struct live_receive_barrier *barrier = in->barriers;
+    while (barrier && barrier->ticket != ticket)
+        barrier = barrier->next;
+    if (barrier && --barrier->missing_count == 0)
+        live_receive_finish(in, barrier);
 }
 
 /* ---- Other nodes ------------------------------------------------------------------------ */

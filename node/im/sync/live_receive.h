@@ -49,14 +49,14 @@ struct live_receive {
     struct live_receive_queue sessions, others;
     struct live_receive_peer peers[LIVE_RECEIVE_PEERS_MAX];
     size_t peer_count;
-    struct live_receive_echo *echoes;
+    struct live_receive_barrier *barriers;
     uint64_t last_ticket;
 };
 
-/* An echo round trip to all reachable nodes. Once they have answered, everything they sent
+/* A barrier round trip to all reachable nodes. Once they have answered, everything they sent
  * before the client's request has arrived. Embed it; a zeroed struct is valid. */
-struct live_receive_echo {
-    struct live_receive_echo *next; /* in the waiting list */
+struct live_receive_barrier {
+    struct live_receive_barrier *next; /* in the waiting list */
     uint64_t ticket;
     size_t missing_count;
     struct wheel_timer timer;
@@ -64,13 +64,13 @@ struct live_receive_echo {
     void (*done)(void *arg); /* called once, when is_done is set; NULL: no waiter yet */
     void *arg;
 };
-enum { LIVE_RECEIVE_ECHO_MS = 100 }; /* timeout */
+enum { LIVE_RECEIVE_BARRIER_MS = 100 }; /* timeout */
 
 /* user: selects the workers that ask and answer. */
 void live_receive_ask(struct live_receive *in, struct span user,
-                      struct live_receive_echo *echo);
+                      struct live_receive_barrier *barrier);
 void live_receive_answered(struct live_receive *in, uint64_t ticket);
-void live_receive_forget(struct live_receive *in, struct live_receive_echo *echo);
+void live_receive_forget(struct live_receive *in, struct live_receive_barrier *barrier);
 
 /* Processes a session's queued notes at once. Call only after a new claim of it is applied
  * here: all earlier entries are then applied too, and the rest never will be. */

@@ -429,11 +429,11 @@ void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p
     live_send_note(w, to, im_bare(p->from), &note);
 }
 
-void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
-                    bool is_answer)
+void live_send_barrier(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
+                       bool is_answer)
 {
     struct strbuf note = {0};
-    live_session_pack_echo(user, ticket, is_answer, &note);
+    live_session_pack_barrier(user, ticket, is_answer, &note);
     (void)live_send_add(w, to, false, &note);
 }
 

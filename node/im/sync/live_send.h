@@ -102,9 +102,9 @@ void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p
 /* Passes send_marks_release() to the session's node. */
 void live_send_released(struct im_worker *w, const struct live_session *to,
                         struct send_marks_mark mark);
-/* Sends an echo request to all nodes (to = 0), or a reply to one. user selects the worker. */
-void live_send_echo(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
-                    bool is_answer);
+/* Sends a barrier request to all nodes (to = 0), or a reply to one. user selects the worker. */
+void live_send_barrier(struct im_worker *w, uint64_t to, struct span user, uint64_t ticket,
+                       bool is_answer);
 
 /* Sends a note that concerns no session; to = 0 means all nodes. user selects the worker. */
 void live_send_note(struct im_worker *w, uint64_t to, struct span user, Live__Note *note);

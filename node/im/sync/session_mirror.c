@@ -403,19 +403,19 @@ static void session_mirror_released(struct im_worker *w, const Store__SendMark *
         send_marks_release(w, &mark);
 }
 
-/* Handles an echo request or reply. The requester is about to resume a session of the user, so
- * it is sent our mirrors: it may be unable to reach their owner. */
-static void session_mirror_echo(struct im_worker *w, uint64_t from, const Live__Note *note)
+/* Handles a barrier request or reply. The requester is about to resume a session of the user,
+ * so it is sent our mirrors: it may be unable to reach their owner. */
+static void session_mirror_barrier(struct im_worker *w, uint64_t from, const Live__Note *note)
 {
     const struct span user = span_text(note->user);
     const struct user *u = user_find(w, user);
-    if (note->echo->is_answer) {
-        live_receive_answered(&w->live_receive, note->echo->ticket);
+    if (note->barrier->is_answer) {
+        live_receive_answered(&w->live_receive, note->barrier->ticket);
         return;
     }
     if (u)
         live_send_user_mirrors(w, from, u);
-    live_send_echo(w, from, user, note->echo->ticket, true);
+    live_send_barrier(w, from, user, note->barrier->ticket, true);
 }
 
 void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note *note)
@@ -433,8 +433,8 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
     case LIVE__NOTE__BODY_BOUNCE:
         session_mirror_bounce(w, note->bounce);
         break;
-    case LIVE__NOTE__BODY_ECHO:
-        session_mirror_echo(w, from, note);
+    case LIVE__NOTE__BODY_BARRIER:
+        session_mirror_barrier(w, from, note);
         break;
     case LIVE__NOTE__BODY_TAKEN:
         session_mirror_receive_taken(w, span_text(note->user), note->taken);
@@ -451,7 +451,7 @@ void session_mirror_receive(struct im_worker *w, uint64_t from, const Live__Note
     case LIVE__NOTE__BODY_TRACE:
         trace_receive(w, from, note);
         break;
-    case LIVE__NOTE__BODY_GATE:
+    case LIVE__NOTE__BODY_REMOTE_DOMAIN:
         remote_domain_received(w, from, note);
         break;
     case LIVE__NOTE__BODY_RECORD:

@@ -202,12 +202,12 @@ static int admission_find_digest(const struct sip_admission *a, struct sip_incom
 }
 
 /* The user whom a digest names, in the order of phone_users_credential(); or NULL. */
-static const Presenced__Admin__V1__EndUser *admission_find_user(struct sip_incoming *request,
-                                                                const struct sip_digest *digest)
+static const Admin__EndUser *admission_find_user(struct sip_incoming *request,
+                                                 const struct sip_digest *digest)
 {
     CLEANUP(strbuf_done) struct strbuf address = {0};
     const struct statedb_view *view = replica_view(request->context->replica);
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
 
     strbuf_printf(&address, "%.*s@%.*s", SPAN_ARG(digest->username), SPAN_ARG(digest->realm));
     if (span_index(digest->username, '@') == digest->username.size)
@@ -222,8 +222,7 @@ static void admission_report(struct sip_incoming *request, const struct sip_dige
                              const struct sockaddr_storage *peer, const char *address,
                              enum login_reason reason)
 {
-    const Presenced__Admin__V1__EndUser *user =
-        address ? NULL : admission_find_user(request, digest);
+    const Admin__EndUser *user = address ? NULL : admission_find_user(request, digest);
     if (!address && reason == LOGIN_REASON_WRONG_PASSWORD)
         reason = !user                         ? LOGIN_REASON_UNKNOWN_USER
                  : directory_user_has_im(user) ? LOGIN_REASON_NO_SIP_PASSWORD

@@ -29,7 +29,7 @@ static bool target_is_among(struct span host, char *const *names, size_t count)
 
 static bool target_is_gateway_host(struct sip_incoming *request, struct span host)
 {
-    const Presenced__Admin__V1__PresenceGateway *gateway = NULL;
+    const Admin__PresenceGateway *gateway = NULL;
     return request->is_gateway &&
            object_store_read(replica_view(request->context->replica), &kinds_phone_gateway,
                              request->trunk, &request->arena, &gateway) == 1 &&

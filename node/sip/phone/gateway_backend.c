@@ -187,7 +187,7 @@ static void subscription_open(struct subscription *s)
 {
     CLEANUP(strbuf_done) struct strbuf uri = {0}, from = {0};
     const struct gateway_backend_shared *shared = s->backend->shared;
-    const Presenced__Admin__V1__PresenceGateway *gateway = shared->gateway;
+    const Admin__PresenceGateway *gateway = shared->gateway;
     const bool is_dialog = backend_is_dialog(shared);
 
     phone_document_user_uri(&uri, s->target.ptr, gateway->address);

@@ -11,7 +11,7 @@ struct gateway_backend;
 /* What the subscriptions to one gateway share. It outlives them. */
 struct gateway_backend_shared {
     struct sip_context *context;
-    const Presenced__Admin__V1__PresenceGateway *gateway;
+    const Admin__PresenceGateway *gateway;
     struct span next_hop;
     struct metric *active_count;
     /* Why the last subscription failed, unless it concerned only its user; "" after a success.

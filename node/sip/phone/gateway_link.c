@@ -32,14 +32,14 @@ static void link_add_targets(const struct gateway_link *link,
                              const struct gateway_link_user *user, struct strbuf *targets)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__PresenceGateway *gateway = link->shared.gateway;
+    const Admin__PresenceGateway *gateway = link->shared.gateway;
 
     if (strcmp(gateway->subscribe_by, "number") != 0) {
         strbuf_add(targets, span_of(user->id, strlen(user->id) + 1));
         return;
     }
     for (size_t i = 0, count = 0; i < user->lines.count && count < LINK_NUMBERS_MAX; i++) {
-        const Presenced__Admin__V1__Line *line = user->lines.at[i];
+        const Admin__Line *line = user->lines.at[i];
         if (line->gateway[0] && strcasecmp(line->gateway, gateway->name) != 0)
             continue;
         strbuf_add(targets, span_of(line->number, strlen(line->number) + 1));
@@ -110,15 +110,14 @@ bool gateway_link_tick(struct gateway_link *link)
     return has_returned;
 }
 
-static void link_identify(struct strbuf *out, const Presenced__Admin__V1__PresenceGateway *g)
+static void link_identify(struct strbuf *out, const Admin__PresenceGateway *g)
 {
     strbuf_printf(out, "%s\n%s\n%s\n%u %s %d %d %s %s\n%s\n%s", g->uuid, g->name, g->address,
                   g->port, g->transport, g->subscribe, g->mirror_dnd, g->event, g->subscribe_by,
                   g->username, g->password);
 }
 
-bool gateway_link_adopt(struct gateway_link *link,
-                        const Presenced__Admin__V1__PresenceGateway *gateway)
+bool gateway_link_adopt(struct gateway_link *link, const Admin__PresenceGateway *gateway)
 {
     CLEANUP(strbuf_wipe) struct strbuf former = {0}, next = {0};
 
@@ -132,7 +131,7 @@ bool gateway_link_adopt(struct gateway_link *link,
 }
 
 struct gateway_link *gateway_link_new(struct sip_context *context,
-                                      const Presenced__Admin__V1__PresenceGateway *gateway)
+                                      const Admin__PresenceGateway *gateway)
 {
     struct gateway_link *link = mem_zeroed(1, sizeof(*link));
 

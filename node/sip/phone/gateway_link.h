@@ -13,15 +13,14 @@ enum { GATEWAY_LINK_DND_S = 300 }; /* the lifetime of DND at the gateway */
 
 /* The gateway is borrowed until gateway_link_adopt() replaces it. */
 struct gateway_link *gateway_link_new(struct sip_context *context,
-                                      const Presenced__Admin__V1__PresenceGateway *gateway);
+                                      const Admin__PresenceGateway *gateway);
 
 /* Ends the subscriptions. With is_removed, their state is withdrawn too. */
 void gateway_link_free(struct gateway_link *link, bool is_removed);
 
 /* Whether the link was made for a gateway with the same name, address and options. If so,
  * it uses this object from now on. */
-bool gateway_link_adopt(struct gateway_link *link,
-                        const Presenced__Admin__V1__PresenceGateway *gateway);
+bool gateway_link_adopt(struct gateway_link *link, const Admin__PresenceGateway *gateway);
 
 /* Call it each second. Stores the gateway's status, and returns true when an outage has ended.
  */

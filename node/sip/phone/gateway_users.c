@@ -31,7 +31,7 @@ struct gateway_user {
 struct gateway_users {
     struct sip_context *context;
     struct arena arena; /* the gateways and the array of links */
-    Presenced__Admin__V1__PresenceGateway **gateways;
+    Admin__PresenceGateway **gateways;
     struct gateway_link **links;
     size_t count;
     uint64_t gateway_version, user_version, retried_ms;
@@ -42,7 +42,7 @@ struct gateway_users {
 
 /* ---- One user --------------------------------------------------------------------------- */
 
-static bool gateway_has_user(const char *gateway, const Presenced__Admin__V1__EndUser *user,
+static bool gateway_has_user(const char *gateway, const Admin__EndUser *user,
                              struct phone_line_list lines)
 {
     bool is_assigned = false;
@@ -63,7 +63,7 @@ static void gateway_user_update(struct gateway_users *g, struct gateway_user *us
     const struct statedb_view *view = replica_view(g->context->replica);
     const struct span address = span_text(user->address);
     const bool is_responsible = im_hub_is_responsible(g->context->hub, address);
-    Presenced__Admin__V1__EndUser *entry = NULL;
+    Admin__EndUser *entry = NULL;
 
     const uint64_t now_ms = loop_now_ms(g->context->loop);
     const bool was_dnd = user->was_dnd || now_ms < user->dnd_until_ms;

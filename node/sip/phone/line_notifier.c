@@ -220,7 +220,7 @@ static void line_notifier_update(struct line_notifier *n, struct line_dialog *fi
     presence_state_unref(calls);
 }
 
-static void line_notifier_line_changed(void *arg, const Presenced__Admin__V1__Line *line)
+static void line_notifier_line_changed(void *arg, const Admin__Line *line)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct line_notifier *n = arg;

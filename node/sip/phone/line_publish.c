@@ -46,7 +46,7 @@ struct line_change {
     struct sip_incoming *request;
     const struct statedb_view *view;
     struct phone_state_target target;
-    Presenced__Admin__V1__LineState state;
+    Admin__LineState state;
     int dnd;                      /* from the document: 1 set, 0 clear, -1 neither */
     struct presence_state *calls; /* from a dialog document, else NULL */
     bool is_partial;
@@ -99,8 +99,8 @@ static bool line_change_read_body(struct line_change *c, bool is_dialog)
     return rc == 0;
 }
 
-static void line_state_set_calls(Presenced__Admin__V1__LineState *state,
-                                 const struct presence_state *calls, struct arena *arena)
+static void line_state_set_calls(Admin__LineState *state, const struct presence_state *calls,
+                                 struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf packed = {0};
 
@@ -112,8 +112,8 @@ static void line_state_set_calls(Presenced__Admin__V1__LineState *state,
 
 /* Applies a dialog document to the publication that it modifies, or takes the dialogs that it
  * names out of another publication of the same peer. */
-static void line_change_merge(struct line_change *c, const Presenced__Admin__V1__Line *line,
-                              const Presenced__Admin__V1__LineState *source, bool is_match)
+static void line_change_merge(struct line_change *c, const Admin__Line *line,
+                              const Admin__LineState *source, bool is_match)
 {
     struct presence_state *former =
         presence_state_unpack(span_of(source->calls.data, source->calls.len));
@@ -126,7 +126,7 @@ static void line_change_merge(struct line_change *c, const Presenced__Admin__V1_
         presence_state_unref(update);
     }
     if (rest) {
-        Presenced__Admin__V1__LineState state = *source;
+        Admin__LineState state = *source;
         line_state_set_calls(&state, rest, &c->request->arena);
         phone_state_put(&c->batch, line, phone_state_source(source), &state);
     }
@@ -136,16 +136,16 @@ static void line_change_merge(struct line_change *c, const Presenced__Admin__V1_
 
 /* Deletes the state that the request replaces on one line. Returns whether its entity tag was
  * found. */
-static bool line_change_replace(struct line_change *c, const Presenced__Admin__V1__Line *line)
+static bool line_change_replace(struct line_change *c, const Admin__Line *line)
 {
     const struct sip_msg *message = c->request->message;
     const struct phone_state_sources sources =
         phone_state_sources(c->view, line, &c->request->arena);
-    const Presenced__Admin__V1__LineState *oldest = NULL;
+    const Admin__LineState *oldest = NULL;
     bool is_found = false;
 
     for (size_t i = 0; i < sources.count; i++) {
-        const Presenced__Admin__V1__LineState *source = sources.at[i];
+        const Admin__LineState *source = sources.at[i];
         const bool is_own = strcmp(source->target, c->state.target) == 0;
         const bool is_match = is_own && span_is(message->if_match, phone_state_source(source));
         /* A user has one DND, whichever central node published it before. */
@@ -252,7 +252,7 @@ static void line_publish_handle(struct sip_incoming *request, void *state)
     const bool is_dialog = sip_text_is(message->event, "dialog");
     struct line_change c = {.request = request,
                             .view = replica_view(request->context->replica),
-                            .state = PRESENCED__ADMIN__V1__LINE_STATE__INIT,
+                            .state = ADMIN__LINE_STATE__INIT,
                             .dnd = -1};
     struct span name;
 
@@ -284,7 +284,7 @@ struct dead_source {
 
 static bool line_publish_end_call(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__LineState *state = object;
+    const Admin__LineState *state = object;
     struct dead_source *dead = arg;
 
     if ((state->flags & LINE_PUBLISH_CALL) && span_is(dead->name, state->publisher)) {

@@ -36,7 +36,7 @@ static uint64_t line_flags_get(const struct line_flags *flags, struct span uuid)
 
 static bool line_flags_add(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__LineState *state = object;
+    const Admin__LineState *state = object;
     const struct span uuid = span_of(state->name, strcspn(state->name, "/"));
     struct line_flags *flags = arg;
 
@@ -64,7 +64,7 @@ static void watch_report_lines(struct line_watch *watch, const struct line_flags
                                const struct line_flags *others, bool is_changed_too)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__Line *line = NULL;
+    const Admin__Line *line = NULL;
     struct span uuid;
     void *value = NULL;
 
@@ -169,8 +169,7 @@ void line_watch_free(struct line_watch *watch)
     free(watch);
 }
 
-uint32_t line_watch_flags(const struct line_watch *watch,
-                          const Presenced__Admin__V1__Line *line)
+uint32_t line_watch_flags(const struct line_watch *watch, const Admin__Line *line)
 {
     return (uint32_t)line_flags_get(&watch->flags, span_text(line->uuid));
 }

@@ -13,7 +13,7 @@ struct line_watch;
 
 struct line_watch_events {
     /* The state of one line changed. The line is borrowed. */
-    void (*line_changed)(void *arg, const Presenced__Admin__V1__Line *line);
+    void (*line_changed)(void *arg, const Admin__Line *line);
     /* Lines, users or trunks changed, or the watch is new: reread everything. */
     void (*all_changed)(void *arg);
     void *arg;
@@ -24,5 +24,4 @@ struct line_watch *line_watch_new(struct sip_context *context,
 void line_watch_free(struct line_watch *watch); /* accepts NULL; do not call from a callback */
 
 /* The flags (phone_state.h) of a line at the last read. */
-uint32_t line_watch_flags(const struct line_watch *watch,
-                          const Presenced__Admin__V1__Line *line);
+uint32_t line_watch_flags(const struct line_watch *watch, const Admin__Line *line);

@@ -31,7 +31,7 @@ static const struct statedb_view *trunk_view(const struct publish_trunk *trunk)
 static void trunk_publish_user(struct publish_trunk *trunk, struct span address, uint32_t flags)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
 
     if (directory_user_by_address(trunk_view(trunk), address, &arena, &user) != 1 ||
         !user->publish_phone_presence || user->disabled)
@@ -48,7 +48,7 @@ static void trunk_publish_user(struct publish_trunk *trunk, struct span address,
     presence_state_unref(calls);
 }
 
-static void trunk_line_changed(void *arg, const Presenced__Admin__V1__Line *line)
+static void trunk_line_changed(void *arg, const Admin__Line *line)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct publish_trunk *trunk = arg;
@@ -72,7 +72,7 @@ struct trunk_census {
 
 static bool trunk_census_add(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__Line *line = object;
+    const Admin__Line *line = object;
     struct trunk_census *census = arg;
 
     for (size_t i = 0; i < line->n_users; i++) {
@@ -106,8 +106,8 @@ static void trunk_publish_all(struct publish_trunk *trunk)
 
 /* ---- The trunk -------------------------------------------------------------------------- */
 
-static void trunk_configure(struct publish_trunk *trunk,
-                            const Presenced__Admin__V1__SipTrunk *object, struct arena *arena)
+static void trunk_configure(struct publish_trunk *trunk, const Admin__SipTrunk *object,
+                            struct arena *arena)
 {
     struct phone_publisher_destination destinations[OBJECT_LIST_MAX];
     struct phone_publisher_config config = {
@@ -132,7 +132,7 @@ static void trunk_all_changed(void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     struct publish_trunk *trunk = arg;
-    const Presenced__Admin__V1__SipTrunk *object = NULL;
+    const Admin__SipTrunk *object = NULL;
 
     if (object_store_find(trunk_view(trunk), &kinds_phone_trunk, "is_publish_trunk",
                           SPAN("true"), &arena, &object) != 1) {
@@ -152,8 +152,8 @@ static void trunk_store_status(struct publish_trunk *trunk, struct phone_publish
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    Presenced__Admin__V1__TrunkStatus status = PRESENCED__ADMIN__V1__TRUNK_STATUS__INIT;
-    const Presenced__Admin__V1__TrunkStatus *stored = NULL;
+    Admin__TrunkStatus status = ADMIN__TRUNK_STATUS__INIT;
+    const Admin__TrunkStatus *stored = NULL;
 
     if (object_store_read(trunk_view(trunk), &kinds_phone_trunk_status,
                           SPAN(OBJECT_SINGLETON_NAME), &arena, &stored) == 1 &&

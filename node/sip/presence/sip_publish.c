@@ -63,7 +63,7 @@ static void sip_publish_stored(void *arg, int rc, struct span etag)
 
 static bool sip_publish_is_from_cluster(struct sip_incoming *request)
 {
-    const Presenced__Admin__V1__PresenceGateway *gateway = NULL;
+    const Admin__PresenceGateway *gateway = NULL;
     return request->is_gateway &&
            object_store_read(replica_view(request->context->replica), &kinds_phone_gateway,
                              request->trunk, &request->arena, &gateway) == 1 &&

@@ -265,7 +265,7 @@ static void access_get_group(struct axl_call *call)
 /* ---- Changing their members ------------------------------------------------------------- */
 
 struct access_update {
-    Presenced__Admin__V1__AppUser **users;
+    Admin__AppUser **users;
     bool *is_member; /* by position in users */
     size_t count, next;
 };
@@ -292,7 +292,7 @@ static bool access_read_members(struct axl_call *call, const char *tag, bool is_
          m = xml_node_next(m, "member", NULL)) {
         const char *name = axl_call_reference(call, xml_node_child(m, "userId", NULL));
         const size_t at = access_position(update, name);
-        Presenced__Admin__V1__EndUser *user = NULL;
+        Admin__EndUser *user = NULL;
         struct object_error error;
         if (++count > ACCESS_MEMBERS_MAX)
             return axl_call_fail(call, AXL_INVALID_VALUE, "%s: more than %d members", tag,
@@ -317,7 +317,7 @@ static void access_save_next(struct axl_call *call, const void *reply)
     (void)reply;
 
     while (update->next < update->count) {
-        const Presenced__Admin__V1__AppUser *user = update->users[update->next];
+        const Admin__AppUser *user = update->users[update->next];
         const bool is_member = update->is_member[update->next++];
         if (is_member == directory_appuser_has_role(user, group->role))
             continue;

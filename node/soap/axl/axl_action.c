@@ -79,14 +79,12 @@ static void axl_do_ldap_sync(struct axl_call *call)
         (void)axl_call_fail(call, AXL_INVALID_VALUE, "sync must be true or false");
         return;
     }
-    void *request =
-        object_value_new(start ? &presenced__admin__v1__ldap_sync_request__descriptor
-                               : &presenced__admin__v1__object_request__descriptor,
-                         call->arena);
+    void *request = object_value_new(start ? &admin__ldap_sync_request__descriptor
+                                           : &admin__object_request__descriptor,
+                                     call->arena);
     *object_value_name(request) = arena_text(call->arena, span_text(target));
     axl_call_ask(call, "LdapService", start ? "Sync" : "CancelSync", request,
-                 &presenced__admin__v1__job__descriptor,
-                 start ? axl_sync_started : axl_sync_cancelled);
+                 &admin__job__descriptor, start ? axl_sync_started : axl_sync_cancelled);
 }
 
 static void axl_got_sync_status(struct axl_call *call, const void *reply)
@@ -98,7 +96,7 @@ static void axl_got_sync_status(struct axl_call *call, const void *reply)
         {"succeeded", "Sync is performed successfully"},
         {"cancelled", "Sync is cancelled"},
     };
-    const Presenced__Admin__V1__LdapSyncStatus *status = reply;
+    const Admin__LdapSyncStatus *status = reply;
     CLEANUP(strbuf_done) struct strbuf text = {0};
     for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++)
         if (strcmp(status->state, sentences[i][0]) == 0)
@@ -112,20 +110,20 @@ static void axl_got_sync_status(struct axl_call *call, const void *reply)
 
 static void axl_get_sync_status(struct axl_call *call)
 {
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     const char *target = axl_call_target(call, "name");
     if (!target)
         return;
     request.name = arena_text(call->arena, span_text(target));
     axl_call_ask(call, "LdapService", "GetSyncStatus", &request,
-                 &presenced__admin__v1__ldap_sync_status__descriptor, axl_got_sync_status);
+                 &admin__ldap_sync_status__descriptor, axl_got_sync_status);
 }
 
 /* ---- Key sync --------------------------------------------------------------------------- */
 
 static void axl_got_token_keys(struct axl_call *call, const void *reply)
 {
-    const Presenced__Admin__V1__TokenKeyExport *export = reply;
+    const Admin__TokenKeyExport *export = reply;
     axl_call_begin(call);
     xml_builder_leaf(&call->out, "clusterId", export->cluster_id);
     xml_builder_leaf(&call->out, "clusterKind", export->cluster_kind);
@@ -135,7 +133,7 @@ static void axl_got_token_keys(struct axl_call *call, const void *reply)
     xml_builder_leaf_bool(&call->out, "writable", *(const bool *)call->state);
     xml_builder_leaf(&call->out, "ilsRole", export->ils_role);
     for (size_t i = 0; i < export->n_ils_clusters; i++) {
-        const Presenced__Admin__V1__IlsKeyExport *one = export->ils_clusters[i];
+        const Admin__IlsKeyExport *one = export->ils_clusters[i];
         xml_builder_open(&call->out, "ilsCluster");
         xml_builder_leaf(&call->out, "clusterId", one->cluster_id);
         xml_builder_leaf(&call->out, "role", one->role);
@@ -153,14 +151,13 @@ static void axl_got_token_keys(struct axl_call *call, const void *reply)
  * central cluster need not store a password that can change this one. */
 static void axl_get_token_keys(struct axl_call *call)
 {
-    const Presenced__Admin__V1__ExportTokenKeysRequest request =
-        PRESENCED__ADMIN__V1__EXPORT_TOKEN_KEYS_REQUEST__INIT;
+    const Admin__ExportTokenKeysRequest request = ADMIN__EXPORT_TOKEN_KEYS_REQUEST__INIT;
     bool *is_writable = arena_zeroed(call->arena, sizeof(bool));
     *is_writable = call->inquiry.caller.role == RPC_ROLE_ADMIN;
     call->state = is_writable;
     call->inquiry.caller.role = RPC_ROLE_ADMIN;
     axl_call_ask(call, "TelephonyClusterService", "ExportTokenKeys", &request,
-                 &presenced__admin__v1__token_key_export__descriptor, axl_got_token_keys);
+                 &admin__token_key_export__descriptor, axl_got_token_keys);
 }
 
 static void axl_central_profile_stored(struct axl_call *call, const void *object)

@@ -26,8 +26,8 @@ bool axl_convert_read_directory(struct axl_input *in, const struct axl_tag *tag,
     const struct span uuid = xml_node_attr(element, "uuid");
     const char *text = axl_call_text(element);
     const int boolean = is_switch ? object_value_boolean(span_text(text)) : -1;
-    Presenced__Admin__V1__LdapDirectory *directory = NULL;
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__LdapDirectory *directory = NULL;
+    Admin__EndUser *user = NULL;
     struct object_error error;
 
     if (in->parent != call->arguments || boolean == 0)

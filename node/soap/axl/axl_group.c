@@ -21,15 +21,14 @@ static const char *axl_group_uuid(struct arena *arena, const char *name)
 
 static void axl_ask_groups(struct axl_call *call, axl_call_then_fn then)
 {
-    const Presenced__Admin__V1__ListGroupsRequest request =
-        PRESENCED__ADMIN__V1__LIST_GROUPS_REQUEST__INIT;
+    const Admin__ListGroupsRequest request = ADMIN__LIST_GROUPS_REQUEST__INIT;
     axl_call_ask(call, "GroupService", "List", &request,
-                 &presenced__admin__v1__list_groups_response__descriptor, then);
+                 &admin__list_groups_response__descriptor, then);
 }
 
 /* The group that the request refers to; NULL after failing the call. */
-static const Presenced__Admin__V1__Group *
-axl_target_group(struct axl_call *call, const Presenced__Admin__V1__ListGroupsResponse *all)
+static const Admin__Group *axl_target_group(struct axl_call *call,
+                                            const Admin__ListGroupsResponse *all)
 {
     const bool is_status = span_is(call->arguments->name, AXL_GROUP_STATUS);
     const char *target = axl_call_target(call, is_status ? "subClusterName" : "name");
@@ -47,14 +46,13 @@ axl_target_group(struct axl_call *call, const Presenced__Admin__V1__ListGroupsRe
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-static struct xml_node *axl_group_record(struct axl_call *call,
-                                         const Presenced__Admin__V1__Group *group)
+static struct xml_node *axl_group_record(struct axl_call *call, const Admin__Group *group)
 {
     const struct axl_servers *servers = call->state;
     struct arena *arena = call->arena;
     struct xml_node *record =
         axl_record_new(arena, AXL_GROUP_ELEMENT, axl_group_uuid(arena, group->name));
-    Presenced__Admin__V1__GroupDescription *note = NULL;
+    Admin__GroupDescription *note = NULL;
     uint64_t users = 0;
     (void)axl_record_add(arena, record, "name", group->name);
     const bool has_note =
@@ -77,14 +75,14 @@ static struct xml_node *axl_group_record(struct axl_call *call,
 
 static void axl_reply_with_group(struct axl_call *call, const void *reply)
 {
-    const Presenced__Admin__V1__Group *group = axl_target_group(call, reply);
+    const Admin__Group *group = axl_target_group(call, reply);
     if (group)
         axl_record_finish(call, axl_group_record(call, group));
 }
 
 static void axl_reply_with_groups(struct axl_call *call, const void *reply)
 {
-    const Presenced__Admin__V1__ListGroupsResponse *all = reply;
+    const Admin__ListGroupsResponse *all = reply;
     struct axl_list *list = axl_record_list_begin(call);
     if (!list)
         return;
@@ -107,9 +105,8 @@ static void axl_read_groups(struct axl_call *call)
 
 /* ---- The state of high availability, in the schema of IM and Presence ------------------- */
 
-static void axl_write_node_status(struct axl_call *call,
-                                  const Presenced__Admin__V1__GroupNode *status, size_t number,
-                                  size_t position)
+static void axl_write_node_status(struct axl_call *call, const Admin__GroupNode *status,
+                                  size_t number, size_t position)
 {
     const struct axl_servers *servers = call->state;
     const struct topology_node *node = &servers->topology.nodes[position];
@@ -129,7 +126,7 @@ static void axl_write_node_status(struct axl_call *call,
 
 static void axl_reply_with_status(struct axl_call *call, const void *reply)
 {
-    const Presenced__Admin__V1__Group *group = axl_target_group(call, reply);
+    const Admin__Group *group = axl_target_group(call, reply);
     if (!group)
         return;
     const struct axl_servers *servers = call->state;
@@ -175,7 +172,7 @@ static void axl_group_done(struct axl_call *call, const void *reply)
 /* Stores the description that the request gives. Only an update keeps the old one. */
 static void axl_group_describe(struct axl_call *call, const void *reply)
 {
-    Presenced__Admin__V1__GroupDescription note = PRESENCED__ADMIN__V1__GROUP_DESCRIPTION__INIT;
+    Admin__GroupDescription note = ADMIN__GROUP_DESCRIPTION__INIT;
     const struct xml_node *added = xml_node_child(call->arguments, AXL_GROUP_ELEMENT, NULL);
     const struct xml_node *tag =
         xml_node_child(added ? added : call->arguments, "description", NULL);
@@ -191,8 +188,7 @@ static void axl_group_describe(struct axl_call *call, const void *reply)
 
 /* former: the existing group, or NULL. Returns false after failing the call. */
 static bool axl_read_members(struct axl_call *call, const struct xml_node *parent,
-                             const Presenced__Admin__V1__Group *former,
-                             Presenced__Admin__V1__GroupRequest *request)
+                             const Admin__Group *former, Admin__GroupRequest *request)
 {
     request->nodes = arena_zeroed(call->arena, 2 * sizeof(char *));
     for (size_t k = 0; k < 2; k++) {
@@ -214,9 +210,9 @@ static bool axl_read_members(struct axl_call *call, const struct xml_node *paren
 }
 
 static void axl_save_group(struct axl_call *call, const struct xml_node *parent,
-                           const Presenced__Admin__V1__Group *former)
+                           const Admin__Group *former)
 {
-    Presenced__Admin__V1__GroupRequest request = PRESENCED__ADMIN__V1__GROUP_REQUEST__INIT;
+    Admin__GroupRequest request = ADMIN__GROUP_REQUEST__INIT;
     const char *flag = axl_call_child_text(parent, "haEnabled");
     const int has_ha =
         flag[0] ? object_value_boolean(span_text(flag)) : former && former->is_ha;
@@ -233,11 +229,10 @@ static void axl_save_group(struct axl_call *call, const struct xml_node *parent,
         return;
     request.name = arena_text(
         call->arena, span_text(former ? former->name : axl_call_child_text(parent, "name")));
-    request.ha = has_ha ? PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__ON
-                        : PRESENCED__ADMIN__V1__GROUP_REQUEST__SWITCH__OFF;
+    request.ha = has_ha ? ADMIN__GROUP_REQUEST__SWITCH__ON : ADMIN__GROUP_REQUEST__SWITCH__OFF;
     call->entity = request.name;
     axl_call_ask(call, "GroupService", former ? "Change" : "Create", &request,
-                 &presenced__admin__v1__group__descriptor, axl_group_describe);
+                 &admin__group__descriptor, axl_group_describe);
 }
 
 static void axl_add_group(struct axl_call *call)
@@ -254,7 +249,7 @@ static void axl_add_group(struct axl_call *call)
 
 static void axl_update_found_group(struct axl_call *call, const void *reply)
 {
-    const Presenced__Admin__V1__Group *group = axl_target_group(call, reply);
+    const Admin__Group *group = axl_target_group(call, reply);
     if (!group)
         return;
     const char *new_name = axl_call_child_text(call->arguments, "newName");
@@ -272,15 +267,14 @@ static void axl_update_group(struct axl_call *call)
 
 static void axl_remove_found_group(struct axl_call *call, const void *reply)
 {
-    Presenced__Admin__V1__RemoveGroupRequest request =
-        PRESENCED__ADMIN__V1__REMOVE_GROUP_REQUEST__INIT;
-    const Presenced__Admin__V1__Group *group = axl_target_group(call, reply);
+    Admin__RemoveGroupRequest request = ADMIN__REMOVE_GROUP_REQUEST__INIT;
+    const Admin__Group *group = axl_target_group(call, reply);
     if (!group)
         return;
     request.name = arena_text(call->arena, span_text(group->name));
     call->entity = request.name;
     axl_call_ask(call, "GroupService", "Remove", &request,
-                 &presenced__admin__v1__remove_group_response__descriptor, axl_group_describe);
+                 &admin__remove_group_response__descriptor, axl_group_describe);
 }
 
 static void axl_remove_group(struct axl_call *call)

@@ -23,8 +23,8 @@ static const char *axl_ils_role(const char *text, size_t to)
     return text;
 }
 
-static const Presenced__Admin__V1__IlsClusterList *
-axl_ils_clusters(const struct statedb_view *view, struct arena *arena)
+static const Admin__IlsClusterList *axl_ils_clusters(const struct statedb_view *view,
+                                                     struct arena *arena)
 {
     const struct ils_network network = ils_store_read(view, arena);
     return ils_status_list(&network, arena);
@@ -38,8 +38,7 @@ static const char *axl_ils_time(struct arena *arena, uint64_t us)
                   : "";
 }
 
-static void axl_ils_finish_config(struct axl_call *call,
-                                  const Presenced__Admin__V1__IlsClusterStatus *cluster)
+static void axl_ils_finish_config(struct axl_call *call, const Admin__IlsClusterStatus *cluster)
 {
     struct arena *arena = call->arena;
     struct xml_node *record = axl_record_new(arena, "ilsConfig", NULL);
@@ -59,9 +58,8 @@ static void axl_ils_finish_config(struct axl_call *call,
 
 static void axl_ils_get_config(struct axl_call *call)
 {
-    const Presenced__Admin__V1__IlsClusterList *list =
-        axl_ils_clusters(axl_call_view(call), call->arena);
-    Presenced__Admin__V1__IlsClusterStatus own = PRESENCED__ADMIN__V1__ILS_CLUSTER_STATUS__INIT;
+    const Admin__IlsClusterList *list = axl_ils_clusters(axl_call_view(call), call->arena);
+    Admin__IlsClusterStatus own = ADMIN__ILS_CLUSTER_STATUS__INIT;
     const char *id = axl_call_child_text(call->arguments, "clusterId");
     struct cluster_settings settings;
 
@@ -122,7 +120,7 @@ static void axl_ils_update_config(struct axl_call *call)
 
 struct axl_ils_remotes axl_ils_remotes(const struct statedb_view *view, struct arena *arena)
 {
-    const Presenced__Admin__V1__IlsClusterList *list = axl_ils_clusters(view, arena);
+    const Admin__IlsClusterList *list = axl_ils_clusters(view, arena);
     struct axl_ils_remotes added = {0}, remotes = {0};
 
     (void)object_store_all(view, &kinds_ils_remote, arena, &added.all, &added.count);
@@ -130,8 +128,7 @@ struct axl_ils_remotes axl_ils_remotes(const struct statedb_view *view, struct a
     for (size_t i = 0; i < added.count; i++)
         remotes.all[remotes.count++] = added.all[i];
     for (size_t i = 1; i < list->n_clusters; i++) {
-        Presenced__Admin__V1__RemoteCluster *remote =
-            object_value_new(kinds_ils_remote.type, arena);
+        Admin__RemoteCluster *remote = object_value_new(kinds_ils_remote.type, arena);
         remote->name = list->clusters[i]->cluster_id;
         remote->uuid =
             arena_text(arena, span_text(axl_call_derive_uuid(arena, "ils", remote->name)));
@@ -145,7 +142,7 @@ struct axl_ils_remotes axl_ils_remotes(const struct statedb_view *view, struct a
 }
 
 /* NULL after failing the call. */
-static const Presenced__Admin__V1__RemoteCluster *axl_ils_target(struct axl_call *call)
+static const Admin__RemoteCluster *axl_ils_target(struct axl_call *call)
 {
     const struct axl_ils_remotes remotes = axl_ils_remotes(axl_call_view(call), call->arena);
     const char *target = axl_call_target(call, "clusterId");
@@ -159,8 +156,7 @@ static const Presenced__Admin__V1__RemoteCluster *axl_ils_target(struct axl_call
     return NULL;
 }
 
-static struct xml_node *axl_ils_record(struct arena *arena,
-                                       const Presenced__Admin__V1__RemoteCluster *remote)
+static struct xml_node *axl_ils_record(struct arena *arena, const Admin__RemoteCluster *remote)
 {
     struct xml_node *record = axl_record_new(arena, "remoteCluster", remote->uuid);
 
@@ -187,7 +183,7 @@ static void axl_ils_list_remotes(struct axl_call *call)
 
 static void axl_ils_get_remote(struct axl_call *call)
 {
-    const Presenced__Admin__V1__RemoteCluster *remote = axl_ils_target(call);
+    const Admin__RemoteCluster *remote = axl_ils_target(call);
     if (remote)
         axl_record_finish(call, axl_ils_record(call->arena, remote));
 }
@@ -218,7 +214,7 @@ static void axl_ils_add_remote(struct axl_call *call)
 
 static void axl_ils_update_remote(struct axl_call *call)
 {
-    const Presenced__Admin__V1__RemoteCluster *remote = axl_ils_target(call);
+    const Admin__RemoteCluster *remote = axl_ils_target(call);
     struct axl_input in = {.call = call,
                            .object = object_value_new(kinds_ils_remote.type, call->arena),
                            .parent = call->arguments};
@@ -242,8 +238,8 @@ static void axl_ils_removed(struct axl_call *call, const void *reply)
 
 static void axl_ils_remove_remote(struct axl_call *call)
 {
-    const Presenced__Admin__V1__RemoteCluster *remote = axl_ils_target(call);
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    const Admin__RemoteCluster *remote = axl_ils_target(call);
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
 
     if (!remote)
         return;
@@ -253,7 +249,7 @@ static void axl_ils_remove_remote(struct axl_call *call)
         axl_object_ask(call, &kinds_ils_remote, "Delete", remote->name, axl_ils_removed);
     else
         axl_call_ask(call, "IlsClusterService", "Remove", &request,
-                     &presenced__admin__v1__ils_cluster_status__descriptor, axl_ils_removed);
+                     &admin__ils_cluster_status__descriptor, axl_ils_removed);
 }
 
 /* The schema has `value` in place of `return`. */
@@ -268,15 +264,14 @@ static void axl_ils_refreshed(struct axl_call *call, const void *reply)
 /* No data is cached for a manually added cluster, so there is nothing to refresh. */
 static void axl_ils_refresh_remote(struct axl_call *call)
 {
-    const Presenced__Admin__V1__ListIlsClustersRequest request =
-        PRESENCED__ADMIN__V1__LIST_ILS_CLUSTERS_REQUEST__INIT;
-    const Presenced__Admin__V1__RemoteCluster *remote = axl_ils_target(call);
+    const Admin__ListIlsClustersRequest request = ADMIN__LIST_ILS_CLUSTERS_REQUEST__INIT;
+    const Admin__RemoteCluster *remote = axl_ils_target(call);
 
     if (remote && remote->version > 0)
         axl_ils_refreshed(call, NULL);
     else if (remote)
         axl_call_ask(call, "IlsClusterService", "Sync", &request,
-                     &presenced__admin__v1__ils_cluster_list__descriptor, axl_ils_refreshed);
+                     &admin__ils_cluster_list__descriptor, axl_ils_refreshed);
 }
 
 const struct axl_operation axl_ils_operations[] = {

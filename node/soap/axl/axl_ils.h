@@ -11,7 +11,7 @@
 /* The configured remote clusters, then those of the ILS network, which have version 0. Any
  * thread. */
 struct axl_ils_remotes {
-    Presenced__Admin__V1__RemoteCluster **all;
+    Admin__RemoteCluster **all;
     size_t count;
 };
 struct axl_ils_remotes axl_ils_remotes(const struct statedb_view *view, struct arena *arena);

@@ -20,7 +20,7 @@ static const char *line_number(const char *pattern)
     return pattern + (strncmp(pattern, "\\+", 2) == 0);
 }
 
-static const char *line_pattern(const Presenced__Admin__V1__Line *line, struct arena *arena)
+static const char *line_pattern(const Admin__Line *line, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
     strbuf_printf(&text, "%s%s", line->number[0] == '+' ? "\\" : "", line->number);
@@ -35,19 +35,19 @@ static const char *line_name(const char *number, const char *partition, struct a
 }
 
 /* 2: the line is in the partition; 1: it may be, since its partition was not stored; else 0. */
-static int line_match(const Presenced__Admin__V1__Line *line, const char *partition)
+static int line_match(const Admin__Line *line, const char *partition)
 {
     return strcasecmp(line->partition, partition) == 0 ? 2 : !line->partition_known;
 }
 
 /* A line's name also serves as its pattern. NULL after failing the call. */
-static const Presenced__Admin__V1__Line *line_find(struct axl_call *call, const char *pattern,
-                                                   const char *partition)
+static const Admin__Line *line_find(struct axl_call *call, const char *pattern,
+                                    const char *partition)
 {
     const struct statedb_view *view = axl_call_view(call);
     const struct span number = span_text(line_number(pattern));
     struct phone_line_list same = phone_line_by_number(view, number, call->arena);
-    const Presenced__Admin__V1__Line *line = NULL;
+    const Admin__Line *line = NULL;
     size_t count = 0;
     int best = 1;
 
@@ -86,7 +86,7 @@ const char *axl_line_target(struct axl_call *call)
     const char *target = axl_call_target(call, "pattern");
     if (!target || !axl_call_child_text(call->arguments, "pattern")[0])
         return target;
-    const Presenced__Admin__V1__Line *line = line_find(
+    const Admin__Line *line = line_find(
         call, target,
         axl_call_reference(call, xml_node_child(call->arguments, "routePartitionName", NULL)));
     return line ? axl_call_uuid(call->arena, line->uuid) : NULL;
@@ -118,7 +118,7 @@ bool axl_line_read_key(struct axl_input *in, const struct axl_tag *tag,
 bool axl_line_complete(struct axl_input *in)
 {
     struct axl_call *call = in->call;
-    const Presenced__Admin__V1__Line *line = in->object, *former = NULL;
+    const Admin__Line *line = in->object, *former = NULL;
     const char *number = line->number, *partition = line->partition;
 
     if (in->parent == call->arguments) {
@@ -142,7 +142,7 @@ bool axl_line_complete(struct axl_input *in)
 /* ---- A user's lines; call->state is a struct line_work ---------------------------------- */
 
 struct line_change {
-    const Presenced__Admin__V1__Line *line;
+    const Admin__Line *line;
     bool is_associated;
     const char *devices[PHONE_LINE_LIST_MAX]; /* to add */
     size_t device_count;
@@ -155,7 +155,7 @@ struct line_work {
 };
 
 static void line_write_appearance(const struct axl_output *out, struct xml_node *list,
-                                  const Presenced__Admin__V1__Line *line, const char *device)
+                                  const Admin__Line *line, const char *device)
 {
     struct xml_node *item = axl_record_add(out->arena, list, LINE_APPEARANCE, NULL);
     (void)axl_record_add(out->arena, item, "laapAssociate", "t");
@@ -168,7 +168,7 @@ static void line_write_appearance(const struct axl_output *out, struct xml_node 
 
 void axl_line_write_appearances(const struct axl_output *out, const struct axl_tag *tag)
 {
-    const Presenced__Admin__V1__EndUser *user = out->object;
+    const Admin__EndUser *user = out->object;
     const struct phone_line_list lines =
         phone_line_by_user(out->view, span_text(user->address), out->arena);
     struct xml_node *list = axl_record_add(out->arena, out->record, tag->name, NULL);
@@ -189,9 +189,8 @@ static bool line_read_appearance(struct axl_call *call, const struct xml_node *i
 
     if (is_associated < 0)
         return axl_call_fail(call, AXL_INVALID_VALUE, "laapAssociate must be t or f");
-    const Presenced__Admin__V1__Line *line =
-        line_find(call, axl_call_child_text(item, "laapDirectory"),
-                  axl_call_child_text(item, "laapPartition"));
+    const Admin__Line *line = line_find(call, axl_call_child_text(item, "laapDirectory"),
+                                        axl_call_child_text(item, "laapPartition"));
     if (!line)
         return false;
     struct line_change *change = work->changes;
@@ -242,7 +241,7 @@ static void line_save_next(struct axl_call *call, const void *reply)
 {
     struct arena *arena = call->arena;
     struct line_work *work = call->state;
-    Presenced__Admin__V1__Line line = PRESENCED__ADMIN__V1__LINE__INIT;
+    Admin__Line line = ADMIN__LINE__INIT;
     struct axl_input in = {.call = call, .object = &line};
     (void)reply;
 
@@ -252,7 +251,7 @@ static void line_save_next(struct axl_call *call, const void *reply)
     }
     const struct line_change *change = &work->changes[work->next++];
     const char *target = axl_call_uuid(arena, change->line->uuid);
-    const Presenced__Admin__V1__Line *former = NULL;
+    const Admin__Line *former = NULL;
     /* Read again, since renaming the user changes the line. */
     if (object_store_read(axl_call_view(call), &kinds_phone_line, span_text(target), arena,
                           &former) != 1)
@@ -275,7 +274,7 @@ static void line_save_next(struct axl_call *call, const void *reply)
     axl_object_save(&in, &kinds_phone_line, target, line_save_next);
 }
 
-static void line_work_set_user(struct axl_call *call, const Presenced__Admin__V1__EndUser *user)
+static void line_work_set_user(struct axl_call *call, const Admin__EndUser *user)
 {
     struct line_work *work = call->state;
     work->address = arena_text(call->arena, span_text(user->address));
@@ -301,8 +300,7 @@ static int line_dnd_wanted(const struct axl_call *call)
 
 static void line_set_next_dnd(struct axl_call *call, const void *reply)
 {
-    Presenced__Admin__V1__SetLineStateRequest request =
-        PRESENCED__ADMIN__V1__SET_LINE_STATE_REQUEST__INIT;
+    Admin__SetLineStateRequest request = ADMIN__SET_LINE_STATE_REQUEST__INIT;
     struct line_work *work = call->state;
     (void)reply;
 
@@ -318,7 +316,7 @@ static void line_set_next_dnd(struct axl_call *call, const void *reply)
 
 static void line_dnd_user_found(struct axl_call *call, const void *object)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     const struct phone_line_list lines =
         phone_line_by_user(axl_call_view(call), span_text(user->address), call->arena);
     struct line_work *work = arena_zeroed(call->arena, sizeof(*work));

@@ -170,7 +170,7 @@ static bool axl_read_object(struct axl_call *call, const struct xml_node *parent
 void axl_object_ask(struct axl_call *call, const struct object_kind *kind, const char *method,
                     const char *name, axl_call_then_fn then)
 {
-    Presenced__Admin__V1__ObjectRequest request = PRESENCED__ADMIN__V1__OBJECT_REQUEST__INIT;
+    Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     request.name = arena_text(call->arena, span_text(name));
     axl_call_ask(call, kind->service, method, &request, kind->type, then);
 }
@@ -206,8 +206,7 @@ static void axl_walk_page(struct axl_call *call, const void *page);
 
 static void axl_walk_from(struct axl_call *call, char *token)
 {
-    Presenced__Admin__V1__ListObjectsRequest request =
-        PRESENCED__ADMIN__V1__LIST_OBJECTS_REQUEST__INIT;
+    Admin__ListObjectsRequest request = ADMIN__LIST_OBJECTS_REQUEST__INIT;
     request.page_size = AXL_PAGE_SIZE;
     request.page_token = token;
     axl_call_ask(call, call->walk->kind->service, "List", &request, call->walk->kind->list,

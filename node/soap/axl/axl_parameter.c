@@ -102,7 +102,7 @@ static struct xml_node *axl_value_record(const struct axl_parameter_value *param
 
 /* alias may be NULL. NULL for a row that is no parameter: the setting service also lists the
  * components. */
-static struct xml_node *axl_parameter_record(const Presenced__Admin__V1__Setting *setting,
+static struct xml_node *axl_parameter_record(const Admin__Setting *setting,
                                              const struct axl_parameter *alias,
                                              struct arena *arena)
 {
@@ -126,10 +126,10 @@ static struct xml_node *axl_parameter_record(const Presenced__Admin__V1__Setting
 /* ---- The publish trunk ------------------------------------------------------------------ */
 
 /* NULL if there is none. */
-static const Presenced__Admin__V1__SipTrunk *axl_publish_trunk(const struct statedb_view *view,
-                                                               struct arena *arena)
+static const Admin__SipTrunk *axl_publish_trunk(const struct statedb_view *view,
+                                                struct arena *arena)
 {
-    const Presenced__Admin__V1__SipTrunk **trunks = NULL;
+    const Admin__SipTrunk **trunks = NULL;
     size_t count = 0;
     (void)object_store_all(view, &kinds_phone_trunk, arena, &trunks, &count);
     for (size_t i = 0; i < count; i++)
@@ -141,7 +141,7 @@ static const Presenced__Admin__V1__SipTrunk *axl_publish_trunk(const struct stat
 static struct axl_parameter_value axl_trunk_value(const struct statedb_view *view,
                                                   struct arena *arena)
 {
-    const Presenced__Admin__V1__SipTrunk *trunk = axl_publish_trunk(view, arena);
+    const Admin__SipTrunk *trunk = axl_publish_trunk(view, arena);
     return (struct axl_parameter_value){axl_parameter_uuid(arena, AXL_PUBLISH_TRUNK),
                                         AXL_PUBLISH_TRUNK, trunk ? trunk->uuid : "", false};
 }
@@ -194,8 +194,7 @@ static void axl_former_trunk_released(struct axl_call *call, const void *reply)
 static void axl_choose_trunk(struct axl_call *call, const char *value)
 {
     const struct statedb_view *view = axl_call_view(call);
-    const Presenced__Admin__V1__SipTrunk *former = axl_publish_trunk(view, call->arena),
-                                         *trunk = NULL;
+    const Admin__SipTrunk *former = axl_publish_trunk(view, call->arena), *trunk = NULL;
 
     if (value[0] &&
         object_store_read(view, &kinds_phone_trunk, span_text(value), call->arena, &trunk) !=
@@ -275,8 +274,7 @@ static void axl_got_parameter(struct axl_call *call, const void *setting)
 
 static void axl_get_parameter(struct axl_call *call)
 {
-    Presenced__Admin__V1__GetSettingRequest request =
-        PRESENCED__ADMIN__V1__GET_SETTING_REQUEST__INIT;
+    Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
     if (axl_is_trunk_request(call)) {
         axl_record_finish(call, axl_trunk_record(call));
         return;
@@ -285,13 +283,13 @@ static void axl_get_parameter(struct axl_call *call)
     if (!key)
         return;
     request.name = arena_text(call->arena, span_text(key->name));
-    axl_call_ask(call, "SettingService", "Get", &request,
-                 &presenced__admin__v1__setting__descriptor, axl_got_parameter);
+    axl_call_ask(call, "SettingService", "Get", &request, &admin__setting__descriptor,
+                 axl_got_parameter);
 }
 
 static void axl_listed_parameters(struct axl_call *call, const void *reply)
 {
-    const Presenced__Admin__V1__ListSettingsResponse *all = reply;
+    const Admin__ListSettingsResponse *all = reply;
     struct axl_list *list = axl_record_list_begin(call);
     if (!list)
         return;
@@ -307,28 +305,24 @@ static void axl_listed_parameters(struct axl_call *call, const void *reply)
 
 static void axl_list_parameters(struct axl_call *call)
 {
-    const Presenced__Admin__V1__ListSettingsRequest request =
-        PRESENCED__ADMIN__V1__LIST_SETTINGS_REQUEST__INIT;
+    const Admin__ListSettingsRequest request = ADMIN__LIST_SETTINGS_REQUEST__INIT;
     axl_call_ask(call, "SettingService", "List", &request,
-                 &presenced__admin__v1__list_settings_response__descriptor,
-                 axl_listed_parameters);
+                 &admin__list_settings_response__descriptor, axl_listed_parameters);
 }
 
 /* An empty value restores the default. */
 static void axl_set_parameter(struct axl_call *call, const char *setting, const char *value,
                               axl_call_then_fn then)
 {
-    Presenced__Admin__V1__SetSettingRequest request =
-        PRESENCED__ADMIN__V1__SET_SETTING_REQUEST__INIT;
+    Admin__SetSettingRequest request = ADMIN__SET_SETTING_REQUEST__INIT;
     request.name = arena_text(call->arena, span_text(setting));
     request.value = arena_text(call->arena, span_text(value));
-    axl_call_ask(call, "SettingService", "Set", &request,
-                 &presenced__admin__v1__setting__descriptor, then);
+    axl_call_ask(call, "SettingService", "Set", &request, &admin__setting__descriptor, then);
 }
 
 static void axl_updated_parameter(struct axl_call *call, const void *reply)
 {
-    const Presenced__Admin__V1__Setting *setting = reply;
+    const Admin__Setting *setting = reply;
     axl_call_finish_text(
         call, axl_call_uuid(call->arena, axl_parameter_uuid(call->arena, setting->name)));
 }

@@ -18,7 +18,7 @@ static void presence_get_version(struct axl_call *call)
 
 static bool presence_add_telephony_server(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__TelephonyCluster *cluster = object;
+    const Admin__TelephonyCluster *cluster = object;
     xml_builder_leaf(arg, "servername", cluster->address);
     return true;
 }
@@ -76,7 +76,7 @@ static bool presence_add_contact(struct span contact, const Store__RosterRow *ro
 
 static void presence_list_contacts(struct axl_call *call, const void *object)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
 
     axl_call_begin(call);
     const int rc =

@@ -84,15 +84,14 @@ static void axl_finish_server_list(struct axl_call *call)
 
 /* ---- Users ------------------------------------------------------------------------------ */
 
-static bool axl_is_presence_user(const struct axl_call *call,
-                                 const Presenced__Admin__V1__EndUser *user)
+static bool axl_is_presence_user(const struct axl_call *call, const Admin__EndUser *user)
 {
     return axl_is_central(call) && user->home_cluster && user->im_enabled;
 }
 
 /* NULL: the user is not assigned. */
 static const struct topology_node *axl_home_of(const struct axl_call *call,
-                                               const Presenced__Admin__V1__EndUser *user)
+                                               const Admin__EndUser *user)
 {
     const struct axl_servers *servers = call->state;
     if (!axl_is_presence_user(call, user))
@@ -121,7 +120,7 @@ static bool axl_add_assigned_user(struct axl_call *call, const void *object,
                                   struct arena *scratch)
 {
     const struct axl_servers *servers = call->state;
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     const struct topology_node *home = axl_home_of(call, user);
     if (!home)
         return true;
@@ -136,7 +135,7 @@ static bool axl_add_unassigned_user(struct axl_call *call, const void *object,
                                     struct arena *scratch)
 {
     const struct axl_servers *servers = call->state;
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     if (!axl_is_presence_user(call, user) || axl_home_of(call, user))
         return true;
     struct xml_node *record = axl_record_new(scratch, "unassignedPresenceUsers", user->uuid);
@@ -161,7 +160,7 @@ static void axl_list_unassigned_users(struct axl_call *call)
 /* call->entity: the name of the server. */
 static void axl_assign_found_user(struct axl_call *call, const void *object)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct axl_input in = {.call = call,
                            .object = object_value_new(kinds_directory_user.type, call->arena)};
     if (!axl_is_presence_user(call, user))

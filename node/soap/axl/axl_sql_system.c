@@ -97,7 +97,7 @@ int axl_sql_system_load_remote_clusters(struct axl_sql_loader *l)
 {
     const struct axl_ils_remotes remotes = axl_ils_remotes(l->source->view, &l->arena);
     for (size_t i = 0; i < remotes.count; i++) {
-        const Presenced__Admin__V1__RemoteCluster *r = remotes.all[i];
+        const Admin__RemoteCluster *r = remotes.all[i];
         (void)AXL_SQL_ROW(l, r->uuid, r->name, r->description, r->address, NULL);
     }
     return 0;
@@ -118,7 +118,7 @@ int axl_sql_system_load_parameters(struct axl_sql_loader *l)
 
 static bool sql_add_profile(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__ServiceProfile *p = object;
+    const Admin__ServiceProfile *p = object;
     return AXL_SQL_ROW(arg, p->uuid, p->name, p->description, axl_sql_row_flag(p->is_default));
 }
 
@@ -130,7 +130,7 @@ int axl_sql_system_load_profiles(struct axl_sql_loader *l)
 
 static bool sql_add_service(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__UcService *s = object;
+    const Admin__UcService *s = object;
     return AXL_SQL_ROW(arg, s->uuid, s->name, s->description, s->host,
                        axl_sql_row_number(arg, s->port));
 }
@@ -143,7 +143,7 @@ int axl_sql_system_load_services(struct axl_sql_loader *l)
 
 static bool sql_add_app_user(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__AppUser *user = object;
+    const Admin__AppUser *user = object;
     return AXL_SQL_ROW(arg, user->uuid, user->name);
 }
 
@@ -157,7 +157,7 @@ int axl_sql_system_load_app_users(struct axl_sql_loader *l)
 
 static bool sql_add_directory(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__LdapDirectory *d = object;
+    const Admin__LdapDirectory *d = object;
     return AXL_SQL_ROW(
         arg, d->uuid, d->name, d->bind_dn, d->search_base,
         axl_sql_row_foreign_key(arg, &kinds_ldap_filter, d->filter),
@@ -172,7 +172,7 @@ int axl_sql_system_load_directories(struct axl_sql_loader *l)
 
 int axl_sql_system_load_authentication(struct axl_sql_loader *l)
 {
-    const Presenced__Admin__V1__LdapAuthentication *a = NULL;
+    const Admin__LdapAuthentication *a = NULL;
     const int rc = object_store_read(l->source->view, &kinds_ldap_authentication,
                                      SPAN(OBJECT_SINGLETON_NAME), &l->arena, &a);
     if (rc == 1)
@@ -183,7 +183,7 @@ int axl_sql_system_load_authentication(struct axl_sql_loader *l)
 
 int axl_sql_system_load_authentication_hosts(struct axl_sql_loader *l)
 {
-    const Presenced__Admin__V1__LdapAuthentication *a = NULL;
+    const Admin__LdapAuthentication *a = NULL;
     const int rc = object_store_read(l->source->view, &kinds_ldap_authentication,
                                      SPAN(OBJECT_SINGLETON_NAME), &l->arena, &a);
     for (size_t i = 0; rc == 1 && i < a->n_servers; i++) {
@@ -209,7 +209,7 @@ int axl_sql_system_load_user_groups(struct axl_sql_loader *l)
 static bool sql_add_app_user_groups(const void *object, void *arg)
 {
     struct axl_sql_loader *l = arg;
-    const Presenced__Admin__V1__AppUser *user = object;
+    const Admin__AppUser *user = object;
     for (size_t i = 0; i < user->n_roles; i++) {
         const struct axl_access_group *g = axl_access_find(user->roles[i]);
         if (g)

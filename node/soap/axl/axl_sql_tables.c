@@ -24,7 +24,7 @@ static int sql_each_user(struct axl_sql_loader *l, object_store_fn each)
         return directory_user_list(l->source->view, SPAN(""), each, l);
     for (size_t i = 0; i < l->user_count; i++) {
         CLEANUP(arena_done) struct arena arena = {0};
-        Presenced__Admin__V1__EndUser *user = NULL;
+        Admin__EndUser *user = NULL;
         const int rc = directory_user_by_address(l->source->view, l->users[i], &arena, &user);
         if (rc < 0 || (rc == 1 && !each(user, l)))
             return rc;
@@ -35,7 +35,7 @@ static int sql_each_user(struct axl_sql_loader *l, object_store_fn each)
 static bool sql_add_user(const void *object, void *arg)
 {
     struct axl_sql_loader *l = arg;
-    const Presenced__Admin__V1__EndUser *u = object;
+    const Admin__EndUser *u = object;
     const struct topology_node *home = NULL;
     if (l->source->is_central && u->home_cluster && u->im_enabled)
         home = topology_find(
@@ -59,7 +59,7 @@ static int sql_load_users(struct axl_sql_loader *l)
 
 static bool sql_add_membership(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *u = object;
+    const Admin__EndUser *u = object;
     return AXL_SQL_ROW(
         arg, axl_sql_row_derived_key(arg, u->uuid, AXL_ACCESS_END_USERS), u->uuid,
         axl_sql_row_derived_key(arg, AXL_ACCESS_UUID_TYPE, AXL_ACCESS_END_USERS));
@@ -73,7 +73,7 @@ static int sql_load_memberships(struct axl_sql_loader *l)
 /* A user has one credential, the password, under the user's own key. */
 static bool sql_add_credential(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *u = object;
+    const Admin__EndUser *u = object;
     return AXL_SQL_ROW(arg, u->uuid, u->uuid, NULL, "3");
 }
 
@@ -85,7 +85,7 @@ static int sql_load_credentials(struct axl_sql_loader *l)
 static bool sql_add_last_access(const void *object, void *arg)
 {
     struct axl_sql_loader *l = arg;
-    const Presenced__Admin__V1__EndUser *u = object;
+    const Admin__EndUser *u = object;
     Store__UserRow *account = NULL;
     if (read_user(l->source->view, span_text(u->address), &account) < 0)
         l->rc = SQLITE_IOERR;
@@ -123,7 +123,7 @@ static bool sql_add_contact_groups(struct span contact, const Store__RosterRow *
 static bool sql_add_roster(const void *object, void *arg)
 {
     struct axl_sql_loader *l = arg;
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     l->user = user->address;
     if (read_roster(l->source->view, span_text(user->address), l->add_item, l) < 0)
         l->rc = SQLITE_IOERR;

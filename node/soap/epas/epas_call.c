@@ -112,7 +112,7 @@ const char *epas_call_attribute(struct epas_call *call, const struct xml_node *e
 const char *epas_call_address(struct epas_call *call, const char *name, const char *domain)
 {
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     struct address address;
     if (strncmp(name, "sip:", strlen("sip:")) == 0)
         name += strlen("sip:");

@@ -117,7 +117,7 @@ static void contacts_describe(struct epas_call *call, const struct epas_entry *e
 static void contacts_plan_add(struct epas_call *call, struct epas_entry *entry)
 {
     CLEANUP(contacts_free_row) Store__RosterRow *row = NULL;
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     if (!contacts_read(call, entry, &row))
         return;
     const struct span address = span_text(entry->address);
@@ -177,7 +177,7 @@ static void contacts_plan_nickname(struct epas_call *call, struct epas_entry *en
 
 static void contacts_plan_lookup(struct epas_call *call, struct epas_entry *entry)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     const struct span name = span_text(contacts_name_of(call, entry));
     if ((directory_user_find(call->view, name, call->arena, &user) == 1 &&
          directory_user_has_im(user)) ||

@@ -53,13 +53,12 @@ static void status_fail(struct status_logins *logins, enum soap_envelope_fault f
 
 static void status_ask_next(struct status_logins *logins)
 {
-    Presenced__Admin__V1__ListSessionsRequest request =
-        PRESENCED__ADMIN__V1__LIST_SESSIONS_REQUEST__INIT;
+    Admin__ListSessionsRequest request = ADMIN__LIST_SESSIONS_REQUEST__INIT;
     struct epas_call *call = logins->call;
 
     while (logins->next) {
         const char *id = epas_call_attribute(call, logins->next, "id");
-        Presenced__Admin__V1__EndUser *user = NULL;
+        Admin__EndUser *user = NULL;
         const bool is_found =
             directory_user_find(call->view, span_text(id), call->arena, &user) == 1;
         if (!call->is_application && (!is_found || strcmp(user->address, call->user) != 0)) {
@@ -87,8 +86,8 @@ static void status_sessions_listed(struct admin_local_call *q, void *owner)
 {
     struct status_logins *logins = CONTAINER_OF(q, struct status_logins, inquiry);
     struct epas_call *call = logins->call;
-    const Presenced__Admin__V1__ListSessionsResponse *list = admin_local_call_take(
-        q, &presenced__admin__v1__list_sessions_response__descriptor, call->arena);
+    const Admin__ListSessionsResponse *list =
+        admin_local_call_take(q, &admin__list_sessions_response__descriptor, call->arena);
     (void)owner;
 
     if (!list) {
@@ -139,7 +138,7 @@ void epas_status_get_logins(struct epas_call *call)
 
 static bool status_has_calendar(struct epas_call *call)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     return directory_user_by_address(call->view, span_text(call->user), call->arena, &user) ==
                1 &&
            user->calendar_presence;

@@ -19,8 +19,8 @@ static char *pws_listing_text(struct pws_admin_query *q, const char *text)
 
 static void *pws_listing_session(struct pws_admin_query *q, const struct pws_entry *e)
 {
-    Presenced__Admin__V1__PwsSession *row = arena_zeroed(&q->arena, sizeof(*row));
-    presenced__admin__v1__pws_session__init(row);
+    Admin__PwsSession *row = arena_zeroed(&q->arena, sizeof(*row));
+    admin__pws_session__init(row);
     row->application = pws_listing_text(q, e->value->application);
     row->user = pws_listing_text(q, e->value->user);
     row->expires_seconds = (uint32_t)(pws_store_left_ms(e) / 1000);
@@ -29,10 +29,10 @@ static void *pws_listing_session(struct pws_admin_query *q, const struct pws_ent
 
 static void *pws_listing_endpoint(struct pws_admin_query *q, const struct pws_entry *e)
 {
-    Presenced__Admin__V1__PwsEndpoint *row = arena_zeroed(&q->arena, sizeof(*row));
+    Admin__PwsEndpoint *row = arena_zeroed(&q->arena, sizeof(*row));
     const struct pws_entry *failure =
         pws_store_find(e->service, PWS_FAILURE, e->id, e->value->uid);
-    presenced__admin__v1__pws_endpoint__init(row);
+    admin__pws_endpoint__init(row);
     row->id = e->id;
     row->application = pws_listing_text(q, e->value->application);
     row->url = arena_text(&q->arena, span_of(e->value->url, strcspn(e->value->url, "?")));
@@ -44,10 +44,10 @@ static void *pws_listing_endpoint(struct pws_admin_query *q, const struct pws_en
 
 static void *pws_listing_subscription(struct pws_admin_query *q, const struct pws_entry *e)
 {
-    Presenced__Admin__V1__PwsSubscription *row = arena_zeroed(&q->arena, sizeof(*row));
+    Admin__PwsSubscription *row = arena_zeroed(&q->arena, sizeof(*row));
     const struct pws_entry *notifier = pws_store_find(e->service, PWS_NOTIFIER, e->id, NULL);
     Store__NodeRow *node = NULL;
-    presenced__admin__v1__pws_subscription__init(row);
+    admin__pws_subscription__init(row);
     row->id = e->id;
     row->application = pws_listing_text(q, e->value->application);
     row->user = pws_listing_text(q, e->value->user);
@@ -111,15 +111,15 @@ static void pws_listing_logout(struct pws_service *service, struct pws_admin_que
 
 void pws_listing_run(struct pws_service *service, struct pws_admin_query *query)
 {
-    Presenced__Admin__V1__PwsStatus *s = &query->status;
+    Admin__PwsStatus *s = &query->status;
     if (query->is_logout) {
         pws_listing_logout(service, query);
     } else {
-        s->endpoints = (Presenced__Admin__V1__PwsEndpoint **)pws_listing_collect(
+        s->endpoints = (Admin__PwsEndpoint **)pws_listing_collect(
             service, query, PWS_ENDPOINT, &s->n_endpoints, &s->endpoint_count);
-        s->sessions = (Presenced__Admin__V1__PwsSession **)pws_listing_collect(
+        s->sessions = (Admin__PwsSession **)pws_listing_collect(
             service, query, PWS_SESSION, &s->n_sessions, &s->session_count);
-        s->subscriptions = (Presenced__Admin__V1__PwsSubscription **)pws_listing_collect(
+        s->subscriptions = (Admin__PwsSubscription **)pws_listing_collect(
             service, query, PWS_SUBSCRIPTION, &s->n_subscriptions, &s->subscription_count);
     }
     pws_admin_answer(query, 0);

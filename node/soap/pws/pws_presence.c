@@ -225,7 +225,7 @@ void pws_presence_write(struct pws_call *call, const struct pws_contact *contact
     const struct presence_state *state = pws_watch_state(contact);
     if (call->request.is_rich) {
         CLEANUP(arena_done) struct arena arena = {0};
-        Presenced__Admin__V1__EndUser *user = NULL;
+        Admin__EndUser *user = NULL;
         const bool has_user = state && directory_user_by_address(pws_call_view(call), address,
                                                                  &arena, &user) == 1;
         pws_pidf_write(&call->out, address, has_user ? user->display_name : NULL, state);

@@ -100,8 +100,7 @@ static void edge_serve_sso(struct httpd_request *request)
         httpd_reply_text(request, 429, "Too many requests from this address");
         return;
     }
-    const Presenced__Admin__V1__RemoteAccess *config =
-        edge_policy_read(view, &request->message.arena);
+    const Admin__RemoteAccess *config = edge_policy_read(view, &request->message.arena);
     const bool is_enabled = !edge_policy_has(&request->peer, EDGE_NO_TOKEN) &&
                             (!config->check_internal_authentication ||
                              oauth_keys_is_enabled(view) || oauth_keys_has_sources(view));
@@ -192,7 +191,7 @@ static void edge_config_checked(const struct auth_result *result, void *arg)
                          status == 200 ? "The store cannot be read" : result->reason);
         return;
     }
-    const Presenced__Admin__V1__RemoteAccess *config = edge_policy_read(view, arena);
+    const Admin__RemoteAccess *config = edge_policy_read(view, arena);
     const char *own = request->local_address;
     for (size_t i = 0; i < topology.count; i++)
         if (strcmp(topology.nodes[i].name, web->node->name) == 0)

@@ -67,8 +67,7 @@ static bool authorize_uri_matches(const char *registered, const char *uri)
            strcmp(registered_rest, rest) == 0;
 }
 
-static const char *authorize_choose_uri(const Presenced__Admin__V1__OauthClient *client,
-                                        const char *uri)
+static const char *authorize_choose_uri(const Admin__OauthClient *client, const char *uri)
 {
     if (!uri[0])
         return client->n_redirect_uris == 1 ? client->redirect_uris[0] : NULL;
@@ -162,7 +161,7 @@ static bool authorize_read(struct oauth_call *call, struct authorize *a)
 static void authorize_show_form(struct oauth_call *call, int status, const char *error)
 {
     const struct authorize *a = call->state;
-    const Presenced__Admin__V1__OauthClient *client = call->client;
+    const Admin__OauthClient *client = call->client;
     const struct oauth_page page = {
         .client = client->description[0] ? client->description : client->name,
         .username = a->username[0] ? a->username : oauth_call_parameter(call, "login_hint"),

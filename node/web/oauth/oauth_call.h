@@ -27,7 +27,7 @@ struct oauth_call {
     struct arena *arena;
     struct span form;          /* the query of a GET, the body of a POST */
     const char *bad_parameter; /* the first one that was repeated or badly encoded */
-    const Presenced__Admin__V1__OauthClient *client;
+    const Admin__OauthClient *client;
     struct auth_token token;
     void (*next)(struct oauth_call *call);
     void (*refused)(struct oauth_call *call); /* see oauth_call_commit() */

@@ -103,7 +103,7 @@ static void revoke_user_checked(const struct auth_result *result, void *arg)
     } else {
         log_info("oauth: revoking tokens", LOG_STR("user", user->name),
                  LOG_STR("client", client_id), LOG_STR("by", result->user));
-        Presenced__Admin__V1__EndUser names = PRESENCED__ADMIN__V1__END_USER__INIT;
+        Admin__EndUser names = ADMIN__END_USER__INIT;
         names.address = arena_text(call->arena, span_text(user->name));
         names.name = arena_text(call->arena, span_text(user->directory.user_id));
         names.directory_uri = arena_text(call->arena, span_text(user->directory_uri));

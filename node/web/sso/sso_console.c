@@ -13,7 +13,7 @@ enum { CONSOLE_CHALLENGE_SIZE = 43 };
 static bool console_is_known(const struct sso_login *login, const char *origin)
 {
     CLEANUP(strbuf_done) struct strbuf port = {0};
-    const Presenced__Admin__V1__SingleSignOn *settings = login->site.settings;
+    const Admin__SingleSignOn *settings = login->site.settings;
     const struct span host = sso_site_host(origin);
     for (size_t i = 0; i < settings->n_console_urls; i++)
         if (strcasecmp(settings->console_urls[i], origin) == 0)

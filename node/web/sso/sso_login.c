@@ -49,14 +49,13 @@ struct sso_login *sso_login_new(struct oauth_call *call)
 
 /* ---- The outcome ------------------------------------------------------------------------ */
 
-Presenced__Admin__V1__SsoTest *sso_login_find_test(struct sso_login *login)
+Admin__SsoTest *sso_login_find_test(struct sso_login *login)
 {
     struct oauth_call *call = login->call;
     struct span nonce = SPAN_NONE;
     if (login->purpose != SSO_FOR_TEST || !login->provider)
         return NULL;
-    Presenced__Admin__V1__SsoTest *test =
-        sso_check_read_test(call->view, login->provider, call->arena);
+    Admin__SsoTest *test = sso_check_read_test(call->view, login->provider, call->arena);
     (void)http_params_find(span_text(login->query), "nonce", call->arena, &nonce);
     return test && strcmp(test->state, "waiting") == 0 && span_is(nonce, test->nonce) ? test
                                                                                       : NULL;
@@ -76,7 +75,7 @@ static void sso_show_test(struct oauth_call *call)
 static bool sso_record_test(struct sso_login *login)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    Presenced__Admin__V1__SsoTest *test = sso_login_find_test(login);
+    Admin__SsoTest *test = sso_login_find_test(login);
     struct arena *arena = login->call->arena;
     const bool has_passed = !login->claims.refusal[0];
     if (!test)
@@ -175,7 +174,7 @@ static int sso_find_account(struct sso_login *login)
     const struct span name = span_text(login->claims.user);
     const char *field = login->provider->user_field;
     struct arena *arena = login->call->arena;
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     int rc = 0;
     if (strcmp(field, "any") == 0)
         rc = directory_user_find(view, name, arena, &user);

@@ -21,7 +21,7 @@ enum sso_purpose { SSO_FOR_OAUTH, SSO_FOR_CONSOLE, SSO_FOR_TEST, SSO_PURPOSES };
 struct sso_login {
     struct oauth_call *call;
     struct sso_site site;
-    const Presenced__Admin__V1__IdentityProvider *provider;
+    const Admin__IdentityProvider *provider;
     enum sso_purpose purpose;
     const char *id;       /* of the request; NULL until the cookie is read */
     const char *callback; /* the URL that gets the response */
@@ -55,4 +55,4 @@ void sso_login_accept(struct sso_login *login);
 void sso_login_refuse(struct sso_login *login, int status, const char *shown);
 
 /* The waiting test with the nonce in the login's query, or NULL. */
-Presenced__Admin__V1__SsoTest *sso_login_find_test(struct sso_login *login);
+Admin__SsoTest *sso_login_find_test(struct sso_login *login);

@@ -176,8 +176,7 @@ static void oidc_ask_userinfo(struct sso_login *login)
                NULL, oidc_finish);
 }
 
-static enum oidc_token_email
-oidc_email_rule(const Presenced__Admin__V1__IdentityProvider *provider)
+static enum oidc_token_email oidc_email_rule(const Admin__IdentityProvider *provider)
 {
     if (sso_site_lacks_email_rule(provider))
         return OIDC_TOKEN_EMAIL_NOT_DENIED;
@@ -231,7 +230,7 @@ static void oidc_redeem(struct sso_login *login, struct span discovery)
     static const char *const headers[] = {"Content-Type: application/x-www-form-urlencoded",
                                           "Accept: application/json", NULL};
     CLEANUP(strbuf_wipe) struct strbuf form = {0}, user = {0}, password = {0};
-    const Presenced__Admin__V1__IdentityProvider *provider = login->provider;
+    const Admin__IdentityProvider *provider = login->provider;
     const struct oidc_provider *endpoints = oidc_read_endpoints(login, discovery);
     if (!endpoints)
         return;

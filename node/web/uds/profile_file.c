@@ -15,8 +15,7 @@
 enum { PROFILE_FILE_IM_PORT = 8443 };
 
 bool profile_file_url(struct strbuf *out, const struct node_config *node,
-                      const char *local_address,
-                      const Presenced__Admin__V1__ServiceProfile *profile)
+                      const char *local_address, const Admin__ServiceProfile *profile)
 {
     const bool has_tls = node->listeners.profiles.is_enabled;
     const struct node_config_listener *listener =
@@ -51,8 +50,7 @@ static void profile_write_servers(struct xml_builder *out,
 }
 
 static int profile_write_file(struct xml_builder *out, const struct web_context *context,
-                              const Presenced__Admin__V1__ServiceProfile *profile,
-                              struct arena *arena)
+                              const Admin__ServiceProfile *profile, struct arena *arena)
 {
     const struct statedb_view *view = replica_view(context->replica);
     const bool is_central = context->node->kind == NODE_CONFIG_CENTRAL;
@@ -82,7 +80,7 @@ static int profile_write_file(struct xml_builder *out, const struct web_context 
 static void profile_serve_jabber_config(struct httpd_request *request)
 {
     const struct web_context *context = request->context;
-    const Presenced__Admin__V1__JabberConfig *file = NULL;
+    const Admin__JabberConfig *file = NULL;
     const int rc =
         object_store_read(replica_view(context->replica), &kinds_telephony_jabber_config,
                           span_from(request->message.path, 1), &request->message.arena, &file);
@@ -103,7 +101,7 @@ static void profile_serve_file(struct httpd_request *request)
     const bool is_default = span_is(id, "Default");
     struct arena *arena = &request->message.arena;
     CLEANUP(xml_builder_done) struct xml_builder out = {0};
-    Presenced__Admin__V1__ServiceProfile *profile = NULL;
+    Admin__ServiceProfile *profile = NULL;
     if (!span_is(span_from(request->rest, id.size), PROFILE_FILE_SUFFIX)) {
         profile_serve_jabber_config(request);
         return;

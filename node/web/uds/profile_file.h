@@ -12,5 +12,4 @@ extern const struct web_service profile_file_service;
 /* Appends the URL of a profile's file (NULL: the default) for a client that reached this node
  * at local_address. Returns false if the node serves no such file. */
 bool profile_file_url(struct strbuf *out, const struct node_config *node,
-                      const char *local_address,
-                      const Presenced__Admin__V1__ServiceProfile *profile);
+                      const char *local_address, const Admin__ServiceProfile *profile);

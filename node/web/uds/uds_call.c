@@ -32,7 +32,7 @@ struct span uds_call_url(struct uds_call *call, const char *path)
     return arena_copy(call->arena, strbuf_span(&url));
 }
 
-struct span uds_call_user_url(struct uds_call *call, const Presenced__Admin__V1__EndUser *user,
+struct span uds_call_user_url(struct uds_call *call, const Admin__EndUser *user,
                               const char *subresource)
 {
     CLEANUP(strbuf_done) struct strbuf path = {0};
@@ -56,7 +56,7 @@ void uds_call_begin(struct uds_call *call, const char *root)
     xml_builder_attr(&call->out, "version", SPAN(WEB_CONTEXT_API_VERSION));
 }
 
-void uds_call_write_user(struct xml_builder *out, const Presenced__Admin__V1__EndUser *user)
+void uds_call_write_user(struct xml_builder *out, const Admin__EndUser *user)
 {
     static const char *const elements[][2] = {
         {"id", "uuid"},

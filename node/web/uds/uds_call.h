@@ -32,7 +32,7 @@ struct uds_call {
 struct uds_call *uds_call_new(struct httpd_request *request, struct web_context *context);
 
 /* Whether this cluster is the home of an active user. */
-static inline bool uds_call_is_home(const Presenced__Admin__V1__EndUser *user)
+static inline bool uds_call_is_home(const Admin__EndUser *user)
 {
     return user->home_cluster && !user->disabled;
 }
@@ -40,14 +40,14 @@ static inline bool uds_call_is_home(const Presenced__Admin__V1__EndUser *user)
 /* The URL of a resource below UDS_CALL_ROOT, and that of a user's subresource ("": the user).
  */
 struct span uds_call_url(struct uds_call *call, const char *path);
-struct span uds_call_user_url(struct uds_call *call, const Presenced__Admin__V1__EndUser *user,
+struct span uds_call_user_url(struct uds_call *call, const Admin__EndUser *user,
                               const char *subresource);
 
 /* Opens the root element, with the attributes uri and version. */
 void uds_call_begin(struct uds_call *call, const char *root);
 
 /* Adds the elements that describe a user in the directory. */
-void uds_call_write_user(struct xml_builder *out, const Presenced__Admin__V1__EndUser *user);
+void uds_call_write_user(struct xml_builder *out, const Admin__EndUser *user);
 
 void uds_call_finish(struct uds_call *call);
 void uds_call_fail(struct uds_call *call, int status, const char *message);

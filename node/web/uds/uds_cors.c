@@ -16,7 +16,7 @@ struct cors_search {
 
 static bool cors_look_at_client(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__OauthClient *client = object;
+    const Admin__OauthClient *client = object;
     struct cors_search *search = arg;
     for (size_t i = 0; i < client->n_redirect_uris; i++) {
         const struct span uri = span_text(client->redirect_uris[i]);

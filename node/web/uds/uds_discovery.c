@@ -47,8 +47,8 @@ void uds_discovery_servers(struct uds_call *call)
 
 /* ---- clusterUser ------------------------------------------------------------------------ */
 
-static void uds_write_home_cluster(struct uds_call *call,
-                                   const Presenced__Admin__V1__EndUser *user, const char *node)
+static void uds_write_home_cluster(struct uds_call *call, const Admin__EndUser *user,
+                                   const char *node)
 {
     struct xml_builder *out = &call->out;
     xml_builder_attr(out, "uri", uds_call_user_url(call, user, ""));
@@ -63,8 +63,7 @@ static void uds_write_home_cluster(struct uds_call *call,
     xml_builder_leaf_bool(out, "adminProvisionMode", false);
 }
 
-static void uds_answer_with_node(struct uds_call *call,
-                                 const Presenced__Admin__V1__EndUser *user,
+static void uds_answer_with_node(struct uds_call *call, const Admin__EndUser *user,
                                  const Peering__Endpoint *node)
 {
     CLEANUP(strbuf_done) struct strbuf base = {0};
@@ -82,7 +81,7 @@ static void uds_answer_with_node(struct uds_call *call,
 /* Answers with the peer cluster that hosts the user, if there is one. */
 static bool uds_answer_with_peer(struct uds_call *call, struct span name)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     const uint64_t peer = peer_user_find(call->view, name, call->arena, &user);
     const Peering__Endpoint *node = peer_info_login(call->view, peer, name, call->arena);
 
@@ -95,7 +94,7 @@ static bool uds_answer_with_peer(struct uds_call *call, struct span name)
 /* The same for a cluster of the ILS network. */
 static bool uds_answer_with_ils(struct uds_call *call, unsigned keys, struct span name)
 {
-    Presenced__Admin__V1__EndUser user = PRESENCED__ADMIN__V1__END_USER__INIT;
+    Admin__EndUser user = ADMIN__END_USER__INIT;
     struct ils_home home;
 
     if (!ils_directory_find(call->view, keys, name, call->arena, &home))
@@ -121,7 +120,7 @@ void uds_discovery_cluster_user(struct uds_call *call)
     } lookups[] = {{"username", ILS_DIRECTORY_USER_ID},
                    {"email", ILS_DIRECTORY_MAIL},
                    {"useridentifier", ILS_DIRECTORY_USER_ID | ILS_DIRECTORY_MAIL}};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     struct topology topology;
     struct span name = SPAN_NONE;
     size_t given = 0;

@@ -74,8 +74,7 @@ static void uds_remote_answered(const struct http_client_response *response, voi
     free(lookup);
 }
 
-static void uds_remote_send(struct uds_lookup *lookup,
-                            const Presenced__Admin__V1__RemoteCluster *cluster,
+static void uds_remote_send(struct uds_lookup *lookup, const Admin__RemoteCluster *cluster,
                             const char *parameter, struct span name)
 {
     static const char *const headers[] = {"Presenced-Forwarded: true", NULL};
@@ -100,7 +99,7 @@ static void uds_remote_send(struct uds_lookup *lookup,
 
 bool uds_remote_ask(struct uds_call *call, const char *parameter, struct span name)
 {
-    Presenced__Admin__V1__RemoteCluster **all = NULL;
+    Admin__RemoteCluster **all = NULL;
     size_t total = 0, count = 0;
 
     if (http_msg_find(&call->request->message, "presenced-forwarded").size > 0 ||

@@ -46,7 +46,7 @@ struct uds_query {
 
 /* ---- On the index's thread -------------------------------------------------------------- */
 
-static void uds_add_user(struct uds_query *q, const Presenced__Admin__V1__EndUser *user)
+static void uds_add_user(struct uds_query *q, const Admin__EndUser *user)
 {
     if (user->disabled)
         return;
@@ -83,7 +83,7 @@ static void uds_look_up_users(struct pool_job *job)
         CLEANUP(arena_done) struct arena arena = {0};
         const struct xml_node *inner = xml_node_child(entry, NULL, NULL);
         const struct span name = xml_node_text(inner ? inner : entry, &arena);
-        Presenced__Admin__V1__EndUser *user = NULL;
+        Admin__EndUser *user = NULL;
         q->rc = name.size > 0 ? directory_user_find(q->call->view, name, &arena, &user) : 0;
         if (q->rc == 1 || (q->rc == 0 && peer_user_find(q->call->view, name, &arena, &user)))
             uds_add_user(q, user);

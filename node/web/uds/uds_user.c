@@ -32,7 +32,7 @@ static struct span uds_boolean(bool value)
 }
 
 static int uds_caller_by_uuid(struct uds_call *call, struct span uuid,
-                              Presenced__Admin__V1__EndUser **ret_user)
+                              Admin__EndUser **ret_user)
 {
     const int rc =
         directory_user_by_address(call->view, span_text(call->login), call->arena, ret_user);
@@ -43,13 +43,12 @@ static int uds_caller_by_uuid(struct uds_call *call, struct span uuid,
 }
 
 /* The user that the path names, who must be the caller. NULL after failing the call. */
-static Presenced__Admin__V1__EndUser *uds_path_user(struct uds_call *call,
-                                                    struct span *ret_subresource)
+static Admin__EndUser *uds_path_user(struct uds_call *call, struct span *ret_subresource)
 {
     const struct span path = span_from(call->request->rest, sizeof("user/") - 1);
     const size_t slash = span_index(path, '/');
     const struct span id = http_params_decode(span_first(path, slash), call->arena);
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     int rc = id.size > 0 ? directory_user_find(call->view, id, call->arena, &user) : 0;
     if (rc == 0 && id.size > 0)
         rc = uds_caller_by_uuid(call, id, &user);
@@ -69,15 +68,14 @@ static Presenced__Admin__V1__EndUser *uds_path_user(struct uds_call *call,
 
 /* ---- Reading ---------------------------------------------------------------------------- */
 
-static void uds_write_link(struct uds_call *call, const Presenced__Admin__V1__EndUser *user,
-                           const char *name)
+static void uds_write_link(struct uds_call *call, const Admin__EndUser *user, const char *name)
 {
     xml_builder_open(&call->out, name);
     xml_builder_attr(&call->out, "uri", uds_call_user_url(call, user, name));
     xml_builder_close(&call->out);
 }
 
-static void uds_write_account(struct uds_call *call, const Presenced__Admin__V1__EndUser *user)
+static void uds_write_account(struct uds_call *call, const Admin__EndUser *user)
 {
     struct xml_builder *out = &call->out;
     xml_builder_open(out, "accountType");
@@ -96,12 +94,11 @@ static void uds_write_account(struct uds_call *call, const Presenced__Admin__V1_
     xml_builder_close(out);
 }
 
-static void uds_reply_with_user(struct uds_call *call,
-                                const Presenced__Admin__V1__EndUser *user)
+static void uds_reply_with_user(struct uds_call *call, const Admin__EndUser *user)
 {
     const struct node_config *node = call->context->node;
     CLEANUP(strbuf_done) struct strbuf url = {0};
-    Presenced__Admin__V1__ServiceProfile *profile = NULL;
+    Admin__ServiceProfile *profile = NULL;
     struct service_profile_servers servers;
     if (service_profile_of(call->view, user, call->arena, &profile) < 0 ||
         service_profile_im_servers(call->view, profile, node->kind == NODE_CONFIG_CENTRAL,
@@ -128,8 +125,7 @@ static void uds_reply_with_user(struct uds_call *call,
     uds_call_finish(call);
 }
 
-static void uds_reply_with_credentials(struct uds_call *call,
-                                       const Presenced__Admin__V1__EndUser *user)
+static void uds_reply_with_credentials(struct uds_call *call, const Admin__EndUser *user)
 {
     uds_call_begin(call, "credentials");
     xml_builder_open(&call->out, "password");
@@ -142,7 +138,7 @@ static void uds_reply_with_credentials(struct uds_call *call,
 void uds_user_get(struct uds_call *call)
 {
     struct span subresource;
-    const Presenced__Admin__V1__EndUser *user = uds_path_user(call, &subresource);
+    const Admin__EndUser *user = uds_path_user(call, &subresource);
     const char *const *list = uds_phone_lists;
     if (!user)
         return;
@@ -162,7 +158,7 @@ void uds_user_get(struct uds_call *call)
 
 void uds_user_policy(struct uds_call *call)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     if (directory_user_by_address(call->view, span_text(call->login), call->arena, &user) !=
         1) {
         uds_call_fail_store(call);
@@ -197,7 +193,7 @@ static void uds_update_dropped(struct admin_local_call *q)
     abort();
 }
 
-static void uds_update(struct uds_call *call, Presenced__Admin__V1__EndUserRequest *request)
+static void uds_update(struct uds_call *call, Admin__EndUserRequest *request)
 {
     struct admin_local_call *q = &call->inquiry;
     q->home = call->context->loop;
@@ -212,7 +208,7 @@ static void uds_update(struct uds_call *call, Presenced__Admin__V1__EndUserReque
         uds_call_fail(call, 503, "the node is busy or stopping; try again");
 }
 
-static void uds_take_field(struct uds_call *call, Presenced__Admin__V1__EndUserRequest *request,
+static void uds_take_field(struct uds_call *call, Admin__EndUserRequest *request,
                            const struct xml_node *element, const char *field)
 {
     if (!element)
@@ -223,7 +219,7 @@ static void uds_take_field(struct uds_call *call, Presenced__Admin__V1__EndUserR
 }
 
 /* Why the user may not make this change, or NULL. */
-static const char *uds_refusal(struct uds_call *call, const Presenced__Admin__V1__EndUser *user,
+static const char *uds_refusal(struct uds_call *call, const Admin__EndUser *user,
                                bool is_password)
 {
     const struct span header = http_msg_find(&call->request->message, "authorization");
@@ -240,12 +236,12 @@ static const char *uds_refusal(struct uds_call *call, const Presenced__Admin__V1
 
 void uds_user_put(struct uds_call *call)
 {
-    Presenced__Admin__V1__EndUserRequest request = PRESENCED__ADMIN__V1__END_USER_REQUEST__INIT;
-    Presenced__Admin__V1__EndUser change = PRESENCED__ADMIN__V1__END_USER__INIT;
+    Admin__EndUserRequest request = ADMIN__END_USER_REQUEST__INIT;
+    Admin__EndUser change = ADMIN__END_USER__INIT;
     char *fields[UDS_EDITABLE];
     struct xml_node *root = NULL;
     struct span subresource;
-    const Presenced__Admin__V1__EndUser *user = uds_path_user(call, &subresource);
+    const Admin__EndUser *user = uds_path_user(call, &subresource);
     if (!user)
         return;
     const bool is_password = span_is(subresource, "credentials");

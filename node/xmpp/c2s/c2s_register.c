@@ -83,8 +83,7 @@ static void register_ask(struct c2s *c, const struct xmpp_stream_request *reques
 {
     CLEANUP(arena_wipe) struct arena arena = {0};
     struct c2s_service *service = c->service;
-    Presenced__Admin__V1__CreateUserRequest create =
-        PRESENCED__ADMIN__V1__CREATE_USER_REQUEST__INIT;
+    Admin__CreateUserRequest create = ADMIN__CREATE_USER_REQUEST__INIT;
     struct c2s_register *r = mem_zeroed(1, sizeof(*r));
     r->c = c;
     r->inquiry.home = service->config.loop;

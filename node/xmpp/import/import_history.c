@@ -228,8 +228,7 @@ static void history_store(const struct history_message *h, struct span past_of)
     import_output_add(&h->m->in, STORE__COMMAND__BODY_MESSAGE_PUT)->message_put = h->put;
 }
 
-static void history_add_chat(struct history_message *h,
-                             const Presenced__Admin__V1__MigratedMessage *item)
+static void history_add_chat(struct history_message *h, const Admin__MigratedMessage *item)
 {
     const struct span parties[2] = {address_bare_of(span_text(h->put->from)),
                                     address_bare_of(span_text(h->put->to))};
@@ -257,8 +256,8 @@ static void history_add_chat(struct history_message *h,
 
 /* The stanza with the given addresses, and without what only its former server could add. */
 static Store__MessagePut *history_convert(struct import_migration *m,
-                                          const Presenced__Admin__V1__MigratedMessage *item,
-                                          struct span from, struct span to)
+                                          const Admin__MigratedMessage *item, struct span from,
+                                          struct span to)
 {
     struct arena *arena = m->in.arena;
     struct xml_node *n = import_migration_stanza(m, item->stanza);
@@ -297,7 +296,7 @@ static Store__MessagePut *history_convert(struct import_migration *m,
 }
 
 static void history_add_groupchat(struct import_migration *m,
-                                  const Presenced__Admin__V1__MigratedMessage *item)
+                                  const Admin__MigratedMessage *item)
 {
     CLEANUP(strbuf_done) struct strbuf occupant = {0};
     const struct import_room *room =
@@ -321,8 +320,7 @@ static void history_add_groupchat(struct import_migration *m,
         history_store(&h, address);
 }
 
-void import_history_add(struct import_migration *m,
-                        const Presenced__Admin__V1__MigratedMessage *item)
+void import_history_add(struct import_migration *m, const Admin__MigratedMessage *item)
 {
     if (item->time_us == 0 || item->time_us >= m->call->now_us) {
         import_migration_refuse(m, item->time_us

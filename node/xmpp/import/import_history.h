@@ -8,5 +8,4 @@
 
 #include "node/xmpp/import/import_migration.h"
 
-void import_history_add(struct import_migration *m,
-                        const Presenced__Admin__V1__MigratedMessage *item);
+void import_history_add(struct import_migration *m, const Admin__MigratedMessage *item);

@@ -17,19 +17,19 @@ enum {
 
 void import_migration_skip(struct import_migration *m, const char *reason)
 {
-    m->call->result->outcome = PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__SKIPPED;
+    m->call->result->outcome = ADMIN__MIGRATION_RESULT__OUTCOME__SKIPPED;
     m->call->result->reason = arena_text(m->in.arena, span_text(reason));
 }
 
 void import_migration_refuse(struct import_migration *m, const char *reason)
 {
-    m->call->result->outcome = PRESENCED__ADMIN__V1__MIGRATION_RESULT__OUTCOME__REFUSED;
+    m->call->result->outcome = ADMIN__MIGRATION_RESULT__OUTCOME__REFUSED;
     m->call->result->reason = arena_text(m->in.arena, span_text(reason));
 }
 
 void import_migration_warn(struct import_migration *m, const char *format, ...)
 {
-    Presenced__Admin__V1__MigrationResult *result = m->call->result;
+    Admin__MigrationResult *result = m->call->result;
     char text[400];
     va_list args;
 

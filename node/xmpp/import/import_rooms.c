@@ -133,7 +133,7 @@ static Store__RoomStep *room_add_step(struct import_migration *m, Store__RoomCha
 }
 
 static bool room_create(struct import_migration *m, struct import_room *room,
-                        const Presenced__Admin__V1__MigratedRoom *item)
+                        const Admin__MigratedRoom *item)
 {
     Store__RoomConfig *config = import_room_config_read(m, item->config);
     if (!config)
@@ -158,7 +158,7 @@ static bool room_create(struct import_migration *m, struct import_room *room,
 }
 
 static void room_import_subject(struct import_migration *m, struct import_room *room,
-                                const Presenced__Admin__V1__MigratedRoom *item)
+                                const Admin__MigratedRoom *item)
 {
     struct arena *arena = m->in.arena;
     const struct xml_node *stanza = import_migration_stanza(m, item->subject_stanza);
@@ -189,8 +189,7 @@ static void room_import_subject(struct import_migration *m, struct import_room *
     import_output_add(&m->in, STORE__COMMAND__BODY_MESSAGE_PUT)->message_put = put;
 }
 
-void import_rooms_add(struct import_migration *m,
-                      const Presenced__Admin__V1__MigratedRoom *item)
+void import_rooms_add(struct import_migration *m, const Admin__MigratedRoom *item)
 {
     struct import_room *room = room_look_up(m, item->room);
     if (room && (room->exists || room_create(m, room, item)) && !room->has_subject)
@@ -200,8 +199,7 @@ void import_rooms_add(struct import_migration *m,
 /* ---- Members ---------------------------------------------------------------------------- */
 
 static void room_add_bookmark(struct import_migration *m, const struct import_room *room,
-                              const char *user,
-                              const Presenced__Admin__V1__MigratedMember *item)
+                              const char *user, const Admin__MigratedMember *item)
 {
     struct arena *arena = m->in.arena;
     struct xml_node *bookmark = xml_node_new(arena, "conference", BOOKMARKS_NODE);
@@ -256,8 +254,7 @@ static bool room_is_in_use(const struct import_migration *m, const struct import
            is_written;
 }
 
-void import_rooms_add_member(struct import_migration *m,
-                             const Presenced__Admin__V1__MigratedMember *item)
+void import_rooms_add_member(struct import_migration *m, const Admin__MigratedMember *item)
 {
     /* Indexed by the stored enum values. */
     static const char *const words[] = {"none", "outcast", "member", "admin", "owner"};

@@ -17,10 +17,8 @@ struct import_room {
     bool is_changed; /* by somebody other than a migration */
 };
 
-void import_rooms_add(struct import_migration *m,
-                      const Presenced__Admin__V1__MigratedRoom *item);
-void import_rooms_add_member(struct import_migration *m,
-                             const Presenced__Admin__V1__MigratedMember *item);
+void import_rooms_add(struct import_migration *m, const Admin__MigratedRoom *item);
+void import_rooms_add_member(struct import_migration *m, const Admin__MigratedMember *item);
 
 /* The room with this former address. Returns NULL after skipping or refusing the item. */
 const struct import_room *import_rooms_find(struct import_migration *m, const char *former,

@@ -12,7 +12,7 @@
 
 #define API(service, method)  "/presenced.admin.v1." service "/" method
 #define ADMIN_NODE(word)      XMPP_NS_ADMIN "#" word
-#define REQUEST(plan_, type_) request_new((plan_), &presenced__admin__v1__##type_##__descriptor)
+#define REQUEST(plan_, type_) request_new((plan_), &admin__##type_##__descriptor)
 
 /* Form fields, as a bit mask. */
 enum admin_field {
@@ -106,8 +106,8 @@ static void plan_call(struct adhoc_admin_plan *plan, const char *path, const voi
 static void plan_password(struct adhoc_admin_plan *plan, struct span user)
 {
     const bool is_new = plan->command->fields & FIELD_AGAIN;
-    Presenced__Admin__V1__CreateUserRequest *create = REQUEST(plan, create_user_request);
-    Presenced__Admin__V1__SetPasswordRequest *set = REQUEST(plan, set_password_request);
+    Admin__CreateUserRequest *create = REQUEST(plan, create_user_request);
+    Admin__SetPasswordRequest *set = REQUEST(plan, set_password_request);
 
     if (is_new &&
         !span_equal(form_value(plan, "password"), form_value(plan, "password-verify"))) {
@@ -117,65 +117,60 @@ static void plan_password(struct adhoc_admin_plan *plan, struct span user)
     create->user = set->user = form_text(plan, user);
     create->password = set->password = form_text(plan, form_value(plan, "password"));
     if (is_new)
-        plan_call(plan, API("UserService", "Create"), create,
-                  &presenced__admin__v1__user__descriptor);
+        plan_call(plan, API("UserService", "Create"), create, &admin__user__descriptor);
     else
-        plan_call(plan, API("UserService", "SetPassword"), set,
-                  &presenced__admin__v1__user__descriptor);
+        plan_call(plan, API("UserService", "SetPassword"), set, &admin__user__descriptor);
 }
 
 static void plan_remove(struct adhoc_admin_plan *plan, struct span user)
 {
-    Presenced__Admin__V1__RemoveUserRequest *request = REQUEST(plan, remove_user_request);
+    Admin__RemoveUserRequest *request = REQUEST(plan, remove_user_request);
     request->user = form_text(plan, user);
     plan_call(plan, API("UserService", "Remove"), request,
-              &presenced__admin__v1__remove_user_response__descriptor);
+              &admin__remove_user_response__descriptor);
 }
 
 static void plan_switch(struct adhoc_admin_plan *plan, struct span user)
 {
-    Presenced__Admin__V1__SetUserDisabledRequest *request =
-        REQUEST(plan, set_user_disabled_request);
+    Admin__SetUserDisabledRequest *request = REQUEST(plan, set_user_disabled_request);
     request->user = form_text(plan, user);
     request->is_disabled = plan->detail;
-    plan_call(plan, API("UserService", "SetDisabled"), request,
-              &presenced__admin__v1__user__descriptor);
+    plan_call(plan, API("UserService", "SetDisabled"), request, &admin__user__descriptor);
 }
 
 /* A full JID ends only that session. */
 static void plan_end_session(struct adhoc_admin_plan *plan, struct span user)
 {
-    Presenced__Admin__V1__EndSessionsRequest *request = REQUEST(plan, end_sessions_request);
+    Admin__EndSessionsRequest *request = REQUEST(plan, end_sessions_request);
     const size_t slash = span_index(user, '/');
     if (slash < user.size)
         request->resource = form_text(plan, span_from(user, slash + 1));
     request->user = form_text(plan, span_first(user, slash));
     plan_call(plan, API("SessionService", "End"), request,
-              &presenced__admin__v1__end_sessions_response__descriptor);
+              &admin__end_sessions_response__descriptor);
 }
 
 static void plan_roster(struct adhoc_admin_plan *plan, struct span user)
 {
-    Presenced__Admin__V1__ListRosterRequest *request = REQUEST(plan, list_roster_request);
+    Admin__ListRosterRequest *request = REQUEST(plan, list_roster_request);
     request->user = form_text(plan, user);
     plan_call(plan, API("RosterService", "List"), request,
-              &presenced__admin__v1__list_roster_response__descriptor);
+              &admin__list_roster_response__descriptor);
 }
 
 static void plan_user(struct adhoc_admin_plan *plan, struct span user)
 {
-    Presenced__Admin__V1__GetUserRequest *request = REQUEST(plan, get_user_request);
+    Admin__GetUserRequest *request = REQUEST(plan, get_user_request);
     request->user = form_text(plan, user);
-    plan_call(plan, API("UserService", "Get"), request,
-              &presenced__admin__v1__user__descriptor);
+    plan_call(plan, API("UserService", "Get"), request, &admin__user__descriptor);
 }
 
 static void plan_sessions(struct adhoc_admin_plan *plan, struct span user)
 {
-    Presenced__Admin__V1__ListSessionsRequest *request = REQUEST(plan, list_sessions_request);
+    Admin__ListSessionsRequest *request = REQUEST(plan, list_sessions_request);
     request->user = form_text(plan, user);
     plan_call(plan, API("SessionService", "List"), request,
-              &presenced__admin__v1__list_sessions_response__descriptor);
+              &admin__list_sessions_response__descriptor);
 }
 
 static void plan_user_and_sessions(struct adhoc_admin_plan *plan, struct span user)
@@ -188,7 +183,7 @@ static void plan_count(struct adhoc_admin_plan *plan, struct span user)
 {
     (void)user;
     plan_call(plan, API("UserService", "Count"), REQUEST(plan, count_users_request),
-              &presenced__admin__v1__user_counts__descriptor);
+              &admin__user_counts__descriptor);
 }
 
 enum { LIST_STANDARD = 100, LIST_MAX = 1000 };
@@ -204,12 +199,12 @@ static uint32_t form_max(const struct adhoc_admin_plan *plan)
 
 static void plan_list(struct adhoc_admin_plan *plan, struct span user)
 {
-    Presenced__Admin__V1__ListUsersRequest *request = REQUEST(plan, list_users_request);
+    Admin__ListUsersRequest *request = REQUEST(plan, list_users_request);
     (void)user;
     request->page_size = plan->max;
     request->is_disabled = plan->detail;
     plan_call(plan, API("UserService", "List"), request,
-              &presenced__admin__v1__list_users_response__descriptor);
+              &admin__list_users_response__descriptor);
 }
 
 /* Sends an announcement, or sets or deletes the message of the day or the welcome message.
@@ -217,7 +212,7 @@ static void plan_list(struct adhoc_admin_plan *plan, struct span user)
 static void plan_announce(struct adhoc_admin_plan *plan, struct span user)
 {
     static const char *const vars[] = {"announcement", "motd", "welcome"};
-    Presenced__Admin__V1__AnnounceRequest *request = REQUEST(plan, announce_request);
+    Admin__AnnounceRequest *request = REQUEST(plan, announce_request);
     const struct span text = form_lines(plan, vars[plan->detail]);
     (void)user;
 
@@ -225,12 +220,12 @@ static void plan_announce(struct adhoc_admin_plan *plan, struct span user)
         plan->fault = "the text is empty";
         return;
     }
-    request->kind = (Presenced__Admin__V1__AnnounceRequest__Kind)plan->detail;
+    request->kind = (Admin__AnnounceRequest__Kind)plan->detail;
     request->subject = form_text(plan, form_value(plan, "subject"));
     request->text = form_text(plan, text);
     request->is_quiet = span_is(span_text(plan->command->node), ADMIN_NODE("edit-motd"));
     plan_call(plan, API("AnnouncementService", "Send"), request,
-              &presenced__admin__v1__announce_response__descriptor);
+              &admin__announce_response__descriptor);
 }
 
 /* ---- Command table ----------------------------------------------------------------------- */

@@ -35,12 +35,12 @@ static void result_add_number(struct adhoc_admin_plan *plan, const char *var, ui
 
 void adhoc_result_roster(struct adhoc_admin_plan *plan, const void *answer)
 {
-    const Presenced__Admin__V1__ListRosterResponse *page = answer;
+    const Admin__ListRosterResponse *page = answer;
     struct arena *arena = plan->arena;
     struct xml_node *query =
         xml_node_add_new(arena, result_form(plan), "query", XMPP_NS_ROSTER);
     for (size_t i = 0; i < page->n_contacts; i++) {
-        const Presenced__Admin__V1__Contact *c = page->contacts[i];
+        const Admin__Contact *c = page->contacts[i];
         struct xml_node *item = xml_node_add_new(arena, query, "item", XMPP_NS_ROSTER);
         xml_node_set(arena, item, "jid", span_text(c->contact));
         xml_node_set(arena, item, "name", c->name[0] ? span_text(c->name) : SPAN_NONE);
@@ -63,8 +63,8 @@ static void result_add_time(struct adhoc_admin_plan *plan, const char *var, uint
 void adhoc_result_last(struct adhoc_admin_plan *plan, const void *answer)
 {
     const ProtobufCMessage *message = answer;
-    if (message->descriptor == &presenced__admin__v1__user__descriptor) {
-        const Presenced__Admin__V1__User *user = answer;
+    if (message->descriptor == &admin__user__descriptor) {
+        const Admin__User *user = answer;
         result_add(plan, "accountjids", user->user);
         if (user->sessions == 0 && user->last_seen_us)
             result_add_time(plan, "lastlogin", user->last_seen_us);
@@ -72,7 +72,7 @@ void adhoc_result_last(struct adhoc_admin_plan *plan, const void *answer)
             result_add(plan, "lastlogin", "never");
         return;
     }
-    const Presenced__Admin__V1__ListSessionsResponse *list = answer;
+    const Admin__ListSessionsResponse *list = answer;
     uint64_t newest_us = 0;
     for (size_t i = 0; i < list->n_sessions; i++)
         if (list->sessions[i]->since_us > newest_us)
@@ -84,13 +84,13 @@ void adhoc_result_last(struct adhoc_admin_plan *plan, const void *answer)
 void adhoc_result_stats(struct adhoc_admin_plan *plan, const void *answer)
 {
     const ProtobufCMessage *message = answer;
-    if (message->descriptor == &presenced__admin__v1__user__descriptor) {
-        const Presenced__Admin__V1__User *user = answer;
+    if (message->descriptor == &admin__user__descriptor) {
+        const Admin__User *user = answer;
         result_add_number(plan, "rostersize", user->contacts);
         result_add_number(plan, "waitingmessages", user->waiting_messages);
         return;
     }
-    const Presenced__Admin__V1__ListSessionsResponse *list = answer;
+    const Admin__ListSessionsResponse *list = answer;
     for (size_t i = 0; i < list->n_sessions; i++) {
         result_add(plan, "onlineresources", list->sessions[i]->resource);
         if (list->sessions[i]->address[0])
@@ -100,7 +100,7 @@ void adhoc_result_stats(struct adhoc_admin_plan *plan, const void *answer)
 
 void adhoc_result_count(struct adhoc_admin_plan *plan, const void *answer)
 {
-    const Presenced__Admin__V1__UserCounts *c = answer;
+    const Admin__UserCounts *c = answer;
     const struct {
         const char *var;
         uint64_t number;
@@ -116,7 +116,7 @@ void adhoc_result_count(struct adhoc_admin_plan *plan, const void *answer)
 
 void adhoc_result_list(struct adhoc_admin_plan *plan, const void *answer)
 {
-    const Presenced__Admin__V1__ListUsersResponse *page = answer;
+    const Admin__ListUsersResponse *page = answer;
     const char *var = plan->detail ? "disableduserjids" : "registereduserjids";
     (void)result_form(plan);
     for (size_t i = 0; i < page->n_users; i++)
@@ -135,8 +135,7 @@ static bool list_has(const struct xml_node *form, const char *var, const char *u
 }
 
 /* A user is active if at least one session is available, regardless of the others. */
-static bool online_is_active(const Presenced__Admin__V1__ListSessionsResponse *list,
-                             const char *user)
+static bool online_is_active(const Admin__ListSessionsResponse *list, const char *user)
 {
     for (size_t i = 0; i < list->n_sessions; i++)
         if (strcmp(list->sessions[i]->user, user) == 0 && list->sessions[i]->is_online &&
@@ -150,7 +149,7 @@ void adhoc_result_online(struct adhoc_admin_plan *plan, const void *answer)
     static const char *const vars[] = {[ADHOC_RESULT_ONLINE] = "onlineuserjids",
                                        [ADHOC_RESULT_ACTIVE] = "activeuserjids",
                                        [ADHOC_RESULT_IDLE] = "idleuserjids"};
-    const Presenced__Admin__V1__ListSessionsResponse *list = answer;
+    const Admin__ListSessionsResponse *list = answer;
     const int detail = plan->detail;
     uint32_t count = 0;
 

@@ -77,11 +77,11 @@ static bool enable_refuse(const struct xmpp_iq *iq, enum stanza_error_condition 
 }
 
 static bool enable_read_app(const struct xmpp_iq *iq, const struct xml_node *form,
-                            Presenced__Admin__V1__PushDevice *device)
+                            Admin__PushDevice *device)
 {
     const struct span name =
         form ? dataform_value(dataform_field(form, "app"), iq->arena) : SPAN_NONE;
-    Presenced__Admin__V1__PushApp *app = NULL;
+    Admin__PushApp *app = NULL;
 
     if (name.size == 0 || name.size > OBJECT_TEXT_MAX ||
         object_store_read(xmpp_iq_view(iq), &kinds_push_app, name, iq->arena, &app) != 1)
@@ -94,7 +94,7 @@ static bool enable_read_app(const struct xmpp_iq *iq, const struct xml_node *for
 }
 
 static bool enable_read_service(const struct xmpp_iq *iq, const struct xml_node *form,
-                                Presenced__Admin__V1__PushDevice *device)
+                                Admin__PushDevice *device)
 {
     CLEANUP(strbuf_done) struct strbuf options = {0};
     const struct im *im = iq->xmpp->im;
@@ -117,12 +117,12 @@ static bool enable_read_service(const struct xmpp_iq *iq, const struct xml_node 
 }
 
 /* At the limit, the oldest registration is removed. */
-static void enable_store(const struct xmpp_iq *iq, Presenced__Admin__V1__PushDevice *device)
+static void enable_store(const struct xmpp_iq *iq, Admin__PushDevice *device)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const struct push_device_list known =
         push_device_list(xmpp_iq_view(iq), iq->asker, iq->arena);
-    const Presenced__Admin__V1__PushDevice *oldest = NULL, *same = NULL;
+    const Admin__PushDevice *oldest = NULL, *same = NULL;
     unsigned char random[ENABLE_HANDLE_SIZE];
     char digits[2 * ENABLE_HANDLE_SIZE];
     const struct span session_id = session_info_id(iq->xmpp->session);
@@ -160,8 +160,7 @@ static void enable_store(const struct xmpp_iq *iq, Presenced__Admin__V1__PushDev
     enable_commit(iq, &batch);
 }
 
-static void enable_remove(const struct xmpp_iq *iq,
-                          const Presenced__Admin__V1__PushDevice *asked)
+static void enable_remove(const struct xmpp_iq *iq, const Admin__PushDevice *asked)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     const struct push_device_list known =
@@ -176,7 +175,7 @@ static void enable_remove(const struct xmpp_iq *iq,
 
 void iq_push_handle(struct xmpp_iq *iq, const struct xml_node *payload)
 {
-    Presenced__Admin__V1__PushDevice device = PRESENCED__ADMIN__V1__PUSH_DEVICE__INIT;
+    Admin__PushDevice device = ADMIN__PUSH_DEVICE__INIT;
     const struct span jid = xml_node_attr(payload, "jid"),
                       node = xml_node_attr(payload, "node");
     const struct xml_node *form = dataform_find(payload);
@@ -211,8 +210,8 @@ void iq_push_advertise(const struct xmpp_iq *iq, struct xml_node *query)
 
 /* ---- Requests to the push service -------------------------------------------------------- */
 
-void iq_push_publish(struct im_worker *w, const Presenced__Admin__V1__PushDevice *device,
-                     const char *sender, const char *text)
+void iq_push_publish(struct im_worker *w, const Admin__PushDevice *device, const char *sender,
+                     const char *text)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     CLEANUP(strbuf_done) struct strbuf body = {0};
@@ -270,8 +269,7 @@ static bool enable_is_temporary(const struct xml_node *error)
 
 /* Services also use lasting conditions for a passing failure of Apple or Google, so only an
  * unknown node ends the registration at once. */
-static bool enable_is_over(const struct xml_node *error,
-                           const Presenced__Admin__V1__PushAppStatus *failing)
+static bool enable_is_over(const struct xml_node *error, const Admin__PushAppStatus *failing)
 {
     const enum stanza_error_condition condition = stanza_error_parse(error);
     return condition == STANZA_ERROR_ITEM_NOT_FOUND || condition == STANZA_ERROR_GONE ||
@@ -286,9 +284,9 @@ void iq_push_answered(struct im_worker *w, const struct stanza *answer, struct s
     const struct xml_node *error = answer->type == STANZA_ERROR
                                        ? xml_node_child(answer->node, "error", XMPP_NS_CLIENT)
                                        : NULL;
-    Presenced__Admin__V1__PushAppStatus status = PRESENCED__ADMIN__V1__PUSH_APP_STATUS__INIT;
-    Presenced__Admin__V1__PushAppStatus *failing = NULL;
-    Presenced__Admin__V1__PushDevice *device = NULL;
+    Admin__PushAppStatus status = ADMIN__PUSH_APP_STATUS__INIT;
+    Admin__PushAppStatus *failing = NULL;
+    Admin__PushDevice *device = NULL;
 
     if ((error && enable_is_temporary(error)) ||
         answer->id.size != 2 * (size_t)ENABLE_HANDLE_SIZE ||

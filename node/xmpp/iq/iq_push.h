@@ -17,8 +17,8 @@ void iq_push_handle(struct xmpp_iq *iq, const struct xml_node *payload);
 void iq_push_advertise(const struct xmpp_iq *iq, struct xml_node *query);
 
 /* Publishes a notification at the device's service. sender may be NULL. */
-void iq_push_publish(struct im_worker *w, const Presenced__Admin__V1__PushDevice *device,
-                     const char *sender, const char *text);
+void iq_push_publish(struct im_worker *w, const Admin__PushDevice *device, const char *sender,
+                     const char *text);
 
 /* Handles an IQ result or error that was sent to the server. from: the verified sender. A
  * registration is removed when its push service does not know the node, or has answered only

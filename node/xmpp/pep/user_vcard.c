@@ -14,7 +14,7 @@
 struct xml_node *user_vcard_supplied(const struct statedb_view *view, struct span owner,
                                      struct span reader, struct arena *arena)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
 
     if (!directory_profile_may_see(view, owner, reader) ||
         directory_user_by_address(view, owner, arena, &user) != 1)

@@ -48,7 +48,7 @@ static void chat_add_host(struct chat_hosts *hosts, const char *name, unsigned p
 
 static bool chat_add_service(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__UcService *service = object;
+    const Admin__UcService *service = object;
     struct chat_site *site = arg;
     if (strcmp(service->service_type, kinds_telephony_sections[0].type) == 0)
         chat_add_host(&site->nodes, service->host, site->services_port, site->arena);
@@ -57,7 +57,7 @@ static bool chat_add_service(const void *object, void *arg)
 
 static bool chat_add_cluster(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__TelephonyCluster *cluster = object;
+    const Admin__TelephonyCluster *cluster = object;
     struct chat_site *site = arg;
     chat_add_host(&site->telephony, cluster->address, cluster->port, site->arena);
     return true;
@@ -83,7 +83,7 @@ static int chat_read_site(const struct c2s_config *config, const struct sockaddr
     for (size_t i = 0; i < topology.count; i++)
         chat_add_host(&ret_site->nodes, topology.nodes[i].address, port, arena);
     if (is_outside) {
-        const Presenced__Admin__V1__RemoteAccess *edge = edge_policy_read(view, arena);
+        const Admin__RemoteAccess *edge = edge_policy_read(view, arena);
         chat_add_host(&ret_site->edge, edge->host, edge->https_port, arena);
         return 0;
     }

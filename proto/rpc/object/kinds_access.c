@@ -5,23 +5,19 @@
 #include "presenced/store/v1/restore_store.pb-c.h"
 
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): a designated initializer */
-#define CREDENTIAL .type = &presenced__admin__v1__admin_credential__descriptor
+#define CREDENTIAL .type = &admin__admin_credential__descriptor
 
 const struct object_kind kinds_access_token = {.id = 140, .title = "API token", CREDENTIAL};
 const struct object_kind kinds_access_certificate = {
     .id = 141, .title = "administrator certificate", CREDENTIAL};
 const struct object_kind kinds_access_logout = {.id = 142, .title = "logout", CREDENTIAL};
 const struct object_kind kinds_access_audit = {
-    .id = 143,
-    .title = "audit record",
-    .type = &presenced__admin__v1__audit_record__descriptor};
+    .id = 143, .title = "audit record", .type = &admin__audit_record__descriptor};
 const struct object_kind kinds_access_restore = {
     .id = 144, .title = "restore record", .type = &store__restore_record__descriptor};
 
 const struct object_kind kinds_access_unsent = {
-    .id = 145,
-    .title = "unsent audit record",
-    .type = &presenced__admin__v1__audit_record__descriptor};
+    .id = 145, .title = "unsent audit record", .type = &admin__audit_record__descriptor};
 
 static const struct object_field syslog_fields[] = {
     {"host", "The syslog server, as its certificate names it; empty: nothing is sent.",

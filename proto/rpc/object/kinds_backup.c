@@ -45,13 +45,13 @@ const struct object_kind kinds_backup_schedule = {
 const struct object_kind kinds_backup_state = {
     .id = KINDS_BACKUP_STATE,
     .title = "backup state",
-    .type = &presenced__admin__v1__backup_state__descriptor,
+    .type = &admin__backup_state__descriptor,
 };
 
 const struct object_kind kinds_backup_catalog = {
     .id = KINDS_BACKUP_CATALOG,
     .title = "backup catalog",
-    .type = &presenced__admin__v1__backup_catalog__descriptor,
+    .type = &admin__backup_catalog__descriptor,
 };
 
 static const struct object_kind *const backup_kinds[] = {

@@ -50,7 +50,7 @@ const struct object_kind kinds_feed = {
 };
 
 const struct object_kind kinds_feed_state = {
-    .id = 241, .title = "feed state", .type = &presenced__admin__v1__feed_state__descriptor};
+    .id = 241, .title = "feed state", .type = &admin__feed_state__descriptor};
 
 static const struct object_kind *const feed_kinds[] = {&kinds_feed, &kinds_feed_state};
 

@@ -131,7 +131,7 @@ const struct object_kind kinds_ldap_system = {
 const struct object_kind kinds_ldap_sync_state = {
     .id = KINDS_LDAP_SYNC_STATE,
     .title = "LDAP sync state",
-    .type = &presenced__admin__v1__ldap_sync_state__descriptor,
+    .type = &admin__ldap_sync_state__descriptor,
 };
 
 static const struct object_field job_fields[] = {
@@ -142,14 +142,14 @@ static const struct object_field job_fields[] = {
 const struct object_kind kinds_ldap_job = {
     .id = KINDS_LDAP_JOB,
     .title = "job",
-    .type = &presenced__admin__v1__job__descriptor,
+    .type = &admin__job__descriptor,
     OBJECT_FIELDS(job_fields),
 };
 
 const struct object_kind kinds_ldap_job_chunk = {
     .id = KINDS_LDAP_JOB_CHUNK,
     .title = "job chunk",
-    .type = &presenced__admin__v1__job_chunk__descriptor,
+    .type = &admin__job_chunk__descriptor,
 };
 
 static const struct object_kind *const ldap_kinds[] = {

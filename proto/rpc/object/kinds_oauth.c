@@ -28,13 +28,13 @@ const struct object_kind kinds_oauth_client = {
 const struct object_kind kinds_oauth_key = {
     .id = KINDS_OAUTH_KEY,
     .title = "token key",
-    .type = &presenced__admin__v1__token_key__descriptor,
+    .type = &admin__token_key__descriptor,
 };
 
 const struct object_kind kinds_oauth_revocation = {
     .id = KINDS_OAUTH_REVOCATION,
     .title = "token revocation",
-    .type = &presenced__admin__v1__token_revocation__descriptor,
+    .type = &admin__token_revocation__descriptor,
 };
 
 static const struct object_kind *const oauth_kinds[] = {

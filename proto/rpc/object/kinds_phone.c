@@ -162,19 +162,19 @@ const struct object_kind kinds_phone_line = {
 const struct object_kind kinds_phone_resolved_host = {
     .id = KINDS_PHONE_RESOLVED_HOST,
     .title = "resolved host",
-    .type = &presenced__admin__v1__resolved_host__descriptor,
+    .type = &admin__resolved_host__descriptor,
 };
 
 const struct object_kind kinds_phone_line_state = {
     .id = KINDS_PHONE_LINE_STATE,
     .title = "line state",
-    .type = &presenced__admin__v1__line_state__descriptor,
+    .type = &admin__line_state__descriptor,
 };
 
 const struct object_kind kinds_phone_trunk_status = {
     .id = KINDS_PHONE_TRUNK_STATUS,
     .title = "trunk status",
-    .type = &presenced__admin__v1__trunk_status__descriptor,
+    .type = &admin__trunk_status__descriptor,
 };
 
 static const struct object_kind *const phone_kinds[] = {

@@ -60,20 +60,20 @@ static const struct object_field push_device_fields[] = {
 const struct object_kind kinds_push_device = {
     .id = KINDS_PUSH_DEVICE,
     .title = "push registration",
-    .type = &presenced__admin__v1__push_device__descriptor,
+    .type = &admin__push_device__descriptor,
     OBJECT_FIELDS(push_device_fields),
 };
 
 const struct object_kind kinds_push_status = {
     .id = KINDS_PUSH_STATUS,
     .title = "push app status",
-    .type = &presenced__admin__v1__push_app_status__descriptor,
+    .type = &admin__push_app_status__descriptor,
 };
 
 const struct object_kind kinds_push_room = {
     .id = KINDS_PUSH_ROOM,
     .title = "room of a push registration",
-    .type = &presenced__admin__v1__push_room__descriptor,
+    .type = &admin__push_room__descriptor,
 };
 
 static const struct object_kind *const push_kinds[] = {&kinds_push_settings, &kinds_push_app,

@@ -73,13 +73,13 @@ const struct object_kind kinds_sso_settings = {
 const struct object_kind kinds_sso_test = {
     .id = KINDS_SSO_TEST,
     .title = "test login",
-    .type = &presenced__admin__v1__sso_test__descriptor,
+    .type = &admin__sso_test__descriptor,
 };
 
 const struct object_kind kinds_sso_key = {
     .id = KINDS_SSO_KEY,
     .title = "SAML key",
-    .type = &presenced__admin__v1__saml_key__descriptor,
+    .type = &admin__saml_key__descriptor,
 };
 
 static const struct object_field edge_fields[] = {

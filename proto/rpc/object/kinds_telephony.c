@@ -122,7 +122,7 @@ const struct kinds_telephony_section kinds_telephony_sections[] = {
     {0},
 };
 
-size_t kinds_telephony_section_services(const Presenced__Admin__V1__ServiceProfile *profile,
+size_t kinds_telephony_section_services(const Admin__ServiceProfile *profile,
                                         const struct kinds_telephony_section *section,
                                         const char *ret_names[KINDS_TELEPHONY_RANKS])
 {
@@ -187,7 +187,7 @@ const struct object_kind kinds_telephony_cluster = {
 const struct object_kind kinds_telephony_group_description = {
     .id = KINDS_TELEPHONY_GROUP_DESCRIPTION,
     .title = "group description",
-    .type = &presenced__admin__v1__group_description__descriptor,
+    .type = &admin__group_description__descriptor,
 };
 
 static const struct object_kind *const telephony_kinds[] = {

@@ -30,7 +30,7 @@ extern const struct kinds_telephony_section kinds_telephony_sections[];
 
 /* The names of a section's services by rank, "" where there is none. Returns how many there
  * are. */
-size_t kinds_telephony_section_services(const Presenced__Admin__V1__ServiceProfile *profile,
+size_t kinds_telephony_section_services(const Admin__ServiceProfile *profile,
                                         const struct kinds_telephony_section *section,
                                         const char *ret_names[KINDS_TELEPHONY_RANKS]);
 

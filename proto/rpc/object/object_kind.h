@@ -90,11 +90,10 @@ struct object_kind_table {
 
 /* Initializers for a kind: OBJECT_MESSAGES(Domain, domain), OBJECT_FIELDS(domain_fields). */
 #define OBJECT_SINGLETON_MESSAGES(Name, name)                                                  \
-    .service = #Name "Service", .type = &presenced__admin__v1__##name##__descriptor,           \
-    .request = &presenced__admin__v1__##name##_request__descriptor
+    .service = #Name "Service", .type = &admin__##name##__descriptor,                          \
+    .request = &admin__##name##_request__descriptor
 #define OBJECT_MESSAGES(Name, name)                                                            \
-    OBJECT_SINGLETON_MESSAGES(Name, name),                                                     \
-        .list = &presenced__admin__v1__##name##_list__descriptor
+    OBJECT_SINGLETON_MESSAGES(Name, name), .list = &admin__##name##_list__descriptor
 #define OBJECT_FIELDS(array)                                                                   \
     .fields = (array), .field_count = sizeof(array) / sizeof((array)[0])
 #define OBJECT_KINDS(array)                                                                    \

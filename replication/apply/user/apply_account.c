@@ -58,12 +58,12 @@ void apply_account_person(struct apply *a, struct span user, const Store__Person
 
 /* ---- Accounts --------------------------------------------------------------------------- */
 
-void apply_account_user(struct apply *a, const Store__UserNote *c)
+void apply_account_user(struct apply *a, const Store__UserUpdate *c)
 {
     const struct span user = span_text(c->user);
 
     if (!apply_is_bare(user) || (c->person && !apply_account_is_person(c->person)) ||
-        (c->office && strlen(c->office->role) > NOTE_ROLE_MAX)) {
+        (c->role && strlen(c->role->role) > NOTE_ROLE_MAX)) {
         apply_outcome(a, STORE__RESULT__OUTCOME__MALFORMED);
         return;
     }
@@ -72,8 +72,8 @@ void apply_account_user(struct apply *a, const Store__UserNote *c)
         apply_outcome(a, STORE__RESULT__OUTCOME__NOT_FOUND);
         return;
     }
-    if (c->office) {
-        row->role = c->office->role;
+    if (c->role) {
+        row->role = c->role->role;
         apply_user_put(a, user, row);
     }
     if (!c->person)

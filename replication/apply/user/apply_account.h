@@ -10,7 +10,7 @@
 
 struct apply;
 
-void apply_account_user(struct apply *a, const Store__UserNote *c);
+void apply_account_user(struct apply *a, const Store__UserUpdate *c);
 void apply_account_announce(struct apply *a, const Store__Announce *c);
 
 bool apply_account_is_person(const Store__Person *person);

@@ -6,10 +6,8 @@
 
 static void make_user(const struct adminbench *b, const char *user, const char *role)
 {
-    Presenced__Admin__V1__CreateUserRequest create =
-        PRESENCED__ADMIN__V1__CREATE_USER_REQUEST__INIT;
-    Presenced__Admin__V1__SetUserRoleRequest office =
-        PRESENCED__ADMIN__V1__SET_USER_ROLE_REQUEST__INIT;
+    Admin__CreateUserRequest create = ADMIN__CREATE_USER_REQUEST__INIT;
+    Admin__SetUserRoleRequest office = ADMIN__SET_USER_ROLE_REQUEST__INIT;
     create.user = office.user = (char *)user;
     create.password = (char *)"the first one";
     office.role = (char *)role;
@@ -35,10 +33,8 @@ static const struct change_case {
 static void nobody_changes_who_may_do_more(void **state)
 {
     const struct adminbench *b = *state;
-    Presenced__Admin__V1__CreateUserRequest create =
-        PRESENCED__ADMIN__V1__CREATE_USER_REQUEST__INIT;
-    Presenced__Admin__V1__RemoveUserRequest removal =
-        PRESENCED__ADMIN__V1__REMOVE_USER_REQUEST__INIT;
+    Admin__CreateUserRequest create = ADMIN__CREATE_USER_REQUEST__INIT;
+    Admin__RemoveUserRequest removal = ADMIN__REMOVE_USER_REQUEST__INIT;
     assert_int_equal(adminbench_initialise(b), RPC_STATUS_OK);
     make_user(b, "alice", "none");
     make_user(b, "helper", "helpdesk");
@@ -46,10 +42,8 @@ static void nobody_changes_who_may_do_more(void **state)
     make_user(b, "boss", "admin");
     for (size_t i = 0; i < COUNT_OF(changes); i++) {
         const struct change_case *c = &changes[i];
-        Presenced__Admin__V1__SetPasswordRequest password =
-            PRESENCED__ADMIN__V1__SET_PASSWORD_REQUEST__INIT;
-        Presenced__Admin__V1__SetUserDisabledRequest disabled =
-            PRESENCED__ADMIN__V1__SET_USER_DISABLED_REQUEST__INIT;
+        Admin__SetPasswordRequest password = ADMIN__SET_PASSWORD_REQUEST__INIT;
+        Admin__SetUserDisabledRequest disabled = ADMIN__SET_USER_DISABLED_REQUEST__INIT;
         password.user = disabled.user = (char *)c->user;
         password.password = (char *)"another one";
         disabled.is_disabled = true;

@@ -28,9 +28,9 @@ struct phone_admission {
     uint64_t index, version, loaded_ms;
     struct arena arena; /* the objects and the verdicts */
     struct hashmap verdicts;
-    Presenced__Admin__V1__PresenceGateway **gateways;
-    Presenced__Admin__V1__TlsPeerSubject **subjects;
-    Presenced__Admin__V1__SipTrunk **trunks;
+    Admin__PresenceGateway **gateways;
+    Admin__TlsPeerSubject **subjects;
+    Admin__SipTrunk **trunks;
     size_t gateway_count, subject_count, trunk_count;
     /* Arrays of struct cidr: of all ACLs, of each gateway and of each trunk. */
     struct span acl_networks, *gateway_networks, *trunk_networks;
@@ -70,7 +70,7 @@ static struct span admission_keep_networks(struct phone_admission *a, struct str
 static void admission_load(struct phone_admission *a, const struct statedb_view *view)
 {
     CLEANUP(strbuf_done) struct strbuf networks = {0};
-    Presenced__Admin__V1__IncomingAcl **acls = NULL;
+    Admin__IncomingAcl **acls = NULL;
     struct arena *arena = &a->arena;
     size_t acl_count = 0;
     uint16_t port = 0;
@@ -151,7 +151,7 @@ static bool admission_context_selects(struct phone_admission *a, const char *nam
                                       const char *subject)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__TlsContext *context = NULL;
+    const Admin__TlsContext *context = NULL;
 
     if (object_store_read(replica_view(a->replica), &kinds_phone_context,
                           span_text(name[0] ? name : KINDS_PHONE_DEFAULT_CONTEXT), &arena,
@@ -165,17 +165,17 @@ static bool admission_context_selects(struct phone_admission *a, const char *nam
 
 /* NULL when a context admits the certificate. Without *gateway, the subject may identify one.
  */
-static const char *
-admission_check_subject(struct phone_admission *a, const struct phone_admission_source *source,
-                        const Presenced__Admin__V1__PresenceGateway **gateway)
+static const char *admission_check_subject(struct phone_admission *a,
+                                           const struct phone_admission_source *source,
+                                           const Admin__PresenceGateway **gateway)
 {
     const char *reason = "its certificate names no TLS peer subject";
 
     if (!source->certificate)
         return "it sent no client certificate";
     for (size_t i = 0; i < a->subject_count; i++) {
-        const Presenced__Admin__V1__TlsPeerSubject *subject = a->subjects[i];
-        const Presenced__Admin__V1__PresenceGateway *named = *gateway;
+        const Admin__TlsPeerSubject *subject = a->subjects[i];
+        const Admin__PresenceGateway *named = *gateway;
         if (!phone_certificate_names(source->certificate, subject->name))
             continue;
         for (size_t k = 0; !named && k < a->gateway_count; k++)
@@ -196,7 +196,7 @@ static bool admission_is_trunk(struct phone_admission *a, size_t n,
                                const struct phone_admission_source *source,
                                const uint8_t address[CIDR_ADDRESS_SIZE])
 {
-    const Presenced__Admin__V1__SipTrunk *trunk = a->trunks[n];
+    const Admin__SipTrunk *trunk = a->trunks[n];
     bool is_named = false;
     uint16_t port = 0;
 
@@ -214,7 +214,7 @@ static struct phone_admission_verdict
 admission_decide(struct phone_admission *a, const struct phone_admission_source *source,
                  const uint8_t address[CIDR_ADDRESS_SIZE])
 {
-    const Presenced__Admin__V1__PresenceGateway *gateway = NULL;
+    const Admin__PresenceGateway *gateway = NULL;
     const char *reason = NULL;
     int best = -1;
 

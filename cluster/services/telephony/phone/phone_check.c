@@ -24,7 +24,7 @@ static bool phone_acl_covers(const struct statedb_view *view, const char *host,
                              struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf admitted = {0}, own = {0};
-    Presenced__Admin__V1__IncomingAcl **acls = NULL;
+    Admin__IncomingAcl **acls = NULL;
     size_t count = 0;
 
     (void)object_store_all(view, &kinds_phone_acl, arena, &acls, &count);
@@ -45,11 +45,10 @@ static bool phone_acl_covers(const struct statedb_view *view, const char *host,
 
 /* Reports the first problem that prevents the gateway's admission. */
 static bool phone_check_gateway_tls(struct check_report *c, const struct statedb_view *view,
-                                    const Presenced__Admin__V1__PresenceGateway *gateway,
-                                    struct arena *arena)
+                                    const Admin__PresenceGateway *gateway, struct arena *arena)
 {
     const char *name = gateway->tls_context[0] ? gateway->tls_context : OBJECT_SINGLETON_NAME;
-    const Presenced__Admin__V1__TlsContext *context = NULL;
+    const Admin__TlsContext *context = NULL;
     char fix[PHONE_FIX_SIZE];
     void *subject = NULL;
     bool is_selected = false;
@@ -78,8 +77,7 @@ static bool phone_check_gateway_tls(struct check_report *c, const struct statedb
 }
 
 static void phone_check_gateway(struct check_report *c, const struct statedb_view *view,
-                                const Presenced__Admin__V1__PresenceGateway *gateway,
-                                struct arena *arena)
+                                const Admin__PresenceGateway *gateway, struct arena *arena)
 {
     char fix[PHONE_FIX_SIZE];
     bool is_good = strcmp(gateway->transport, "tls") != 0 ||
@@ -100,8 +98,7 @@ static void phone_check_gateway(struct check_report *c, const struct statedb_vie
                          gateway->transport);
 }
 
-static void phone_check_status(struct check_report *c,
-                               Presenced__Admin__V1__PresenceGateway *gateway,
+static void phone_check_status(struct check_report *c, Admin__PresenceGateway *gateway,
                                struct arena *arena)
 {
     phone_status_complete(c->services, gateway, arena);
@@ -125,7 +122,7 @@ struct publishing_census {
 static bool publishing_census_add(const void *object, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct publishing_census *census = arg;
 
     if (!user->publish_phone_presence || user->disabled)
@@ -140,7 +137,7 @@ static void phone_check_trunk(struct check_report *c, const struct statedb_view 
                               struct arena *arena)
 {
     struct publishing_census census = {.view = view};
-    Presenced__Admin__V1__SipTrunk *trunk = NULL;
+    Admin__SipTrunk *trunk = NULL;
 
     (void)directory_user_list(view, SPAN(""), publishing_census_add, &census);
     (void)telephony_check_report(c, "phone.lines", &census.without_line,
@@ -169,7 +166,7 @@ void phone_check_run(struct check_report *c)
     const struct services_context *services = c->services;
     const struct statedb_view *view = replica_view(services->replica);
     const struct phone_resolver_names names = phone_resolver_names(view, &arena);
-    Presenced__Admin__V1__PresenceGateway **gateways = NULL;
+    Admin__PresenceGateway **gateways = NULL;
     size_t count = 0;
 
     for (size_t i = 0; i < names.count; i++)

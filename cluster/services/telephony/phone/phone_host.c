@@ -14,7 +14,7 @@ bool phone_host_is_name(const char *host)
 struct phone_host_addresses phone_host_addresses(const struct statedb_view *view,
                                                  const char *host, struct arena *arena)
 {
-    const Presenced__Admin__V1__ResolvedHost *resolved = NULL;
+    const Admin__ResolvedHost *resolved = NULL;
 
     if (!phone_host_is_name(host)) {
         char **texts = arena_zeroed(arena, sizeof(*texts));

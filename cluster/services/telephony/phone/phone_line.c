@@ -75,7 +75,7 @@ struct phone_line_list phone_line_by_number_or_device(const struct statedb_view 
 
 /* ---- Changes ---------------------------------------------------------------------------- */
 
-static bool line_check_number(struct object_edit *edit, const Presenced__Admin__V1__Line *line)
+static bool line_check_number(struct object_edit *edit, const Admin__Line *line)
 {
     const size_t size = strlen(line->number);
 
@@ -101,14 +101,14 @@ static bool line_check_number(struct object_edit *edit, const Presenced__Admin__
     return true;
 }
 
-static bool line_resolve_users(struct object_edit *edit, Presenced__Admin__V1__Line *line)
+static bool line_resolve_users(struct object_edit *edit, Admin__Line *line)
 {
     const bool is_telephony = edit->node && edit->node->kind == NODE_CONFIG_TELEPHONY;
 
     if (edit->former && object_value_equal(edit->former, line, "users"))
         return true;
     for (size_t i = 0; i < line->n_users; i++) {
-        Presenced__Admin__V1__EndUser *user = NULL;
+        Admin__EndUser *user = NULL;
         struct object_error error;
         if (directory_user_resolve(edit->view, span_text(line->users[i]), edit->arena, &user,
                                    &error) != 1)
@@ -129,7 +129,7 @@ static bool line_resolve_users(struct object_edit *edit, Presenced__Admin__V1__L
 
 bool phone_line_stage(struct object_edit *edit)
 {
-    Presenced__Admin__V1__Line *line = edit->object;
+    Admin__Line *line = edit->object;
 
     if (!line) {
         const struct phone_state_sources sources =
@@ -159,7 +159,7 @@ static bool line_follow(const void *object, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct line_following *f = arg;
-    Presenced__Admin__V1__Line *line = object_value_clone(object, &arena);
+    Admin__Line *line = object_value_clone(object, &arena);
     char **users = arena_zeroed(&arena, (line->n_users + 1) * sizeof(char *));
     size_t count = 0;
 

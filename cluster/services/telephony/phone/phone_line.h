@@ -9,7 +9,7 @@
 enum { PHONE_LINE_LIST_MAX = 64 }; /* further matches are ignored */
 
 struct phone_line_list {
-    const Presenced__Admin__V1__Line **at;
+    const Admin__Line **at;
     size_t count;
 };
 

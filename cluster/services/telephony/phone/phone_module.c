@@ -18,8 +18,8 @@
 void phone_module_complete_trunk(struct services_context *services, void *object,
                                  struct arena *arena)
 {
-    Presenced__Admin__V1__SipTrunk *trunk = object;
-    const Presenced__Admin__V1__TrunkStatus *status = NULL;
+    Admin__SipTrunk *trunk = object;
+    const Admin__TrunkStatus *status = NULL;
 
     if (!trunk->is_publish_trunk)
         return;
@@ -37,7 +37,7 @@ void phone_module_complete_trunk(struct services_context *services, void *object
 static void phone_complete_line(struct services_context *services, void *object,
                                 struct arena *arena)
 {
-    Presenced__Admin__V1__Line *line = object;
+    Admin__Line *line = object;
 
     if (services->node->kind != NODE_CONFIG_TELEPHONY)
         return;
@@ -59,11 +59,10 @@ static void phone_line_state_set(struct rpc_call *call, const Store__Result *res
 }
 
 /* On error, fails the call and returns NULL. */
-static const Presenced__Admin__V1__Line *phone_find_line(struct rpc_call *call,
-                                                         const char *name)
+static const Admin__Line *phone_find_line(struct rpc_call *call, const char *name)
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
-    const Presenced__Admin__V1__Line *line = NULL;
+    const Admin__Line *line = NULL;
 
     if (object_store_read(view, &kinds_phone_line, span_text(name), &call->arena, &line) == 1)
         return line;
@@ -79,8 +78,8 @@ static const Presenced__Admin__V1__Line *phone_find_line(struct rpc_call *call,
 static void phone_set_line_state(struct rpc_call *call, const ProtobufCMessage *request)
 {
     CLEANUP(object_batch_done) struct object_batch batch = {0};
-    const Presenced__Admin__V1__SetLineStateRequest *ask = (const void *)request;
-    Presenced__Admin__V1__LineState state = PRESENCED__ADMIN__V1__LINE_STATE__INIT;
+    const Admin__SetLineStateRequest *ask = (const void *)request;
+    Admin__LineState state = ADMIN__LINE_STATE__INIT;
     const int dnd = object_value_boolean(span_text(ask->dnd));
 
     if (!services_context_has_directory(call))
@@ -99,7 +98,7 @@ static void phone_set_line_state(struct rpc_call *call, const ProtobufCMessage *
                       "the state is idle, ringing, busy or unregistered, and dnd is on or off");
         return;
     }
-    const Presenced__Admin__V1__Line *line = phone_find_line(call, ask->name);
+    const Admin__Line *line = phone_find_line(call, ask->name);
     if (!line)
         return;
     state.expires_us = state.flags ? 0 : 1; /* an idle line stores no object */

@@ -17,7 +17,7 @@ enum { SETUP_AXL_TIMEOUT_MS = 5000 };
 
 struct trunk_setup {
     struct rpc_call *call;
-    const Presenced__Admin__V1__TelephonyCluster *cluster;
+    const Admin__TelephonyCluster *cluster;
     const char *tags; /* of the trunk */
     bool is_update;
     phone_remote_trunk_done_fn done;
@@ -93,8 +93,7 @@ static void setup_hosts_resolved(const char *unresolved, void *arg)
     setup_ask_trunk(arg);
 }
 
-void phone_remote_trunk_set_up(struct rpc_call *call,
-                               const Presenced__Admin__V1__TelephonyCluster *cluster,
+void phone_remote_trunk_set_up(struct rpc_call *call, const Admin__TelephonyCluster *cluster,
                                phone_remote_trunk_done_fn done, void *arg)
 {
     CLEANUP(xml_builder_done) struct xml_builder tags = {0};

@@ -11,6 +11,5 @@ typedef void (*phone_remote_trunk_done_fn)(const char *notice, void *arg);
 
 /* done is called exactly once, possibly before this returns. The call's arena holds the work.
  */
-void phone_remote_trunk_set_up(struct rpc_call *call,
-                               const Presenced__Admin__V1__TelephonyCluster *cluster,
+void phone_remote_trunk_set_up(struct rpc_call *call, const Admin__TelephonyCluster *cluster,
                                phone_remote_trunk_done_fn done, void *arg);

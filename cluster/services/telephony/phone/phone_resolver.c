@@ -111,7 +111,7 @@ static bool hosts_resolve_one(struct hosts_run *run, const char *servers, char *
 {
     const struct phone_host_addresses stored =
         phone_host_addresses(replica_view(run->services->replica), name, &run->arena);
-    Presenced__Admin__V1__ResolvedHost host = PRESENCED__ADMIN__V1__RESOLVED_HOST__INIT;
+    Admin__ResolvedHost host = ADMIN__RESOLVED_HOST__INIT;
     struct dns_lookup_addresses found = {0};
     char *texts[DNS_LOOKUP_RECORDS_MAX];
 
@@ -142,7 +142,7 @@ static void hosts_work(struct pool_job *job)
     struct hosts_run *run = CONTAINER_OF(job, struct hosts_run, job);
     const struct statedb_view *view = replica_view(run->services->replica);
     const struct phone_resolver_names names = phone_resolver_names(view, &run->arena);
-    Presenced__Admin__V1__ResolvedHost **stored = NULL;
+    Admin__ResolvedHost **stored = NULL;
     struct cluster_settings settings;
     size_t stored_count = 0;
 

@@ -26,7 +26,7 @@ static bool phone_is_on_kind(struct object_edit *edit, enum node_config_kind kin
 /* Validates any host with the rules for a peer subject's name, which has the host format. */
 static bool phone_is_host(struct object_edit *edit, char *text)
 {
-    Presenced__Admin__V1__TlsPeerSubject probe = PRESENCED__ADMIN__V1__TLS_PEER_SUBJECT__INIT;
+    Admin__TlsPeerSubject probe = ADMIN__TLS_PEER_SUBJECT__INIT;
     probe.name = text;
     return text && object_rules_check(&kinds_phone_subject, &probe, edit->arena, &edit->error);
 }
@@ -57,8 +57,8 @@ static bool phone_check_ca(struct object_edit *edit, const char *pem)
 
 bool phone_rules_stage_gateway(struct object_edit *edit)
 {
-    Presenced__Admin__V1__PresenceGateway *gateway = edit->object;
-    const Presenced__Admin__V1__TelephonyCluster *cluster = NULL;
+    Admin__PresenceGateway *gateway = edit->object;
+    const Admin__TelephonyCluster *cluster = NULL;
 
     if (!gateway) {
         const bool is_staged = object_edit_put(edit);
@@ -82,7 +82,7 @@ bool phone_rules_stage_gateway(struct object_edit *edit)
 
 bool phone_rules_stage_acl(struct object_edit *edit)
 {
-    Presenced__Admin__V1__IncomingAcl *acl = edit->object;
+    Admin__IncomingAcl *acl = edit->object;
 
     if (acl && !acl->address[0])
         acl->address = acl->name;
@@ -91,7 +91,7 @@ bool phone_rules_stage_acl(struct object_edit *edit)
 
 bool phone_rules_stage_subject(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__TlsPeerSubject *subject = edit->object;
+    const Admin__TlsPeerSubject *subject = edit->object;
     return (!subject || phone_check_ca(edit, subject->ca_certificate)) && object_edit_put(edit);
 }
 
@@ -112,7 +112,7 @@ int phone_rules_read_context(const struct statedb_view *view, struct span name,
                                      arena, ret_object);
     if (rc != 0 || !is_default)
         return rc;
-    Presenced__Admin__V1__TlsContext *context = object_rules_new(&kinds_phone_context, arena);
+    Admin__TlsContext *context = object_rules_new(&kinds_phone_context, arena);
     context->name = arena_text(arena, SPAN(KINDS_PHONE_DEFAULT_CONTEXT));
     context->uuid = arena_text(arena, SPAN(DEFAULT_CONTEXT_UUID));
     context->version = APPLY_OBJECT_NO_ENTRY;
@@ -124,7 +124,7 @@ int phone_rules_list_contexts(const struct statedb_view *view, struct span after
                               object_store_fn each, void *arg)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__TlsContext *context = NULL;
+    const Admin__TlsContext *context = NULL;
 
     if (after.size == 0 &&
         phone_rules_read_context(view, SPAN(OBJECT_SINGLETON_NAME), &arena, &context) == 1 &&
@@ -135,7 +135,7 @@ int phone_rules_list_contexts(const struct statedb_view *view, struct span after
 
 bool phone_rules_stage_context(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__TlsContext *context = edit->object, *former = edit->former;
+    const Admin__TlsContext *context = edit->object, *former = edit->former;
     const bool was_default = former && context_is_default(former->name);
 
     if (!was_default && context && context_is_default(context->name))
@@ -155,7 +155,7 @@ bool phone_rules_stage_context(struct object_edit *edit)
 
 bool phone_rules_stage_trunk(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__SipTrunk *trunk = edit->object;
+    const Admin__SipTrunk *trunk = edit->object;
     uint16_t port = 0;
 
     if (!trunk)

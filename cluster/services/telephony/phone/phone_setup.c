@@ -18,11 +18,10 @@
 enum { SETUP_STEPS_MAX = 4 };
 
 /* The cluster's gateway: one that refers to it or has its address. */
-static Presenced__Admin__V1__PresenceGateway *
-setup_gateway_of(const struct object_edit *edit,
-                 const Presenced__Admin__V1__TelephonyCluster *cluster)
+static Admin__PresenceGateway *setup_gateway_of(const struct object_edit *edit,
+                                                const Admin__TelephonyCluster *cluster)
 {
-    Presenced__Admin__V1__PresenceGateway **all = NULL, *found = NULL;
+    Admin__PresenceGateway **all = NULL, *found = NULL;
     size_t count = 0;
 
     (void)object_store_all(edit->view, &kinds_phone_gateway, edit->arena, &all, &count);
@@ -37,13 +36,12 @@ setup_gateway_of(const struct object_edit *edit,
 
 bool phone_setup_check_order(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__TelephonyCluster *former = edit->former,
-                                                 *cluster = edit->object;
+    const Admin__TelephonyCluster *former = edit->former, *cluster = edit->object;
     char hint[sizeof(edit->error.hint)];
 
     if (!former || (cluster && strcasecmp(cluster->address, former->address) == 0))
         return true;
-    const Presenced__Admin__V1__PresenceGateway *gateway = setup_gateway_of(edit, former);
+    const Admin__PresenceGateway *gateway = setup_gateway_of(edit, former);
     if (!gateway)
         return true;
     if (cluster)
@@ -109,14 +107,14 @@ static void *setup_find(const struct object_edit *edit, const struct object_kind
 static bool setup_select_subject(struct object_edit *edit, const char *context_name,
                                  const char *former, char *subject)
 {
-    const Presenced__Admin__V1__TlsContext *stored = NULL;
+    const Admin__TlsContext *stored = NULL;
 
     if (object_edit_read(edit->view, &kinds_phone_context,
                          span_text(context_name[0] ? context_name : OBJECT_SINGLETON_NAME),
                          edit->arena, &stored) != 1)
         return object_value_fail(&edit->error, RPC_STATUS_UNAVAILABLE, NULL,
                                  "the TLS context cannot be read");
-    Presenced__Admin__V1__TlsContext *context = object_value_clone(stored, edit->arena);
+    Admin__TlsContext *context = object_value_clone(stored, edit->arena);
     context->peer_subjects =
         arena_zeroed(edit->arena, (stored->n_peer_subjects + 1) * sizeof(char *));
     context->n_peer_subjects = 0;
@@ -132,7 +130,7 @@ static bool setup_select_subject(struct object_edit *edit, const char *context_n
 /* The same in every context that selects `former`. */
 static bool setup_replace_subject(struct object_edit *edit, const char *former, char *subject)
 {
-    Presenced__Admin__V1__TlsContext **contexts = NULL;
+    Admin__TlsContext **contexts = NULL;
     size_t count = 0;
     bool is_good = true;
 
@@ -148,8 +146,8 @@ static bool setup_replace_subject(struct object_edit *edit, const char *former, 
 
 bool phone_setup_stage(struct object_edit *edit)
 {
-    const Presenced__Admin__V1__TelephonyCluster *cluster = edit->object;
-    Presenced__Admin__V1__PresenceGateway *gateway = setup_gateway_of(edit, cluster);
+    const Admin__TelephonyCluster *cluster = edit->object;
+    Admin__PresenceGateway *gateway = setup_gateway_of(edit, cluster);
     bool is_good = true;
 
     if (!gateway) {
@@ -160,13 +158,12 @@ bool phone_setup_stage(struct object_edit *edit)
         is_good = setup_put(edit, &kinds_phone_gateway, NULL, gateway);
     }
     if (is_good && !setup_find(edit, &kinds_phone_acl, cluster->address)) {
-        Presenced__Admin__V1__IncomingAcl *acl =
-            setup_new(edit, &kinds_phone_acl, cluster->name);
+        Admin__IncomingAcl *acl = setup_new(edit, &kinds_phone_acl, cluster->name);
         acl->address = cluster->address;
         is_good = setup_put(edit, &kinds_phone_acl, NULL, acl);
     }
     if (is_good && !setup_find(edit, &kinds_phone_subject, cluster->address)) {
-        Presenced__Admin__V1__TlsPeerSubject *subject =
+        Admin__TlsPeerSubject *subject =
             setup_new(edit, &kinds_phone_subject, cluster->address);
         subject->ca_certificate = cluster->ca_certificate;
         is_good = setup_put(edit, &kinds_phone_subject, NULL, subject);
@@ -177,7 +174,7 @@ bool phone_setup_stage(struct object_edit *edit)
 bool phone_setup_stage_removal(struct object_edit *edit)
 {
     CLEANUP(strbuf_done) struct strbuf notice = {0};
-    const Presenced__Admin__V1__TelephonyCluster *cluster = edit->former;
+    const Admin__TelephonyCluster *cluster = edit->former;
     const void *acl = setup_find(edit, &kinds_phone_acl, cluster->address);
     const void *subject = setup_find(edit, &kinds_phone_subject, cluster->address);
 
@@ -191,7 +188,7 @@ bool phone_setup_stage_removal(struct object_edit *edit)
     if (subject)
         strbuf_printf(&notice, "%s TLS peer subject %s",
                       acl ? "," : "also removed:", *object_value_name(subject));
-    const Presenced__Admin__V1__IncomingAcl *namesake = NULL;
+    const Admin__IncomingAcl *namesake = NULL;
     if (!acl && object_store_read(edit->view, &kinds_phone_acl, span_text(cluster->name),
                                   edit->arena, &namesake) == 1)
         strbuf_printf(&notice, "%sincoming ACL %s has another address, and still trusts %s",
@@ -266,13 +263,11 @@ static bool readdress_move(struct readdress *r, const struct object_kind *kind)
 static bool readdress_move_subject(struct readdress *r)
 {
     struct object_edit *edit = &r->edit;
-    const Presenced__Admin__V1__TlsPeerSubject *stored =
-        setup_find(edit, &kinds_phone_subject, r->former);
+    const Admin__TlsPeerSubject *stored = setup_find(edit, &kinds_phone_subject, r->former);
 
     if (!stored)
         return true;
-    Presenced__Admin__V1__TlsPeerSubject *subject =
-        setup_new(edit, &kinds_phone_subject, r->address);
+    Admin__TlsPeerSubject *subject = setup_new(edit, &kinds_phone_subject, r->address);
     subject->ca_certificate = stored->ca_certificate;
     subject->description = stored->description;
     const bool is_good = (setup_find(edit, &kinds_phone_subject, r->address) ||
@@ -285,8 +280,7 @@ static bool readdress_move_subject(struct readdress *r)
 static void readdress_synced(const struct object_error *error, void *arg)
 {
     struct readdress *r = arg;
-    Presenced__Admin__V1__ReaddressResponse answer =
-        PRESENCED__ADMIN__V1__READDRESS_RESPONSE__INIT;
+    Admin__ReaddressResponse answer = ADMIN__READDRESS_RESPONSE__INIT;
 
     (void)error; /* `telephony list` shows the status */
     answer.notice = object_secret_notice(r->call, NULL);
@@ -321,8 +315,8 @@ static void readdress_applied(int rc, const Store__Result *result, void *arg)
 
 void phone_setup_readdress(struct rpc_call *call, const ProtobufCMessage *request)
 {
-    const Presenced__Admin__V1__ReaddressRequest *ask = (const void *)request;
-    const Presenced__Admin__V1__TelephonyCluster *cluster =
+    const Admin__ReaddressRequest *ask = (const void *)request;
+    const Admin__TelephonyCluster *cluster =
         object_rpc_read(call, &kinds_telephony_cluster, ask->name);
     struct readdress *r = arena_zeroed(&call->arena, sizeof(*r));
 

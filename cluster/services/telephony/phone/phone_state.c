@@ -14,7 +14,7 @@ struct source_walk {
 
 static bool source_walk_add(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__LineState *state = object;
+    const Admin__LineState *state = object;
     struct source_walk *walk = arg;
 
     if (state->expires_us && state->expires_us <= walk->now_us)
@@ -22,7 +22,7 @@ static bool source_walk_add(const void *object, void *arg)
     walk->sources.flags |= state->flags;
     if (walk->sources.count == PHONE_STATE_SOURCES_MAX)
         return true;
-    Presenced__Admin__V1__LineState *copy = object_value_clone(state, walk->arena);
+    Admin__LineState *copy = object_value_clone(state, walk->arena);
     copy->name = arena_text(walk->arena, span_text(state->name));
     copy->target = arena_text(walk->arena, span_text(state->target));
     copy->publisher = arena_text(walk->arena, span_text(state->publisher));
@@ -34,8 +34,7 @@ static bool source_walk_add(const void *object, void *arg)
 }
 
 struct phone_state_sources phone_state_sources(const struct statedb_view *view,
-                                               const Presenced__Admin__V1__Line *line,
-                                               struct arena *arena)
+                                               const Admin__Line *line, struct arena *arena)
 {
     struct source_walk walk = {.arena = arena, .now_us = wallclock_us()};
     (void)object_store_list(view, &kinds_phone_line_state, span_text(line->uuid), SPAN(""),
@@ -67,17 +66,17 @@ const char *phone_state_name(uint32_t flags)
     return flags & PHONE_STATE_UNREGISTERED ? "unregistered" : "idle";
 }
 
-const char *phone_state_source(const Presenced__Admin__V1__LineState *state)
+const char *phone_state_source(const Admin__LineState *state)
 {
     const char *slash = strchr(state->name, '/');
     return slash ? slash + 1 : "";
 }
 
-void phone_state_put(struct object_batch *batch, const Presenced__Admin__V1__Line *line,
-                     const char *source, const Presenced__Admin__V1__LineState *value)
+void phone_state_put(struct object_batch *batch, const Admin__Line *line, const char *source,
+                     const Admin__LineState *value)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
-    Presenced__Admin__V1__LineState state = *value;
+    Admin__LineState state = *value;
 
     strbuf_printf(&name, "%s/%s", line->uuid, source);
     state.name = name.data;
@@ -86,18 +85,17 @@ void phone_state_put(struct object_batch *batch, const Presenced__Admin__V1__Lin
         ->row->expires_us = state.expires_us;
 }
 
-void phone_state_delete(struct object_batch *batch,
-                        const Presenced__Admin__V1__LineState *state)
+void phone_state_delete(struct object_batch *batch, const Admin__LineState *state)
 {
     object_batch_delete(batch, &kinds_phone_line_state, span_text(state->name))->is_required =
         false;
 }
 
 void phone_state_set_dnd(struct object_batch *batch, const struct statedb_view *view,
-                         const Presenced__Admin__V1__Line *line, bool is_on)
+                         const Admin__Line *line, bool is_on)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__LineState state = PRESENCED__ADMIN__V1__LINE_STATE__INIT;
+    Admin__LineState state = ADMIN__LINE_STATE__INIT;
 
     /* Always write: this node may not have seen the latest change yet. */
     state.flags = is_on ? PHONE_STATE_DND : 0;
@@ -116,7 +114,7 @@ struct phone_state_target phone_state_find(const struct statedb_view *view, stru
                                            struct span host, struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf uri = {0};
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     struct phone_state_target target = {.is_published = true};
 
     if (name.size == 0)

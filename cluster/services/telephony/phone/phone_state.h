@@ -29,14 +29,13 @@ enum { PHONE_STATE_SOURCES_MAX = 24 }; /* of one line */
 #define PHONE_STATE_SOURCE_DND "dnd"
 
 struct phone_state_sources {
-    const Presenced__Admin__V1__LineState *at[PHONE_STATE_SOURCES_MAX];
+    const Admin__LineState *at[PHONE_STATE_SOURCES_MAX];
     size_t count;
     uint32_t flags; /* the union */
 };
 
 struct phone_state_sources phone_state_sources(const struct statedb_view *view,
-                                               const Presenced__Admin__V1__Line *line,
-                                               struct arena *arena);
+                                               const Admin__Line *line, struct arena *arena);
 
 /* Combines the states of two lines; start with PHONE_STATE_UNREGISTERED. */
 uint32_t phone_state_merge(uint32_t a, uint32_t b);
@@ -46,17 +45,16 @@ uint32_t phone_state_of_lines(const struct statedb_view *view, struct phone_line
 const char *phone_state_name(uint32_t flags);
 
 /* The part of a LineState's name after the line. */
-const char *phone_state_source(const Presenced__Admin__V1__LineState *state);
+const char *phone_state_source(const Admin__LineState *state);
 
 /* Add operations to a batch. value gives the fields from flags on. */
-void phone_state_put(struct object_batch *batch, const Presenced__Admin__V1__Line *line,
-                     const char *source, const Presenced__Admin__V1__LineState *value);
-void phone_state_delete(struct object_batch *batch,
-                        const Presenced__Admin__V1__LineState *state);
+void phone_state_put(struct object_batch *batch, const Admin__Line *line, const char *source,
+                     const Admin__LineState *value);
+void phone_state_delete(struct object_batch *batch, const Admin__LineState *state);
 
 /* Sets DND as the phone's key does. Clearing it also clears the DND that came from a client. */
 void phone_state_set_dnd(struct object_batch *batch, const struct statedb_view *view,
-                         const Presenced__Admin__V1__Line *line, bool is_on);
+                         const Admin__Line *line, bool is_on);
 
 /* The target of a request to a telephony cluster: a user, a directory number or a device. */
 struct phone_state_target {

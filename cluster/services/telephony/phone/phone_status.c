@@ -6,8 +6,8 @@
 #include "cluster/services/object/object_store.h"
 #include "replication/replica.h"
 
-static char *status_name(const Presenced__Admin__V1__PresenceGateway *gateway,
-                         enum phone_status_part part, struct arena *arena)
+static char *status_name(const Admin__PresenceGateway *gateway, enum phone_status_part part,
+                         struct arena *arena)
 {
     CLEANUP(strbuf_done) struct strbuf name = {0};
 
@@ -17,11 +17,11 @@ static char *status_name(const Presenced__Admin__V1__PresenceGateway *gateway,
 }
 
 /* NULL if there is none for this version of the gateway. */
-static const Presenced__Admin__V1__TrunkStatus *
-status_read(struct replica *replica, const Presenced__Admin__V1__PresenceGateway *gateway,
-            enum phone_status_part part, struct arena *arena)
+static const Admin__TrunkStatus *status_read(struct replica *replica,
+                                             const Admin__PresenceGateway *gateway,
+                                             enum phone_status_part part, struct arena *arena)
 {
-    const Presenced__Admin__V1__TrunkStatus *status = NULL;
+    const Admin__TrunkStatus *status = NULL;
 
     return object_store_read(replica_view(replica), &kinds_phone_trunk_status,
                              span_text(status_name(gateway, part, arena)), arena,
@@ -32,13 +32,12 @@ status_read(struct replica *replica, const Presenced__Admin__V1__PresenceGateway
 }
 
 bool phone_status_stage(struct replica *replica, struct object_batch *batch,
-                        const Presenced__Admin__V1__PresenceGateway *gateway,
-                        enum phone_status_part part, bool is_up, const char *error)
+                        const Admin__PresenceGateway *gateway, enum phone_status_part part,
+                        bool is_up, const char *error)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    const Presenced__Admin__V1__TrunkStatus *stored =
-        status_read(replica, gateway, part, &arena);
-    Presenced__Admin__V1__TrunkStatus status = PRESENCED__ADMIN__V1__TRUNK_STATUS__INIT;
+    const Admin__TrunkStatus *stored = status_read(replica, gateway, part, &arena);
+    Admin__TrunkStatus status = ADMIN__TRUNK_STATUS__INIT;
 
     if (stored && stored->is_up == is_up && (is_up || strcmp(stored->text, error) == 0))
         return true;
@@ -52,10 +51,10 @@ bool phone_status_stage(struct replica *replica, struct object_batch *batch,
 
 void phone_status_complete(struct services_context *services, void *object, struct arena *arena)
 {
-    Presenced__Admin__V1__PresenceGateway *gateway = object;
-    const Presenced__Admin__V1__TrunkStatus *probe =
+    Admin__PresenceGateway *gateway = object;
+    const Admin__TrunkStatus *probe =
         status_read(services->replica, gateway, PHONE_STATUS_PROBE, arena);
-    const Presenced__Admin__V1__TrunkStatus *subscribe =
+    const Admin__TrunkStatus *subscribe =
         status_read(services->replica, gateway, PHONE_STATUS_SUBSCRIBE, arena);
     const char *status = probe ? "Up" : "Unknown";
 
@@ -69,8 +68,7 @@ void phone_status_complete(struct services_context *services, void *object, stru
     gateway->status = arena_text(arena, span_text(status));
 }
 
-void phone_status_delete(struct object_edit *edit,
-                         const Presenced__Admin__V1__PresenceGateway *gateway)
+void phone_status_delete(struct object_edit *edit, const Admin__PresenceGateway *gateway)
 {
     for (enum phone_status_part part = 0; part <= PHONE_STATUS_SUBSCRIBE; part++)
         object_batch_delete(edit->batch, &kinds_phone_trunk_status,

@@ -153,7 +153,7 @@ const char *phone_users_credential(struct phone_users *users, struct span userna
         return entry->address;
     }
     const bool is_address = span_index(username, '@') < username.size;
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     if (!is_address)
         (void)directory_user_find(view, user_at_domain(username, realm, &arena), &arena, &user);
     if (!user || !phone_credential_get(user, username, ret_credential))
@@ -195,7 +195,7 @@ struct span phone_users_digits(struct span text, struct arena *arena)
 
 static bool spelling_add(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct phone_users *users = arg;
     const struct span text = span_text(user->telephone_number);
     const struct span digits =
@@ -236,7 +236,7 @@ struct number_search {
 
 static bool number_search_add(const void *object, void *arg)
 {
-    const Presenced__Admin__V1__EndUser *user = object;
+    const Admin__EndUser *user = object;
     struct number_search *search = arg;
 
     if (user_is_of_gateway(user->presence_gateway, search->gateway) &&
@@ -253,12 +253,12 @@ static void number_search_lines(struct number_search *search, const struct state
         phone_line_by_number_or_device(view, name, search->arena);
 
     for (size_t i = 0; search->found.count == 0 && i < lines.count; i++) {
-        const Presenced__Admin__V1__Line *line = lines.at[i];
+        const Admin__Line *line = lines.at[i];
         if (!user_is_of_gateway(line->gateway, search->gateway))
             continue;
         search->found.number = line->number;
         for (size_t k = 0; k < line->n_users; k++) {
-            Presenced__Admin__V1__EndUser *user = NULL;
+            Admin__EndUser *user = NULL;
             if (directory_user_by_address(view, span_text(line->users[k]), search->arena,
                                           &user) == 1)
                 (void)number_search_add(user, search);
@@ -298,7 +298,7 @@ const char *phone_users_of_uri(struct phone_users *users, const char *gateway, s
 {
     CLEANUP(arena_done) struct arena arena = {0};
     const struct statedb_view *view = replica_view(users->replica);
-    Presenced__Admin__V1__EndUser *found = NULL;
+    Admin__EndUser *found = NULL;
 
     *ret_is_number = false;
     if (!user_name_is_valid(user, host))

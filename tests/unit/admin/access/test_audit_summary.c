@@ -33,7 +33,7 @@ static void records_read_as_sentences(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         CLEANUP(arena_done) struct arena arena = {0};
-        Presenced__Admin__V1__AuditRecord record = PRESENCED__ADMIN__V1__AUDIT_RECORD__INIT;
+        Admin__AuditRecord record = ADMIN__AUDIT_RECORD__INIT;
         record.method = arena_text(&arena, span_text(rows[i].method));
         record.request = arena_text(&arena, span_text(rows[i].request));
         record.users = arena_text(&arena, span_text(rows[i].users));

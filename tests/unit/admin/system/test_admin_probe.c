@@ -28,17 +28,17 @@ static const struct probe_case {
 static void ask(const struct adminbench *b, const struct probe_case *c, struct strbuf *out)
 {
     char method[64];
-    Presenced__Admin__V1__ProbeRequest request = PRESENCED__ADMIN__V1__PROBE_REQUEST__INIT;
+    Admin__ProbeRequest request = ADMIN__PROBE_REQUEST__INIT;
     (void)snprintf(method, sizeof(method), "ProbeService/%s", c->method);
     request.key = (char *)c->key;
     request.value = (ProtobufCBinaryData){strlen(c->value), (uint8_t *)c->value};
     request.expected = (ProtobufCBinaryData){strlen(c->expected), (uint8_t *)c->expected};
     request.amount = 7;
     struct arena arena = {0};
-    const Presenced__Admin__V1__ProbeState *state = NULL;
+    const Admin__ProbeState *state = NULL;
     const enum rpc_status status =
         adminbench_take(b, RPC_ROLE_ANYONE, method, &request.base,
-                        &presenced__admin__v1__probe_state__descriptor, &arena, &state);
+                        &admin__probe_state__descriptor, &arena, &state);
     strbuf_clear(out);
     if (status != c->status)
         fail_msg("%s %s: status %d", c->method, c->key, (int)status);

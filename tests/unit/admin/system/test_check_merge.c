@@ -26,11 +26,10 @@ static const struct merge_case {
      "1d0b1c0a"},
 };
 
-static Presenced__Admin__V1__Finding *make_finding(const char *text, size_t node,
-                                                   struct arena *arena)
+static Admin__Finding *make_finding(const char *text, size_t node, struct arena *arena)
 {
-    Presenced__Admin__V1__Finding *f = arena_zeroed(arena, sizeof(*f));
-    f->state = (Presenced__Admin__V1__Finding__State)(text[0] - '0');
+    Admin__Finding *f = arena_zeroed(arena, sizeof(*f));
+    f->state = (Admin__Finding__State)(text[0] - '0');
     f->id = arena_text(arena, span_of(text + 2, strcspn(text + 2, " ")));
     f->family = arena_text(arena, span_of(text + 2, strcspn(text + 2, ".")));
     f->seen = arena_text(arena, span_text(strrchr(text, ' ') + 1));
@@ -43,7 +42,7 @@ static void findings_are_merged(void **state)
     (void)state;
     for (size_t row = 0; row < sizeof(merge_cases) / sizeof(merge_cases[0]); row++) {
         const struct merge_case *c = &merge_cases[row];
-        Presenced__Admin__V1__RunChecksResponse *nodes[NODES];
+        Admin__RunChecksResponse *nodes[NODES];
         struct arena arena = {0};
         struct strbuf text = {0};
 
@@ -54,8 +53,7 @@ static void findings_are_merged(void **state)
                 nodes[n]->findings[nodes[n]->n_findings++] =
                     make_finding(c->nodes[n][i], n, &arena);
         }
-        const Presenced__Admin__V1__RunChecksResponse merged =
-            check_merge_nodes(nodes, NODES, &arena);
+        const Admin__RunChecksResponse merged = check_merge_nodes(nodes, NODES, &arena);
         for (size_t i = 0; i < merged.n_findings; i++)
             strbuf_printf(&text, "%s%s",
                           merged.findings[i]->is_cluster_wide ? "*" : merged.findings[i]->node,

@@ -39,7 +39,7 @@ static void text_case_holds(void **state)
 
 static void only_the_heading_begins_a_line(void **state)
 {
-    Presenced__Admin__V1__RecordedMessage m = PRESENCED__ADMIN__V1__RECORDED_MESSAGE__INIT;
+    Admin__RecordedMessage m = ADMIN__RECORDED_MESSAGE__INIT;
     struct strbuf out = {0};
 
     (void)state;

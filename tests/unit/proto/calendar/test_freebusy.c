@@ -104,8 +104,7 @@ static void test_responses(void **state)
 {
     (void)state;
     for (const struct row *row = rows; row < rows + COUNT_OF(rows); row++) {
-        Presenced__Admin__V1__CalendarServer server =
-            PRESENCED__ADMIN__V1__CALENDAR_SERVER__INIT;
+        Admin__CalendarServer server = ADMIN__CALENDAR_SERVER__INIT;
         struct freebusy_token token = {0};
         struct freebusy_mailbox mailbox = {.address = "a/b@c", .user_id = "a b"};
         struct freebusy poll = {
@@ -131,7 +130,7 @@ static void test_responses(void **state)
 static void test_public_endpoints_and_endless_pages(void **state)
 {
     char type[] = "graph", tenant[] = "example.com";
-    Presenced__Admin__V1__CalendarServer server = PRESENCED__ADMIN__V1__CALENDAR_SERVER__INIT;
+    Admin__CalendarServer server = ADMIN__CALENDAR_SERVER__INIT;
     struct freebusy_token token = {0};
     struct freebusy_mailbox mailbox = {.address = "a@c"};
     struct freebusy poll = {

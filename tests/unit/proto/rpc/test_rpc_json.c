@@ -12,10 +12,9 @@ static void fields_of_all_kinds(void **state)
     (void)state;
     uint8_t id[] = {0xff, 0xfe};
     char name[] = "al\"ice";
-    Presenced__Admin__V1__Session session = PRESENCED__ADMIN__V1__SESSION__INIT;
-    Presenced__Admin__V1__Session *sessions[] = {&session};
-    Presenced__Admin__V1__ListSessionsResponse list =
-        PRESENCED__ADMIN__V1__LIST_SESSIONS_RESPONSE__INIT;
+    Admin__Session session = ADMIN__SESSION__INIT;
+    Admin__Session *sessions[] = {&session};
+    Admin__ListSessionsResponse list = ADMIN__LIST_SESSIONS_RESPONSE__INIT;
     session.session_id = (ProtobufCBinaryData){.len = 2, .data = id};
     session.user = name;
     session.priority = -5;
@@ -38,12 +37,12 @@ static void fields_of_all_kinds(void **state)
 static void enums_by_name_or_number(void **state)
 {
     (void)state;
-    Presenced__Admin__V1__Finding finding = PRESENCED__ADMIN__V1__FINDING__INIT;
-    finding.state = PRESENCED__ADMIN__V1__FINDING__STATE__WARN;
+    Admin__Finding finding = ADMIN__FINDING__INIT;
+    finding.state = ADMIN__FINDING__STATE__WARN;
     json_t *json = rpc_json_of(&finding.base);
     assert_string_equal(json_string_value(json_object_get(json, "state")), "WARN");
     json_decref(json);
-    finding.state = (Presenced__Admin__V1__Finding__State)99;
+    finding.state = (Admin__Finding__State)99;
     json = rpc_json_of(&finding.base);
     assert_int_equal(json_integer_value(json_object_get(json, "state")), 99);
     json_decref(json);

@@ -7,7 +7,7 @@
 #include "proto/rpc/rpc_json_input.h"
 #include "proto/rpc/rpc_message.h"
 
-#define TYPE(name) &presenced__admin__v1__##name##__descriptor
+#define TYPE(name) &admin__##name##__descriptor
 
 static const struct {
     const ProtobufCMessageDescriptor *type;

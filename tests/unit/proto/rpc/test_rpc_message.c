@@ -52,7 +52,7 @@ static void message_case_holds(void **state)
     const struct message_case *t = *state;
     struct arena arena = {0};
     ProtobufCMessage *message = NULL;
-    assert_int_equal(rpc_message_unpack(&presenced__admin__v1__get_user_request__descriptor,
+    assert_int_equal(rpc_message_unpack(&admin__get_user_request__descriptor,
                                         span_of(t->in, t->in_size), &arena, &message),
                      t->want);
     assert_int_equal(message != NULL, t->want == 0);
@@ -67,7 +67,7 @@ static void amplification_is_refused(void **state)
     ProtobufCMessage *message = NULL;
     for (int i = 0; i < 500000; i++)
         strbuf_add(&in, SPAN("\x0a\x00")); /* an empty ImportRow */
-    assert_int_equal(rpc_message_unpack(&presenced__admin__v1__import_users_request__descriptor,
+    assert_int_equal(rpc_message_unpack(&admin__import_users_request__descriptor,
                                         strbuf_span(&in), &arena, &message),
                      ERR_TOO_BIG);
     assert_true(arena_size(&arena) <=
@@ -82,7 +82,7 @@ static void size_is_limited(void **state)
     static char large[RPC_MESSAGE_SIZE_MAX + 1];
     struct arena arena = {0};
     ProtobufCMessage *message = NULL;
-    assert_int_equal(rpc_message_unpack(&presenced__admin__v1__get_user_request__descriptor,
+    assert_int_equal(rpc_message_unpack(&admin__get_user_request__descriptor,
                                         span_of(large, sizeof(large)), &arena, &message),
                      ERR_TOO_BIG);
     arena_done(&arena);
@@ -91,10 +91,9 @@ static void size_is_limited(void **state)
 static void what_is_packed_unpacks(void **state)
 {
     (void)state;
-    Presenced__Admin__V1__ImportRow row = PRESENCED__ADMIN__V1__IMPORT_ROW__INIT;
-    Presenced__Admin__V1__ImportRow *rows[] = {&row, &row};
-    Presenced__Admin__V1__ImportUsersRequest list =
-        PRESENCED__ADMIN__V1__IMPORT_USERS_REQUEST__INIT;
+    Admin__ImportRow row = ADMIN__IMPORT_ROW__INIT;
+    Admin__ImportRow *rows[] = {&row, &row};
+    Admin__ImportUsersRequest list = ADMIN__IMPORT_USERS_REQUEST__INIT;
     char name[] = "\xec\x95\xa8";
     row.line = 7;
     row.user = name;
@@ -107,7 +106,7 @@ static void what_is_packed_unpacks(void **state)
     assert_int_equal(rpc_message_unpack(list.base.descriptor, span_from(strbuf_span(&out), 5),
                                         &arena, &message),
                      0);
-    const Presenced__Admin__V1__ImportUsersRequest *back = (const void *)message;
+    const Admin__ImportUsersRequest *back = (const void *)message;
     assert_int_equal(back->n_rows, 2);
     assert_string_equal(back->rows[1]->user, name);
     assert_int_equal(back->rows[1]->line, 7);

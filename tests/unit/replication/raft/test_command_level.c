@@ -11,10 +11,25 @@
  * command can hold. A line is never changed once its level is released. */
 static struct strbuf listed;
 
+/* Fields that were renamed after their release. The file lists the released name. */
+static const struct {
+    const char *current, *released;
+} renamed[] = {
+    {" Command.user_update\n", " Command.user_note\n"},
+    {" UserUpdate.user\n", " UserNote.user\n"},
+    {" UserUpdate.role\n", " UserNote.office\n"},
+    {" UserUpdate.person\n", " UserNote.person\n"},
+    {" UserRole.role\n", " UserOffice.role\n"},
+};
+
 static int listed_level(const char *type, const char *name)
 {
-    char wanted[256];
-    (void)snprintf(wanted, sizeof(wanted), " %s.%s\n", strstr(type, ".v1.") + 4, name);
+    char line[256];
+    (void)snprintf(line, sizeof(line), " %s.%s\n", strstr(type, ".v1.") + 4, name);
+    const char *wanted = line;
+    for (size_t i = 0; i < COUNT_OF(renamed); i++)
+        if (strcmp(line, renamed[i].current) == 0)
+            wanted = renamed[i].released;
     const char *found = strstr(listed.data, wanted);
     if (!found)
         print_error("not in golden/levels.txt: %d%s", COMMAND_LEVEL, wanted);

@@ -9,10 +9,10 @@
 
 enum { HOUR = 3600, DAY = 24 * HOUR };
 
-static Presenced__Admin__V1__BackupSchedule schedule_of(uint32_t interval_seconds)
+static Admin__BackupSchedule schedule_of(uint32_t interval_seconds)
 {
     static char start[] = "02:00";
-    Presenced__Admin__V1__BackupSchedule s = PRESENCED__ADMIN__V1__BACKUP_SCHEDULE__INIT;
+    Admin__BackupSchedule s = ADMIN__BACKUP_SCHEDULE__INIT;
     s.enabled = true;
     s.start_time = start;
     s.interval_seconds = interval_seconds;
@@ -38,8 +38,8 @@ static void the_next_backup_time(void **unused)
     };
     (void)unused;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        Presenced__Admin__V1__BackupSchedule s = schedule_of(rows[i].interval);
-        Presenced__Admin__V1__BackupState state = PRESENCED__ADMIN__V1__BACKUP_STATE__INIT;
+        Admin__BackupSchedule s = schedule_of(rows[i].interval);
+        Admin__BackupState state = ADMIN__BACKUP_STATE__INIT;
         const uint64_t now_us = (SUNDAY + rows[i].now) * US;
         state.started_us = (SUNDAY + rows[i].started) * US;
         state.retry_us = rows[i].retry ? (SUNDAY + rows[i].retry) * US : 0;
@@ -52,8 +52,8 @@ static void the_next_backup_time(void **unused)
 
 static void overdue_after_two_intervals(void **unused)
 {
-    Presenced__Admin__V1__BackupSchedule s = schedule_of(HOUR);
-    Presenced__Admin__V1__BackupState state = PRESENCED__ADMIN__V1__BACKUP_STATE__INIT;
+    Admin__BackupSchedule s = schedule_of(HOUR);
+    Admin__BackupState state = ADMIN__BACKUP_STATE__INIT;
     const uint64_t limit_us = SUNDAY * US + US * 2 * HOUR;
     (void)unused;
     state.created_us = SUNDAY * US;
@@ -81,11 +81,11 @@ static void each_node_waits_its_turn(void **unused)
         {"its own run after a restart", 1, 2, 3, 0},
         {"even the preferred one respects a lease", 2, 1, 2, 1},
     };
-    const Presenced__Admin__V1__BackupSchedule s = schedule_of(DAY);
+    const Admin__BackupSchedule s = schedule_of(DAY);
     (void)unused;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        Presenced__Admin__V1__BackupState state = PRESENCED__ADMIN__V1__BACKUP_STATE__INIT;
-        Presenced__Admin__V1__BackupRun run = PRESENCED__ADMIN__V1__BACKUP_RUN__INIT;
+        Admin__BackupState state = ADMIN__BACKUP_STATE__INIT;
+        Admin__BackupRun run = ADMIN__BACKUP_RUN__INIT;
         run.node_id = rows[i].running;
         state.run = rows[i].running ? &run : NULL;
         state.node_id = rows[i].last;

@@ -31,9 +31,9 @@ struct names {
     const char *id, *address, *uri, *upn, *mail;
 };
 
-static Presenced__Admin__V1__EndUser *user_of(struct names names)
+static Admin__EndUser *user_of(struct names names)
 {
-    Presenced__Admin__V1__EndUser *user = object_rules_new(&kinds_directory_user, &store.arena);
+    Admin__EndUser *user = object_rules_new(&kinds_directory_user, &store.arena);
     user->name = store_text(&store, names.id);
     user->address = store_text(&store, names.address ? names.address : "");
     user->directory_uri = store_text(&store, names.uri ? names.uri : "");
@@ -82,16 +82,16 @@ static void add_unchecked(struct names names)
 
 static const char *found(const char *name)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     const int rc =
         directory_user_find(store_view(&store), span_text(name), &store.arena, &user);
     assert_true(rc >= 0);
     return rc == 1 ? user->address : "";
 }
 
-static Presenced__Admin__V1__EndUser *resolved(const char *name, struct object_error *error)
+static Admin__EndUser *resolved(const char *name, struct object_error *error)
 {
-    Presenced__Admin__V1__EndUser *user = NULL;
+    Admin__EndUser *user = NULL;
     (void)directory_user_resolve(store_view(&store), span_text(name), &store.arena, &user,
                                  error);
     return user;
@@ -186,8 +186,8 @@ static void a_shared_name_of_old_data_can_be_repaired(void **state)
     assert_non_null(strstr(error.text, "user ID of temp" AT));
 
     (void)snprintf(uuid, sizeof(uuid), "%.38s", strrchr(error.hint, '{'));
-    Presenced__Admin__V1__EndUser *former = resolved(uuid, &error);
-    Presenced__Admin__V1__EndUser *user = object_value_clone(former, &store.arena);
+    Admin__EndUser *former = resolved(uuid, &error);
+    Admin__EndUser *user = object_value_clone(former, &store.arena);
     user->title = store_text(&store, "Temp");
     assert_true(change(former, user));
     former = resolved(uuid, &error);

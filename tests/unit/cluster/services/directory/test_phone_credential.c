@@ -9,7 +9,7 @@
 static void each_user_name_has_its_hashes(void **state)
 {
     CLEANUP(arena_done) struct arena arena = {0};
-    Presenced__Admin__V1__EndUser *user = object_rules_new(&kinds_directory_user, &arena);
+    Admin__EndUser *user = object_rules_new(&kinds_directory_user, &arena);
     struct phone_credential credential, other;
     (void)state;
     user->name = arena_text(&arena, SPAN("Mufasa"));

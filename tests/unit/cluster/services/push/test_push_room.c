@@ -33,8 +33,8 @@ static void access_case_holds(void **state)
 {
     static char password[] = "secret";
     const struct access_case *t = *state;
-    Presenced__Admin__V1__PushRoom joined = PRESENCED__ADMIN__V1__PUSH_ROOM__INIT;
-    Presenced__Admin__V1__PushDevice device = PRESENCED__ADMIN__V1__PUSH_DEVICE__INIT;
+    Admin__PushRoom joined = ADMIN__PUSH_ROOM__INIT;
+    Admin__PushDevice device = ADMIN__PUSH_DEVICE__INIT;
     Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
     Store__RoomRow room = STORE__ROOM_ROW__INIT;
 

@@ -61,7 +61,7 @@ static size_t count_files(const char *folder)
 static void add_backup(uint8_t day)
 {
     char name[REPOSITORY_CATALOG_NAME_SIZE], path[REPOSITORY_PATH_SIZE];
-    Presenced__Admin__V1__BackupSummary summary = PRESENCED__ADMIN__V1__BACKUP_SUMMARY__INIT;
+    Admin__BackupSummary summary = ADMIN__BACKUP_SUMMARY__INIT;
     const struct repository_object object = {.id = {1, day}};
     CLEANUP(repository_index_close) FILE *index = NULL;
     assert_int_equal(repository_index_open(&repo, dir.path, &index), 0);
@@ -206,14 +206,14 @@ static void which_backups_stay(void **unused)
     static char text[] = "x", names[][2] = {"a", "b", "c", "d", "e"};
     (void)unused;
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
-        Presenced__Admin__V1__BackupSummary all[5], *pointers[5];
+        Admin__BackupSummary all[5], *pointers[5];
         const struct repository_catalog catalog = {.backups = pointers,
                                                    .count = strlen(rows[i].backups)};
         const struct repository_prune_policy policy = {.count = rows[i].count,
                                                        .since_us = rows[i].since_day * DAY_US,
                                                        .latest = rows[i].latest};
         for (size_t k = 0; k < catalog.count; k++) {
-            presenced__admin__v1__backup_summary__init(&all[k]);
+            admin__backup_summary__init(&all[k]);
             pointers[k] = &all[k];
             all[k].name = names[k];
             all[k].taken_us = (k + 1) * DAY_US;

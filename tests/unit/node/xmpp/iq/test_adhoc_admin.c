@@ -92,10 +92,9 @@ static void a_roster_is_shown(void **state)
 {
     (void)state;
     struct arena arena = {0};
-    Presenced__Admin__V1__Contact bob = PRESENCED__ADMIN__V1__CONTACT__INIT;
-    Presenced__Admin__V1__Contact *contacts[] = {&bob};
-    Presenced__Admin__V1__ListRosterResponse answer =
-        PRESENCED__ADMIN__V1__LIST_ROSTER_RESPONSE__INIT;
+    Admin__Contact bob = ADMIN__CONTACT__INIT;
+    Admin__Contact *contacts[] = {&bob};
+    Admin__ListRosterResponse answer = ADMIN__LIST_ROSTER_RESPONSE__INIT;
     char address[] = "bob@d", both[] = "both";
     bob.contact = address;
     bob.subscription = both;

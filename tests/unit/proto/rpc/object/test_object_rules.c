@@ -43,7 +43,7 @@ static void formats(void **state)
         struct object_error error;
         kind.fields = &field;
         kind.field_count = 1;
-        Presenced__Admin__V1__FeatureGroupTemplate *object = object_rules_new(&kind, &arena);
+        Admin__FeatureGroupTemplate *object = object_rules_new(&kind, &arena);
         object->name = arena_text(&arena, SPAN("t"));
         object->description = arena_text(&arena, span_text(rows[i].text));
         if (object_rules_check(&kind, object, &arena, &error) != rows[i].is_valid)
@@ -56,7 +56,7 @@ static void choices_get_their_spelling_and_defaults_apply(void **state)
     (void)state;
     CLEANUP(arena_done) struct arena arena = {0};
     struct object_error error;
-    Presenced__Admin__V1__Domain *domain = object_rules_new(&kinds_directory_domain, &arena);
+    Admin__Domain *domain = object_rules_new(&kinds_directory_domain, &arena);
     assert_string_equal(domain->authentication, "local");
     assert_false(object_rules_check(&kinds_directory_domain, domain, &arena, &error));
     domain->name = arena_text(&arena, SPAN("Corp.Example"));
@@ -81,9 +81,8 @@ static void a_mask_names_only_what_may_change(void **state)
                 {"nonsense", false}};
     for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(arena_done) struct arena arena = {0};
-        Presenced__Admin__V1__EndUser *to = object_rules_new(&kinds_directory_user, &arena);
-        Presenced__Admin__V1__EndUser *from =
-            object_value_new(kinds_directory_user.type, &arena);
+        Admin__EndUser *to = object_rules_new(&kinds_directory_user, &arena);
+        Admin__EndUser *from = object_value_new(kinds_directory_user.type, &arena);
         char *field = arena_text(&arena, span_text(rows[i].field));
         struct object_error error;
         from->address = from->feature_group_template = field;

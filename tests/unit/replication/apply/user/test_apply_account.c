@@ -42,17 +42,17 @@ static const char *led_to(struct store *s, const char *beginning, size_t max)
 static int note(struct store *s, const char *user, const char *role, char *word, char *other)
 {
     char *words[] = {word, other};
-    Store__UserOffice office = STORE__USER_OFFICE__INIT;
+    Store__UserRole user_role = STORE__USER_ROLE__INIT;
     Store__Person person = STORE__PERSON__INIT;
-    Store__UserNote c = STORE__USER_NOTE__INIT;
+    Store__UserUpdate c = STORE__USER_UPDATE__INIT;
 
     c.user = store_text(s, user);
-    office.role = store_text(s, role ? role : "");
-    c.office = role ? &office : NULL;
+    user_role.role = store_text(s, role ? role : "");
+    c.role = role ? &user_role : NULL;
     person.words = words;
     person.n_words = other ? 2 : 1;
     c.person = word ? &person : NULL;
-    return (int)store_apply(s, STORE_COMMAND(USER_NOTE, user_note, &c)).outcome;
+    return (int)store_apply(s, STORE_COMMAND(USER_UPDATE, user_update, &c)).outcome;
 }
 
 static void the_word_index_finds_users(void **state)
