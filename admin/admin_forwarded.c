@@ -17,7 +17,7 @@ struct forwarded {
 static void forwarded_free(struct admin_local_call *local)
 {
     admin_local_call_done(local);
-    free(local);
+    free(CONTAINER_OF(local, struct forwarded, local));
 }
 
 static void forwarded_answered(struct admin_local_call *local, void *owner)

@@ -163,7 +163,7 @@ struct local_event {
 static void local_event_free(struct message *message)
 {
     arena_done(&CONTAINER_OF(message, struct local_event, message)->arena);
-    free(message);
+    free(CONTAINER_OF(message, struct local_event, message));
 }
 
 static void local_event_arrived(struct message *message, void *owner)

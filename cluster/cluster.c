@@ -85,17 +85,17 @@ struct cluster_mail {
 
 static void cluster_mail_discarded(struct message *self)
 {
-    free(self);
+    free(CONTAINER_OF(self, struct cluster_mail, message));
 }
 
 static void cluster_mail_arrived(struct message *self, void *owner)
 {
-    const struct cluster_mail *mail = CONTAINER_OF(self, struct cluster_mail, message);
+    struct cluster_mail *mail = CONTAINER_OF(self, struct cluster_mail, message);
     const struct cluster *c = owner;
     if (c->links)
         (void)links_send(c->links, mail->to, LINK_URGENT, LINK_BATCH_STORE,
                          span_of(mail->bytes, mail->size));
-    free(self);
+    free(mail);
 }
 
 void cluster_send(struct cluster *c, uint64_t to, struct span message)
@@ -117,18 +117,23 @@ struct cluster_want {
 
 static void cluster_want_arrived(struct message *self, void *owner)
 {
-    const struct cluster_want *want = CONTAINER_OF(self, struct cluster_want, message);
+    struct cluster_want *want = CONTAINER_OF(self, struct cluster_want, message);
     struct cluster *c = owner;
     if (!c->is_closing)
         checkpoint_pull_want(&c->pull, want->index, want->from);
-    free(self);
+    free(want);
+}
+
+static void cluster_want_discarded(struct message *self)
+{
+    free(CONTAINER_OF(self, struct cluster_want, message));
 }
 
 void cluster_want_state(struct cluster *c, uint64_t index, uint64_t from)
 {
     struct cluster_want *want = mem_zeroed(1, sizeof(*want));
     want->message.deliver = cluster_want_arrived;
-    want->message.discard = cluster_mail_discarded;
+    want->message.discard = cluster_want_discarded;
     want->index = index;
     want->from = from;
     if (loop_post(c->loop, &want->message) < 0)
@@ -545,11 +550,16 @@ static void cluster_close_arrived(struct message *self, void *owner)
         cluster_look_due(&c->look, c);
 }
 
+static void cluster_close_discarded(struct message *self)
+{
+    free(self);
+}
+
 void cluster_close(struct cluster *c)
 {
     struct message *m = mem_zeroed(1, sizeof(*m));
     m->deliver = cluster_close_arrived;
-    m->discard = cluster_mail_discarded;
+    m->discard = cluster_close_discarded;
     loop_reply(c->loop, m);
 }
 

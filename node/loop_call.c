@@ -15,13 +15,13 @@ static void loop_call_deliver(struct message *message, void *owner)
 {
     const struct loop_call call = *CONTAINER_OF(message, struct loop_call, message);
     (void)owner;
-    free(message);
+    free(CONTAINER_OF(message, struct loop_call, message));
     call.fn(call.arg);
 }
 
 static void loop_call_discard(struct message *message)
 {
-    free(message);
+    free(CONTAINER_OF(message, struct loop_call, message));
 }
 
 void loop_call_send(struct loop *loop, void (*fn)(void *arg), void *arg)

@@ -383,16 +383,16 @@ struct replica_change_request {
 
 static void change_request_discarded(struct message *self)
 {
-    free(self);
+    free(CONTAINER_OF(self, struct replica_change_request, message));
 }
 
 static void change_request_received(struct message *self, void *owner)
 {
-    const struct replica_change_request *request =
+    struct replica_change_request *request =
         CONTAINER_OF(self, struct replica_change_request, message);
     replicator_change(((struct replica *)owner)->replicator, request->type, request->member,
                       request->role);
-    free(self);
+    free(request);
 }
 
 void replica_change(struct replica *r, enum consensus_event_type type, uint64_t member,
@@ -450,9 +450,9 @@ struct replica_mail {
 
 static void mail_discarded(struct message *self)
 {
-    const struct replica_mail *mail = CONTAINER_OF(self, struct replica_mail, message);
+    struct replica_mail *mail = CONTAINER_OF(self, struct replica_mail, message);
     atomic_cell_lower(&mail->replica->mail_size, mail->size);
-    free(self);
+    free(mail);
 }
 
 static void mail_arrived(struct message *self, void *owner)

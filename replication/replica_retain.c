@@ -16,13 +16,13 @@ struct retain_request {
 
 static void retain_discarded(struct message *self)
 {
-    free(self);
+    free(CONTAINER_OF(self, struct retain_request, job.done));
 }
 
 static void retain_ended(struct message *self, void *owner)
 {
     (void)owner;
-    free(self);
+    free(CONTAINER_OF(self, struct retain_request, job.done));
 }
 
 static void retain_free_space(struct pool_job *job)

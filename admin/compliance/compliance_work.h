@@ -11,7 +11,7 @@ enum {
     COMPLIANCE_WORK_WAITING_MAX = 6,
 };
 
-/* Embed it as the first member, and set the callbacks. */
+/* Embed it, and set the callbacks. */
 struct compliance_work {
     struct pool_job job;
     struct services_context *services;

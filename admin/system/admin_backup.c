@@ -56,7 +56,7 @@ static void backup_retry(struct wheel_timer *timer, void *arg)
 static void backup_ask_done(struct checkpoint_source_request *q)
 {
     strbuf_done(&q->bytes);
-    free(q);
+    free(CONTAINER_OF(q, struct backup_ask, question));
 }
 
 static void backup_answered(struct checkpoint_source_request *q, void *owner)

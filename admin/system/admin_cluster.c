@@ -17,7 +17,6 @@
 #include "replication/replica.h"
 
 struct cluster_init {
-    struct services_wait wait; /* for the first leader */
     uint8_t id[ADMIN_CLUSTER_ID_SIZE];
     struct address_part domain;
 };

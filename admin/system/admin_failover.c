@@ -200,7 +200,6 @@ static bool order_place_when_ready(struct rpc_call *call)
 void admin_failover_node(struct rpc_call *call, const ProtobufCMessage *request)
 {
     (void)request;
-    call->user = arena_zeroed(&call->arena, sizeof(struct services_wait));
     services_wait_start(call, order_place_when_ready,
                         "this node has no leader, or is still catching up");
 }

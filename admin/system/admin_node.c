@@ -59,7 +59,6 @@ static bool node_is_in_cluster(struct rpc_call *call)
 /* ---- CreateToken ------------------------------------------------------------------------ */
 
 struct token_maker {
-    struct services_wait wait; /* until a new cluster has its CA */
     uint64_t valid_us, expires_us;
     struct join_token token;
 };
@@ -317,7 +316,6 @@ void admin_node_list(struct rpc_call *call, const ProtobufCMessage *request)
 /* ---- Remove ----------------------------------------------------------------------------- */
 
 struct node_removal {
-    struct services_wait wait; /* until it has left the Raft configuration */
     const char *name;
     uint64_t id; /* 0: this node, or unknown */
     uint64_t patience_ms;

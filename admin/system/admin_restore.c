@@ -24,7 +24,6 @@ enum { RESTORE_FORMAT = 1 + COMMAND_LEVEL }; /* highest supported format (backup
 
 /* After the last chunk: waits for the restored cluster to start. */
 struct restore_end {
-    struct services_wait wait;
     struct span cluster_id;
 };
 
@@ -85,7 +84,7 @@ static void restore_piece_done(struct checkpoint_install_piece *p)
 {
     strbuf_done(&p->bytes);
     strbuf_done(&p->founding);
-    free(p);
+    free(CONTAINER_OF(p, struct restore_piece, piece));
 }
 
 static void restore_fail(struct rpc_call *call, int rc)

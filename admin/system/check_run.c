@@ -460,7 +460,7 @@ static void check_work(struct pool_job *job)
 static void check_free(struct message *message)
 {
     arena_done(&CONTAINER_OF(message, struct check_run, job.done)->report.arena);
-    free(message);
+    free(CONTAINER_OF(message, struct check_run, job.done));
 }
 
 static void check_finish(struct check_run *run, int rc)

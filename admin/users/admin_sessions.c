@@ -69,7 +69,7 @@ static struct rpc_call *sessions_answered(struct admin_hooks_ask *ask)
     rpc_call_fail(call, rpc_status_of_err(ask->rc), "try again in a moment",
                   "cannot query the node's workers: %s", err_name(ask->rc));
     admin_hooks_ask_done(ask);
-    free(ask);
+    free(CONTAINER_OF(ask, struct session_ask, ask));
     return NULL;
 }
 
@@ -82,7 +82,7 @@ static void sessions_counted(struct admin_hooks_ask *ask, void *owner)
     if (!call)
         return;
     CONTAINER_OF(ask, struct session_ask, ask)->counted(call, ask);
-    free(ask);
+    free(CONTAINER_OF(ask, struct session_ask, ask));
 }
 
 void admin_sessions_count(struct rpc_call *call,
@@ -232,7 +232,7 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
     else
         sessions_answer(call, CONTAINER_OF(ask, struct session_ask, ask));
     admin_hooks_ask_done(ask);
-    free(ask);
+    free(CONTAINER_OF(ask, struct session_ask, ask));
 }
 
 void admin_sessions_list(struct rpc_call *call, const ProtobufCMessage *request)
@@ -320,7 +320,7 @@ static void sessions_ended(struct admin_hooks_ask *ask, void *owner)
     struct session_ending *ending = call->user;
     ending->ended = ask->ended_count;
     admin_hooks_ask_done(ask);
-    free(ask);
+    free(CONTAINER_OF(ask, struct session_ask, ask));
     const int rc = read_sessions_of(replica_view(services_context_of(call)->replica),
                                     span_text(ending->user), session_note_left, ending);
     if (rc < 0)
@@ -369,7 +369,7 @@ static void session_closed_locally(struct admin_hooks_ask *ask, void *owner)
         return;
     const struct session_ending *ending = call->user;
     admin_hooks_ask_done(ask);
-    free(ask);
+    free(CONTAINER_OF(ask, struct session_ask, ask));
     (void)services_propose_succeeded(call, ending->rc, NULL);
 }
 

@@ -15,7 +15,7 @@
 
 struct mailbox; /* opaque */
 
-/* Embed as the first member of a concrete message. */
+/* Embed it in a concrete message, which the callbacks get with CONTAINER_OF. */
 struct message {
     struct message *next;
     void (*deliver)(struct message *self, void *owner); /* consumes self */

@@ -35,17 +35,18 @@ static struct pool_job *pool_wait_for_job(struct pool *pool)
     (void)pthread_mutex_lock(&pool->lock);
     while (!pool->head && !pool->is_closed)
         (void)pthread_cond_wait(&pool->changed, &pool->lock);
-    struct message *first = pool->is_closed ? NULL : pool->head;
-    if (first) {
-        pool->head = first->next;
+    struct pool_job *job =
+        pool->is_closed ? NULL : CONTAINER_OF(pool->head, struct pool_job, done);
+    if (job) {
+        pool->head = job->done.next;
         if (!pool->head)
             pool->tail = &pool->head;
         pool->waiting_count--;
-        pool->caller = CONTAINER_OF(first, struct pool_job, done)->caller;
-        pool->round = CONTAINER_OF(first, struct pool_job, done)->round;
+        pool->caller = job->caller;
+        pool->round = job->round;
     }
     (void)pthread_mutex_unlock(&pool->lock);
-    return CONTAINER_OF(first, struct pool_job, done); /* done is a job's first member */
+    return job;
 }
 
 static void *pool_thread(void *arg)

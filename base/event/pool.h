@@ -16,7 +16,7 @@
 struct loop;
 struct pool; /* opaque */
 
-/* Embed it as the first member, and fill in `done`, `work` and `home`. */
+/* Embed it, and fill in `done`, `work` and `home`. */
 struct pool_job {
     /* Delivered on `home` after work(); discarded if that loop or the pool is closed. */
     struct message done;

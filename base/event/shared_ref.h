@@ -8,7 +8,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-/* Embed as the first member of the value. */
+/* Embed it in the value. */
 struct shared_ref_value {
     atomic_uint ref_count;
     void (*release)(struct shared_ref_value *self); /* called by the last unref */

@@ -5,6 +5,7 @@
 
 #include "base/net/dial.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "replication/read/read.h"
 #include "replication/read/read_group.h"
@@ -251,7 +252,7 @@ size_t node_view_checks(const struct node_view *v, const struct replica_group *g
 
 static void node_view_release(struct shared_ref_value *value)
 {
-    free(value);
+    free(CONTAINER_OF(value, struct cluster_nodes, value));
 }
 
 static void node_view_describe(const struct node_view *v, const Store__NodeRow *row,

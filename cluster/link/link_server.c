@@ -264,6 +264,8 @@ static void caller_closed(struct rpc_conn *c, int rc)
 }
 
 static const struct rpc_conn_type caller_type = {.size = sizeof(struct link_server_conn),
+                                                 .offset =
+                                                     offsetof(struct link_server_conn, rpc),
                                                  .identify = caller_identify,
                                                  .received = caller_received,
                                                  .expired = caller_ping_interval_passed,

@@ -75,7 +75,7 @@ static void rpc_conn_closed(int rc, void *arg)
     http_conn_free(c->io.machine);
     LIST_REMOVE(c, entry);
     c->list->type->closed(c, rc);
-    free(c);
+    free(c->caller.line);
 }
 
 static void rpc_conn_expired(struct wheel_timer *timer, void *arg)
@@ -94,15 +94,16 @@ int rpc_conn_accept(struct rpc_conn_list *list, int fd, uint64_t timeout_ms,
                                                     .received = rpc_conn_received,
                                                     .drained = rpc_conn_drained,
                                                     .closed = rpc_conn_closed};
-    struct rpc_conn *c = mem_zeroed(1, list->type->size);
+    char *outer = mem_zeroed(1, list->type->size);
+    struct rpc_conn *c = (void *)(outer + list->type->offset);
     const int rc = bytestream_open(list->loop, fd, &events, c, &c->io.stream);
 
     if (rc < 0) {
-        free(c);
+        free(outer);
         return rc;
     }
     c->list = list;
-    c->caller.line = c;
+    c->caller.line = outer;
     LIST_INSERT_HEAD(&list->open, c, entry);
     c->deadline = (struct wheel_timer){.expired = rpc_conn_expired, .arg = c};
     rpc_conn_set_deadline(c, timeout_ms);

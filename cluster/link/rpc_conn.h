@@ -15,7 +15,7 @@
 #include "cluster/link/http_io.h"
 #include "proto/rpc/rpc_call.h"
 
-/* The first member of the server's own connection struct, which caller.line points to. */
+/* A member of the server's own connection struct, which caller.line points to. */
 struct rpc_conn {
     struct rpc_conn_list *list;
     LIST_ENTRY(rpc_conn) entry;
@@ -25,7 +25,7 @@ struct rpc_conn {
 };
 
 struct rpc_conn_type {
-    size_t size; /* of the server's connection struct */
+    size_t size, offset; /* of the server's connection struct, and of the rpc_conn in it */
     /* The TLS handshake is complete. Sets the caller's role and identity, and returns the most
      * bytes that a request body may have. */
     size_t (*identify)(struct rpc_conn *c);

@@ -113,16 +113,16 @@ struct live_link_upper {
 
 static void live_link_upper_arrived(struct message *self, void *owner)
 {
-    const struct live_link_upper *upper = CONTAINER_OF(self, struct live_link_upper, message);
+    struct live_link_upper *upper = CONTAINER_OF(self, struct live_link_upper, message);
     struct live_link *l = upper->link;
     (void)owner;
     live_mesh_set_live(live_link_mesh(l), &upper->live, loop_now_ms(l->loop));
-    free(self);
+    free(upper);
 }
 
 static void live_link_upper_discarded(struct message *self)
 {
-    free(self);
+    free(CONTAINER_OF(self, struct live_link_upper, message));
 }
 
 void live_link_set_live(struct live_link *l, struct loop *loop, const struct cluster_live *live)

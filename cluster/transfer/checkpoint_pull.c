@@ -152,7 +152,7 @@ struct pull_piece {
 static void piece_free(struct checkpoint_install_piece *piece)
 {
     strbuf_done(&piece->bytes);
-    free(piece);
+    free(CONTAINER_OF(piece, struct pull_piece, piece));
 }
 
 /* Prefers the source of an interrupted transfer. */

@@ -18,7 +18,7 @@ struct checkpoint_ask {
 static void ask_free(struct checkpoint_source_request *q)
 {
     strbuf_done(&q->bytes);
-    free(q);
+    free(CONTAINER_OF(q, struct checkpoint_ask, question));
 }
 
 static enum rpc_status status_of(int rc)

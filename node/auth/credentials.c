@@ -285,7 +285,7 @@ static void check_due(struct wheel_timer *timer, void *arg)
 
 static void check_start_free(struct message *message)
 {
-    free(message);
+    free(CONTAINER_OF(message, struct credentials_start, message));
 }
 
 static void check_start(struct message *message, void *owner)

@@ -85,9 +85,10 @@ struct single_use *single_use_new(struct single_use_table *table, struct replica
 
 void single_use_free(struct single_use *s)
 {
-    void *call = NULL;
-    for (size_t position = 0; hashmap_next(&s->calls, &position, NULL, &call);) {
-        proposal_release(call);
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&s->calls, &position, NULL, &value);) {
+        struct use_call *call = value;
+        proposal_release(&call->proposal);
         free(call);
     }
     hashmap_done(&s->calls);

@@ -54,7 +54,7 @@ static void upgrade_answered(struct proposal *proposal, void *owner)
         &CONTAINER_OF(proposal, struct upgrade_proposal, proposal)->service->upgrades,
         span_of(&key, sizeof(key)));
     proposal_release(proposal);
-    free(proposal);
+    free(CONTAINER_OF(proposal, struct upgrade_proposal, proposal));
 }
 
 static void upgrade_propose(struct message *message, void *owner)

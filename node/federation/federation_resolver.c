@@ -103,17 +103,16 @@ static void resolver_work(struct pool_job *job)
 
 static void resolver_discarded(struct message *m)
 {
-    free(m);
+    free(CONTAINER_OF(m, struct federation_lookup, job.done));
 }
 
 static void resolver_worked(struct message *m, void *owner)
 {
-    const struct federation_lookup *lookup =
-        CONTAINER_OF(m, struct federation_lookup, job.done);
+    struct federation_lookup *lookup = CONTAINER_OF(m, struct federation_lookup, job.done);
     (void)owner;
     if (lookup->done)
         lookup->done(&lookup->targets, lookup->arg);
-    free(m);
+    free(lookup);
 }
 
 struct federation_lookup *federation_resolver_start(struct federation_context *c,

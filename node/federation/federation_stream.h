@@ -26,7 +26,7 @@ struct federation_stream_events {
     void (*closed)(struct federation_stream *s);
 };
 
-/* Embed it as the first member. */
+/* Embed it in the struct of the stream's owner. */
 struct federation_stream {
     struct federation_context *context;
     const struct federation_stream_events *events;

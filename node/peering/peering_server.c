@@ -304,6 +304,8 @@ static void peering_conn_closed(struct rpc_conn *c, int rc)
 }
 
 static const struct rpc_conn_type peering_conn_type = {.size = sizeof(struct peering_conn),
+                                                       .offset =
+                                                           offsetof(struct peering_conn, rpc),
                                                        .identify = peering_conn_identify,
                                                        .received = peering_conn_received,
                                                        .expired = rpc_conn_abort,

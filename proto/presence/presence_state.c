@@ -3,13 +3,14 @@
 
 #include <stdlib.h>
 
+#include "base/util/container_of.h"
 #include "base/util/mem.h"
 #include "base/util/utf8.h"
 #include "presenced/live/v1/live.pb-c.h"
 
 static void presence_state_release(struct shared_ref_value *value)
 {
-    free(value);
+    free(CONTAINER_OF(value, struct presence_state, ref));
 }
 
 static size_t presence_state_size(struct span text, size_t max)

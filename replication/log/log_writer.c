@@ -63,7 +63,7 @@ static void report_delivered(struct message *self, void *owner)
 
 static void report_discarded(struct message *self)
 {
-    free(self);
+    free(CONTAINER_OF(self, struct log_writer_report, message));
 }
 
 static void sync_due(struct message *self, void *owner)

@@ -38,20 +38,20 @@ struct checkpoint_install_result {
 
 static void result_arrived(struct message *self, void *owner)
 {
-    const struct checkpoint_install_result *result =
+    struct checkpoint_install_result *result =
         CONTAINER_OF(self, struct checkpoint_install_result, message);
     result->take(result->about, result->base, owner);
-    free(self);
+    free(result);
 }
 
 /* The replica is closing. The next start removes the files. */
 static void result_discarded(struct message *self)
 {
-    const struct checkpoint_install_result *result =
+    struct checkpoint_install_result *result =
         CONTAINER_OF(self, struct checkpoint_install_result, message);
     checkpoint_free(result->about);
     statedb_disk_close(result->base);
-    free(self);
+    free(result);
 }
 
 static void end_arrival(struct checkpoint_install *t)
@@ -170,7 +170,7 @@ static void remove_base(struct pool_job *job)
 static void base_removed(struct message *self, void *owner)
 {
     (void)owner;
-    free(self);
+    free(CONTAINER_OF(self, struct checkpoint_install_retired, job.done));
 }
 
 static void base_not_removed(struct message *self)

@@ -171,13 +171,13 @@ static void compact_discarded(struct message *self)
 
 static void compact_returned(struct message *self, void *owner)
 {
-    const struct compact_job *job = CONTAINER_OF(self, struct compact_job, job.done);
+    struct compact_job *job = CONTAINER_OF(self, struct compact_job, job.done);
     (void)owner;
     if (job->compact) {
         compact_wait(job->compact, job->has_compacted ? COMPACT_NEXT_MS : COMPACT_LOOK_MS);
         compact_release(job->compact);
     }
-    free(self);
+    free(job);
 }
 
 static void compact_cancel(struct statedb_compact *c)

@@ -123,7 +123,7 @@ static inline void imworld_answered(struct proposal *p, void *owner)
     w->outcome = p->result->outcome;
     w->open_count--;
     proposal_release(p);
-    free(p);
+    free(CONTAINER_OF(p, struct imworld_proposal, proposal));
 }
 
 static inline void imworld_propose(struct imworld *w, const Store__Command *command)

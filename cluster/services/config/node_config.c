@@ -10,6 +10,7 @@
 
 #include "base/sys/settings.h"
 #include "base/util/cleanup.h"
+#include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/services/config/host_port.h"
@@ -421,7 +422,7 @@ int node_config_read(const char *file, struct node_config **ret_config,
 
 void node_config_free(struct node_config *config)
 {
-    free(config);
+    free(CONTAINER_OF_OR_NULL(config, struct config_reader, config));
 }
 
 /* ---- Printing ------------------------------------------------------------------------- */
@@ -467,9 +468,9 @@ static bool print_is_dual_stack(const struct node_config *config,
     const char *dot = strrchr(key->name, '.');
     if (!dot || strcmp(dot, ".address") != 0)
         return false;
-    const char *listener =
-        (const char *)config + key->offset - offsetof(struct node_config_listener, address);
-    return strchr(listener + offsetof(struct node_config_listener, bind), ' ') != NULL;
+    const char *address = (const char *)config + key->offset;
+    return strchr(CONTAINER_OF(address, struct node_config_listener, address[0])->bind, ' ') !=
+           NULL;
 }
 
 void node_config_print(const struct node_config *config, struct strbuf *out)

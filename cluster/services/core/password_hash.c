@@ -62,7 +62,12 @@ static void password_worked(struct message *message, void *owner)
 
 static void password_discarded(struct message *message)
 {
-    free(message);
+    free(CONTAINER_OF(message, struct password_job, job.done));
+}
+
+static void password_list_discarded(struct message *message)
+{
+    free(CONTAINER_OF(message, struct password_hash_list, start));
 }
 
 /* Submits jobs up to the concurrency limit. Calls done and frees the list once none is left. */
@@ -110,7 +115,7 @@ struct password_hash_list *password_hash_derive(struct pool *pool, struct loop *
 {
     struct password_hash_list *list = mem_zeroed(1, sizeof(*list));
     *list = (struct password_hash_list){
-        .start = {.deliver = password_list_start, .discard = password_discarded},
+        .start = {.deliver = password_list_start, .discard = password_list_discarded},
         .pool = pool,
         .home = home,
         .iterations = iterations,

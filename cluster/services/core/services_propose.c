@@ -109,7 +109,7 @@ static void worker_wait_ended(struct message *m, void *owner)
 {
     const struct worker_wait wait = *CONTAINER_OF(m, struct worker_wait, message);
     (void)owner;
-    free(m);
+    free(CONTAINER_OF(m, struct worker_wait, message));
     wait.done(wait.arg);
     services_context_release(wait.services);
 }

@@ -6,6 +6,15 @@
 
 enum { LOOK_MS = 20 };
 
+struct services_wait {
+    struct wheel_timer timer;
+    struct rpc_call *call;
+    void *user; /* the handler's call->user */
+    uint64_t give_up_ms;
+    bool (*look)(struct rpc_call *call);
+    const char *missing;
+};
+
 static void wait_gone(struct rpc_call *call)
 {
     struct services_wait *wait = call->user;
@@ -15,9 +24,10 @@ static void wait_gone(struct rpc_call *call)
 
 static void wait_look(struct wheel_timer *timer, void *arg)
 {
-    const struct services_wait *wait = arg;
+    struct services_wait *wait = arg;
     struct rpc_call *call = wait->call;
     struct loop *loop = services_context_of(call)->loop;
+    call->user = wait->user;
     call->gone = NULL; /* look() may end the call */
     if (wait->look(call))
         return;
@@ -26,6 +36,7 @@ static void wait_look(struct wheel_timer *timer, void *arg)
                       wait->missing);
         return;
     }
+    call->user = wait;
     call->gone = wait_gone;
     wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + LOOK_MS);
 }
@@ -33,10 +44,11 @@ static void wait_look(struct wheel_timer *timer, void *arg)
 void services_wait_start(struct rpc_call *call, bool (*look)(struct rpc_call *call),
                          const char *missing)
 {
-    struct services_wait *wait = call->user;
+    struct services_wait *wait = arena_zeroed(&call->arena, sizeof(*wait));
     *wait = (struct services_wait){
         .timer = {.expired = wait_look, .arg = wait},
         .call = call,
+        .user = call->user,
         .give_up_ms = loop_now_ms(services_context_of(call)->loop) + SERVICES_WAIT_MS,
         .look = look,
         .missing = missing,

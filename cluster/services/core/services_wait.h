@@ -4,22 +4,13 @@
 #pragma once
 
 #include <stdbool.h>
-#include <stdint.h>
 
-#include "base/event/wheel.h"
 #include "proto/rpc/rpc_call.h"
 
 enum { SERVICES_WAIT_MS = 10000 };
 
-/* Must be the first member of the struct that call->user points to. */
-struct services_wait {
-    struct wheel_timer timer;
-    struct rpc_call *call;
-    uint64_t give_up_ms;
-    bool (*look)(struct rpc_call *call); /* true: the condition holds and the call continues */
-    const char *missing;                 /* error text after SERVICES_WAIT_MS */
-};
-
-/* Checks at once, then periodically. Ends the call on timeout or if its client is gone. */
+/* Calls look() at once, then periodically, until it returns true: the condition holds and the
+ * call continues. Ends the call if its client is gone, or after SERVICES_WAIT_MS with the error
+ * text `missing`. Between the calls of look(), call->user belongs to the wait. */
 void services_wait_start(struct rpc_call *call, bool (*look)(struct rpc_call *call),
                          const char *missing);

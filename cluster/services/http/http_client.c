@@ -118,7 +118,7 @@ static void http_client_on_poll(uv_poll_t *poll, int status, int events)
 
 static void http_client_on_poll_closed(uv_handle_t *handle)
 {
-    free(handle);
+    free(CONTAINER_OF((uv_poll_t *)handle, struct http_client_socket, poll));
 }
 
 /* Always returns 0: an error would abort every transfer. A socket that cannot be polled runs

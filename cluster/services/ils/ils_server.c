@@ -57,6 +57,7 @@ static void ils_conn_closed(struct rpc_conn *c, int rc)
 }
 
 static const struct rpc_conn_type ils_conn_type = {.size = sizeof(struct ils_conn),
+                                                   .offset = offsetof(struct ils_conn, rpc),
                                                    .identify = ils_conn_identify,
                                                    .received = ils_conn_received,
                                                    .expired = rpc_conn_abort,

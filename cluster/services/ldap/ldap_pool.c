@@ -69,13 +69,13 @@ static void ldap_pool_sweep(struct pool_job *job)
 
 static void ldap_pool_discard_sweep(struct message *message)
 {
-    free(message);
+    free(CONTAINER_OF(message, struct ldap_pool_sweep, job.done));
 }
 
 static void ldap_pool_end_sweep(struct message *message, void *owner)
 {
     (void)owner;
-    free(message);
+    free(CONTAINER_OF(message, struct ldap_pool_sweep, job.done));
 }
 
 struct ldap_pool_pair *ldap_pool_take(struct ldap_pool *pool, uint64_t version,

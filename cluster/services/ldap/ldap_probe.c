@@ -106,14 +106,14 @@ static void ldap_probe_work(struct pool_job *job)
 
 static void ldap_probe_discard(struct message *message)
 {
-    free(message);
+    free(CONTAINER_OF(message, struct ldap_probe, job.done));
 }
 
 static void ldap_probe_worked(struct message *message, void *owner)
 {
     (void)owner;
     object_probe_finish(CONTAINER_OF(message, struct ldap_probe, job.done)->probe);
-    free(message);
+    free(CONTAINER_OF(message, struct ldap_probe, job.done));
 }
 
 static void ldap_probe_submit(struct object_probe *probe, struct ldap_source *sources,

@@ -59,14 +59,14 @@ static void probe_work(struct pool_job *job)
 
 static void probe_discard(struct message *message)
 {
-    free(message);
+    free(CONTAINER_OF(message, struct pgfeed_probe, job.done));
 }
 
 static void probe_worked(struct message *message, void *owner)
 {
     (void)owner;
     object_probe_finish(CONTAINER_OF(message, struct pgfeed_probe, job.done)->probe);
-    free(message);
+    free(CONTAINER_OF(message, struct pgfeed_probe, job.done));
 }
 
 void pgfeed_probe_test(struct rpc_call *call, const ProtobufCMessage *request)

@@ -4,6 +4,7 @@
  *
  * lasso checks neither times nor audience nor replay; the server does that afterwards. Memory
  * is left to the end of the process. */
+#include <assert.h>
 #include <lasso/lasso.h>
 #include <lasso/xml/saml-2.0/samlp2_response.h>
 #include <openssl/pem.h>
@@ -79,6 +80,8 @@ struct saml_transport {
     xmlSecTransform transform;
     EVP_PKEY_CTX *rsa;
 };
+static_assert(offsetof(struct saml_transport, transform) == 0,
+              "xmlsec allocates it as an xmlSecTransform");
 
 /* The hash that the element names, or SHA-1 without an element. Exits if it is unknown. */
 static const EVP_MD *saml_find_hash(const xmlNode *node, const struct saml_hash *hashes)

@@ -398,12 +398,12 @@ struct keysync_message {
 
 static void keysync_discard(struct message *message)
 {
-    free(message);
+    free(CONTAINER_OF(message, struct keysync_message, message));
 }
 
 static void keysync_requested(struct message *message, void *owner)
 {
-    const struct keysync_message *m = CONTAINER_OF(message, struct keysync_message, message);
+    struct keysync_message *m = CONTAINER_OF(message, struct keysync_message, message);
     struct keysync *sync = keysync_of(m->services);
     (void)owner;
     bool is_new = !sync->schedules;
@@ -413,7 +413,7 @@ static void keysync_requested(struct message *message, void *owner)
         keysync_look(sync, m->uuid);
         keysync_tick_within(sync, KEYSYNC_TICK_MS / 10);
     }
-    free(message);
+    free(m);
 }
 
 void telephony_sync_request(struct services_context *services, struct span uuid)

@@ -31,7 +31,7 @@ enum telephony_token_verdict {
     TELEPHONY_TOKEN_UNAVAILABLE,
 };
 
-/* Embed it as the first member. `done` is delivered on `home`, or discarded. */
+/* Embed it. `done` is delivered on `home`, or discarded. */
 struct telephony_token_request {
     struct message done;
     struct loop *home;

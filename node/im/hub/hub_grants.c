@@ -38,10 +38,16 @@ static void hub_grants_run(struct hub_link_call *call)
                            span_text(CONTAINER_OF(call, struct hub_grants_call, call)->user));
 }
 
+static void hub_grants_release(struct hub_link_call *call)
+{
+    free(CONTAINER_OF(call, struct hub_grants_call, call));
+}
+
 void hub_grants_check_publications(struct im_hub *hub, struct span user)
 {
     struct hub_grants_call *c = mem_zeroed(1, sizeof(*c) + user.size + 1);
     c->call.run = hub_grants_run;
+    c->call.release = hub_grants_release;
     memcpy(c->user, user.ptr, user.size);
     hub_link_post(im_hub_link(hub, user), &c->call);
 }

@@ -28,7 +28,9 @@ static char hub_link_plain, hub_link_dnd;
 
 static void hub_link_note_release(struct hub_link_call *call)
 {
-    presence_state_unref(CONTAINER_OF(call, struct hub_link_note, call)->state);
+    struct hub_link_note *n = CONTAINER_OF(call, struct hub_link_note, call);
+    presence_state_unref(n->state);
+    free(n);
 }
 
 static struct hub_link_note *hub_link_note_new(struct span first, struct span second)
@@ -46,16 +48,10 @@ static struct hub_link_note *hub_link_note_new(struct span first, struct span se
 
 /* ---- Calls ------------------------------------------------------------------------------ */
 
-void hub_link_free_call(struct hub_link_call *call)
-{
-    if (call->release)
-        call->release(call);
-    free(call);
-}
-
 static void hub_link_discard(struct message *m)
 {
-    hub_link_free_call(CONTAINER_OF(m, struct hub_link_call, message));
+    struct hub_link_call *call = CONTAINER_OF(m, struct hub_link_call, message);
+    call->release(call);
 }
 
 static void hub_link_unref(struct hub_link *link)
@@ -73,7 +69,7 @@ static void hub_link_run(struct message *m, void *owner)
     call->run(call);
     if (!is_answered) {
         hub_link_unref(call->link);
-        hub_link_free_call(call);
+        call->release(call);
     }
 }
 
@@ -93,7 +89,7 @@ static void hub_link_deliver(struct message *m, void *owner)
 static void hub_link_send(const struct hub_link *link, struct hub_link_call *call)
 {
     if (!link->hub) {
-        hub_link_free_call(call);
+        call->release(call);
         return;
     }
     call->message = (struct message){.deliver = hub_link_deliver, .discard = hub_link_discard};

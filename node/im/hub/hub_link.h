@@ -34,7 +34,7 @@ struct hub_link {
     bool is_observing;
 };
 
-/* A request from the hub, or an event from the worker. Embed it first in a heap object. */
+/* A request from the hub, or an event from the worker. Embed it in a heap object. */
 struct hub_link_call {
     struct message message;
     /* On the worker; NULL in an event. It must lead to hub_link_return() if there is a
@@ -43,7 +43,7 @@ struct hub_link_call {
     /* On the hub's loop; may be NULL. is_closed: the hub is closing, and the worker may still
      * be writing the results. */
     void (*done)(struct hub_link_call *call, bool is_closed);
-    /* Frees the object's members, on either thread. May be NULL. */
+    /* Frees the object, on either thread. */
     void (*release)(struct hub_link_call *call);
     struct hub_link *link;           /* for run() */
     struct im_hub *hub;              /* for done() */
@@ -67,7 +67,6 @@ void hub_link_observe(struct hub_link *link, bool is_observing);
 /* Takes ownership of the call: a finished request, or a new event. */
 void hub_link_return(struct hub_link_call *call);
 void hub_link_emit(const struct hub_link *link, struct hub_link_call *event);
-void hub_link_free_call(struct hub_link_call *call); /* either thread */
 
 /* Whether a hub needs the user's composed state. */
 bool hub_link_wants(const struct im_worker *w, struct span user);

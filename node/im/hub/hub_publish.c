@@ -47,7 +47,9 @@ static void hub_publish_done(struct hub_link_call *call, bool is_closed)
 
 static void hub_publish_release(struct hub_link_call *call)
 {
-    presence_state_unref(CONTAINER_OF(call, struct hub_publish_call, call)->request.state);
+    struct hub_publish_call *c = CONTAINER_OF(call, struct hub_publish_call, call);
+    presence_state_unref(c->request.state);
+    free(c);
 }
 
 static struct span hub_publish_copy(char **room, struct span text)
@@ -95,11 +97,17 @@ static void hub_publish_device_run(struct hub_link_call *call)
     publication_set_device(call->link->worker, span_text(c->user), &c->change);
 }
 
+static void hub_publish_device_release(struct hub_link_call *call)
+{
+    free(CONTAINER_OF(call, struct hub_publish_device_call, call));
+}
+
 void hub_publish_set_device(struct im_hub *hub, struct span user,
                             const struct publication_device *change)
 {
     struct hub_publish_device_call *c = mem_zeroed(1, sizeof(*c) + user.size + 1);
     c->call.run = hub_publish_device_run;
+    c->call.release = hub_publish_device_release;
     c->change = *change;
     memcpy(c->user, user.ptr, user.size);
     hub_link_post(im_hub_link(hub, user), &c->call);
@@ -165,6 +173,7 @@ static void hub_publish_list_release(struct hub_link_call *call)
         presence_state_unref(c->infos[i].state);
     free(c->infos);
     arena_done(&c->arena);
+    free(c);
 }
 
 void hub_publish_list(struct im_hub *hub, struct span user, hub_publish_each_fn each,

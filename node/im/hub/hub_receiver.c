@@ -55,9 +55,15 @@ static struct span hub_receiver_key(const uint64_t *id)
     return span_of(id, sizeof(*id));
 }
 
+static void hub_receiver_call_release(struct hub_link_call *call)
+{
+    free(CONTAINER_OF(call, struct hub_receiver_call, call));
+}
+
 static struct hub_receiver_call *hub_receiver_call_new(uint64_t id, struct span text)
 {
     struct hub_receiver_call *c = mem_zeroed(1, sizeof(*c) + text.size + 1);
+    c->call.release = hub_receiver_call_release;
     c->id = id;
     c->size = text.size;
     if (text.size)

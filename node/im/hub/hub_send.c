@@ -179,6 +179,7 @@ static void hub_send_release(struct hub_link_call *call)
     packet_unref(c->packet);
     presence_unref(c->presence);
     proposal_release(&c->proposal);
+    free(c);
 }
 
 static void hub_send_start(struct im_hub *hub, struct span to, struct hub_send_call fields)

@@ -54,7 +54,7 @@ void im_hub_receive(struct hub_link_call *call)
             im_hub_unlist(call->hub, call);
         call->done(call, false);
     }
-    hub_link_free_call(call);
+    call->release(call);
 }
 
 /* ---- Tables and nodes ------------------------------------------------------------------- */
@@ -128,14 +128,14 @@ static void im_hub_part_closed(void *arg)
 
 static void im_hub_detached_discard(struct message *m)
 {
-    free(m);
+    free(CONTAINER_OF(m, struct im_hub_detached, message));
 }
 
 static void im_hub_detached_deliver(struct message *m, void *owner)
 {
     (void)owner;
     im_hub_part_closed(CONTAINER_OF(m, struct im_hub_detached, message)->hub);
-    free(m);
+    free(CONTAINER_OF(m, struct im_hub_detached, message));
 }
 
 void im_hub_close(struct im_hub *hub, void (*closed)(void *arg), void *arg)

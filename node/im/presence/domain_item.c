@@ -36,7 +36,7 @@ static void domain_item_answered(struct proposal *p, void *owner)
     (void)owner;
 
     proposal_release(p);
-    free(p);
+    free(CONTAINER_OF(p, struct domain_item, proposal));
     w->pending--;
     im_worker_settled(w);
 }

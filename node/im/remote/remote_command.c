@@ -17,7 +17,7 @@ struct remote_command {
 static void remote_command_free(struct message *m)
 {
     proposal_release(CONTAINER_OF(m, struct proposal, message));
-    free(m);
+    free(CONTAINER_OF(m, struct remote_command, proposal.message));
 }
 
 static void remote_command_answered(struct proposal *p, void *owner)

@@ -298,12 +298,12 @@ static void remote_peer_take(struct im_worker *w, uint64_t id, const Peering__Fr
 
 static void remote_peer_frame_free(struct message *m)
 {
-    free(m);
+    free(CONTAINER_OF(m, struct remote_peer_frame, message));
 }
 
 static void remote_peer_frame_arrived(struct message *m, void *owner)
 {
-    const struct remote_peer_frame *came = CONTAINER_OF(m, struct remote_peer_frame, message);
+    struct remote_peer_frame *came = CONTAINER_OF(m, struct remote_peer_frame, message);
     struct im_worker *w = came->worker;
     Peering__Frame *frame = w->is_open && !w->is_closing
                                 ? peering__frame__unpack(NULL, came->size, came->bytes)
@@ -314,7 +314,7 @@ static void remote_peer_frame_arrived(struct message *m, void *owner)
     if (frame)
         remote_peer_take(w, came->peer, frame);
     peering__frame__free_unpacked(frame, NULL);
-    free(m);
+    free(came);
 }
 
 void remote_peer_spread_here(struct im_worker *w, uint64_t peer, struct span frame,

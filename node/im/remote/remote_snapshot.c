@@ -25,7 +25,7 @@ struct remote_snapshot {
 static void remote_snapshot_free(struct message *m)
 {
     strbuf_done(&CONTAINER_OF(m, struct remote_snapshot, message)->users);
-    free(m);
+    free(CONTAINER_OF(m, struct remote_snapshot, message));
 }
 
 static void remote_snapshot_contact(struct span contact, struct user_contact c, void *arg)

@@ -240,7 +240,7 @@ struct spool_call {
 
 static void spool_call_free(struct message *message)
 {
-    free(message);
+    free(CONTAINER_OF(message, struct spool_call, message));
 }
 
 static void spool_call_post(struct spool *spool, struct spool_call fields)
@@ -257,7 +257,7 @@ static void spool_confirm_arrived(struct message *message, void *owner)
     struct spool *spool = owner;
     const uint64_t sequence = CONTAINER_OF(message, struct spool_call, message)->sequence;
 
-    free(message);
+    free(CONTAINER_OF(message, struct spool_call, message));
     if (!spool_mark_delivered(spool, sequence))
         return;
     spool_file_add_number(&spool->file, SPOOL_FILE_DELIVERED, sequence);

@@ -41,7 +41,7 @@ struct spool_backlog_turn {
 static void spool_backlog_item_free(struct message *message)
 {
     packet_unref(CONTAINER_OF(message, struct spool_backlog_item, message)->packet);
-    free(message);
+    free(CONTAINER_OF(message, struct spool_backlog_item, message));
 }
 
 /* ---- Sending ---------------------------------------------------------------------------- */
@@ -90,7 +90,7 @@ static void spool_backlog_send_batch(struct im_worker *w, struct span name,
 
 static void spool_backlog_turn_free(struct message *message)
 {
-    free(message);
+    free(CONTAINER_OF(message, struct spool_backlog_turn, message));
 }
 
 static void spool_backlog_turn_arrived(struct message *message, void *owner)

@@ -32,7 +32,7 @@ struct input_order_reply {
 
 static void input_order_discard(struct message *message)
 {
-    free(message);
+    free(CONTAINER_OF(message, struct input_order_reply, message));
 }
 
 static void input_order_deliver(struct message *message, void *owner)

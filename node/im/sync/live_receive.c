@@ -310,8 +310,7 @@ static struct live_receive_peer *live_receive_peer(struct live_receive *in, uint
 static void live_receive_change_arrived(struct message *m, void *owner)
 {
     (void)owner;
-    const struct live_receive_change *change =
-        CONTAINER_OF(m, struct live_receive_change, message);
+    struct live_receive_change *change = CONTAINER_OF(m, struct live_receive_change, message);
     struct im_worker *w = change->worker;
     struct live_receive_peer *peer =
         w->is_open ? live_receive_peer(&w->live_receive, change->node) : NULL;
@@ -345,12 +344,12 @@ static void live_receive_change_arrived(struct message *m, void *owner)
     if (peer && (change->is_there || was_there))
         hub_link_set_peer(
             w, (struct record_peers_node){peer->node, peer->epoch, change->is_there});
-    free(m);
+    free(change);
 }
 
 static void live_receive_change_discard(struct message *m)
 {
-    free(m);
+    free(CONTAINER_OF(m, struct live_receive_change, message));
 }
 
 static void live_receive_notify_workers(struct im *im, uint64_t node, uint64_t epoch,

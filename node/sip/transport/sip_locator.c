@@ -158,7 +158,7 @@ static void locator_expired(struct wheel_timer *timer, void *arg)
 
 static void locator_discarded(struct message *self)
 {
-    free(self);
+    free(CONTAINER_OF(self, struct locator_entry, job.done));
 }
 
 static void locator_worked(struct message *self, void *owner)

@@ -190,7 +190,7 @@ static int lookup_new_table(sqlite3 *db, void *source, int count, const char *co
 
 static int lookup_free_table(sqlite3_vtab *table)
 {
-    free(table);
+    free(CONTAINER_OF(table, struct lookup_table, base));
     return SQLITE_OK;
 }
 

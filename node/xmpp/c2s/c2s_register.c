@@ -24,7 +24,7 @@ struct c2s_register {
 static void register_free(struct admin_local_call *q)
 {
     admin_local_call_done(q);
-    free(q);
+    free(CONTAINER_OF(q, struct c2s_register, inquiry));
 }
 
 static void register_answer(struct c2s *c, enum stanza_error_condition condition,

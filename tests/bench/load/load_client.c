@@ -15,7 +15,7 @@ enum { ASK_AFTER_US = 1000000, TEXT_MAX = 4096 };
 
 static struct load_client *client_of(struct load_line *line)
 {
-    return CONTAINER_OF(line, struct load_client, line); /* its first field */
+    return CONTAINER_OF(line, struct load_client, line);
 }
 
 static void client_connected(struct load_line *line)

@@ -52,7 +52,7 @@ struct load_client_crowd {
 };
 
 struct load_client {
-    struct load_line line; /* first: the hub's callbacks get it */
+    struct load_line line; /*  the hub's callbacks get it */
     struct load_client_crowd *crowd;
     enum load_client_stage stage;
     uint32_t account, resource, index; /* u<account>/r<resource>, place among the clients */

@@ -26,7 +26,7 @@ struct load_world_events {
 };
 
 struct load_world {
-    struct load_client_crowd crowd; /* first: clients point to it */
+    struct load_client_crowd crowd; /*  clients point to it */
     const struct load_options *options;
     const struct load_world_events *events;
     void *scenario; /* its state, from the heap; freed with the world */

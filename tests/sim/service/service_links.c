@@ -67,7 +67,7 @@ static bool wire_is_intact(const struct service_link *l)
 
 static void frame_discard(struct message *m)
 {
-    free(m);
+    free(CONTAINER_OF(m, struct frame, message));
 }
 
 static void frame_came(struct message *m, void *owner)
@@ -164,10 +164,15 @@ struct news {
 
 static void news_came(struct message *m, void *owner)
 {
-    const struct news *n = CONTAINER_OF(m, struct news, message);
+    struct news *n = CONTAINER_OF(m, struct news, message);
     (void)owner;
     service_cluster_link_changed(n->to, n->node, n->is_up, n->is_refused);
-    free(m);
+    free(n);
+}
+
+static void news_discard(struct message *m)
+{
+    free(CONTAINER_OF(m, struct news, message));
 }
 
 static void wire_change(struct service_link *l, bool is_up, bool is_refused)
@@ -179,7 +184,7 @@ static void wire_change(struct service_link *l, bool is_up, bool is_refused)
     if (!dialer)
         return;
     struct news *n = mem_zeroed(1, sizeof(*n));
-    *n = (struct news){.message = {.deliver = news_came, .discard = frame_discard},
+    *n = (struct news){.message = {.deliver = news_came, .discard = news_discard},
                        .to = dialer,
                        .node = l->to + 1,
                        .is_up = is_up,

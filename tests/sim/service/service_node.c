@@ -74,15 +74,15 @@ struct late {
 
 static void late_discard(struct message *m)
 {
-    free(m);
+    free(CONTAINER_OF(m, struct late, message));
 }
 
 static void late_came(struct message *m, void *owner)
 {
-    const struct late *l = CONTAINER_OF(m, struct late, message);
+    struct late *l = CONTAINER_OF(m, struct late, message);
     (void)owner;
     sim_node_received(l->node->node, l->from, l->connection, span_of(l->bytes, l->size));
-    free(m);
+    free(l);
 }
 
 void service_node_arrived(size_t from, size_t to, enum sim_net_connection connection,

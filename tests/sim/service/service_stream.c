@@ -64,7 +64,7 @@ static bool node_is_there(const struct service_stream *s)
 
 static void event_discard(struct message *m)
 {
-    free(m);
+    free(CONTAINER_OF(m, struct stream_event, message));
 }
 
 static void node_received(struct message *m, void *owner);

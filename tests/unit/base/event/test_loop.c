@@ -59,7 +59,7 @@ static void diary_note_delivered(struct message *self, void *owner)
 static void diary_note_discarded(struct message *self)
 {
     CONTAINER_OF(self, struct actor_msg, message)->diary->discarded_count++;
-    free(self);
+    free(CONTAINER_OF(self, struct actor_msg, message));
 }
 
 static void make_loop(struct diary *d, size_t capacity)
@@ -264,14 +264,14 @@ struct counted {
 static void counted_delivered(struct message *self, void *owner)
 {
     struct diary *d = owner;
-    free(self);
+    free(CONTAINER_OF(self, struct counted, message));
     if (++d->received_count == d->stop_after)
         loop_stop(d->loop);
 }
 
 static void counted_discarded(struct message *self)
 {
-    free(self);
+    free(CONTAINER_OF(self, struct counted, message));
 }
 
 static void *send_notes(void *arg)

@@ -125,7 +125,7 @@ static void order_done(struct message *self, void *owner)
 {
     struct office *o = owner;
     o->sum = o->sum * 10 + CONTAINER_OF(self, struct sum_job, job.done)->number;
-    free(self);
+    free(CONTAINER_OF(self, struct sum_job, job.done));
     if (++o->done_count == o->wanted)
         loop_stop(o->loop);
 }

@@ -20,7 +20,7 @@ static struct shared_ref board;
 static void pair_released(struct shared_ref_value *self)
 {
     atomic_fetch_add(&released_count, 1);
-    free(self);
+    free(CONTAINER_OF(self, struct pair, value));
 }
 
 static struct shared_ref_value *pair_new(int number)

@@ -89,7 +89,7 @@ static void greeting_due(struct message *self, void *owner)
 
 static void greeting_discarded(struct message *self)
 {
-    free(self);
+    free(CONTAINER_OF(self, struct greeting, message));
 }
 
 static void talker_opened(uint64_t to, uint64_t epoch, void *arg)

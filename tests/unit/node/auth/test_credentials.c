@@ -242,7 +242,7 @@ static void fence_reached(struct pool_job *job)
 static void fence_dropped(struct message *message)
 {
     uv_sem_destroy(&CONTAINER_OF(message, struct fence, job.done)->reached);
-    free(message);
+    free(CONTAINER_OF(message, struct fence, job.done));
 }
 
 /* Waits for pool jobs: a login can queue one that derives the account's missing verifiers. */
