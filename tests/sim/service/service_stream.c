@@ -88,8 +88,8 @@ static void event_arrives(struct sim_clock_event *event, void *arg)
     free(w);
 }
 
-static void event_send(struct service_stream *s, const struct stream_event *what,
-                       uint64_t least_us)
+static void stream_event_send(struct service_stream *s, const struct stream_event *what,
+                              uint64_t least_us)
 {
     struct service *life = s->device->service;
     struct stream_event *w = mem_zeroed(1, sizeof(*w));
@@ -114,7 +114,7 @@ static void send_down(struct service_stream *s, enum service_event kind, uint64_
         abort(); /* everything rendered here is short */
     if (text.size)
         memcpy(w.text, text.ptr, text.size);
-    event_send(s, &w, 0);
+    stream_event_send(s, &w, 0);
 }
 
 /* ---- struct frontend -----------------------------------------------------------------------
@@ -176,7 +176,7 @@ static void service_stream_safe_moved(void *arg, uint64_t safe)
 
 static void service_stream_window(void *arg, bool is_open)
 {
-    (void)arg, (void)is_open; /* no device sends that much */
+    (void)arg, (void)is_open; /* no device fills the window */
 }
 
 static void service_stream_ended(void *arg, enum session_end why)
@@ -356,7 +356,7 @@ void service_stream_send_up(struct service_stream *s, enum service_event kind, u
         memcpy(w.text, s->device->id, SESSION_ID_SIZE);
         w.size = SESSION_ID_SIZE;
     }
-    event_send(s, &w, 0);
+    stream_event_send(s, &w, 0);
 }
 
 void service_stream_leave(struct service_stream *s)
@@ -366,7 +366,7 @@ void service_stream_leave(struct service_stream *s)
      * node could not tell that stale request from a new one. */
     const bool is_said = s->device->state == SERVICE_ASKING;
     s->is_left = true;
-    event_send(s, &w, is_said ? 0 : service_below(s->device->service, NOTICE_US));
+    stream_event_send(s, &w, is_said ? 0 : service_below(s->device->service, NOTICE_US));
 }
 
 size_t service_stream_node(const struct service_stream *s)
@@ -384,7 +384,7 @@ void service_stream_crash(struct service_node *n)
         if (s->is_left)
             continue;
         const struct stream_event w = {.kind = SERVICE_DOWN_LOST};
-        event_send(s, &w, DELAY_US + service_below(life, BROKEN_US));
+        stream_event_send(s, &w, DELAY_US + service_below(life, BROKEN_US));
     }
 }
 
