@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# The simulated world (tests/sim/README.md). An object library: its rocksdb_*() functions
-# stand in the program itself, and so before those of librocksdb.
+# The simulator (tests/sim/README.md). It is an object library, so that its rocksdb_*()
+# functions are part of each program and override those of librocksdb.
 file(GLOB sim_sources CONFIGURE_DEPENDS tests/sim/sim_*.c)
 set(life_sources ${sim_sources})
 list(FILTER life_sources INCLUDE REGEX "/sim_(life|lives|node|fetch|history|mutant)")
@@ -19,8 +19,8 @@ function(add_sim_test name layer)
     set_tests_properties(${test} PROPERTIES LABELS sim)
 endfunction()
 
-# Whole clusters in that world. Mutants break calls between files: the linker leads those
-# through sim_mutant*.c.
+# Simulated clusters. Mutants change calls between files, which the linker redirects to
+# sim_mutant*.c.
 add_executable(sim_lives ${life_sources})
 target_compile_options(sim_lives PRIVATE ${our_warnings})
 target_link_libraries(sim_lives PRIVATE sim judges cluster)
@@ -36,8 +36,8 @@ endforeach()
 add_test(NAME sim.lives COMMAND sim_lives --count 10 --twice)
 set_tests_properties(sim.lives PROPERTIES LABELS sim)
 
-# The whole service in that world: node/im and cluster/live_mesh run on loops without threads,
-# whose functions stand in the program itself.
+# The simulated service. The program overrides the event loop's functions, so that node/im and
+# the live mesh run without threads.
 file(GLOB service_sources CONFIGURE_DEPENDS tests/sim/service/*.c)
 add_executable(sim_services ${service_sources} tests/sim/sim_node.c tests/sim/sim_fetch.c
                tests/sim/sim_history.c)
@@ -51,8 +51,8 @@ endforeach()
 add_test(NAME sim.services COMMAND sim_services --count 10 --twice)
 set_tests_properties(sim.services PROPERTIES LABELS sim)
 
-# The same clusters over the real RocksDB, on disks that lose power: libc's calls, too, stand in
-# the program, where the sanitizers have theirs. So it is built when asked for.
+# The same clusters over the real RocksDB, with simulated power cuts. The program overrides libc
+# functions that the sanitizers also intercept, so it is built only on request.
 file(GLOB crash_sources CONFIGURE_DEPENDS tests/sim/crash/*.c)
 file(GLOB crash_life_sources CONFIGURE_DEPENDS tests/sim/sim_life*.c)
 add_executable(sim_crash EXCLUDE_FROM_ALL ${crash_sources} ${crash_life_sources}
@@ -64,7 +64,7 @@ foreach(call rocks_open rocks_close rocksdb_write)
     target_link_options(sim_crash PRIVATE LINKER:--wrap=${call})
 endforeach()
 
-# The world's own tests.
+# Tests of the simulator itself.
 file(GLOB sim_tests CONFIGURE_DEPENDS tests/sim/test_sim_*.c)
 foreach(test ${sim_tests})
     string(REGEX REPLACE ".*/test_(.*)\\.c$" "\\1" name ${test})
@@ -92,8 +92,8 @@ foreach(test ${storage_tests})
                                GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/unit/golden")
 endforeach()
 
-# What a unit asks of the real thing: the files of a write-ahead log, which some tests damage
-# (the only ones with a space in their names), and a disk that a killed process leaves behind.
+# Skips the cases that need the real RocksDB: those that damage the files of a write-ahead log
+# (the only ones with a space in their names), and those that kill a process.
 function(skip_sim_tests name pattern)
     target_sources(${name} PRIVATE tests/sim/skip_tests.c)
     target_compile_definitions(${name} PRIVATE SKIPPED_TESTS="${pattern}")
@@ -101,8 +101,8 @@ endfunction()
 skip_sim_tests(sim_rocksdb_raftdb "* *")
 skip_sim_tests(sim_rocksdb_replica "*_survives_kill")
 
-# A function of RocksDB's that is missing here would come from librocksdb, and take our
-# structures for its own.
+# Checks that every RocksDB function in use is simulated. A missing one would come from
+# librocksdb, and misread the simulator's structures as its own.
 add_test(NAME sim.rocksdb_is_whole COMMAND
          sh -c "! nm -u '$<TARGET_FILE:sim_rocksdb_replica>' | grep rocksdb_")
 set_tests_properties(sim.rocksdb_is_whole PROPERTIES LABELS sim)
