@@ -1,12 +1,12 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Writes docs/reference/*.md and the keys of presenced.yaml(5) from the tables in the code.
+"""Writes the generated pages of docs/reference, and the keys of presenced.yaml(5).
 
 usage: docs/generate_reference.py [BUILD_DIRECTORY]      (default: build/release)
 
 Commands come from `presencectl --help-all`, settings and metrics from a temporary one-node cluster
 on loopback. No program prints the descriptions of the node file keys, so they are read from the
-preprocessed table in node_config.c.
+preprocessed table in node_config.c. The other two manual pages are converted from docs/man.
 """
 import ast
 import contextlib
@@ -105,6 +105,33 @@ def man_page(keys: Sequence[NodeKey]) -> str:
     return head + MAN_BEGIN + "\n".join(entries) + "\n" + rest[rest.index(MAN_END):]
 
 
+def scdoc_text(text: str) -> str:
+    """Converts scdoc's *bold* and _underlined_ words."""
+    def bold(words: re.Match[str]) -> str:  # commands and options are in lower case
+        return f"**{words[1]}**" if words[1][0].isupper() else code(words[1].replace("\\", ""))
+
+    text = re.sub(r"(?<!\\)\*(.+?)(?<!\\)\*", bold, text)
+    text = re.sub(r"(?<![\\\w])_((?:\\_|[^_])+)_(?!\w)", r"*\1*", text)
+    return text.replace("*|*", "* | *").removesuffix("++")
+
+
+def converted_man_page(name: str) -> str:
+    """A manual page as Markdown. A term and its indented description become a list item."""
+    title, text = (ROOT / f"docs/man/{name}.scd").read_text().split("\n", 1)
+    parts = []
+    for block in text.strip().split("\n\n"):
+        if block.startswith("# "):
+            parts.append("## " + block[2:].capitalize())
+        elif "\n\t" in block:
+            for term, body in re.findall(r"(?m)^([^\t].*)\n((?:\t.*\n?)+)", block):
+                lines = (scdoc_text(line.strip()) for line in body.splitlines())
+                parts.append(f"- {scdoc_text(term)}\n\n  " + "\n  ".join(lines))
+        else:
+            separator = "\n\n" if "++\n" in block else "\n"
+            parts.append(separator.join(map(scdoc_text, block.splitlines())))
+    return page(title, *parts)
+
+
 def cli_page(program: Path) -> str:
     _, commands, *common = run(program, "--help-all").strip().split("\n\n")
     # A command is one or two lower-case words; its arguments are upper-case or options.
@@ -120,7 +147,8 @@ def cli_page(program: Path) -> str:
         "presencectl",
         "See [Administration and roles](../operate/administration.md) for how to connect.",
         "```\n" + "\n\n".join(common) + "\n```",
-        textwrap.fill(", ".join(f"[{noun}](#{noun})" for noun in nouns), 120),
+        textwrap.fill(", ".join(f"[{noun}](#{noun})" for noun in nouns), 120,
+                      break_on_hyphens=False),
         *(part for noun, parts in nouns.items() for part in (f"## {noun}", *parts)))
 
 
@@ -230,6 +258,8 @@ def generate(build: Path) -> dict[Path, str]:
             folder / "settings.md": settings_page(ctl, socket),
             folder / "metrics.md": metrics_page(scrape(socket)),
             folder / "node-file.md": node_file_page(keys),
+            folder / "presencectl.1.md": converted_man_page("presencectl.1"),
+            folder / "presenced.8.md": converted_man_page("presenced.8"),
             MAN_PAGE: man_page(keys),
         }
 

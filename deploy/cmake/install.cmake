@@ -24,10 +24,16 @@ install(DIRECTORY proto/rpc/presenced proto/rpc/grpc DESTINATION share/presenced
 install(FILES deploy/monitoring/alerts.yaml deploy/monitoring/dashboard.json
         DESTINATION share/presenced/monitoring)
 install(DIRECTORY deploy/examples deploy/fail2ban DESTINATION share/presenced)
-install(FILES README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md SECURITY.md
-        DESTINATION share/doc/presenced/manual)
-install(DIRECTORY docs DESTINATION share/doc/presenced/manual FILES_MATCHING
-        PATTERN *.md PATTERN *.png PATTERN *.scd PATTERN __pycache__ EXCLUDE)
+install(CODE "
+    set(folder \"\${CMAKE_INSTALL_PREFIX}/share/doc/presenced\")
+    message(STATUS \"Installing: \$ENV{DESTDIR}\${folder}\")
+    execute_process(COMMAND /usr/bin/python3 -B \"${PROJECT_SOURCE_DIR}/deploy/manual/install.py\"
+                            \"\$ENV{DESTDIR}\${folder}\"
+                    OUTPUT_VARIABLE pages OUTPUT_STRIP_TRAILING_WHITESPACE
+                    COMMAND_ERROR_IS_FATAL ANY)
+    string(REPLACE \"\\n\" \";\" pages \"\${pages}\")
+    list(TRANSFORM pages PREPEND \"\${folder}/\")
+    list(APPEND CMAKE_INSTALL_MANIFEST_FILES \${pages})")
 
 # Installs the output of a command. It runs at installation, when the prefix is known.
 function(install_output path command)

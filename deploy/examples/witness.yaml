@@ -2,7 +2,7 @@
 # /etc/presenced/w1.yaml and run presenced@w1. All keys: presenced.yaml(5).
 name: w1
 role: witness
-addresses: ["192.0.2.12"]
+addresses: ["192.0.2.19"]
 tls:
   cert: /etc/presenced/w1.pem
   key: /etc/presenced/w1.key

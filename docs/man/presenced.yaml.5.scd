@@ -13,8 +13,9 @@ The file is one YAML mapping; dots in the names below stand for nesting. Unknown
 keys, aliases, tags, a second document and numbers with a leading zero are errors.
 *presenced* --check-config _FILE_ reports all errors with their line and column.
 
-If the port of the _sip_, _sips_, _pws_, _services_ or _profiles_ listener is taken and the file
-does not mention that listener, the node starts without it. A telephony node needs the last two.
+If the port of the _sip_, _sips_, _sip\_wss_, _pws_, _services_ or _profiles_ listener is taken
+and the file does not mention that listener, the node starts without it. A telephony node needs
+the last two.
 
 The _services_ listener serves Cisco's Administrative XML Layer (AXL), User Data Services (UDS)
 and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup Service.
@@ -261,15 +262,15 @@ and Client Configuration Web Service (EPASSoap). ILS is the Intercluster Lookup 
 # EXAMPLE
 
 ```
-name: n1
+name: im1
 domain: example.com
-addresses: [192.0.2.10]
+addresses: [im1.dc.example.com]
 tls:
-  cert: /etc/presenced/n1.pem
-  key: /etc/presenced/n1.key
+  cert: /etc/presenced/im1.pem
+  key: /etc/presenced/im1.key
   admin_ca: /etc/presenced/admin-ca.pem
 listeners:
-  admin: {address: 192.0.2.10}
+  admin: {address: 192.0.2.11}
 ```
 
 # SEE ALSO

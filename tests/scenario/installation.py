@@ -23,7 +23,7 @@ FILES = ("lib/sysusers.d/presenced.conf", "lib/tmpfiles.d/presenced.conf",
          "share/zsh/vendor-completions/_presencectl",
          "share/fish/vendor_completions.d/presencectl.fish",
          "share/presenced/monitoring/alerts.yaml", "share/presenced/monitoring/dashboard.json",
-         "share/doc/presenced/manual/README.md",
+         "share/doc/presenced/manual/README.md", "share/doc/presenced/manual/docs/install.md",
          "share/doc/presenced/manual/docs/start/install.md",
          "share/presenced/proto/grpc/health/v1/health.proto")
 

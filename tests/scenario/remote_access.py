@@ -73,7 +73,7 @@ def site():
               "192.0.2.12": n2.address, "192.0.2.21": t1.address,
               "/etc/haproxy/edge.pem": make_bundle(n1.pki, "edge", f"IP:{public}"),
               "/etc/haproxy/inside-ca.pem": n1.pki / "ca.pem",
-              **{f"{name}.example.com": DOMAIN for name in ("n1", "n2", "t1")}}
+              **{f"{name}.dc.example.com": DOMAIN for name in ("im1", "im2", "t1")}}
     config = n1.folder / "haproxy.cfg"
     config.write_text(re.sub("|".join(map(re.escape, values)), lambda m: str(values[m[0]]),
                              (ROOT / "deploy/examples/haproxy.cfg").read_text()))
