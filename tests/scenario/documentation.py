@@ -129,7 +129,7 @@ def site_faults(page):
     text = page.read_text()
     yield from re.findall(r'<(?:script|link|img)[^>]*"(?:https?:)?//[^>]*>', text)
     article = text.partition('role="main"')[2].partition("<footer")[0]
-    for path, anchor in re.findall(r'(?:href|src)="(?![a-z]+:)([^"#]*)#?([^"]*)"', article):
+    for path, anchor in re.findall(r'(?:href|src)="(?![a-z]+:|/)([^"#]*)#?([^"]*)"', text):
         target = page.parent / path if path else page
         if not target.exists() or (anchor and f'id="{anchor}"' not in target.read_text()):
             yield f"{path}#{anchor}"
