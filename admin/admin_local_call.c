@@ -162,8 +162,9 @@ struct local_event {
 
 static void local_event_free(struct message *message)
 {
-    arena_done(&CONTAINER_OF(message, struct local_event, message)->arena);
-    free(CONTAINER_OF(message, struct local_event, message));
+    struct local_event *event = CONTAINER_OF(message, struct local_event, message);
+    arena_done(&event->arena);
+    free(event);
 }
 
 static void local_event_arrived(struct message *message, void *owner)

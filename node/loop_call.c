@@ -13,9 +13,10 @@ struct loop_call {
 
 static void loop_call_deliver(struct message *message, void *owner)
 {
-    const struct loop_call call = *CONTAINER_OF(message, struct loop_call, message);
+    struct loop_call *posted = CONTAINER_OF(message, struct loop_call, message);
+    const struct loop_call call = *posted;
     (void)owner;
-    free(CONTAINER_OF(message, struct loop_call, message));
+    free(posted);
     call.fn(call.arg);
 }
 

@@ -34,6 +34,7 @@
 #include "node/push/push_service.h"
 #include "node/xmpp/component.h"
 #include "node/xmpp/core/upload_config.h"
+#include "node/xmpp/web/upload_peers.h"
 #include "replication/replica.h"
 
 /* One configured port of this worker. */

@@ -459,8 +459,9 @@ static void check_work(struct pool_job *job)
 
 static void check_free(struct message *message)
 {
-    arena_done(&CONTAINER_OF(message, struct check_run, job.done)->report.arena);
-    free(CONTAINER_OF(message, struct check_run, job.done));
+    struct check_run *run = CONTAINER_OF(message, struct check_run, job.done);
+    arena_done(&run->report.arena);
+    free(run);
 }
 
 static void check_finish(struct check_run *run, int rc)

@@ -63,13 +63,14 @@ static void sessions_ask(struct rpc_call *call, enum admin_hooks_verb verb, cons
 
 static struct rpc_call *sessions_answered(struct admin_hooks_ask *ask)
 {
-    struct rpc_call *call = CONTAINER_OF(ask, struct session_ask, ask)->call;
+    struct session_ask *own = CONTAINER_OF(ask, struct session_ask, ask);
+    struct rpc_call *call = own->call;
     if (ask->rc == 0)
         return call;
     rpc_call_fail(call, rpc_status_of_err(ask->rc), "try again in a moment",
                   "cannot query the node's workers: %s", err_name(ask->rc));
     admin_hooks_ask_done(ask);
-    free(CONTAINER_OF(ask, struct session_ask, ask));
+    free(own);
     return NULL;
 }
 
@@ -77,12 +78,13 @@ static struct rpc_call *sessions_answered(struct admin_hooks_ask *ask)
 
 static void sessions_counted(struct admin_hooks_ask *ask, void *owner)
 {
+    struct session_ask *own = CONTAINER_OF(ask, struct session_ask, ask);
     (void)owner;
     struct rpc_call *call = sessions_answered(ask);
     if (!call)
         return;
-    CONTAINER_OF(ask, struct session_ask, ask)->counted(call, ask);
-    free(CONTAINER_OF(ask, struct session_ask, ask));
+    own->counted(call, ask);
+    free(own);
 }
 
 void admin_sessions_count(struct rpc_call *call,
@@ -218,6 +220,7 @@ static void sessions_answer(struct rpc_call *call, const struct session_ask *sel
 
 static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
 {
+    struct session_ask *own = CONTAINER_OF(ask, struct session_ask, ask);
     (void)owner;
     struct rpc_call *call = sessions_answered(ask);
     if (!call)
@@ -230,9 +233,9 @@ static void sessions_listed(struct admin_hooks_ask *ask, void *owner)
     if (rc < 0)
         rpc_call_fail(call, rpc_status_of_err(rc), NULL, "the store cannot be read");
     else
-        sessions_answer(call, CONTAINER_OF(ask, struct session_ask, ask));
+        sessions_answer(call, own);
     admin_hooks_ask_done(ask);
-    free(CONTAINER_OF(ask, struct session_ask, ask));
+    free(own);
 }
 
 void admin_sessions_list(struct rpc_call *call, const ProtobufCMessage *request)

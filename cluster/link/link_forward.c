@@ -31,7 +31,7 @@ static void forward_refuse(struct message *message)
 {
     const struct node_call_answer answer = {.status = RPC_STATUS_UNAVAILABLE,
                                             .message = SPAN("this node is stopping")};
-    forward_answered(&answer, message);
+    forward_answered(&answer, CONTAINER_OF(message, struct link_forward_call, message));
 }
 
 static void forward_arrived(struct message *message, void *owner)

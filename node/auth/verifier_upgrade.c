@@ -48,13 +48,12 @@ struct upgrade_proposal {
 
 static void upgrade_answered(struct proposal *proposal, void *owner)
 {
-    const uintptr_t key = (uintptr_t)proposal;
+    struct upgrade_proposal *p = CONTAINER_OF(proposal, struct upgrade_proposal, proposal);
+    const uintptr_t key = (uintptr_t)p;
     (void)owner;
-    (void)hashmap_remove(
-        &CONTAINER_OF(proposal, struct upgrade_proposal, proposal)->service->upgrades,
-        span_of(&key, sizeof(key)));
+    (void)hashmap_remove(&p->service->upgrades, span_of(&key, sizeof(key)));
     proposal_release(proposal);
-    free(CONTAINER_OF(proposal, struct upgrade_proposal, proposal));
+    free(p);
 }
 
 static void upgrade_propose(struct message *message, void *owner)
@@ -108,10 +107,11 @@ void verifier_upgrade_start(struct auth_service *s, const struct auth_account *a
 
 void verifier_upgrade_free_all(struct auth_service *s)
 {
-    void *proposal = NULL;
-    for (size_t position = 0; hashmap_next(&s->upgrades, &position, NULL, &proposal);) {
-        proposal_release(proposal);
-        free(proposal);
+    void *value = NULL;
+    for (size_t position = 0; hashmap_next(&s->upgrades, &position, NULL, &value);) {
+        struct upgrade_proposal *p = value;
+        proposal_release(&p->proposal);
+        free(p);
     }
     hashmap_done(&s->upgrades);
 }

@@ -334,7 +334,7 @@ void peering_server_refresh(struct peering_server *s, bool is_renewed)
     const struct read_peer_list all = read_peer_all(s->context->view, &arena);
 
     LIST_EACH (c, &s->conns.open, entry)
-        if (((struct peering_conn *)c)->is_delivering &&
+        if (CONTAINER_OF(c, struct peering_conn, rpc)->is_delivering &&
             restore_record_peer_refusal(s->context->view, c->caller.node_id))
             rpc_conn_abort(c);
     for (size_t i = 0; i < all.count; i++)

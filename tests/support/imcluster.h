@@ -31,7 +31,7 @@ struct imcluster {
 static inline struct imcluster *imcluster_of(struct imworld *w)
 {
     struct imworld *first = w - (w->node_id - 1);
-    return CONTAINER_OF(first, struct imcluster, nodes);
+    return CONTAINER_OF(first, struct imcluster, nodes[0]);
 }
 
 static inline void imcluster_returned(struct message *m, void *owner)

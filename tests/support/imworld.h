@@ -117,13 +117,14 @@ struct imworld_proposal {
 
 static inline void imworld_answered(struct proposal *p, void *owner)
 {
+    struct imworld_proposal *own = CONTAINER_OF(p, struct imworld_proposal, proposal);
     (void)owner;
-    struct imworld *w = CONTAINER_OF(p, struct imworld_proposal, proposal)->world;
+    struct imworld *w = own->world;
     assert_int_equal(p->rc, 0);
     w->outcome = p->result->outcome;
     w->open_count--;
     proposal_release(p);
-    free(CONTAINER_OF(p, struct imworld_proposal, proposal));
+    free(own);
 }
 
 static inline void imworld_propose(struct imworld *w, const Store__Command *command)

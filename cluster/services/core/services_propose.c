@@ -107,9 +107,10 @@ struct worker_wait {
 
 static void worker_wait_ended(struct message *m, void *owner)
 {
-    const struct worker_wait wait = *CONTAINER_OF(m, struct worker_wait, message);
+    struct worker_wait *posted = CONTAINER_OF(m, struct worker_wait, message);
+    const struct worker_wait wait = *posted;
     (void)owner;
-    free(CONTAINER_OF(m, struct worker_wait, message));
+    free(posted);
     wait.done(wait.arg);
     services_context_release(wait.services);
 }

@@ -133,9 +133,11 @@ bool ils_server_listen(struct ils_server *s, struct strbuf *why)
 
 void ils_server_tick(struct ils_server *s)
 {
-    LIST_EACH (c, &s->conns.open, entry)
-        if (((struct ils_conn *)c)->watch)
-            ils_methods_answer_watch((struct ils_conn *)c);
+    LIST_EACH (rpc, &s->conns.open, entry) {
+        struct ils_conn *c = CONTAINER_OF(rpc, struct ils_conn, rpc);
+        if (c->watch)
+            ils_methods_answer_watch(c);
+    }
 }
 
 void ils_server_disconnect(struct ils_server *s)

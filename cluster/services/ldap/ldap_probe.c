@@ -111,9 +111,10 @@ static void ldap_probe_discard(struct message *message)
 
 static void ldap_probe_worked(struct message *message, void *owner)
 {
+    struct ldap_probe *probe = CONTAINER_OF(message, struct ldap_probe, job.done);
     (void)owner;
-    object_probe_finish(CONTAINER_OF(message, struct ldap_probe, job.done)->probe);
-    free(CONTAINER_OF(message, struct ldap_probe, job.done));
+    object_probe_finish(probe->probe);
+    free(probe);
 }
 
 static void ldap_probe_submit(struct object_probe *probe, struct ldap_source *sources,

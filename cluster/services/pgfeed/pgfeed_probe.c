@@ -64,9 +64,10 @@ static void probe_discard(struct message *message)
 
 static void probe_worked(struct message *message, void *owner)
 {
+    struct pgfeed_probe *probe = CONTAINER_OF(message, struct pgfeed_probe, job.done);
     (void)owner;
-    object_probe_finish(CONTAINER_OF(message, struct pgfeed_probe, job.done)->probe);
-    free(CONTAINER_OF(message, struct pgfeed_probe, job.done));
+    object_probe_finish(probe->probe);
+    free(probe);
 }
 
 void pgfeed_probe_test(struct rpc_call *call, const ProtobufCMessage *request)

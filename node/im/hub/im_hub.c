@@ -133,9 +133,10 @@ static void im_hub_detached_discard(struct message *m)
 
 static void im_hub_detached_deliver(struct message *m, void *owner)
 {
+    struct im_hub_detached *detached = CONTAINER_OF(m, struct im_hub_detached, message);
     (void)owner;
-    im_hub_part_closed(CONTAINER_OF(m, struct im_hub_detached, message)->hub);
-    free(CONTAINER_OF(m, struct im_hub_detached, message));
+    im_hub_part_closed(detached->hub);
+    free(detached);
 }
 
 void im_hub_close(struct im_hub *hub, void (*closed)(void *arg), void *arg)

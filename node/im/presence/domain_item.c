@@ -32,11 +32,12 @@ bool domain_item_get(const struct im *im, struct span node, struct span id,
 
 static void domain_item_answered(struct proposal *p, void *owner)
 {
-    struct im_worker *w = CONTAINER_OF(p, struct domain_item, proposal)->worker;
+    struct domain_item *item = CONTAINER_OF(p, struct domain_item, proposal);
+    struct im_worker *w = item->worker;
     (void)owner;
 
     proposal_release(p);
-    free(CONTAINER_OF(p, struct domain_item, proposal));
+    free(item);
     w->pending--;
     im_worker_settled(w);
 }

@@ -24,8 +24,9 @@ struct remote_snapshot {
 
 static void remote_snapshot_free(struct message *m)
 {
-    strbuf_done(&CONTAINER_OF(m, struct remote_snapshot, message)->users);
-    free(CONTAINER_OF(m, struct remote_snapshot, message));
+    struct remote_snapshot *snapshot = CONTAINER_OF(m, struct remote_snapshot, message);
+    strbuf_done(&snapshot->users);
+    free(snapshot);
 }
 
 static void remote_snapshot_contact(struct span contact, struct user_contact c, void *arg)

@@ -254,10 +254,11 @@ static void spool_call_post(struct spool *spool, struct spool_call fields)
 
 static void spool_confirm_arrived(struct message *message, void *owner)
 {
+    struct spool_call *call = CONTAINER_OF(message, struct spool_call, message);
     struct spool *spool = owner;
-    const uint64_t sequence = CONTAINER_OF(message, struct spool_call, message)->sequence;
+    const uint64_t sequence = call->sequence;
 
-    free(CONTAINER_OF(message, struct spool_call, message));
+    free(call);
     if (!spool_mark_delivered(spool, sequence))
         return;
     spool_file_add_number(&spool->file, SPOOL_FILE_DELIVERED, sequence);

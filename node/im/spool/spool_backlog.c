@@ -40,8 +40,9 @@ struct spool_backlog_turn {
 
 static void spool_backlog_item_free(struct message *message)
 {
-    packet_unref(CONTAINER_OF(message, struct spool_backlog_item, message)->packet);
-    free(CONTAINER_OF(message, struct spool_backlog_item, message));
+    struct spool_backlog_item *item = CONTAINER_OF(message, struct spool_backlog_item, message);
+    packet_unref(item->packet);
+    free(item);
 }
 
 /* ---- Sending ---------------------------------------------------------------------------- */

@@ -73,7 +73,7 @@ static void list_free_members(struct hashmap *members)
 {
     void *member = NULL;
     for (size_t at = 0; hashmap_next(members, &at, NULL, &member);) {
-        watcher_stop(member);
+        watcher_stop(&((struct list_member *)member)->watcher);
         free(member);
     }
     hashmap_done(members);

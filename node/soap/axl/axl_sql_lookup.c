@@ -151,8 +151,9 @@ static int lookup_row_id(sqlite3_vtab_cursor *base, sqlite3_int64 *ret_id)
 
 static int lookup_open_cursor(sqlite3_vtab *table, sqlite3_vtab_cursor **ret_cursor)
 {
+    struct lookup_cursor *c = mem_zeroed(1, sizeof(*c));
     (void)table;
-    *ret_cursor = mem_zeroed(1, sizeof(struct lookup_cursor));
+    *ret_cursor = &c->base;
     return SQLITE_OK;
 }
 

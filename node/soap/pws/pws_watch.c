@@ -62,7 +62,7 @@ void pws_watch_set(struct pws_watch *watch, const struct span *addresses, size_t
     }
     for (size_t position = 0; hashmap_next(&former, &position, NULL, &contact);) {
         pws_watch_mark(contact, true, false);
-        watcher_stop(contact);
+        watcher_stop(&((struct pws_contact *)contact)->watcher);
         free(contact);
     }
     hashmap_done(&former);

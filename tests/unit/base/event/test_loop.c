@@ -58,8 +58,9 @@ static void diary_note_delivered(struct message *self, void *owner)
 
 static void diary_note_discarded(struct message *self)
 {
-    CONTAINER_OF(self, struct actor_msg, message)->diary->discarded_count++;
-    free(CONTAINER_OF(self, struct actor_msg, message));
+    struct actor_msg *msg = CONTAINER_OF(self, struct actor_msg, message);
+    msg->diary->discarded_count++;
+    free(msg);
 }
 
 static void make_loop(struct diary *d, size_t capacity)

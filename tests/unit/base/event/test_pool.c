@@ -123,9 +123,10 @@ static void full_refuses_and_the_rest_is_discarded_at_the_end(void **state)
 
 static void order_done(struct message *self, void *owner)
 {
+    struct sum_job *j = CONTAINER_OF(self, struct sum_job, job.done);
     struct office *o = owner;
-    o->sum = o->sum * 10 + CONTAINER_OF(self, struct sum_job, job.done)->number;
-    free(CONTAINER_OF(self, struct sum_job, job.done));
+    o->sum = o->sum * 10 + j->number;
+    free(j);
     if (++o->done_count == o->wanted)
         loop_stop(o->loop);
 }

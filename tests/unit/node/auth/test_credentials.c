@@ -241,8 +241,9 @@ static void fence_reached(struct pool_job *job)
 
 static void fence_dropped(struct message *message)
 {
-    uv_sem_destroy(&CONTAINER_OF(message, struct fence, job.done)->reached);
-    free(CONTAINER_OF(message, struct fence, job.done));
+    struct fence *fence = CONTAINER_OF(message, struct fence, job.done);
+    uv_sem_destroy(&fence->reached);
+    free(fence);
 }
 
 /* Waits for pool jobs: a login can queue one that derives the account's missing verifiers. */

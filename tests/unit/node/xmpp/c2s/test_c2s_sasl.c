@@ -181,7 +181,7 @@ static void a_fake_resume_does_not_bypass_the_rate_limit(void **state)
         caller_begin(&c);
         caller_authenticate(&c, is_plain ? NULL : token, "<resume " SM "/>");
         caller_wants(&c, "<success ");
-        assert_int_equal(service->first->place.step, /* last admitted step */
+        assert_int_equal(LIST_FIRST(&service->connections)->place.step, /* last admitted step */
                          is_plain ? LOGIN_LIMIT_PASSWORD : LOGIN_LIMIT_HANDSHAKE);
         caller_leave(&c);
     }
