@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
 #include "base/util/cleanup.h"
 #include "proto/rpc/object/kinds_ldap.h"
 #include "proto/rpc/object/object_value.h"
 #include "proto/rpc/rpc_notice.h"
-#include "tests/support/unit.h"
 
 static void a_notice_has_a_warning_and_a_remark(void **state)
 {

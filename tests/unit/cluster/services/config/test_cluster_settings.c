@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "tests/support/unit.h"
+
 #include "base/util/err.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "replication/state/statedb_disk.h"
 #include "replication/state/statedb_flush.h"
 #include "replication/state/statedb_memo.h"
 #include "tests/support/store.h"
-#include "tests/support/unit.h"
 
 enum {
     ALL = CLUSTER_SETTINGS_SEARCH_ALL,
