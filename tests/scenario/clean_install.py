@@ -335,11 +335,15 @@ def the_manual_leads_to_a_chat_and_to_three_nodes():
         chat_in_the_browser(admin, second, third, "across the cluster")
 
 
-def install_clone(root):
+def serve_repository(root):
     host("git", "init", "--bare", "--initial-branch=main", root.path / "srv/presenced.git")
     host("git", "-C", ROOT, "push", root.path / "srv/presenced.git", "HEAD:refs/heads/main")
     root.run(f"apt-get update; {APT_INSTALL} git")
     root.use_ccache()
+
+
+def install_clone(root):
+    serve_repository(root)
     said = root.run("""git clone file:///srv/presenced.git /root/presenced
         cd /root/presenced
         ./deploy/packages build
@@ -357,6 +361,31 @@ def install_clone(root):
 def clone_on_debian_12():
     with DebianRoot("bookworm") as root:
         install_clone(root)
+
+
+def enabled_services(root):
+    return set(root.run("find /etc/systemd/system /etc/rc2.d -type l ! -name 'K*'").split())
+
+
+@case
+def tests_as_the_first_command_on_debian_12():
+    """Run by a user with sudo. Neither this nor the packages of --ci enable a service, and one
+    that was enabled before stays so."""
+    with DebianRoot("bookworm") as root:
+        serve_repository(root)
+        root.run(f"""{APT_INSTALL} sudo rsyslog
+            useradd --create-home tester
+            echo 'tester ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/tester
+            git clone file:///srv/presenced.git /home/tester/presenced
+            chown -R tester: /home/tester""")
+        before = enabled_services(root)
+        expect(any("rsyslog" in link for link in before), before)
+        output = root.run("cd /home/tester/presenced; runuser -u tester ./tests/run")
+        print("# " + "\n# ".join(output[output.index("packages: ok"):].splitlines()))
+        expect(" passed, 0 failed, " in output.splitlines()[-1], output[-2000:])
+        root.run("/home/tester/presenced/deploy/packages interop")
+        changed = {link for link in enabled_services(root) ^ before if "dbus" not in link}
+        expect(not changed, changed)
 
 
 @case

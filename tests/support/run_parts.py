@@ -3,21 +3,27 @@
 
 A part is a function below that yields Result objects. Units and style checks are ctest's;
 scenarios and interop are scripts that speak TAP (`ok 1 - name`); fuzzers are libFuzzer
-programs. Logs are kept in build/tests/.
+programs. Logs are kept in build/tests/. FIRST_LEVEL is what runs without arguments; --ci and
+--all run PARTS after it (tests/README.md).
 """
+import ast
+import collections
 import json
 import os
 import re
 import signal
 import subprocess
 import sys
+import threading
 import time
 import xml.etree.ElementTree as ElementTree
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import run_lists
 from cases import NEEDS_ALL
-from run_report import Result, by_name, explain, needs_all, summary, write_junit
+from run_report import (NEEDS_CI, NOT_SANITIZED, Result, by_name, explain, needs_all, needs_ci,
+                        print_slowest, read_junit, script_ended, summary, write_junit)
 
 ROOT = Path(__file__).resolve().parents[2]
 LOGS = ROOT / "build" / "tests"
@@ -32,8 +38,14 @@ BENCH_LIMIT_S = 3 * 3600
 CTEST_LIMIT_S = 2400
 BUILD_LIMIT_S = 1800
 SIM_WHOLE = ("lives", "mutants", "services", "crash")  # of the simulator: whole clusters
-OTHERS = {"release": ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sync",
-                      "prober", "judge")}  # programs that scenarios want beside ours
+OTHERS = ("presenced_tomorrow", "presenced_later", "presenced_libc", "failing_sync", "prober",
+          "judge")  # programs that scenarios want beside ours
+TIDY_WITH_TOOLS = ("shell", "format", "spelling", "faults", "systemd", "python", "console")
+SEEDS = (("seeds", ["--seeds", "tests/sim/seeds.txt"], "sim_lives"),
+         ("services.seeds", ["--seeds", "tests/sim/service/seeds.txt"], "sim_services"))
+FIRST_PROGRAMS = ("presenced", "presencectl", "unit_tests", "interop_gsasl", "sim_lives",
+                  "sim_services")  # all that the first level builds
+IN_FIRST_LEVEL = "ran in the first level"
 GENERATED = ("protos",)  # of the dev build: the headers that the lint needs
 MODEL = ROOT / "tests" / "model" / "model.py"
 # By default, with --all, and when asked for by name.
@@ -42,9 +54,9 @@ MUTANT_LIVES = 2000  # at most, for each
 SERVICES = (160, 1600, 10000)  # lives with clients
 CRASHES = (1, 2, 100)  # lives over the real RocksDB, with 120 power cuts each
 EVERY_FAULT = 2047  # the mask of tests/sim/sim_life.h
-LONG_ONLY = ROOT / "tests" / "long_only.txt"
 is_all = False  # --all
-is_every_part = False  # no part was named, and no --fast
+is_strict = False  # --ci or --all: warnings and unexpected skips fail
+is_every_part = False  # --ci or --all without a part: the first level has run
 background = ThreadPoolExecutor(1)
 started = {}  # what runs there: futures by name
 
@@ -55,21 +67,6 @@ def seed_ranges(name, counts, is_named):
     jobs = min(count, CORES)
     return [(f"{name}{i + 1}", ["--from", 1 + i * (count // jobs), "--count", count // jobs])
             for i in range(jobs)]
-
-
-def long_only():
-    """{script: {case: reason}} of the cases that the default run leaves out."""
-    found = {}
-    for line in LONG_ONLY.read_text().splitlines():
-        if line.strip() and not line.startswith("#"):
-            name, _, why = line.strip().partition(" ")
-            stem, _, case = name.partition(".")
-            found.setdefault(stem, {})[case] = f"{NEEDS_ALL}: {why}"
-    return found
-
-
-def no_such_case(name):
-    return Result(f"long_only.{name}", "failed", f"{LONG_ONLY.relative_to(ROOT)} names no case")
 
 
 def run(command, log, limit_s, env=None):
@@ -96,27 +93,37 @@ def run(command, log, limit_s, env=None):
 
 
 built = {}
+build_locks = collections.defaultdict(threading.Lock)  # by preset: some builds run in the background
+
+
+def configure_command(preset):
+    """As deploy/demo configures build/release, so that neither compiles the product again."""
+    command = ["cmake", "--preset", preset, "-DBUILD_TESTING=ON"]
+    if is_strict or os.environ.get("PRESENCED_WERROR"):
+        command.append("-DCMAKE_COMPILE_WARNING_AS_ERROR=ON")
+    if is_all and preset in ("dev", "asan"):
+        command.append("-DPRESENCED_SIM_STORE_TESTS=ON")
+    return command
 
 
 def build(preset, targets=(), prefix=()):
     """Configures and builds once; returns a failed Result, or None."""
     key = (preset, tuple(targets))
-    if key not in built:
+    with build_locks[preset]:
+        if key in built:
+            return built[key]
         log = LOGS / f"build.{preset}.log"
-        log.unlink(missing_ok=True)
         command = ["cmake", "--build", "--preset", preset]
         if targets:
             command += ["--target", *targets]
-        built[key] = None
-        # The release preset, which users build, may have neither.
-        configure = ["cmake", "--preset", preset, "-DBUILD_TESTING=ON",
-                     "-DCMAKE_COMPILE_WARNING_AS_ERROR=ON"]
-        for step in (configure, command):
-            if run([*prefix, *step], log, BUILD_LIMIT_S * (2 if prefix else 1)) != 0:
-                built[key] = Result(f"build.{preset}", "failed", log=log,
-                                    again=" ".join(step))
-                break
-    return built[key]
+        steps = [command]
+        if not any(other == preset and not failure for (other, _), failure in list(built.items())):
+            log.unlink(missing_ok=True)
+            steps.insert(0, configure_command(preset))
+        failed = next((step for step in steps
+                       if run([*prefix, *step], log, BUILD_LIMIT_S * (2 if prefix else 1))), None)
+        built[key] = failed and Result(f"build.{preset}", "failed", log=log, again=" ".join(failed))
+        return built[key]
 
 
 def ctest_outcome(case, log, again):
@@ -126,14 +133,13 @@ def ctest_outcome(case, log, again):
     if case.find("skipped") is not None or case.get("status") == "notrun":
         why = (text.strip().splitlines() or ["not run"])[-1]
         return [Result(name, "skipped" if "SKIP" in text else "failed", why, log, again)]
-    counts = {state: re.search(rf"\[  {state}\s*\] (\d+) test\(s\)", text)
+    counts = {state: sum(map(int, re.findall(rf"\[  {state}\s*\] (\d+) test\(s\)", text)))
               for state in ("PASSED", "SKIPPED", "FAILED")}
     if not any(counts.values()):
         return [Result(name, "failed" if is_failed else "passed", "", log, again)]
     results = []
-    for state, found in counts.items():
-        results += [Result(name, state.lower(), "", log, again)
-                    for _ in range(int(found.group(1)) if found else 0)]
+    for state, count in counts.items():
+        results += [Result(name, state.lower(), "", log, again) for _ in range(count)]
     if is_failed and not counts["FAILED"]:  # a crash, or a sanitizer's word at exit
         results.append(Result(name, "failed", "", log, again))
     return results
@@ -167,12 +173,6 @@ def ctest(preset, label, names, targets=()):
                                  f"--output-on-failure -R '^{case.get('name')}$'")
 
 
-def ctest_names(preset, label):
-    listed = subprocess.run(["ctest", "--preset", preset, "-L", f"^{label}$", "-N"], cwd=ROOT,
-                            capture_output=True, text=True, check=False).stdout
-    return re.findall(r"^ *Test +#\d+: (\S+)", listed, re.M)
-
-
 def starts_threads(test):
     """Whether a unit test's program can start a thread: its linker took in what does. Commands and
     reads of the store are plain functions, beside threads of RocksDB's alone."""
@@ -183,24 +183,28 @@ def starts_threads(test):
     return re.search(r" U (uv_thread_create|uv_queue_work|pthread_create)", symbols) is not None
 
 
+def unit_programs(names):
+    return [f"test_{name}" for name in names] or ["unit_tests"]
+
+
 def part_unit(names, is_fast):
     """Unit tests under the sanitizers: all for memory and undefined behaviour, with --all those
     with threads for races. In a hurry, or by name, also as built for development."""
     if is_fast or names:
-        yield from ctest("dev", "unit", names)
+        yield from ctest("dev", "unit", names, unit_programs(names))
     if is_fast:
         return
-    yield from ctest("asan", "unit", names)
+    yield from ctest("asan", "unit", names, unit_programs(names))
     if not names and not is_all:
         yield needs_all("unit.tsan", "the unit tests with threads, under ThreadSanitizer")
         return
-    failure = build("tsan")
+    failure = build("tsan", unit_programs(names))
     if failure:
         yield failure
         return
     threaded = [n for n in names or names_of("unit") if starts_threads(n)]
     if threaded:
-        yield from ctest("tsan", "unit", threaded)
+        yield from ctest("tsan", "unit", threaded, unit_programs(names))
 
 
 def sim_lives(name, arguments, program="sim_lives"):
@@ -217,13 +221,14 @@ def life_jobs(is_named):
     runs = seed_ranges("lives", LIVES, is_named)
     for _, arguments in runs[1::2]:
         arguments += ["--faults", EVERY_FAULT]
-    return [*runs, ("seeds", ["--seeds", "tests/sim/seeds.txt"])]
+    return runs if is_every_part else [*runs, SEEDS[0]]
 
 
 def service_jobs(is_named):
     """Lives of the whole service (tests/sim/service), and its mutants when it is asked for."""
     runs = seed_ranges("services", SERVICES, is_named)
-    runs.append(("services.seeds", ["--seeds", "tests/sim/service/seeds.txt"]))
+    if not is_every_part:
+        runs.append(SEEDS[1][:2])
     if is_named:
         runs.append(("services.mutants", ["--mutants", "--count", MUTANT_LIVES]))
     return [(*job, "sim_services") for job in runs]
@@ -257,13 +262,15 @@ def simulated(names):
         own = [n for n in names or names_of("sim") if n not in (*SIM_WHOLE, MODEL.stem)]
         for preset in ("dev", "asan") if names or is_all else ("asan",):
             # Only --all repeats the store's unit tests over the simulated RocksDB.
-            yield from ctest(preset, "sim", [] if is_all and not names else own)
+            if is_all and not names:
+                yield from ctest(preset, "sim", [])
+            else:
+                yield from ctest(preset, "sim", own, [f"sim_{name}" for name in own])
     if not names:
         yield from (by_name(f"sim.{n}.mutants", f"sim {n}") for n in ("services", "crash"))
     if not names and not is_all:
         yield needs_all("sim.mutants", f"up to {MUTANT_LIVES} lives for each mutant")
-        yield from (needs_all(f"{n}.asan", "repeats other tests in the simulated world")
-                    for n in ctest_names("asan", "sim") if n.removeprefix("sim.") not in own)
+        yield needs_all("sim.asan", "whole clusters and the store's unit tests, under a sanitizer")
     failure = build("release", ("sim_lives", "sim_services", "sim_crash")) if whole else None
     if failure:
         yield failure
@@ -296,13 +303,14 @@ def lint(is_whole, prefix=()):
 
 
 def start_background():
-    """Lint and two builds use the processor time that waiting tests leave."""
+    """Lint and the later builds use the processor time that waiting tests leave."""
     # With autogrouping (sched(7)), a session's share follows the group's nice value.
     prefix = ("sh", "-c", 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"', "sh")
     # If this build fails, the scenario upgrade repeats it and reports why.
     (LOGS / "build.released.log").unlink(missing_ok=True)
     background.submit(run, [*prefix, sys.executable, "-B", "tests/support/released.py"],
                       LOGS / "build.released.log", 2 * BUILD_LIMIT_S)
+    background.submit(build, "asan", unit_programs([]), prefix)
     if not build("dev", GENERATED):
         started["lint"] = background.submit(lint, is_all, prefix)
     started["fuzz"] = background.submit(build, "fuzz", [f"fuzz_{n}" for n in fuzzers()], prefix)
@@ -312,7 +320,7 @@ def part_tidy(names, is_fast):
     """Style as tests; clang-tidy (lint) is the slow one."""
     if names != ["lint"]:
         preset = "dev" if is_fast or names else "release"  # whichever is built anyway
-        yield from ctest(preset, "tidy", names, script_programs(preset))
+        yield from ctest(preset, "tidy", TIDY_WITH_TOOLS if is_every_part else names, ["presenced"])
     if "lint" in started:
         yield started["lint"].result()
     elif not is_fast and (not names or "lint" in names):
@@ -321,13 +329,12 @@ def part_tidy(names, is_fast):
         yield needs_all("tidy.analyzer", "clang-tidy's path analyzer")
 
 
-def tap(part, script, cases, limit_s, arguments, again, omitted=None):
+def tap(part, script, cases, limit_s, arguments, again, omitted=None, env=None):
     """Runs one script that speaks TAP; yields one Result a line. omitted: {case: reason}."""
-    stem = f"{part}.{script.stem}" + ".".join(["", *cases])
-    log = LOGS / f"{stem}.log"
+    log = LOGS / ".".join([part, script.stem, *cases[:1], "log"])
     log.unlink(missing_ok=True)
     code = run([sys.executable, "-B", str(script), *arguments, *cases], log, limit_s,
-               {"PRESENCED_OMIT": json.dumps(omitted or {})})
+               {"PRESENCED_OMIT": json.dumps(omitted or {}), **(env or {})})
     seen, failed = set(), 0
     for line in log.read_text(errors="replace").splitlines():
         found = re.match(r"(not )?ok \d+ - (\S+)(?: # SKIP (.*))?", line)
@@ -337,12 +344,16 @@ def tap(part, script, cases, limit_s, arguments, again, omitted=None):
         name = f"{script.stem}.{found.group(2)}"
         state = "failed" if found.group(1) else "skipped" if found.group(3) else "passed"
         failed += state == "failed"
-        yield Result(f"{part}.{name}", state, found.group(3) or "", log, f"{again} {name}")
+        if found.group(3) != IN_FIRST_LEVEL:
+            yield Result(f"{part}.{name}", state, found.group(3) or "", log, f"{again} {name}")
     if not seen or (code != 0 and not failed):
         yield Result(f"{part}.{script.stem}", "failed", f"ended with {code}", log,
                      f"{again} {script.stem}")
     else:
-        yield from (no_such_case(f"{script.stem}.{c}") for c in omitted or () if c not in seen)
+        missing = [c for c in cases if not any(s == c or s.startswith(f"{c}_") for s in seen)]
+        for case in missing + [c for c in omitted or () if c not in seen and not cases]:
+            yield Result(f"{part}.{script.stem}.{case}", "failed",
+                         "no such case; if you did not name it, a list in tests/ does")
 
 
 def scripts(part):
@@ -362,7 +373,37 @@ def left_out_scripts(part):
 
 
 def script_programs(preset):
-    return ("presenced", "presencectl", "xmpp_load", *OTHERS.get(preset, ()))
+    return ("presenced", "presencectl", "xmpp_load", *(OTHERS if preset != "tsan" else ()))
+
+
+def node_scripts():
+    return [s for part in ("scenario", "interop") for s in scripts(part) if s.stem not in BY_NAME]
+
+
+def chosen_cases(names):
+    """{script: cases} of names that are SCRIPT or SCRIPT.CASE."""
+    chosen = {}
+    for name in names:
+        stem, _, case = name.partition(".")
+        chosen.setdefault(stem, []).extend([case] if case else [])
+    return chosen
+
+
+def run_scripts(chosen, results_of):
+    """Runs results_of(script) for each. Each has addresses of its own, and mostly waits."""
+    def timed(script):
+        begun, results = time.monotonic(), list(results_of(script))
+        part = results[0].name.partition(".")[0] if results else script.parent.name
+        script_ended(f"{part}.{script.stem}", results, time.monotonic() - begun)
+        return results
+
+    with ThreadPoolExecutor(CORES + 1) as pool:
+        for results in pool.map(timed, run_lists.longest_first(chosen)):
+            yield from results
+
+
+def long_only(script):
+    return {} if is_all else run_lists.omitted("long_only.txt", script.stem, NEEDS_ALL)
 
 
 def part_scripts(part, names, presets):
@@ -374,30 +415,30 @@ def part_scripts(part, names, presets):
             return
     if not names:
         yield from left_out_scripts(part)
-    chosen = {}
-    for name in names or [s.stem for s in scripts(part) if s.stem not in BY_NAME]:
-        stem, _, case = name.partition(".")
-        chosen.setdefault(stem, []).extend([case] if case else [])
+    chosen = chosen_cases(names or [s.stem for s in scripts(part) if s.stem not in BY_NAME])
+    done = run_lists.cases_by_script("quick.txt") if is_every_part else {}
+    chosen = {stem: cases for stem, cases in chosen.items() if done.get(stem, True)}
 
     def results_of(script):
         is_long = names and not chosen[script.stem]
-        return list(tap(part, script, chosen[script.stem],
-                        SCRIPT_LONG_LIMIT_S if is_long else SCRIPT_LIMIT_S,
-                        ["--long"] if is_long else [], f"./tests/run {part}",
-                        None if names or is_all else long_only().get(script.stem)))
+        omitted = {**long_only(script), **dict.fromkeys(done.get(script.stem, ()), IN_FIRST_LEVEL)}
+        return tap(part, script, chosen[script.stem],
+                   SCRIPT_LONG_LIMIT_S if is_long else SCRIPT_LIMIT_S,
+                   ["--long"] if is_long else [], f"./tests/run {part}", None if names else omitted)
 
-    # Each has addresses of its own, and mostly waits.
-    with ThreadPoolExecutor(CORES + 1) as pool:
-        for results in pool.map(results_of, [s for s in scripts(part) if s.stem in chosen]):
-            yield from results
+    yield from run_scripts([s for s in scripts(part) if s.stem in chosen], results_of)
+
+
+def unknown_scripts():
+    """tap() finds the wrong cases of scripts that exist."""
+    stems = {s.stem for s in node_scripts()}
+    for file in ("quick.txt", "long_only.txt", "sanitized.txt", "not_sanitized.txt", "longest.txt"):
+        yield from (run_lists.unknown(file, stem) for stem in run_lists.cases_by_script(file)
+                    if stem not in stems)
 
 
 def part_scenario(names, is_fast):
     """Real processes on loopback: crashes, hostile clients, leaks, races."""
-    if not names:  # tap() finds the wrong cases of scripts that exist
-        stems = {s.stem for part in ("scenario", "interop") for s in scripts(part)} - set(BY_NAME)
-        yield from (no_such_case(f"{stem}.{case}") for stem, listed in long_only().items()
-                    for case in listed if stem not in stems)
     has_races = is_all or any(name.startswith("leak") for name in names)
     yield from part_scripts("scenario", names, ("release", "asan", *["tsan"] * has_races))
 
@@ -405,10 +446,36 @@ def part_scenario(names, is_fast):
 def part_interop(names, is_fast):
     """Clients nobody here wrote."""
     programs = [n for n in names if n in interop_programs()]
-    if programs or not names:
+    if programs or not (names or is_every_part):
         yield from ctest("release", "interop", programs, [f"interop_{p}" for p in interop_programs()])
     if len(programs) < len(names) or not names:
         yield from part_scripts("interop", [n for n in names if n not in programs], ("release",))
+
+
+def sanitizable():
+    unfit = run_lists.cases_by_script("not_sanitized.txt")
+    return [s for s in node_scripts() if unfit.get(s.stem, True)]
+
+
+def part_sanitized(names, is_fast):
+    """The same scripts with nodes under AddressSanitizer and UBSan: with --ci those of
+    tests/sanitized.txt, otherwise all. The cases of tests/long_only.txt run only by name."""
+    failure = build("asan", script_programs("asan"))
+    if failure:
+        yield failure
+        return
+    if is_every_part and not is_all:
+        names = run_lists.rows("sanitized.txt")
+        yield needs_all("sanitized.others", "every other script")
+    chosen = chosen_cases(names or names_of("sanitized"))
+
+    def results_of(script):
+        omitted = {**run_lists.omitted("long_only.txt", script.stem, NOT_SANITIZED),
+                   **run_lists.omitted("not_sanitized.txt", script.stem, NOT_SANITIZED)}
+        return tap("sanitized", script, chosen[script.stem], 2 * SCRIPT_LIMIT_S, [],
+                   "./tests/run sanitized", omitted, {"PRESENCED_BUILD": str(ROOT / "build/asan")})
+
+    yield from run_scripts([s for s in sanitizable() if s.stem in chosen], results_of)
 
 
 def interop_programs():
@@ -482,30 +549,121 @@ def names_of(part):
     if part == "tidy":
         listed = subprocess.run([sys.executable, "-B", ROOT / "tests/tidy/check_source.py",
                                  "--list"], capture_output=True, text=True, check=True)
-        return ["layers", "names", "cycles", "cycles_faults", "faults", "systemd", "python",
+        return ["layers", "names", "cycles", "cycles_faults", "faults", "systemd", "python", "console",
                 *listed.stdout.split(), "lint"]
     if part == "fuzz":
         return fuzzers()
+    if part == "sanitized":
+        return [s.stem for s in sanitizable()]
     if part == "interop":
         return interop_programs() + [s.stem for s in scripts(part)]
     return [s.stem for s in scripts(part)]
 
 
-PARTS = {"unit": part_unit, "sim": part_sim,
-         "scenario": part_scenario, "interop": part_interop, "tidy": part_tidy, "fuzz": part_fuzz,
+# The scripts come first, so that the builds in the background can use the time that they wait.
+PARTS = {"scenario": part_scenario, "interop": part_interop, "sanitized": part_sanitized,
+         "unit": part_unit, "sim": part_sim, "tidy": part_tidy, "fuzz": part_fuzz,
          "bench": lambda names, is_fast: part_bench(names)}
 
 
-def run_part(part, names, is_fast):
+def first_build():
+    print("building build/release and the tests; the log is build/tests/build.release.log",
+          flush=True)
+    yield build("release", FIRST_PROGRAMS) or Result("build.release", "passed")
+
+
+def first_unit():
+    yield from ctest("release", "unit", [], FIRST_PROGRAMS)
+    yield needs_ci("unit.asan", "unit")
+
+
+def first_tidy():
+    later = (*TIDY_WITH_TOOLS, "lint")
+    yield from ctest("release", "tidy", [n for n in names_of("tidy") if n not in later],
+                     FIRST_PROGRAMS)
+    yield from (needs_ci(f"tidy.{name}", f"tidy {name}") for name in later)
+
+
+def first_sim():
+    with ThreadPoolExecutor(CORES) as pool:
+        yield from pool.map(lambda job: sim_lives(*job), SEEDS)
+    yield from (needs_ci(f"sim.{name}", f"sim {name}") for name in names_of("sim"))
+
+
+def first_scripts():
+    """What tests/quick.txt names. Every other script, or its rest, counts as one skipped test."""
+    yield from unknown_scripts()
+    yield from ctest("release", "interop", [], FIRST_PROGRAMS)
+    chosen = chosen_cases(run_lists.rows("quick.txt"))
+    yield from run_scripts([s for s in node_scripts() if s.stem in chosen], lambda script: tap(
+        script.parent.name, script, chosen[script.stem], SCRIPT_LIMIT_S, [],
+        f"./tests/run {script.parent.name}", long_only(script)))
+    for part in ("scenario", "interop"):
+        for script in (s for s in scripts(part) if chosen.get(s.stem, True)):
+            skip = by_name if script.stem in BY_NAME else needs_ci
+            yield skip(f"{part}.{script.stem}", f"{part} {script.stem}")
+
+
+def first_others():
+    yield needs_ci("sanitized", "sanitized")
+    yield from (needs_ci(f"fuzz.{name}", f"fuzz {name}") for name in fuzzers())
+    yield from (by_name(f"bench.{name}", f"bench {name}") for name in names_of("bench"))
+
+
+FIRST_LEVEL = {"unit": first_unit, "tidy": first_tidy, "sim": first_sim, "scripts": first_scripts,
+               "others": first_others}
+
+
+def run_part(part, outcomes):
     """Runs one part and prints its line; returns its results."""
     begun, results, told = time.monotonic(), [], set()
-    for result in PARTS[part](names, is_fast):
+    for result in outcomes:
         results.append(result)
         if result.state == "failed" and result.name not in told:
             told.add(result.name)
             explain(result)
-    print(f"{part:10} {summary(results):50} {time.monotonic() - begun:5.0f} s", flush=True)
+    print(f"{part:10} {summary(results):62} {time.monotonic() - begun:5.0f} s", flush=True)
     return results
+
+
+def first_level():
+    results = run_part("build", first_build())
+    if results[0].state == "passed":
+        for part, outcomes in FIRST_LEVEL.items():
+            results += run_part(part, outcomes())
+    return results
+
+
+def whole_by_name():
+    return {f"{part}.{s.stem}" for part in ("scenario", "interop", "bench") for s in scripts(part)
+            if part == "bench" or s.stem in BY_NAME}
+
+
+def higher_level(first):
+    """All parts, after the first level's results. They count again what that level left out."""
+    ran = [r for r in first if not r.why.startswith(NEEDS_CI) and r.name not in whole_by_name()]
+    results = run_part("first", map(run_lists.refuse_skip, ran))
+    # In the foreground, because the scripts wait for these programs.
+    failures = [build(preset, script_programs(preset)) for preset in ("release", "asan")]
+    if any(failures):
+        return results + run_part("build", filter(None, failures))
+    start_background()
+    for part, outcomes in PARTS.items():
+        results += run_part(part, map(run_lists.refuse_skip, outcomes([], False)))
+    return results
+
+
+def print_list():
+    """The names in each part; for a script also the first sentence of its description."""
+    for part in PARTS:
+        if part not in ("scenario", "interop", "bench"):
+            names = "the scripts of scenario and interop" if part == "sanitized" else ""
+            print(f"{part}\n  {names or ' '.join(names_of(part))}")
+            continue
+        print(part + "".join(f"\n  {n}" for n in interop_programs() if part == "interop"))
+        for script in scripts(part):
+            text = " ".join(ast.get_docstring(ast.parse(script.read_text())).split("\n\n")[0].split())
+            print(f"  {script.stem:24} " + re.split(r"(?<=\.) ", text)[0])
 
 
 def parse(arguments):
@@ -526,34 +684,47 @@ def parse(arguments):
             sys.exit(2)
     if ("fuzz", []) in chosen:  # by itself it is asked for in its long form
         chosen[chosen.index(("fuzz", []))] = ("fuzz", fuzzers())
-    return chosen or [(p, []) for p in there]
+    return chosen
 
 
 def main():
-    global is_all, is_every_part
+    global is_all, is_strict, is_every_part
     arguments = sys.argv[1:]
     if {"-h", "--help"} & set(arguments):
-        print((ROOT / "tests/run").read_text().split("set -euo")[0].split("Apache-2.0\n")[1])
+        text = (ROOT / "tests/run").read_text().split("set -euo")[0].split("Apache-2.0\n")[1]
+        print(re.sub(r"(?m)^# ?", "", text), end="")
         return 0
     if "--list" in arguments:
-        for part in PARTS:
-            if names_of(part):
-                print(f"{part:9} {' '.join(names_of(part))}")
+        print_list()
         return 0
     is_fast = "--fast" in arguments
     is_all = "--all" in arguments
-    words = [a for a in arguments if a not in ("--fast", "--all")]
-    chosen = parse(words)
+    is_strict = is_all or "--ci" in arguments
+    chosen = parse([a for a in arguments if a not in ("--fast", "--ci", "--all", "--continue")])
     if is_fast:
-        chosen = [c for c in chosen if c[0] in ("unit", "tidy")]
+        chosen = [c for c in chosen or [(p, []) for p in PARTS] if c[0] in ("unit", "tidy")]
     LOGS.mkdir(parents=True, exist_ok=True)
-    is_every_part = not words and not is_fast
-    if is_every_part:
-        start_background()
+    first_report = LOGS / "first_level.xml"
+    is_every_part = is_strict and not chosen and not is_fast
+    if "--continue" in arguments and (is_all or not is_every_part or not first_report.exists()):
+        print("tests/run: --continue goes with --ci, right after ./tests/run", file=sys.stderr)
+        return 2
     results = []
-    for part, names in chosen:
-        results += run_part(part, names, is_fast)
+    if chosen or is_fast:
+        for part, names in chosen:
+            outcomes = PARTS[part](names, is_fast)
+            results += run_part(part, map(run_lists.refuse_skip, outcomes) if is_strict else outcomes)
+    elif "--continue" in arguments:
+        results = read_junit(first_report)
+    else:
+        first_report.unlink(missing_ok=True)
+        results = first_level()
+        write_junit(results, first_report)
+    if is_every_part:
+        first_report.unlink()
+        results = higher_level(results)
     write_junit(results, LOGS / "junit.xml")
+    print_slowest()
     count = {s: sum(r.state == s for r in results) for s in ("passed", "failed", "skipped")}
     print("report: build/tests/junit.xml")
     print(f"{count['passed']} passed, {count['failed']} failed, {count['skipped']} skipped")

@@ -7,6 +7,9 @@ from cases import BY_NAME, NEEDS_ALL
 
 ROOT = Path(__file__).resolve().parents[2]
 TAIL_LINES = 40
+SLOWEST = 10
+NEEDS_CI, NOT_SANITIZED = "only with --ci", "not under a sanitizer"  # like those of cases.py
+durations = {}  # seconds by script
 
 
 class Result:
@@ -14,6 +17,10 @@ class Result:
 
     def __init__(self, name, state, why="", log=None, again=""):
         self.name, self.state, self.why, self.log, self.again = name, state, why, log, again
+
+
+def needs_ci(name, arguments):
+    return Result(name, "skipped", f"{NEEDS_CI}: ./tests/run {arguments}")
 
 
 def needs_all(name, why):
@@ -42,13 +49,35 @@ def summary(results):
     """The counts of one part, with the reasons for skipping."""
     count = {s: sum(r.state == s for r in results) for s in ("passed", "failed", "skipped")}
     text = ", ".join(f"{count[s]} {s}" for s in count if count[s] or s == "passed")
-    kinds = (NEEDS_ALL, BY_NAME)  # junit.xml has each one's full reason
+    kinds = (NEEDS_CI, NEEDS_ALL, BY_NAME, NOT_SANITIZED)  # junit.xml has each one's full reason
     reasons = [next((kind for kind in kinds if r.why.startswith(kind)), r.why)
                for r in results if r.state == "skipped" and r.why]
     if reasons:
         text += " (" + "; ".join(f"{reasons.count(why)} {why}" if why in kinds else why
                                  for why in sorted(set(reasons))) + ")"
     return text
+
+
+def script_ended(name, results, seconds):
+    durations[name] = seconds
+    counts = [(sum(r.state == s for r in results), s) for s in ("passed", "failed", "skipped")]
+    text = ", ".join(f"{count} {state}" for count, state in counts if count)
+    print(f"  {name:34} {text:36} {seconds:5.0f} s\n", end="", flush=True)
+
+
+def print_slowest():
+    if len(durations) > 1:
+        names = sorted(durations, key=durations.get, reverse=True)[:SLOWEST]
+        print("slowest: " + ", ".join(f"{name} {durations[name]:.0f} s" for name in names))
+
+
+def read_junit(path):
+    results = []
+    for case in ElementTree.parse(path).getroot():
+        note = next(iter(case), None)
+        state = "passed" if note is None else "failed" if note.tag == "failure" else "skipped"
+        results.append(Result(case.get("name"), state, "" if note is None else note.get("message")))
+    return results
 
 
 def write_junit(results, path):

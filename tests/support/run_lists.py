@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The committed lists in tests/ that tell the runner what to run; each file explains itself."""
+
+import fnmatch
+from pathlib import Path
+
+from cases import BY_NAME, NEEDS_ALL
+from run_report import NOT_SANITIZED, Result
+
+TESTS = Path(__file__).resolve().parents[1]
+
+
+def rows(file):
+    """{first word: the rest} of a list's lines, in their order."""
+    lines = [line.strip() for line in (TESTS / file).read_text().splitlines()]
+    return dict(line.partition(" ")[::2] for line in lines if line and not line.startswith("#"))
+
+
+def cases_by_script(file):
+    """{script: {case: the rest of the line}} of SCRIPT.CASE lines; a lone SCRIPT has no cases."""
+    found = {}
+    for name, rest in rows(file).items():
+        script, _, case = name.partition(".")
+        found.setdefault(script, {}).update({case: rest} if case else {})
+    return found
+
+
+def omitted(file, script, kind):
+    """{case: the reason that it reports as it is skipped}"""
+    return {case: f"{kind}: {why}" for case, why in cases_by_script(file).get(script, {}).items()}
+
+
+def unknown(file, name):
+    return Result(f"{Path(file).stem}.{name}", "failed", f"tests/{file} names no such test")
+
+
+def longest_first(scripts):
+    """A long script that starts last would leave the other processors idle."""
+    order = list(rows("longest.txt"))
+    return sorted(scripts, key=lambda s: order.index(s.stem) if s.stem in order else len(order))
+
+
+def refuse_skip(result):
+    """With --ci and --all, a missing tool must not leave the run green."""
+    if (
+        result.state != "skipped"
+        or result.why.startswith((NEEDS_ALL, BY_NAME, NOT_SANITIZED))
+        or any(fnmatch.fnmatchcase(result.name, name) for name in rows("expected_skips.txt"))
+    ):
+        return result
+    why = f"skipped, and tests/expected_skips.txt does not expect that: {result.why}"
+    return Result(result.name, "failed", why, result.log, result.again)
