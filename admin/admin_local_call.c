@@ -181,7 +181,7 @@ void admin_local_call_record(struct admin_server *server, const struct audit_tra
 
     e->message = (struct message){.deliver = local_event_arrived, .discard = local_event_free};
     e->event = *event;
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         if (*texts[i])
             *texts[i] = arena_text(&e->arena, span_text(*texts[i]));
     if (loop_post(admin_server_loop(server), &e->message) == 0)

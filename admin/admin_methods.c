@@ -218,7 +218,7 @@ static const struct rpc_method methods[] = {
     PROBE("Count", admin_probe_count, true),
     PROBE("Remove", admin_probe_remove, false),
 };
-enum { METHOD_COUNT = sizeof(methods) / sizeof(methods[0]) };
+enum { METHOD_COUNT = COUNT_OF(methods) };
 
 /* The order decides that of methods and checks, and of starting and stopping. */
 static const struct services_module *const modules[] = {
@@ -264,7 +264,7 @@ static const struct services_module *const modules[] = {
     &compliance_search_module,
     &export_api_module,
 };
-enum { MODULE_COUNT = sizeof(modules) / sizeof(modules[0]) };
+enum { MODULE_COUNT = COUNT_OF(modules) };
 
 void admin_methods_register_modules(void)
 {

@@ -165,7 +165,7 @@ struct admin_metrics *admin_metrics_new(struct services_context *services,
     struct admin_metrics *m = mem_zeroed(1, sizeof(*m));
     m->services = services;
     m->tls = tls;
-    for (size_t i = 0; i < sizeof(gauges) / sizeof(gauges[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(gauges); i++)
         metrics_add(m, metric_gauge_fn(gauges[i].name, gauges[i].help, gauges[i].read, m));
     metrics_add(
         m, metric_counter_fn("process_cpu_seconds_total", "CPU time used.", metrics_cpu, m));

@@ -581,7 +581,7 @@ void cluster_free(struct cluster *c)
     cert_renewal_done(&c->identity);
     node_view_done(&c->view);
     member_cache_done(&c->book);
-    for (size_t i = 0; i < sizeof(c->texts) / sizeof(c->texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(c->texts); i++)
         free(c->texts[i]);
     free(c);
 }

@@ -54,5 +54,4 @@ static const struct rpc_method methods[] = {
      .handle = link_forward_handle},
 };
 
-const struct rpc_table link_methods_table = {.methods = methods,
-                                             .count = sizeof(methods) / sizeof(methods[0])};
+const struct rpc_table link_methods_table = {.methods = methods, .count = COUNT_OF(methods)};

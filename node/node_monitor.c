@@ -27,7 +27,7 @@ static const struct {
     {SIGTERM, NODE_MONITOR_STOP},  {SIGINT, NODE_MONITOR_STOP},  {SIGHUP, NODE_MONITOR_RELOAD},
     {SIGUSR1, NODE_MONITOR_DEBUG}, {SIGUSR2, NODE_MONITOR_DUMP},
 };
-enum { WATCH_SIGNALS = sizeof(watch_signals) / sizeof(watch_signals[0]) };
+enum { WATCH_SIGNALS = COUNT_OF(watch_signals) };
 
 struct watched_loop {
     struct loop *loop;

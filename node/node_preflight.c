@@ -103,7 +103,7 @@ static bool preflight_listeners(const struct node_config *config, bool is_runnin
                PREFLIGHT_LISTENER(profiles_http), PREFLIGHT_LISTENER(sip),
                PREFLIGHT_LISTENER(sips),          PREFLIGHT_LISTENER(pws),
                PREFLIGHT_LISTENER(pws_http),      PREFLIGHT_LISTENER(sip_wss)};
-    const size_t count = config->role == NODE_CONFIG_WITNESS ? 2 : sizeof(all) / sizeof(all[0]);
+    const size_t count = config->role == NODE_CONFIG_WITNESS ? 2 : COUNT_OF(all);
     bool is_good = true;
     for (size_t i = 0; i < count; i++) {
         const struct node_config_listener *l = all[i].listener;

@@ -176,7 +176,7 @@ static bool retention_trim_record(struct retention *r, uint64_t days)
     if (!r->is_in_record && read_compliance_find(view, trim.before_us, &r->record_last) < 0)
         return false;
     const uint64_t sent = pgfeed_state_lowest_position(view);
-    trim.last = r->record_last < sent ? r->record_last : sent;
+    trim.last = MIN(r->record_last, sent);
     if (trim.after >= trim.last)
         return false;
     command.body_case = STORE__COMMAND__BODY_COMPLIANCE_TRIM;

@@ -16,7 +16,7 @@ static int read_record(struct commit_batch *a, uint64_t index, struct log_record
     if (index - a->ahead.first_index >= a->ahead.count) {
         const uint64_t commit = a->core ? consensus_commit(a->core) : 0;
         const uint64_t durable = a->core ? consensus_durable(a->core) : 0;
-        const uint64_t to = commit < durable ? commit : durable;
+        const uint64_t to = MIN(commit, durable);
         if (!is_next || index >= to)
             return raftdb_read(a->raftdb, index, &a->fetched, ret_record);
         const int rc = raftdb_read_run(a->raftdb, index, to, &a->ahead);

@@ -201,7 +201,7 @@ static void wake_in_time(struct replicator *r)
                                  r->is_closing ? r->close_by_ms : UINT64_MAX,
                                  can_apply(r) ? r->io.now_ms(r->io.arg) : UINT64_MAX};
     uint64_t due_ms = UINT64_MAX;
-    for (size_t i = 0; i < sizeof(times_ms) / sizeof(times_ms[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(times_ms); i++)
         if (times_ms[i] < due_ms)
             due_ms = times_ms[i];
     if (due_ms != r->wake_ms)

@@ -32,8 +32,8 @@ void replicator_compact_turn(struct replicator *r)
 static uint64_t first_to_keep(const struct replicator *r, uint64_t index)
 {
     const uint64_t oldest = index > ENTRIES_MAX ? index - ENTRIES_MAX : 0;
-    const uint64_t pinned = r->pinned_index > oldest ? r->pinned_index : oldest;
-    const uint64_t needed = pinned < index ? pinned : index;
+    const uint64_t pinned = MAX(r->pinned_index, oldest);
+    const uint64_t needed = MIN(pinned, index);
     return needed >= r->first_index + r->config->keep_entries
                ? needed + 1 - r->config->keep_entries
                : r->first_index;

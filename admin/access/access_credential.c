@@ -227,10 +227,9 @@ static void credential_list(struct rpc_call *call, const ProtobufCMessage *reque
 {
     const Admin__ListObjectsRequest *ask = (const void *)request;
     const size_t requested = ask->page_size ? ask->page_size : CREDENTIAL_PAGE;
-    struct credential_page page = {
-        .arena = &call->arena,
-        .list = ADMIN__ADMIN_CREDENTIAL_LIST__INIT,
-        .max = requested < CREDENTIAL_PAGE_MAX ? requested : CREDENTIAL_PAGE_MAX};
+    struct credential_page page = {.arena = &call->arena,
+                                   .list = ADMIN__ADMIN_CREDENTIAL_LIST__INIT,
+                                   .max = MIN(requested, CREDENTIAL_PAGE_MAX)};
     if (!services_context_has_directory(call))
         return;
     page.list.credentials = arena_zeroed(&call->arena, page.max * sizeof(void *));

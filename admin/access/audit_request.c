@@ -38,8 +38,7 @@ static bool audit_request_is_secret(const ProtobufCMessageDescriptor *type,
         return rules->flags & (OBJECT_SECRET | OBJECT_PASSWORD);
     if (type == &admin__set_setting_request__descriptor && strcmp(field->name, "value") == 0)
         return !audit_request_is_plain_setting(object);
-    for (size_t i = 0;
-         field->type == PROTOBUF_C_TYPE_STRING && i < sizeof(words) / sizeof(words[0]); i++)
+    for (size_t i = 0; field->type == PROTOBUF_C_TYPE_STRING && i < COUNT_OF(words); i++)
         if (strstr(field->name, words[i]))
             return true;
     return false;

@@ -228,14 +228,13 @@ static const struct summary_row *summary_find(struct summary *s, const char *met
 {
     const struct span service = span_of(method, strcspn(method, "/"));
 
-    for (size_t i = 0; i < sizeof(summary_rows) / sizeof(summary_rows[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(summary_rows); i++)
         if (strcmp(summary_rows[i].method, method) == 0 && summary_applies(s, &summary_rows[i]))
             return &summary_rows[i];
     for (size_t n = 0; method[service.size] && (s->kind = object_kind_at(n)); n++) {
         if (!s->kind->noun || !span_is(service, s->kind->service))
             continue;
-        for (size_t i = 0; i < sizeof(summary_object_rows) / sizeof(summary_object_rows[0]);
-             i++)
+        for (size_t i = 0; i < COUNT_OF(summary_object_rows); i++)
             if (strcmp(summary_object_rows[i].method, method + service.size + 1) == 0)
                 return &summary_object_rows[i];
     }

@@ -145,7 +145,7 @@ static bool audit_is_within_rate(struct audit_trail *t, const char *operation)
                                                                                         : 2];
     if (*due_ms <=
         now_ms + (uint64_t)(AUDIT_TRAIL_ANONYMOUS_BURST - 1) * AUDIT_ANONYMOUS_STEP_MS) {
-        *due_ms = (*due_ms > now_ms ? *due_ms : now_ms) + AUDIT_ANONYMOUS_STEP_MS;
+        *due_ms = MAX(*due_ms, now_ms) + AUDIT_ANONYMOUS_STEP_MS;
         return true;
     }
     if (t->suppressed_count++ == 0 && !t->is_closed)
@@ -371,7 +371,7 @@ static bool audit_matches(const Admin__ListAuditRecordsRequest *ask, const audit
     const char *const texts[] = {r->caller,  r->address, r->node,    r->method,
                                  r->request, r->code,    r->message, r->users};
     bool has_text = false;
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         has_text = has_text || strcasestr(texts[i], ask->text);
     return has_text && strcasestr(r->caller, ask->caller) &&
            strcasestr(r->method, ask->method) &&
@@ -411,7 +411,7 @@ static void audit_list(struct rpc_call *call, const ProtobufCMessage *request)
     struct audit_search s = {.ask = ask,
                              .arena = &call->arena,
                              .list = ADMIN__AUDIT_RECORD_LIST__INIT,
-                             .max = requested < AUDIT_PAGE_MAX ? requested : AUDIT_PAGE_MAX};
+                             .max = MIN(requested, AUDIT_PAGE_MAX)};
     const char *after = ask->page_token[0] || !ask->until_us
                             ? ask->page_token
                             : audit_name(ask->until_us, "", &call->arena);

@@ -23,7 +23,7 @@ void syslog_client_frame(const Admin__AuditRecord *record, unsigned facility,
     char stamp[UTC_TIME_SIZE];
     json_t *document = rpc_json_of(&record->base);
 
-    for (size_t i = 0; i < sizeof(unused) / sizeof(unused[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(unused); i++)
         (void)json_object_del(document, unused[i]);
     CLEANUP(mem_release) char *json = json_dumps(document, JSON_COMPACT | JSON_ENSURE_ASCII);
     json_decref(document);

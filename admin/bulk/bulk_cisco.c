@@ -37,7 +37,7 @@ static bool cisco_is_null(struct cisco_table *t, const char *column, const char 
     void *object = NULL;
     if (strcmp(cell, "NULL") != 0)
         return false;
-    for (size_t i = 0; i < sizeof(references) / sizeof(references[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(references); i++)
         if (strcmp(column, references[i]) == 0)
             return true;
     if (field->refers)
@@ -55,7 +55,7 @@ static const char *cisco_status(const char *cell)
         {"1", "false"}, {"active", "false"},  {"enabled", "false"},
         {"2", "true"},  {"inactive", "true"}, {"disabled", "true"},
     };
-    for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(values); i++)
         if (strcasecmp(cell, values[i][0]) == 0)
             return values[i][1];
     return NULL;

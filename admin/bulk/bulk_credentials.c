@@ -62,7 +62,7 @@ static bool sip_password_stage(struct object_edit *edit, const Admin__BulkRowsRe
     edit->former = former;
     edit->object = former ? object_value_clone(former, edit->arena)
                           : object_rules_new(edit->kind, edit->arena);
-    for (size_t i = 0; i < (is_new ? sizeof(fields) / sizeof(fields[0]) : 1); i++) {
+    for (size_t i = 0; i < (is_new ? COUNT_OF(fields) : 1); i++) {
         const size_t column = bulk_rows_column(ask->columns, ask->n_columns, fields[i]);
         if (column < row->n_cells)
             *(char **)object_value_at(edit->object, fields[i]) = row->cells[column];

@@ -50,7 +50,7 @@ static bool export_add_contact(struct span contact, const Store__RosterRow *row,
     export_split(contact, &cells[2]);
     for (size_t i = 0; i == 0 || i < row->n_groups; i++) {
         cells[5] = span_text(row->n_groups ? row->groups[i] : "");
-        csv_write_record(&page->csv, cells, sizeof(cells) / sizeof(cells[0]));
+        csv_write_record(&page->csv, cells, COUNT_OF(cells));
         page->row_count++;
     }
     page->is_full = page->csv.size >= EXPORT_PAGE_SIZE;
@@ -122,7 +122,7 @@ static const struct {
     {"PUBLISH PHONE PRESENCE", "publish_phone_presence"},
     {"PRESENCE GATEWAY", "presence_gateway"},
 };
-enum { EXPORT_COLUMNS = sizeof(export_columns) / sizeof(export_columns[0]) };
+enum { EXPORT_COLUMNS = COUNT_OF(export_columns) };
 
 static struct span export_cell(const Admin__EndUser *user, const char *field,
                                struct arena *arena)

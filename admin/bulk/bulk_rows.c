@@ -61,7 +61,7 @@ static void rows_append(char ***texts, size_t *count, const char *text, struct a
     char **longer = arena_zeroed(arena, (*count + 1) * sizeof(char *));
     for (size_t i = 0; i < *count; i++)
         longer[i] = (*texts)[i];
-    longer[(*count)++] = (char *)(uintptr_t)text;
+    longer[(*count)++] = UNCONST(text);
     *texts = longer;
 }
 

@@ -68,7 +68,7 @@ void bulk_vcard_nickname(struct span vcard, struct strbuf *out)
 {
     static const char *const names[] = {"FN", "N", "NICKNAME", "ORG"};
     CLEANUP(strbuf_done) struct strbuf name = {0}, number = {0};
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(names); i++)
         vcard_find(vcard, names[i], &name);
     vcard_find(vcard, "TEL", &number);
     vcard_find(vcard, "EMAIL", &number);

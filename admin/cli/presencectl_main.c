@@ -196,7 +196,7 @@ static struct cli_verb_table verbs_collect(struct arena *arena)
         cli_sso_verbs,       cli_federation_verbs, cli_push_verbs,      cli_calendar_verbs,
         cli_ils_verbs,       cli_pws_verbs,        cli_restored_verbs,  cli_schedule_verbs,
         cli_diag_verbs,      cli_setup_verbs,      cli_compliance_verbs};
-    const size_t table_count = sizeof(tables) / sizeof(tables[0]);
+    const size_t table_count = COUNT_OF(tables);
     size_t max = 0, count = 0;
 
     for (size_t i = 0; i < table_count; i++)

@@ -95,7 +95,7 @@ static int copy_find_by_time(const struct statedb_view *view, uint64_t position,
     struct read_compliance_range range = {.max = SIZE_MAX};
     int rc = read_compliance_find(view, us + COPY_DELAY_US, &range.last);
 
-    range.last = range.last < position ? range.last : position;
+    range.last = MIN(range.last, position);
     if (rc == 0 && range.last > 0 && us > COPY_DELAY_US)
         rc = read_compliance_find(view, us - COPY_DELAY_US, &range.after);
     return rc < 0 || range.after >= range.last

@@ -122,7 +122,7 @@ static void slice_step(struct job_run *run)
     if (!s->is_running) {
         const size_t left = COMPLIANCE_JOB_FOUND_MAX - run->job->found;
         s->count = 0;
-        s->max = left < SLICE_FOUND_MAX ? left : SLICE_FOUND_MAX;
+        s->max = MIN(left, SLICE_FOUND_MAX);
         s->is_running = compliance_work_submit(run->services, &s->work) == 0;
     }
     job_run_pause(run);

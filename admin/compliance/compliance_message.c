@@ -13,7 +13,7 @@ typedef Admin__RecordedFile recorded_file;
 
 static char *message_text(const char *text)
 {
-    return (char *)(uintptr_t)text;
+    return UNCONST(text);
 }
 
 static void message_take_files(const Store__ComplianceRow *row, struct arena *arena,

@@ -118,7 +118,7 @@ static int scan_skip_old(struct compliance_scan *scan, const struct compliance_q
             high = middle;
     }
     if (rc >= 0)
-        scan->first = scan->next = low < scan->end ? low : scan->end;
+        scan->first = scan->next = MIN(low, scan->end);
     return rc;
 }
 
@@ -162,7 +162,7 @@ struct compliance_scan compliance_scan_new(struct replica *replica, uint64_t fir
 
     replica_status(replica, &status);
     const uint64_t end = status.applied_index + 1;
-    first = first < end ? first : end;
+    first = MIN(first, end);
     return (struct compliance_scan){.first = first, .next = first, .end = end};
 }
 

@@ -56,14 +56,14 @@ static bool page_add_message(recorded_message *m, void *arg)
     if (p->count == p->max || p->size >= PAGE_BYTES)
         return false;
     object_value_clear(m, "stanza");
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         page_shorten(p, m, texts[i]);
     for (size_t i = 0; i < m->n_urls; i++)
         page_shorten(p, m, &m->urls[i]);
     m->is_shortened =
         m->is_shortened || m->n_recipients > PAGE_LIST_MAX || m->n_files > PAGE_LIST_MAX;
-    m->n_recipients = m->n_recipients < PAGE_LIST_MAX ? m->n_recipients : PAGE_LIST_MAX;
-    m->n_files = m->n_files < PAGE_LIST_MAX ? m->n_files : PAGE_LIST_MAX;
+    m->n_recipients = MIN(m->n_recipients, PAGE_LIST_MAX);
+    m->n_files = MIN(m->n_files, PAGE_LIST_MAX);
     rpc_message_pack(&m->base, &packed);
     p->rc = rpc_message_unpack(m->base.descriptor, strbuf_span(&packed), &p->arena, &copy);
     if (p->rc < 0)
@@ -154,7 +154,7 @@ static Admin__Job *search_read_job(struct rpc_call *call, const char *id)
 /* A job's criteria are put into the request, so that the audit record has them. */
 static bool search_take_job(struct rpc_call *call, const Admin__Job **ret_job)
 {
-    search_request *ask = (search_request *)(uintptr_t)call->request;
+    search_request *ask = UNCONST(call->request);
 
     if (!ask->job[0])
         return true;
@@ -193,9 +193,7 @@ static void search_search(struct rpc_call *call, const ProtobufCMessage *request
     p->scan = compliance_scan_new(services_context_of(call)->replica, first);
     if (p->job)
         p->scan.end = p->job->checkpoint->search->end;
-    p->max = !ask->page_size             ? PAGE_DEFAULT
-             : ask->page_size < PAGE_MAX ? ask->page_size
-                                         : PAGE_MAX;
+    p->max = !ask->page_size ? PAGE_DEFAULT : MIN(ask->page_size, PAGE_MAX);
     if (compliance_work_submit(services_context_of(call), &p->work) == 0)
         p = NULL;
     else

@@ -94,7 +94,7 @@ static void export_session_answer(struct rpc_call *call, struct export_session *
     struct loop *loop = s->work.services->loop;
 
     piece.id = s->id;
-    piece.data = (ProtobufCBinaryData){bytes.size, (uint8_t *)(uintptr_t)bytes.ptr};
+    piece.data = (ProtobufCBinaryData){bytes.size, UNCONST(bytes.ptr)};
     piece.is_last = is_last;
     piece.percent = is_last ? 100 : (uint32_t)atomic_cell_get(&s->run.percent);
     piece.messages = atomic_cell_get(&s->run.messages);

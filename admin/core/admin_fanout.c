@@ -110,11 +110,11 @@ static void fanout_fill(struct rpc_call *call, const ProtobufCMessage *request,
                         Link__ForwardedCall *ret)
 {
     link__forwarded_call__init(ret);
-    ret->path = (char *)(uintptr_t)call->method->path;
+    ret->path = UNCONST(call->method->path);
     ret->request.data =
         arena_zeroed(&call->arena, protobuf_c_message_get_packed_size(request) + 1);
     ret->request.len = protobuf_c_message_pack(request, ret->request.data);
-    ret->role = (char *)(uintptr_t)rpc_table_role_name(call->caller.role);
+    ret->role = UNCONST(rpc_table_role_name(call->caller.role));
     ret->caller = arena_text(&call->arena, span_text(call->caller.name));
     utf8_repair(ret->caller);
     ret->address = call->caller.address;
@@ -174,8 +174,8 @@ size_t admin_fanout_silent(struct rpc_call *call, struct admin_fanout_answers an
             continue;
         Admin__SilentNode *node = arena_zeroed(&call->arena, sizeof(*node));
         admin__silent_node__init(node);
-        node->node = (char *)(uintptr_t)answers.nodes[i].node;
-        node->reason = (char *)(uintptr_t)answers.nodes[i].why;
+        node->node = UNCONST(answers.nodes[i].node);
+        node->reason = UNCONST(answers.nodes[i].why);
         (*ret_nodes)[count++] = node;
     }
     return count;

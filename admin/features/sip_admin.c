@@ -39,7 +39,7 @@ struct sip_admin_row *sip_admin_add(struct sip_admin_query *query,
     const struct span parts[] = {row->user, row->watcher, row->source};
     query->total++;
     strbuf_clear(key);
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
         strbuf_add(key, parts[i]);
         strbuf_add_byte(key, ' ');
     }
@@ -55,7 +55,7 @@ struct sip_admin_row *sip_admin_add(struct sip_admin_query *query,
                                   &copy->event,   &copy->state,      &copy->key};
     *copy = *row;
     copy->key = strbuf_span(key);
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         *texts[i] = texts[i]->size ? arena_copy(&query->arena, *texts[i]) : SPAN("");
     return copy;
 }

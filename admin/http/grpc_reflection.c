@@ -49,7 +49,7 @@ static void grpc_reflection_file(reflection_response *answer, size_t file, uint6
         const struct span bytes = rpc_api.files[i].descriptor;
         if (k == 0 || ((rpc_api.files[file].needs & ~*sent) >> i & 1))
             files->file_descriptor_proto[files->n_file_descriptor_proto++] =
-                (ProtobufCBinaryData){bytes.size, (uint8_t *)(uintptr_t)bytes.ptr};
+                (ProtobufCBinaryData){bytes.size, UNCONST(bytes.ptr)};
     }
     *sent |= rpc_api.files[file].needs;
     answer->message_response_case = ANSWERS(FILE_DESCRIPTOR_RESPONSE);

@@ -266,7 +266,7 @@ void rest_call_begin(const struct rpc_host *host, const struct rpc_caller *calle
     (void)http_msg_add(m, SPAN("content-type"), SPAN("application/grpc"));
     if (c->request.is_consistent)
         (void)http_msg_add(m, SPAN("presenced-consistent"), SPAN("1"));
-    for (size_t i = 0; i < sizeof(passed) / sizeof(passed[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(passed); i++)
         if (http_msg_find(&x->request, passed[i]).size)
             (void)http_msg_add(m, span_text(passed[i]), http_msg_find(&x->request, passed[i]));
     strbuf_add_byte(&m->body, 0);

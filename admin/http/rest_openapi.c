@@ -84,7 +84,7 @@ static void rest_openapi_add_rules(json_t *schema, const struct object_field *fi
                  {OBJECT_TIME, "x-time"}};
     const struct object_kind *other = field->refers ? object_kind_by_id(field->refers) : NULL;
     const bool is_list = descriptor->label == PROTOBUF_C_LABEL_REPEATED;
-    for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(marks); i++)
         if (field->flags & marks[i].flags)
             rest_openapi_set(schema, marks[i].key, json_true());
     if (field->help)

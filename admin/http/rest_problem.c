@@ -42,7 +42,7 @@ static void rest_problem_send(struct http_exchange *x, int status, const json_t 
         {SPAN("cache-control"), SPAN("no-store")},
         {SPAN("x-content-type-options"), SPAN("nosniff")},
         extra ? *extra : (struct http_msg_field){SPAN_NONE, SPAN_NONE}};
-    http_msg_head(x, status, fields, sizeof(fields) / sizeof(fields[0]) - !extra);
+    http_msg_head(x, status, fields, COUNT_OF(fields) - !extra);
     if (!span_is(x->request.method, "HEAD")) {
         http_msg_body(x, span_text(text));
         http_msg_body(x, SPAN("\n"));

@@ -53,7 +53,7 @@ bool rest_request_route(struct rest_request *r, const struct http_msg *m)
     size_t best = 0;
     for (size_t i = 0; i < rpc_api.route_count; i++) {
         const size_t fixed = rest_request_match(rpc_api.routes[i].path, m->path, &key);
-        best = fixed > best ? fixed : best;
+        best = MAX(fixed, best);
     }
     if (best == 0) {
         r->problem.hint = "GET /openapi.json lists the routes";

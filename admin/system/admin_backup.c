@@ -155,8 +155,8 @@ static void backup_describe(struct backup_ask *ask)
         rpc_call_fail(call, RPC_STATUS_INTERNAL, NULL, "cannot read the checkpoint's manifest");
         return;
     }
-    answer.domain = (char *)(uintptr_t)domain;
-    answer.version = (char *)(uintptr_t)services_context_of(call)->version;
+    answer.domain = UNCONST(domain);
+    answer.version = UNCONST(services_context_of(call)->version);
     answer.index = ask->question.checkpoint_index;
     answer.taken_us = monoclock_wall_us();
     answer.id = checkpoint_id(manifest);

@@ -39,7 +39,7 @@ static Admin__Finding *check_silent(struct rpc_call *call,
     finding->id = arena_text(&call->arena, SPAN("node.answers"));
     finding->family = arena_text(&call->arena, SPAN("node"));
     finding->state = is_old ? CHECK_REPORT_WARN : CHECK_REPORT_FAIL;
-    finding->node = (char *)(uintptr_t)node->node;
+    finding->node = UNCONST(node->node);
     finding->seen = arena_text(&call->arena, strbuf_span(&seen));
     finding->fix = arena_text(&call->arena, strbuf_span(&fix));
     return finding;
@@ -110,7 +110,7 @@ static void check_ask_others(struct rpc_call *call, check_run_set families, cons
     ask.families = names;
     for (size_t n = 0; check_family_at(n); n++)
         if (families >> n & 1)
-            names[ask.n_families++] = (char *)(uintptr_t)check_family_at(n)->name;
+            names[ask.n_families++] = UNCONST(check_family_at(n)->name);
     admin_fanout_ask(call, &(struct admin_fanout){.request = &ask.base,
                                                   .node = node,
                                                   .with_witnesses = true,

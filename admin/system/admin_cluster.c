@@ -45,7 +45,7 @@ static void cluster_initialised(struct rpc_call *call, const Store__Result *resu
     Admin__ClusterInitResponse answer = ADMIN__CLUSTER_INIT_RESPONSE__INIT;
     answer.cluster_id = (ProtobufCBinaryData){.len = sizeof(init->id), .data = init->id};
     answer.domain = init->domain.bytes;
-    answer.node_name = (char *)(uintptr_t)services->node->name;
+    answer.node_name = UNCONST(services->node->name);
     rpc_call_finish(call, &answer.base);
 }
 
@@ -70,10 +70,10 @@ static Store__NodeData *cluster_first_node(struct rpc_call *call)
     Store__NodeData *data = arena_zeroed(&call->arena, sizeof(*data));
     store__node_data__init(data);
     data->n_addresses = node_config_link_addresses(services->node, addresses);
-    data->addresses = (char **)(uintptr_t)addresses;
+    data->addresses = UNCONST(addresses);
     data->port = services->cluster ? cluster_port(services->cluster)
                                    : services->node->listeners.link.port;
-    data->version = (char *)(uintptr_t)services->version;
+    data->version = UNCONST(services->version);
     return data;
 }
 
@@ -87,11 +87,11 @@ const Store__Command *admin_cluster_founding(struct rpc_call *call, const uint8_
     replica_status(services->replica, &status);
     store__cluster_init__init(body);
     store__command__init(command);
-    body->cluster_id = (ProtobufCBinaryData){.len = ADMIN_CLUSTER_ID_SIZE,
-                                             .data = (uint8_t *)(uintptr_t)cluster_id};
-    body->domain = (char *)(uintptr_t)domain;
+    body->cluster_id =
+        (ProtobufCBinaryData){.len = ADMIN_CLUSTER_ID_SIZE, .data = UNCONST(cluster_id)};
+    body->domain = UNCONST(domain);
     body->node_id = status.node_id;
-    body->node_name = (char *)(uintptr_t)services->node->name;
+    body->node_name = UNCONST(services->node->name);
     body->node = cluster_first_node(call);
     command->body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
     command->cluster_init = body;

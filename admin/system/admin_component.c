@@ -26,9 +26,9 @@ static Admin__Setting *component_make(struct rpc_call *call, struct span name)
     admin__setting__init(setting);
     setting->name = arena_text(&call->arena, name);
     setting->current_name = setting->name;
-    setting->value = (char *)(uintptr_t)COMPONENT_MASK;
+    setting->value = UNCONST(COMPONENT_MASK);
     setting->is_secret = true;
-    setting->help = (char *)(uintptr_t) "Secret of the component that serves this domain.";
+    setting->help = UNCONST("Secret of the component that serves this domain.");
     setting->is_set = true;
     return setting;
 }
@@ -73,7 +73,7 @@ void admin_component_list(struct rpc_call *call, Admin__ListSettingsResponse *li
 static bool component_is_ours(struct span domain, struct span ours)
 {
     static const char *const services[] = {"", READ_ROOM_SERVICE, "upload."};
-    for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(services); i++) {
         const struct span service = span_text(services[i]);
         if (span_has_prefix(domain, service) &&
             span_equal(span_from(domain, service.size), ours))

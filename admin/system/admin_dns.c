@@ -57,7 +57,7 @@ static void dns_add(struct dns_list *list, const char *type, const struct strbuf
     Admin__DnsRecord *record = arena_zeroed(&list->call->arena, sizeof(*record));
     admin__dns_record__init(record);
     record->name = dns_text(list, name);
-    record->type = (char *)(uintptr_t)type;
+    record->type = UNCONST(type);
     record->value = dns_text(list, value);
     list->records[list->count++] = record;
 }

@@ -128,7 +128,7 @@ static void order_collect(struct rpc_call *call, struct admin_status_nodes *ret_
 {
     const struct statedb_view *view = replica_view(services_context_of(call)->replica);
     admin_status_collect(call, ret_nodes);
-    struct cluster_node *nodes = (struct cluster_node *)(uintptr_t)ret_nodes->nodes;
+    struct cluster_node *nodes = UNCONST(ret_nodes->nodes);
     for (size_t i = 0; i < ret_nodes->count; i++) {
         Store__NodeRow *row = NULL;
         if (read_node(view, nodes[i].id, &row) != 1)

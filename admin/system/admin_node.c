@@ -82,7 +82,7 @@ static void token_stored(struct rpc_call *call, const Store__Result *result)
     answer.token = word.data;
     answer.expires_us = maker->expires_us;
     answer.n_addresses = node_config_link_addresses(services->node, addresses);
-    answer.addresses = (char **)(uintptr_t)addresses;
+    answer.addresses = UNCONST(addresses);
     answer.port = cluster_port(services->cluster);
     rpc_call_finish(call, &answer.base);
 }
@@ -167,7 +167,7 @@ static void node_joined(struct cluster_join *join, void *owner)
     } else {
         Admin__JoinNodeResponse answer = ADMIN__JOIN_NODE_RESPONSE__INIT;
         answer.domain = join->domain.data;
-        answer.node_name = (char *)(uintptr_t)services->node->name;
+        answer.node_name = UNCONST(services->node->name);
         log_info("admin: joined a cluster", LOG_STR("domain", join->domain.data));
         rpc_call_finish(call, &answer.base);
     }
@@ -255,8 +255,7 @@ static bool node_list_add(const Store__NodeRow *row, void *arg)
     admin__node__init(node);
     node->node_id = row->node_id;
     node->name = node_list_copy(list, row->name);
-    node->role =
-        (char *)(uintptr_t)(row->role == STORE__NODE_ROLE__NODE_WITNESS ? "witness" : "full");
+    node->role = UNCONST(row->role == STORE__NODE_ROLE__NODE_WITNESS ? "witness" : "full");
     node->addresses = arena_zeroed(list->arena, row->n_addresses * sizeof(char *));
     for (; node->n_addresses < row->n_addresses; node->n_addresses++)
         node->addresses[node->n_addresses] =

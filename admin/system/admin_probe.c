@@ -140,7 +140,7 @@ static void probe_list_add(struct span value, void *arg)
         return;
     const struct span copy = arena_copy(list->arena, value);
     list->state.values[list->state.n_values++] =
-        (ProtobufCBinaryData){.len = copy.size, .data = (uint8_t *)(uintptr_t)copy.ptr};
+        (ProtobufCBinaryData){.len = copy.size, .data = UNCONST(copy.ptr)};
 }
 
 void admin_probe_list(struct rpc_call *call, const ProtobufCMessage *request)

@@ -37,11 +37,11 @@ static void restore_answer(struct rpc_call *call, struct span cluster_id, uint64
                            bool is_over)
 {
     Admin__RestoreState answer = ADMIN__RESTORE_STATE__INIT;
-    answer.cluster_id = (ProtobufCBinaryData){.len = cluster_id.size,
-                                              .data = (uint8_t *)(uintptr_t)cluster_id.ptr};
+    answer.cluster_id =
+        (ProtobufCBinaryData){.len = cluster_id.size, .data = UNCONST(cluster_id.ptr)};
     answer.received = received;
     answer.is_over = is_over;
-    answer.node_name = (char *)(uintptr_t)services_context_of(call)->node->name;
+    answer.node_name = UNCONST(services_context_of(call)->node->name);
     rpc_call_finish(call, &answer.base);
 }
 

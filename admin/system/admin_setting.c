@@ -53,11 +53,11 @@ static Admin__Setting *setting_make(struct rpc_call *call, const struct settings
     CLEANUP(strbuf_done) struct strbuf text = {0};
     Admin__Setting *setting = arena_zeroed(&call->arena, sizeof(*setting));
     admin__setting__init(setting);
-    setting->name = (char *)(uintptr_t)key->name;
-    setting->current_name = (char *)(uintptr_t)cluster_settings_current_name(key->name);
+    setting->name = UNCONST(key->name);
+    setting->current_name = UNCONST(cluster_settings_current_name(key->name));
     setting->is_secret = key->is_secret;
-    setting->standard = (char *)(uintptr_t)key->standard;
-    setting->help = (char *)(uintptr_t)key->help;
+    setting->standard = UNCONST(key->standard);
+    setting->help = UNCONST(key->help);
     setting->is_set = read_setting(view, key->name, &row) == 1;
     settings_get_text(key, values, &text);
     if (key->is_secret && text.size) {
@@ -220,7 +220,7 @@ static const struct setting_list {
 static bool setting_is_meant(const struct settings_key *key, const char *value,
                              struct strbuf *why)
 {
-    for (size_t i = 0; i < sizeof(setting_lists) / sizeof(setting_lists[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(setting_lists); i++) {
         const struct setting_list *kind = &setting_lists[i];
         struct span list = span_text(value);
         if (strncmp(key->name, kind->prefix, strlen(kind->prefix)) != 0)
@@ -228,8 +228,8 @@ static bool setting_is_meant(const struct settings_key *key, const char *value,
         for (struct span next = cidr_next(&list); next.size; next = cidr_next(&list)) {
             if (kind->is_good(next))
                 continue;
-            strbuf_printf(why, "\"%.*s\" is not a valid %s",
-                          (int)(next.size < 40 ? next.size : 40), next.ptr, kind->what);
+            strbuf_printf(why, "\"%.*s\" is not a valid %s", (int)MIN(next.size, 40), next.ptr,
+                          kind->what);
             return false;
         }
     }
@@ -306,10 +306,10 @@ void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
     const struct settings_key *key = setting_find(call, ask->name);
     if (!key || !setting_accepts(call, key, ask->value))
         return;
-    call->user = (void *)(uintptr_t)key;
+    call->user = UNCONST(key);
     Store__SettingSet body = STORE__SETTING_SET__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    body.name = (char *)(uintptr_t)key->name;
+    body.name = UNCONST(key->name);
     body.value = setting_spelling(call, key, ask->value);
     command.body_case = STORE__COMMAND__BODY_SETTING_SET;
     command.setting_set = &body;
@@ -333,6 +333,6 @@ void admin_setting_log_level(struct rpc_call *call, const ProtobufCMessage *requ
         return;
     }
     Admin__SetLogLevelResponse answer = ADMIN__SET_LOG_LEVEL_RESPONSE__INIT;
-    answer.node = (char *)(uintptr_t)services_context_of(call)->node->name;
+    answer.node = UNCONST(services_context_of(call)->node->name);
     rpc_call_finish(call, &answer.base);
 }

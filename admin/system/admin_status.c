@@ -191,7 +191,7 @@ void admin_status_collect(struct rpc_call *call, struct admin_status_nodes *ret_
 /* Casts away const: the strings of a response are never modified. */
 static char *status_text(const char *constant)
 {
-    return (char *)(uintptr_t)constant;
+    return UNCONST(constant);
 }
 
 static Admin__SnapshotProgress *status_snapshot(struct arena *arena,

@@ -122,7 +122,7 @@ static void check_certs_hosts(struct check_report *c, const struct certs_served 
     if (!address[0])
         return;
     check_certs_host(c, served, address, "in URLs and as their server");
-    for (size_t i = 0; i < sizeof(web) / sizeof(web[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(web); i++) {
         const char *name = node_config_url_host(node, web[i], NULL);
         if (!web[i]->is_enabled || !name || !strcmp(name, address) || !strcmp(name, previous))
             continue;

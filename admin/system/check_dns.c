@@ -23,7 +23,7 @@ static bool domain_is_private(const char *domain)
     static const char *const tops[] = {"example", "test", "invalid", "localhost", "local"};
     const char *dot = strrchr(domain, '.');
     const char *top = dot ? dot + 1 : domain;
-    for (size_t i = 0; i < sizeof(tops) / sizeof(tops[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(tops); i++)
         if (strcmp(top, tops[i]) == 0)
             return true;
     return false;
@@ -37,11 +37,10 @@ static int check_dns_xmpp(struct check_report *c, const char *servers, const cha
 
     if (rc < 0 && rc != ERR_NOT_FOUND)
         return rc;
-    check_report_add(c, "dns.clients",
-                     found.count < nodes ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
-                     "add what presencectl dns prints to the zone",
-                     "_xmpp-client._tcp.%s names %zu of %zu nodes", domain,
-                     found.count < nodes ? found.count : nodes, nodes);
+    check_report_add(
+        c, "dns.clients", found.count < nodes ? CHECK_REPORT_WARN : CHECK_REPORT_PASS,
+        "add what presencectl dns prints to the zone",
+        "_xmpp-client._tcp.%s names %zu of %zu nodes", domain, MIN(found.count, nodes), nodes);
     return 0;
 }
 

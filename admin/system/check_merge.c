@@ -25,7 +25,7 @@ static bool merge_is_about_cluster(const finding *f)
         "ldap.schedule",     "sso.test",      "sso.certificate", "credentials.expiry",
         "federation.stream", "pws.endpoint"};
     const struct check_family *family = check_family_at(merge_rank(f));
-    for (size_t i = 0; i < sizeof(ids) / sizeof(ids[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(ids); i++)
         if (strcmp(ids[i], f->id) == 0)
             return true;
     return family && family->is_cluster_wide;

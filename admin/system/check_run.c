@@ -400,7 +400,7 @@ static const struct check_report_family families[] = {
     {"clock", check_clock, false},   {"disk", check_disk, false},
     {"limits", check_limits, false}, {"credentials", expiry_list_check_cluster, false},
 };
-enum { FAMILY_COUNT = sizeof(families) / sizeof(families[0]) };
+enum { FAMILY_COUNT = COUNT_OF(families) };
 
 /* The nth part of a family, those of the modules last; NULL after the last. */
 static const struct check_report_family *check_part_at(size_t n)

@@ -44,7 +44,7 @@ static void judge_silent(const struct cluster_node *node, struct cluster_health_
         word_set(ret->why.text, "no heartbeat yet");
     else
         word_set(ret->why.text, "no heartbeat for %s",
-                 duration_format(room, node->silent_ms < 1000 ? 1000 : node->silent_ms));
+                 duration_format(room, MAX(node->silent_ms, 1000)));
     if (node->why[0] && !node->is_up) {
         const size_t size = strlen(ret->why.text);
         (void)snprintf(ret->why.text + size, CLUSTER_HEALTH_TEXT_SIZE - size, ": %s",

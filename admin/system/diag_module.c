@@ -22,7 +22,7 @@ enum {
 
 static char *diag_node_name(const struct rpc_call *call)
 {
-    return (char *)(uintptr_t)services_context_of(call)->node->name;
+    return UNCONST(services_context_of(call)->node->name);
 }
 
 /* ---- Expiries --------------------------------------------------------------------------- */
@@ -124,7 +124,7 @@ static void diag_add_line(const struct log_ring_line *from, void *arg)
     admin__log_line__init(line);
     line->time_us = from->wall_us;
     line->node = diag_node_name(d->call);
-    line->level = (char *)(uintptr_t)log_level_name(from->level);
+    line->level = UNCONST(log_level_name(from->level));
     line->text = arena_text(&d->call->arena, span_text(from->text));
     strbuf_add(&d->lines, span_of(&line, sizeof(void *)));
 }

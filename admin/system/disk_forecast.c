@@ -79,7 +79,7 @@ double disk_forecast_days(const struct disk_forecast *f, uint64_t usable)
     /* Today may have seen nothing but a snapshot copy so far. */
     const double today = (double)f->used[f->count - 1];
     const double expected = (double)f->used[f->count - 2] + growth;
-    const double left = (double)usable - (today < expected ? today : expected);
+    const double left = (double)usable - MIN(today, expected);
     return left > 0 ? left / growth : 0;
 }
 

@@ -91,9 +91,7 @@ Admin__Expiry__State expiry_list_state(int64_t from_s, int64_t until_s, int64_t 
     const int64_t quarter_s = (until_s - from_s) / 4;
     if (now_s >= until_s)
         return EXPIRY_EXPIRED;
-    return until_s - now_s < (quarter_s < EXPIRY_WARN_S ? quarter_s : EXPIRY_WARN_S)
-               ? EXPIRY_EXPIRING
-               : EXPIRY_VALID;
+    return until_s - now_s < MIN(quarter_s, EXPIRY_WARN_S) ? EXPIRY_EXPIRING : EXPIRY_VALID;
 }
 
 void expiry_list_append(struct expiry_list *list, Admin__Expiry *item)
@@ -113,12 +111,12 @@ static Admin__Expiry *expiry_add(struct expiry_list *list, enum expiry_kind kind
 {
     Admin__Expiry *item = arena_zeroed(list->arena, sizeof(*item));
     admin__expiry__init(item);
-    item->kind = (char *)(uintptr_t)expiry_kinds[kind].name;
+    item->kind = UNCONST(expiry_kinds[kind].name);
     item->name = arena_text(list->arena, span_text(name));
     utf8_repair(item->name);
     item->expires_us = until_s > 0 ? (uint64_t)until_s * EXPIRY_US : 0;
     item->state = expiry_list_state(from_s, until_s, expiry_now_s());
-    item->renewal = (char *)(uintptr_t)expiry_kinds[kind].renewal;
+    item->renewal = UNCONST(expiry_kinds[kind].renewal);
     expiry_list_append(list, item);
     return item;
 }
@@ -196,7 +194,7 @@ void expiry_list_add_node(struct expiry_list *list, const struct services_contex
         BIO_free(pem);
     }
     for (size_t i = first; i < list->count; i++)
-        list->items[i]->node = (char *)(uintptr_t)node->name;
+        list->items[i]->node = UNCONST(node->name);
 }
 
 /* ---- What the cluster stores ------------------------------------------------------------ */
@@ -345,7 +343,7 @@ static void expiry_check(struct check_report *c, const char *id, const struct ex
             const double until_s = (double)item->expires_us / EXPIRY_US;
             if (strcmp(item->kind, expiry_kinds[kind].name) != 0)
                 continue;
-            earliest_s = until_s < earliest_s ? until_s : earliest_s;
+            earliest_s = MIN(until_s, earliest_s);
             has_findings |= expiry_report(c, id, kind, item);
         }
         expiry_set_metric(kind, earliest_s);

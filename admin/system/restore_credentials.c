@@ -158,7 +158,7 @@ static const struct restored_kind restored_kinds[] = {
     {"telephony_cluster", "telephony clusters", "presencectl telephony remove NAME",
      .find = restored_objects, .objects = &kinds_telephony_cluster, .each = restored_add_named},
 };
-enum { RESTORED_KINDS = sizeof(restored_kinds) / sizeof(restored_kinds[0]) };
+enum { RESTORED_KINDS = COUNT_OF(restored_kinds) };
 
 int restore_credentials_list(const struct services_context *services, struct arena *arena,
                              Admin__RestoreReport *report)

@@ -137,7 +137,7 @@ static void archive_purge_next(struct rpc_call *call)
     const struct archive_purge *purge = call->user;
     Store__ArchiveTrim body = STORE__ARCHIVE_TRIM__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    body.user = (char *)(uintptr_t)purge->user;
+    body.user = UNCONST(purge->user);
     body.before_us = purge->before_us;
     body.rows_max = ARCHIVE_STEP_ROWS;
     command.body_case = STORE__COMMAND__BODY_ARCHIVE_TRIM;

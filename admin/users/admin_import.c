@@ -38,9 +38,9 @@ static void import_refuse(struct rpc_call *call, uint32_t line, const char *user
     Admin__ImportRefusal *refusal = arena_zeroed(&call->arena, sizeof(*refusal));
     admin__import_refusal__init(refusal);
     refusal->line = line;
-    refusal->user = (char *)(uintptr_t)user;
-    refusal->code = (char *)(uintptr_t)rpc_status_name((int)status);
-    refusal->reason = (char *)(uintptr_t)reason;
+    refusal->user = UNCONST(user);
+    refusal->code = UNCONST(rpc_status_name((int)status));
+    refusal->reason = UNCONST(reason);
     import->refused[import->refused_count++] = refusal;
 }
 
@@ -78,7 +78,7 @@ static void import_derived(int rc, void *arg)
     struct import *import = call->user;
     import->hashing = NULL;
     for (size_t i = 0; i < import->count; i++)
-        OPENSSL_cleanse((void *)(uintptr_t)import->passwords[i].password.ptr,
+        OPENSSL_cleanse(UNCONST(import->passwords[i].password.ptr),
                         import->passwords[i].password.size);
     if (rc == ERR_CLOSED) {
         rpc_call_fail(call, RPC_STATUS_CANCELLED, NULL, "the caller has disconnected");

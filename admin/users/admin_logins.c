@@ -95,7 +95,7 @@ static api_list *logins_find(struct rpc_call *call, const Admin__EndUser *user,
                                      user->directory_uri, user->user_principal_name};
         query.account = user->address;
         query.names = memcpy(arena_zeroed(&call->arena, sizeof(names)), names, sizeof(names));
-        query.name_count = sizeof(names) / sizeof(names[0]);
+        query.name_count = COUNT_OF(names);
         list->n_throttles = logins_throttles(call, user->address, false, &list->throttles);
     }
     const size_t count = login_event_find(&query, &call->arena, &entries);
@@ -150,7 +150,7 @@ void admin_logins_merge(struct rpc_call *call, api_list *list, const api_list *o
 static size_t logins_limit(const struct rpc_call *call)
 {
     const Admin__ListLoginsRequest *ask = (const void *)call->request;
-    return !ask->limit ? LOGINS_STANDARD : ask->limit < LOGINS_MAX ? ask->limit : LOGINS_MAX;
+    return !ask->limit ? LOGINS_STANDARD : MIN(ask->limit, LOGINS_MAX);
 }
 
 static void logins_listed(struct rpc_call *call, struct admin_fanout_answers answers)

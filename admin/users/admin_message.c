@@ -50,7 +50,7 @@ static const char *message_reason(const char *code)
         {"no-such-room", "the room was removed"},
     };
 
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         if (strcmp(code, texts[i][0]) == 0)
             return texts[i][1];
     return code;

@@ -52,7 +52,7 @@ static const struct person_verdict {
 static void person_explain_state(const person_details *p, struct strbuf *text,
                                  struct strbuf *hint)
 {
-    for (size_t i = 0; i < sizeof(person_verdicts) / sizeof(person_verdicts[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(person_verdicts); i++) {
         const struct person_verdict *v = &person_verdicts[i];
         if (strcmp(login_reason_row(v->reason)->code, p->account->state) != 0)
             continue;

@@ -31,7 +31,7 @@ enum {
 /* Indexed by the stored enum values. */
 static const char *const room_affiliations[] = {"none", "outcast", "member", "admin", "owner"};
 static const char *const room_roles[] = {"none", "visitor", "participant", "moderator"};
-enum { ROOM_AFFILIATIONS = sizeof(room_affiliations) / sizeof(room_affiliations[0]) };
+enum { ROOM_AFFILIATIONS = COUNT_OF(room_affiliations) };
 
 static const struct statedb_view *room_view(const struct rpc_call *call)
 {
@@ -57,7 +57,7 @@ char *admin_room_address(struct rpc_call *call, const char *text)
     if (!room)
         rpc_call_fail(call, RPC_STATUS_INVALID_ARGUMENT, "presencectl room list",
                       "invalid room: give NAME or NAME@%s", service.data);
-    return (char *)(uintptr_t)room;
+    return UNCONST(room);
 }
 
 bool admin_room_is_address(struct rpc_call *call, const char *text)
@@ -135,7 +135,7 @@ static bool room_add_member(struct span address, const Store__RoomMemberRow *row
 
     admin__room_member__init(told);
     told->user = arena_text(&users->call->arena, address);
-    told->affiliation = (char *)(uintptr_t)room_affiliations[row->affiliation];
+    told->affiliation = UNCONST(room_affiliations[row->affiliation]);
     told->nick = room_text(users->call, row->nick);
     room->members[room->n_members++] = told;
     return room->n_members < ROOM_USERS_MAX;
@@ -150,7 +150,7 @@ static bool room_add_occupant(const Store__RoomOccupantRow *row, void *arg)
     admin__room_occupant__init(told);
     told->nick = room_text(users->call, row->nick);
     told->address = room_text(users->call, row->address);
-    told->role = (char *)(uintptr_t)room_roles[row->role];
+    told->role = UNCONST(room_roles[row->role]);
     room->inside[room->n_inside++] = told;
     return room->n_inside < ROOM_USERS_MAX;
 }
@@ -285,7 +285,7 @@ void admin_room_list(struct rpc_call *call, const ProtobufCMessage *request)
     struct room_page page = {.call = call,
                              .ask = ask,
                              .answer = ADMIN__LIST_ROOMS_RESPONSE__INIT,
-                             .max = requested < ROOM_PAGE_MAX ? requested : ROOM_PAGE_MAX};
+                             .max = MIN(requested, ROOM_PAGE_MAX)};
 
     if (!services_context_has_users(call))
         return;
@@ -325,7 +325,7 @@ bool admin_room_is_done(struct rpc_call *call, const char *room, const Store__Re
     };
     const char *hint = NULL, *text = result->reason;
 
-    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(refusals); i++)
         if (strcmp(result->reason, refusals[i].reason) == 0) {
             hint = refusals[i].hint;
             text = refusals[i].text;
@@ -401,7 +401,7 @@ void admin_room_create(struct rpc_call *call, const ProtobufCMessage *request)
     change.room = admin_room_address(call, ask->room);
     if (!change.room)
         return;
-    owner.address = (char *)(uintptr_t)directory_account_existing(call, ask->owner);
+    owner.address = UNCONST(directory_account_existing(call, ask->owner));
     if (!owner.address)
         return;
     const int rc = read_room_defaults(room_view(call), &call->arena, &config);
@@ -499,7 +499,7 @@ void admin_room_affiliate(struct rpc_call *call, const ProtobufCMessage *request
     change.room = admin_room_address(call, ask->room);
     if (!change.room)
         return;
-    step.address = (char *)(uintptr_t)directory_account_existing(call, ask->user);
+    step.address = UNCONST(directory_account_existing(call, ask->user));
     if (!step.address)
         return;
     step.affiliation = (Store__RoomAffiliation)affiliation;

@@ -43,7 +43,7 @@ static void roster_linked(struct rpc_call *call, const Store__Result *result)
         return;
     }
     link->step += link->is_remote ? 3 : 1;
-    if (link->step < sizeof(link_steps) / sizeof(link_steps[0])) {
+    if (link->step < COUNT_OF(link_steps)) {
         roster_link_next(call);
         return;
     }
@@ -134,7 +134,7 @@ static bool roster_page_add(struct span contact, const Store__RosterRow *row, vo
     item->groups = arena_zeroed(page->arena, (row->n_groups + 1) * sizeof(char *));
     for (size_t i = 0; i < row->n_groups; i++)
         item->groups[item->n_groups++] = roster_text(page->arena, row->groups[i]);
-    item->subscription = (char *)(uintptr_t)subscriptions[row->is_to + 2 * row->is_from];
+    item->subscription = UNCONST(subscriptions[row->is_to + 2 * row->is_from]);
     item->is_asked = row->is_pending_out;
     page->size += protobuf_c_message_get_packed_size(&item->base);
     page->contacts[page->count++] = item;

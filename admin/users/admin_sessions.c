@@ -206,7 +206,7 @@ static void sessions_answer(struct rpc_call *call, const struct session_ask *sel
         if (is_own || !admin_fanout_is_forwarded(call))
             page->sessions[page->n_sessions++] = session;
     }
-    page->total = self->stored_count > ask->row_count ? self->stored_count : ask->row_count;
+    page->total = MAX(self->stored_count, ask->row_count);
     page->has_more = ask->has_more;
     if (ask->has_more)
         page->next_page_token = session_text(&call->arena, ask->rows[ask->row_count - 1].key);
@@ -345,7 +345,7 @@ static void session_revoke_tokens(struct rpc_call *call, const char *user)
 {
     Store__TokensRevoke body = STORE__TOKENS_REVOKE__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    body.user = (char *)(uintptr_t)user;
+    body.user = UNCONST(user);
     command.body_case = STORE__COMMAND__BODY_TOKENS_REVOKE;
     command.tokens_revoke = &body;
     services_propose(call, &command, session_tokens_gone);

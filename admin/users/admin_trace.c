@@ -48,7 +48,7 @@ static Admin__TraceStep *trace_step(struct trace_call *t, uint64_t time_us, uint
         (void)snprintf(id, sizeof(id), "%" PRIu64, index);
     step->time_us = time_us;
     step->message = trace_text(t, id);
-    step->what = (char *)(uintptr_t)what;
+    step->what = UNCONST(what);
     if (t->count < TRACE_STEPS_MAX)
         t->steps[t->count++] = step;
     return step;

@@ -100,9 +100,9 @@ static void portable_finish(const struct portable_restore *restore)
         return;
     }
     answer.taken = restore->taken;
-    answer.refused = (char **)(uintptr_t)restore->refused;
+    answer.refused = UNCONST(restore->refused);
     answer.n_refused = restore->refused_count;
-    answer.warnings = (char **)(uintptr_t)restore->piece.warnings;
+    answer.warnings = UNCONST(restore->piece.warnings);
     answer.n_warnings = restore->piece.warning_count;
     answer.skipped = (uint32_t)restore->piece.skipped;
     answer.is_created = restore->piece.is_new;

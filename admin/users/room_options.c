@@ -28,7 +28,7 @@ static const struct options_field {
     {.name = "allow_invites", .stored = "is_invite_free"},
     {.name = "max_occupants", .stored = "occupants_max"},
 };
-enum { OPTIONS_FIELDS = sizeof(options_fields) / sizeof(options_fields[0]) };
+enum { OPTIONS_FIELDS = COUNT_OF(options_fields) };
 
 static void options_copy(void *to, const char *to_field, const void *from, const char *field,
                          bool is_inverted, struct arena *arena)

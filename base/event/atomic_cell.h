@@ -6,13 +6,15 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
+#include "base/util/macros.h"
+
 struct atomic_cell {
     atomic_uint_fast64_t value;
 };
 
 static inline uint64_t atomic_cell_get(const struct atomic_cell *c)
 {
-    return atomic_load_explicit(&((struct atomic_cell *)(uintptr_t)c)->value,
+    return atomic_load_explicit(&((struct atomic_cell *)UNCONST(c))->value,
                                 memory_order_acquire);
 }
 

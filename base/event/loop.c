@@ -288,7 +288,7 @@ static void loop_end(struct loop *loop)
     uv_handle_t *const handles[] = {(uv_handle_t *)&loop->prepare, (uv_handle_t *)&loop->check,
                                     (uv_handle_t *)&loop->idle, (uv_handle_t *)&loop->beat,
                                     (uv_handle_t *)&loop->wheel_due};
-    for (size_t i = 0; i < sizeof(handles) / sizeof(handles[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(handles); i++)
         uv_close(handles[i], NULL);
     (void)uv_run(&loop->uv, UV_RUN_DEFAULT);
     loop->has_ended = true;

@@ -335,7 +335,7 @@ const char *log_level_name(enum log_level level)
 
 int log_level_parse(struct span name, enum log_level *ret_level)
 {
-    for (size_t i = 0; i < sizeof(level_names) / sizeof(level_names[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(level_names); i++)
         if (span_is(name, level_names[i])) {
             *ret_level = (enum log_level)i;
             return 0;

@@ -21,7 +21,7 @@ static pthread_mutex_t ring_lock = PTHREAD_MUTEX_INITIALIZER;
 static size_t ring_until_wrap(uint64_t position, size_t size)
 {
     const size_t room = LOG_RING_SIZE - position % LOG_RING_SIZE;
-    return size < room ? size : room;
+    return MIN(size, room);
 }
 
 static void ring_read(uint64_t position, void *out, size_t size)
@@ -41,7 +41,7 @@ static void ring_append(const void *in, size_t size)
 
 void log_ring_add(uint64_t wall_us, enum log_level level, struct span text)
 {
-    size_t size = text.size < LOG_RING_LINE_MAX ? text.size : LOG_RING_LINE_MAX;
+    size_t size = MIN(text.size, LOG_RING_LINE_MAX);
     while (size > 0 && size < text.size && (text.ptr[size] & 0xc0) == 0x80)
         size--; /* not within a character */
     const struct ring_header header = {

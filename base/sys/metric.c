@@ -177,8 +177,7 @@ void metric_observe(struct metric *m, double seconds)
         bucket++;
     struct metric_thread *t = thread_cells();
     cell_add(t, m->first_cell + bucket, 1);
-    cell_add(t, m->first_cell + METRIC_BUCKETS,
-             (uint64_t)((seconds < 1e9 ? seconds : 1e9) * 1e9));
+    cell_add(t, m->first_cell + METRIC_BUCKETS, (uint64_t)(MIN(seconds, 1e9) * 1e9));
 }
 
 /* ---- Registration ------------------------------------------------------------------------ */

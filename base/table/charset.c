@@ -33,7 +33,7 @@ static int charset_convert(struct span bytes, const char *encoding, struct strbu
     iconv_t converter = iconv_open("UTF-8", encoding);
     if ((intptr_t)converter == -1)
         return ERR_NOT_FOUND;
-    char *in = (char *)(uintptr_t)bytes.ptr;
+    char *in = UNCONST(bytes.ptr);
     size_t in_left = bytes.size;
     int rc = 0;
     for (bool is_flushed = false; rc == 0 && !is_flushed;) {
@@ -130,7 +130,7 @@ static void charset_explain(struct span bytes, struct strbuf *why)
                   "as UTF-8 or pass --encoding",
                   charset_line_at(bytes, end));
     const char *lead = ". The text reads as ";
-    for (size_t i = 0; i < sizeof(code_pages) / sizeof(code_pages[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(code_pages); i++) {
         CLEANUP(strbuf_wipe) struct strbuf text = {0};
         if (charset_convert(bytes, code_pages[i], &text) < 0)
             continue;
@@ -144,7 +144,7 @@ static void charset_explain(struct span bytes, struct strbuf *why)
 int charset_to_utf8(struct span bytes, const char *encoding, struct strbuf *out,
                     struct strbuf *why)
 {
-    for (size_t i = 0; i < sizeof(charset_signatures) / sizeof(charset_signatures[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(charset_signatures); i++) {
         const struct charset_signature *s = &charset_signatures[i];
         if (!span_has_prefix(bytes, s->prefix))
             continue;

@@ -57,7 +57,7 @@ void *arena_zeroed(struct arena *a, size_t size)
     const size_t room = (size + grain - 1) / grain * grain;
 
     if (!a->blocks || a->blocks->capacity - a->blocks->used < room)
-        a->blocks = block_new(room > ARENA_BLOCK_SIZE ? room : ARENA_BLOCK_SIZE, a->blocks);
+        a->blocks = block_new(MAX(room, ARENA_BLOCK_SIZE), a->blocks);
 
     void *memory = a->blocks->bytes + a->blocks->used;
     a->blocks->used += room;
@@ -78,5 +78,5 @@ struct span arena_copy(struct arena *a, struct span bytes)
 
 char *arena_text(struct arena *a, struct span text)
 {
-    return (char *)(uintptr_t)arena_copy(a, text).ptr;
+    return UNCONST(arena_copy(a, text).ptr);
 }

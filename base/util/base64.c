@@ -24,7 +24,7 @@ void base64_encode(struct strbuf *out, struct span bytes)
 {
     char *to = strbuf_reserve(out, base64_size(bytes.size));
     for (size_t i = 0; i < bytes.size; i += 3) {
-        const size_t size = bytes.size - i < 3 ? bytes.size - i : 3;
+        const size_t size = MIN(bytes.size - i, 3);
         uint32_t bits = 0;
         for (size_t k = 0; k < 3; k++)
             bits = bits << 8 | (k < size ? (uint8_t)bytes.ptr[i + k] : 0U);

@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/util/macros.h"
+
 struct span {
     const char *ptr;
     size_t size; /* bytes */
@@ -49,7 +51,7 @@ static inline bool span_is(struct span s, const char *text)
 /* memcmp() order; a prefix sorts before the longer span. */
 static inline int span_compare(struct span a, struct span b)
 {
-    const size_t size = a.size < b.size ? a.size : b.size;
+    const size_t size = MIN(a.size, b.size);
     const int order = size ? memcmp(a.ptr, b.ptr, size) : 0;
     return order ? order : (a.size > b.size) - (a.size < b.size);
 }
@@ -69,7 +71,7 @@ static inline struct span span_from(struct span s, size_t from)
 /* The first `size` bytes, or the whole span if it is shorter. */
 static inline struct span span_first(struct span s, size_t size)
 {
-    return span_of(s.ptr, size < s.size ? size : s.size);
+    return span_of(s.ptr, MIN(size, s.size));
 }
 
 /* Position of a byte, or s.size when it is not there. */

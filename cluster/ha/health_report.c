@@ -49,17 +49,17 @@ void health_report_pack(const struct cluster_report *report, uint64_t now_us,
     wire.disk_free = report->disk_free;
     wire.disk_size = report->disk_size;
     wire.up_seconds = report->up_seconds;
-    wire.version = (char *)(uintptr_t)report->version;
-    wire.trouble = (char *)(uintptr_t)report->trouble;
-    wire.hint = (char *)(uintptr_t)report->hint;
-    wire.console_url = (char *)(uintptr_t)report->console_url;
+    wire.version = UNCONST(report->version);
+    wire.trouble = UNCONST(report->trouble);
+    wire.hint = UNCONST(report->hint);
+    wire.console_url = UNCONST(report->console_url);
     wire.now_us = now_us;
     wire.check_index = report->check_index;
     wire.check_hash = report->check_hash;
-    wire.reached = (uint64_t *)(uintptr_t)report->reached;
+    wire.reached = UNCONST(report->reached);
     wire.n_reached = report->reached_count;
     wire.stalled_ms = report->stall_ms;
-    wire.gone = (uint64_t *)(uintptr_t)report->gone;
+    wire.gone = UNCONST(report->gone);
     wire.n_gone = report->gone_count;
     wire.is_leaving = report->is_leaving;
     live.body_case = LINK__LIVE__BODY_REPORT;
@@ -103,8 +103,7 @@ int health_report_unpack(struct span message, struct cluster_report *ret_report,
                                       .size = wire->snapshot->size,
                                       .received = wire->snapshot->received,
                                       .remaining_s = wire->snapshot->remaining_seconds};
-    ret_report->reached_count =
-        wire->n_reached < CLUSTER_NODES_MAX ? wire->n_reached : CLUSTER_NODES_MAX;
+    ret_report->reached_count = MIN(wire->n_reached, CLUSTER_NODES_MAX);
     for (size_t i = 0; i < ret_report->reached_count; i++)
         ret_report->reached[i] = wire->reached[i];
     while (ret_report->gone_count < wire->n_gone &&

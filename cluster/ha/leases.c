@@ -47,9 +47,7 @@ void leases_report(struct leases *l, const struct node_view *view, const struct 
     const size_t count = leases_rows(view, links, nodes);
     const uint64_t commit_index = node_view_commit_index(view, group->leader);
     report->gone_count = liveness_gone(&l->liveness, nodes, count, report->gone);
-    (void)leases_take(l, view->self, report,
-                      commit_index > report->commit_index ? commit_index : report->commit_index,
-                      now_ms);
+    (void)leases_take(l, view->self, report, MAX(commit_index, report->commit_index), now_ms);
     if ((self && self->is_down) ||
         liveness_late_ms(&l->liveness, view->self, now_ms) > LIVENESS_LATE_MS)
         report->is_ready = false;

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/util/macros.h"
+
 /* ---- Observations ------------------------------------------------------------------------ */
 
 static const struct liveness_sighting *liveness_sighting(const struct liveness *l, uint64_t id)
@@ -67,8 +69,7 @@ bool liveness_report(struct liveness *l, uint64_t id, const struct liveness_node
     struct liveness_sighting *seen = liveness_see(l, id);
     const uint64_t late_ms = liveness_mark(seen, told->applied_index, commit_index, now_ms);
     const bool is_news = told->gone_count > seen->gone_count;
-    seen->gone_count =
-        told->gone_count < LIVENESS_GONE_MAX ? told->gone_count : LIVENESS_GONE_MAX;
+    seen->gone_count = MIN(told->gone_count, LIVENESS_GONE_MAX);
     if (seen->gone_count > 0)
         memcpy(seen->gone, told->gone, seen->gone_count * sizeof(seen->gone[0]));
 

@@ -184,12 +184,11 @@ size_t node_view_peers(const struct node_view *v,
         const Store__NodeRow *row = v->rows[i];
         if (row->node_id == v->self)
             continue;
-        ret_peers[count++] = (struct links_peer){
-            .id = row->node_id,
-            .addresses = (const char *const *)row->addresses,
-            .address_count =
-                row->n_addresses < DIAL_ADDRESSES_MAX ? row->n_addresses : DIAL_ADDRESSES_MAX,
-            .port = (uint16_t)row->port};
+        ret_peers[count++] =
+            (struct links_peer){.id = row->node_id,
+                                .addresses = (const char *const *)row->addresses,
+                                .address_count = MIN(row->n_addresses, DIAL_ADDRESSES_MAX),
+                                .port = (uint16_t)row->port};
     }
     return count;
 }

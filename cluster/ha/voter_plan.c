@@ -140,7 +140,7 @@ static uint32_t voter_plan_spread(const struct voter_plan *p, uint32_t unspread)
     for (size_t count = voter_plan_size(unspread); count >= 3; count -= 2) {
         const uint32_t chosen = voter_plan_choose(p, count, (count - 1) / 2);
         if (voter_plan_size(chosen) == count &&
-            voter_plan_count_sound(p, chosen) >= (sound < count ? sound : count))
+            voter_plan_count_sound(p, chosen) >= MIN(sound, count))
             return chosen;
     }
     return 0;

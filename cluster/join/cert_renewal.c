@@ -236,12 +236,12 @@ static void cert_renewal_report(struct cert_renewal *i, const Store__NodeRow *ro
     Store__NodeData data = STORE__NODE_DATA__INIT;
     Store__NodePut put = STORE__NODE_PUT__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    data.addresses = (char **)(uintptr_t)i->self->addresses;
+    data.addresses = UNCONST(i->self->addresses);
     data.n_addresses = i->self->address_count;
     data.port = i->self->port;
-    data.version = (char *)(uintptr_t)i->self->version;
+    data.version = UNCONST(i->self->version);
     data.group = row->group;
-    data.client_address = (char *)(uintptr_t)i->self->clients.address;
+    data.client_address = UNCONST(i->self->clients.address);
     data.xmpp_port = i->self->clients.xmpp_port;
     data.xmpps_port = i->self->clients.xmpps_port;
     put.node_id = i->self->node_id;

@@ -90,14 +90,14 @@ void join_client_start(const struct join_client_self *self, struct cluster_join 
     ask.secret =
         (ProtobufCBinaryData){.len = JOIN_TOKEN_SECRET_SIZE, .data = join->token.secret};
     ask.node_id = self->node_id;
-    ask.node_name = (char *)(uintptr_t)self->node_name;
+    ask.node_name = UNCONST(self->node_name);
     ask.is_witness = self->is_witness;
-    ask.addresses = (char **)(uintptr_t)self->addresses;
+    ask.addresses = UNCONST(self->addresses);
     ask.n_addresses = self->address_count;
     ask.port = self->port;
-    ask.product = (char *)(uintptr_t)self->version;
+    ask.product = UNCONST(self->version);
     if (self->kind)
-        ask.kind = (char *)(uintptr_t)self->kind;
+        ask.kind = UNCONST(self->kind);
     ask.request = request.data;
     ask.now_us = monoclock_wall_us();
     ask.version_min = LINK_HELLO_VERSION_MIN;

@@ -50,7 +50,7 @@ static const struct {
 
 static void join_server_refuse(struct rpc_call *call, const char *reason)
 {
-    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(refusals); i++)
         if (strcmp(refusals[i].reason, reason) == 0) {
             rpc_call_fail(call, RPC_STATUS_FAILED_PRECONDITION, refusals[i].hint, "%s",
                           refusals[i].says);

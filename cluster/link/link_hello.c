@@ -11,16 +11,16 @@ bool link_hello_kinds_match(const char *ours, const char *theirs)
 void link_hello_fill(const struct link_hello_self *self, Link__Hello *ret_hello)
 {
     link__hello__init(ret_hello);
-    ret_hello->cluster_id = (ProtobufCBinaryData){
-        .data = (uint8_t *)(uintptr_t)self->name.cluster_id, .len = NODE_SUBJECT_CLUSTER_SIZE};
+    ret_hello->cluster_id = (ProtobufCBinaryData){.data = UNCONST(self->name.cluster_id),
+                                                  .len = NODE_SUBJECT_CLUSTER_SIZE};
     ret_hello->node_id = self->name.node_id;
     ret_hello->epoch = self->epoch;
     ret_hello->version_min = LINK_HELLO_VERSION_MIN;
     ret_hello->version_max = LINK_HELLO_VERSION_MAX;
-    ret_hello->product = (char *)(uintptr_t)self->product;
+    ret_hello->product = UNCONST(self->product);
     if (self->kind)
-        ret_hello->kind = (char *)(uintptr_t)self->kind;
-    ret_hello->addresses = (char **)(uintptr_t)self->addresses;
+        ret_hello->kind = UNCONST(self->kind);
+    ret_hello->addresses = UNCONST(self->addresses);
     ret_hello->n_addresses = self->address_count;
     ret_hello->port = self->port;
 }

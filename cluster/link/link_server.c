@@ -114,7 +114,7 @@ static void method_greet(struct rpc_call *call, const ProtobufCMessage *request)
     Link__Welcome welcome = LINK__WELCOME__INIT;
     welcome.version = (uint32_t)version;
     welcome.epoch = config->self->epoch;
-    welcome.product = (char *)(uintptr_t)config->self->product;
+    welcome.product = UNCONST(config->self->product);
     config->events->greeted(hello, config->arg);
     rpc_call_finish(call, &welcome.base);
 }
@@ -173,7 +173,7 @@ static const struct rpc_method own_methods[] = {
      .received = method_carry_received,
      .message_max = LINK_BATCH_SIZE_MAX},
 };
-enum { OWN_METHODS = sizeof(own_methods) / sizeof(own_methods[0]) };
+enum { OWN_METHODS = COUNT_OF(own_methods) };
 
 /* ---- Calls ---------------------------------------------------------------------------- */
 

@@ -75,8 +75,7 @@ static void links_greeted(const Link__Hello *hello, void *arg)
     }
     if (!m)
         return;
-    const size_t count =
-        hello->n_addresses < DIAL_ADDRESSES_MAX ? hello->n_addresses : DIAL_ADDRESSES_MAX;
+    const size_t count = MIN(hello->n_addresses, DIAL_ADDRESSES_MAX);
     if (count > 0 && hello->port > 0 && hello->port <= UINT16_MAX)
         links_dial(l, m, (const char *const *)hello->addresses, count, (uint16_t)hello->port);
     if (m->link)

@@ -100,7 +100,7 @@ static void peer_lose(struct live_mesh *m, struct live_mesh_peer *p)
 /* Starts the deadline after which the node is lost unless a stream to it has opened. */
 static void peer_seek(struct live_mesh_peer *p, uint64_t now_ms)
 {
-    const uint64_t from_ms = p->begin_ms > now_ms ? p->begin_ms : now_ms;
+    const uint64_t from_ms = MAX(p->begin_ms, now_ms);
     if (p->is_known && !p->is_open && !p->lost_ms)
         p->lost_ms = from_ms + LIVE_MESH_SEEK_MS;
 }
@@ -118,7 +118,7 @@ static void peer_fail_run(struct live_mesh_peer *p, uint64_t least_ms, uint64_t 
 {
     const bool was_good = p->is_open && now_ms - p->opened_ms >= LIVE_MESH_STEADY_MS;
     const uint64_t pause_ms = was_good ? 0 : p->pause_ms;
-    p->begin_ms = now_ms + (pause_ms > least_ms ? pause_ms : least_ms);
+    p->begin_ms = now_ms + MAX(pause_ms, least_ms);
     p->pause_ms = backoff_next(pause_ms, LIVE_MESH_PAUSE_MIN_MS, LIVE_MESH_PAUSE_MAX_MS);
     peer_end_run(p, now_ms);
 }

@@ -39,7 +39,7 @@ void live_route_set_reached(struct live_route *r, uint64_t node, const uint64_t 
     struct live_route_node *n = route_see(r, node);
     if (!n)
         return;
-    n->reached_count = count < CLUSTER_NODES_MAX ? count : CLUSTER_NODES_MAX;
+    n->reached_count = MIN(count, CLUSTER_NODES_MAX);
     memcpy(n->reached, reached, n->reached_count * sizeof(*reached));
 }
 

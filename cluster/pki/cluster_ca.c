@@ -230,7 +230,7 @@ static int cluster_ca_begin(const struct cluster_ca *a, struct span request, int
     const int rc = cluster_ca_read_request(request, &key, why);
     if (rc < 0)
         return rc;
-    X509 *x = cluster_ca_new_x509(key, now_s, until_s < end_s ? until_s : end_s);
+    X509 *x = cluster_ca_new_x509(key, now_s, MIN(until_s, end_s));
     cluster_ca_extend(x, a->certificate, NID_basic_constraints, "critical,CA:FALSE");
     cluster_ca_extend(x, a->certificate, NID_key_usage, "critical,digitalSignature");
     *ret_certificate = x;

@@ -175,8 +175,7 @@ int file_pull_start(struct file_pull_shared *shared, struct span id, const uint6
         p = mem_zeroed(1, sizeof(*p));
         p->shared = shared;
         memcpy(p->id, id.ptr, sizeof(p->id));
-        p->source_count =
-            source_count < FILE_PULL_SOURCES_MAX ? source_count : FILE_PULL_SOURCES_MAX;
+        p->source_count = MIN(source_count, FILE_PULL_SOURCES_MAX);
         memcpy(p->sources, sources, p->source_count * sizeof(p->sources[0]));
         SLIST_INSERT_HEAD(&shared->running, p, entry);
         shared->count++;

@@ -61,7 +61,7 @@ Link__FileLabel file_service_pack_label(char *id, const struct file_store_label 
     m.size = label->size;
     m.created_us = label->created_us;
     m.origin = label->origin;
-    m.type = (char *)(uintptr_t)label->type;
+    m.type = UNCONST(label->type);
     return m;
 }
 

@@ -91,7 +91,7 @@ void log_retention_look(struct log_retention *r, const struct node_view *view,
             .is_receiving = seen && seen->report.snapshot.is_active,
             .is_compacted = is_before_log && seen && seen->heard_ms > 0,
             .stalled_ms = stalled_ms,
-            .away_ms = down_ms > stalled_ms ? down_ms : stalled_ms,
+            .away_ms = MAX(down_ms, stalled_ms),
             .retention_ms = retention_ms,
             .disk_free = status.disk_free,
             .disk_reserve = status.free_space_min};

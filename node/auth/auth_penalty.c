@@ -171,7 +171,7 @@ int auth_penalty_ask_within(struct auth_penalty *g, struct span account,
 
     const uint64_t pair_ms = guess_wait(pair, now_ms);
     const uint64_t address_ms = guess_wait(address, now_ms);
-    const uint64_t wait_ms = pair_ms > address_ms ? pair_ms : address_ms;
+    const uint64_t wait_ms = MAX(pair_ms, address_ms);
     const bool is_admitted = wait_ms <= wait_max_ms;
     if (is_admitted) {
         guess_queue(pair, wait_ms, AUTH_PENALTY_PAIR_FREE, now_ms);

@@ -108,7 +108,7 @@ void fast_token_cancel(struct token_call *call)
 
 static ProtobufCBinaryData token_bytes(const uint8_t *bytes, size_t size)
 {
-    return (ProtobufCBinaryData){.len = size, .data = (uint8_t *)(uintptr_t)bytes};
+    return (ProtobufCBinaryData){.len = size, .data = UNCONST(bytes)};
 }
 
 /* ---- Reading the store ------------------------------------------------------------------ */

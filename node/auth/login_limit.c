@@ -3,6 +3,8 @@
 
 #include <assert.h>
 
+#include "base/util/macros.h"
+
 enum {
     TOKEN = 1000,
     TICK_MS = 5,
@@ -41,11 +43,10 @@ uint64_t login_limit_tick_ms(const struct login_limit *p)
 static bool login_limit_take(struct login_limit *p, uint64_t now_ms)
 {
     const uint64_t rate = login_limit_is_delayed(p) ? LOGIN_LIMIT_RATE_DELAYED : p->rate;
-    const uint64_t tokens_max =
-        rate * LOGIN_LIMIT_BURST_MS > TOKEN ? rate * LOGIN_LIMIT_BURST_MS : TOKEN;
+    const uint64_t tokens_max = MAX(rate * LOGIN_LIMIT_BURST_MS, TOKEN);
     const uint64_t passed_ms = now_ms - p->filled_ms;
     p->filled_ms = now_ms;
-    p->tokens += (passed_ms < 1000 ? passed_ms : 1000) * rate;
+    p->tokens += MIN(passed_ms, 1000) * rate;
     if (p->tokens > tokens_max)
         p->tokens = tokens_max;
     if (p->tokens < TOKEN)
@@ -105,7 +106,7 @@ void login_limit_measure(struct login_limit *p, const struct login_limit_load *l
 static uint64_t queue_turn(const struct login_limit_queue *q, uint64_t address)
 {
     const uint64_t last = q->turns[address % LOGIN_LIMIT_SLOTS];
-    return (last > q->turn ? last : q->turn) + 1;
+    return MAX(last, q->turn) + 1;
 }
 
 /* The last entry that is served before a new one in that round, or NULL. *ret_count: the number

@@ -176,8 +176,7 @@ static void poller_store(struct calendar_user *user, const struct calendar_poll 
     else if (f->retry_after_s)
         calendar_user_store(user, NULL, f->error, now_s + poller_retry_after_s(f));
     else
-        calendar_user_store(user, NULL, f->error,
-                            now_s + (poll_s < retry_s ? poll_s : retry_s));
+        calendar_user_store(user, NULL, f->error, now_s + MIN(poll_s, retry_s));
 }
 
 static void poller_finish(struct calendar_poll *poll, bool is_cancelled)

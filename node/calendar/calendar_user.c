@@ -138,7 +138,7 @@ void calendar_user_store(struct calendar_user *user, const struct busy_time *bus
             times[m.n_busy++] = busy->periods[i].end_s;
         }
     } else {
-        m.error = (char *)(uintptr_t)error;
+        m.error = UNCONST(error);
     }
     if (!busy && former.record) {
         m.read_s = former.record->read_s;

@@ -288,7 +288,7 @@ struct federation_client *federation_client_start(struct federation_context *con
 
     c->context = context;
     c->config = *config;
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         if (!span_is_none(*texts[i]))
             *texts[i] = arena_copy(&c->arena, *texts[i]);
     c->lookup = federation_resolver_start(context, config->remote, s2s_resolved, c);

@@ -199,7 +199,7 @@ static void foreign_subscription(const struct federation_input *in)
     Peering__Subscription subscription = PEERING__SUBSCRIPTION__INIT;
     Peering__Item item = PEERING__ITEM__INIT;
 
-    assert((size_t)in->stanza.type < sizeof(kinds) / sizeof(kinds[0]));
+    assert((size_t)in->stanza.type < COUNT_OF(kinds));
     subscription.from = federation_input_text(in, address_bare(&in->from));
     subscription.to = federation_input_text(in, address_bare(&in->to));
     subscription.kind = kinds[in->stanza.type];

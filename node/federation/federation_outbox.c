@@ -120,7 +120,7 @@ static void sender_flush(struct wheel_timer *timer, void *arg)
 
     while (o->delivered.size) {
         const size_t all = o->delivered.size / sizeof(uint64_t);
-        const size_t count = all < SENDER_FINISH_MAX ? all : SENDER_FINISH_MAX;
+        const size_t count = MIN(all, SENDER_FINISH_MAX);
         sender_remove(o, o->delivered.data, count, NULL);
         strbuf_consume(&o->delivered, count * sizeof(uint64_t));
     }
@@ -205,8 +205,7 @@ static void sender_read_queue(struct federation_outbox *o)
         const Store__PeerQueueRow *queue = read_peer_queue(c->view, ROUTING_FEDERATION, &arena);
         scan.count = 0;
         if (queue && queue->count && queue->last > o->position)
-            read_peer_outbox(c->view, ROUTING_FEDERATION,
-                             o->position > queue->trimmed ? o->position : queue->trimmed,
+            read_peer_outbox(c->view, ROUTING_FEDERATION, MAX(o->position, queue->trimmed),
                              &arena, sender_take_item, &scan);
     }
 }

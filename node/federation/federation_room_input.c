@@ -43,7 +43,7 @@ static void remote_occupant_submit(const struct federation_input *in,
     request->kind = kind;
     request->room = federation_input_text(in, address_bare(&in->to));
     request->from = federation_input_text(in, in->stanza.from);
-    request->session_id = (ProtobufCBinaryData){id.size, (uint8_t *)(uintptr_t)id.ptr};
+    request->session_id = (ProtobufCBinaryData){id.size, UNCONST(id.ptr)};
     item.body_case = PEERING__ITEM__BODY_ROOM_REQUEST;
     item.room_request = request;
     federation_inbox_add(in->inbox, &item, address_bare(&in->from), FEDERATION_INBOX_DURABLE);

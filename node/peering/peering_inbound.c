@@ -76,7 +76,7 @@ static void inbound_refuse(struct peering_inbound *s, const char *why)
 {
     if (s->ack.refused++ == 0)
         log_warn("peering: refused an item of a peer", LOG_STR("why", why));
-    s->ack.reason = (char *)(uintptr_t)why;
+    s->ack.reason = UNCONST(why);
     metric_add(s->context->refused, 1);
 }
 

@@ -30,7 +30,7 @@ static const struct item_rule {
 
 static struct item_rule item_rule_of(const char *name)
 {
-    for (size_t i = 0; i < sizeof(item_rules) / sizeof(item_rules[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(item_rules); i++)
         if (strcmp(item_rules[i].name, name) == 0)
             return item_rules[i];
     return (struct item_rule){0};

@@ -238,7 +238,7 @@ static void peering_link_acked(struct span packed, void *arg)
         log_warn("peering: the peer refused an item", LOG_STR("why", ack->reason));
     l->refused = ack->refused;
     l->frames_acked = ack->frames;
-    l->acked = ack->position > l->acked ? ack->position : l->acked;
+    l->acked = MAX(ack->position, l->acked);
     l->progress_ms = l->worked_ms = peering_link_now(l);
     if (ack->position > 0 || l->outbound.queued <= l->acked)
         l->failures = 0;
@@ -292,8 +292,7 @@ static void peering_link_closed(int rc, const char *why, void *arg)
     l->client = NULL;
     l->is_ending = false;
     l->endpoint++;
-    l->retry_ms =
-        peering_link_now(l) + (pause_ms < LINK_RETRY_MAX_MS ? pause_ms : LINK_RETRY_MAX_MS);
+    l->retry_ms = peering_link_now(l) + MIN(pause_ms, LINK_RETRY_MAX_MS);
     tls_context_free(STEAL(l->tls));
     peering_link_close_gate(l);
     peering_link_release(l);
@@ -374,13 +373,12 @@ static void peering_link_trim(struct peering_link *l)
 
     if (!queue || l->is_trimming)
         return;
-    l->acked = queue->trimmed > l->acked ? queue->trimmed : l->acked;
+    l->acked = MAX(queue->trimmed, l->acked);
     change.position = l->acked;
     change.queue_max = c->queue_max;
     if (!l->gate && queue->count > 0) {
         change.expire_before_us = monoclock_wall_us() - c->expiry_ms * 1000;
-        read_peer_outbox(c->view, l->outbound.peer,
-                         queue->expired > l->acked ? queue->expired : l->acked, &arena,
+        read_peer_outbox(c->view, l->outbound.peer, MAX(queue->expired, l->acked), &arena,
                          peering_link_note_first, &first);
     }
     l->is_trimming = l->acked > queue->trimmed || first <= change.expire_before_us ||

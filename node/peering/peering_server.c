@@ -235,8 +235,7 @@ static const struct rpc_method peering_methods[] = {
      .received = peering_inbound_received,
      .message_max = PEERING_CONTEXT_FRAME_MAX},
 };
-static const struct rpc_table peering_table = {peering_methods, sizeof(peering_methods) /
-                                                                    sizeof(peering_methods[0])};
+static const struct rpc_table peering_table = {peering_methods, COUNT_OF(peering_methods)};
 
 static void peering_call_began(struct rpc_call *call, void *arg)
 {

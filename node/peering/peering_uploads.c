@@ -70,8 +70,8 @@ static void uploads_check_next(struct upload_peers_ask *ask)
     memcpy(id, ask->id, sizeof(ask->id));
     slot.id = id;
     slot.size = ask->label.size;
-    slot.type = (ProtobufCBinaryData){ask->type.size, (uint8_t *)(uintptr_t)ask->type.ptr};
-    slot.query = (ProtobufCBinaryData){ask->query.size, (uint8_t *)(uintptr_t)ask->query.ptr};
+    slot.type = (ProtobufCBinaryData){ask->type.size, UNCONST(ask->type.ptr)};
+    slot.query = (ProtobufCBinaryData){ask->query.size, UNCONST(ask->query.ptr)};
     peering_calls_start(&uploads->calls, ask->peers[ask->at], PEERING_UPLOADS_CHECK_SLOT,
                         &slot.base, UPLOADS_CHECK_MS, uploads_checked, ask);
 }

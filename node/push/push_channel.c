@@ -63,8 +63,7 @@ static void push_channel_report(struct push_channel *c, const char *error)
 static void push_channel_back_off(struct push_channel *c, uint32_t wait_s)
 {
     const uint64_t now_ms = im_worker_now_ms(c->worker);
-    const uint64_t asked_ms =
-        (wait_s < PUSH_CHANNEL_WAIT_MAX_S ? wait_s : PUSH_CHANNEL_WAIT_MAX_S) * 1000ULL;
+    const uint64_t asked_ms = MIN(wait_s, PUSH_CHANNEL_WAIT_MAX_S) * 1000ULL;
     uint16_t jitter = 0;
 
     entropy_fill(&jitter, sizeof(jitter));
@@ -194,8 +193,6 @@ const char *push_channel_acquire(struct push_channel *c, const Admin__PushApp *a
     if (now_ms >= c->blocked_ms && now_ms >= c->expires_ms)
         push_channel_log_in(c, app);
     if (now_ms < c->blocked_ms) /* poll every second, in case the app is changed */
-        push_channel_wake_at(c, c->blocked_ms < now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS
-                                    ? c->blocked_ms
-                                    : now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS);
+        push_channel_wake_at(c, MIN(c->blocked_ms, now_ms + PUSH_CHANNEL_BACKOFF_MIN_MS));
     return now_ms >= c->blocked_ms && now_ms < c->expires_ms ? c->bearer.data : NULL;
 }

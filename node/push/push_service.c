@@ -125,7 +125,7 @@ static void notify_finish(struct push_target *t, enum push_provider_verdict verd
         metric_add(s->removed, 1);
         push_device_stage_removal(&batch, device);
     } else {
-        device->pushed_index = index > device->pushed_index ? index : device->pushed_index;
+        device->pushed_index = MAX(index, device->pushed_index);
         device->pushed_us = verdict == PUSH_PROVIDER_SENT ? wallclock_us() : device->pushed_us;
         push_device_stage(&batch, device, OBJECT_BATCH_REPLACE);
     }
@@ -190,14 +190,12 @@ static const char *notify_alert(const struct push_service *s, const struct notif
 static uint64_t notify_back_off(struct push_target *t,
                                 const struct push_provider_result *result)
 {
-    const uint64_t asked_ms =
-        (result->wait_s < PUSH_CHANNEL_WAIT_MAX_S ? result->wait_s : PUSH_CHANNEL_WAIT_MAX_S) *
-        1000ULL;
+    const uint64_t asked_ms = MIN(result->wait_s, PUSH_CHANNEL_WAIT_MAX_S) * 1000ULL;
 
     if (result->verdict != PUSH_PROVIDER_RETRY && result->verdict != PUSH_PROVIDER_RETRY_DEVICE)
         return 0;
     t->backoff_ms = push_channel_next_backoff(t->backoff_ms);
-    return asked_ms > t->backoff_ms ? asked_ms : t->backoff_ms;
+    return MAX(asked_ms, t->backoff_ms);
 }
 
 static void notify_responded(const struct http_client_response *response, void *arg)

@@ -43,7 +43,7 @@ int xep0227_import_read(struct xep0227_import *in, struct span xml)
     for (const struct xml_node *n = xml_node_child(parent, NULL, NULL); n;
          n = xml_node_next(n, NULL, NULL)) {
         size_t i = 0;
-        const size_t count = sizeof(in_elements) / sizeof(in_elements[0]);
+        const size_t count = COUNT_OF(in_elements);
         while (i < count && !xml_node_is(n, in_elements[i].name, in_elements[i].ns))
             i++;
         if (i == count)

@@ -117,7 +117,7 @@ void mail_writer_begin(const struct mail_writer_header *header, struct strbuf *o
 
     mail_add_date(header->time_us, header->utc_offset_minutes, out);
     for (size_t i = 0; i < header->party_count; i++) {
-        strbuf_add_text(out, starts[i < 3 ? i : 3]);
+        strbuf_add_text(out, starts[MIN(i, 3)]);
         mail_add_party(&header->parties[i], out);
     }
     strbuf_add_text(out, "\r\nSubject: ");

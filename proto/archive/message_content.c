@@ -104,7 +104,7 @@ static void content_take(struct content_reader *r, enum content_use use, struct 
 static void content_element(struct content_reader *r, const struct xml_node *parent,
                             const struct xml_node *n)
 {
-    for (size_t i = 0; i < sizeof(content_elements) / sizeof(content_elements[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(content_elements); i++) {
         const char *attribute = content_elements[i].attribute;
         if (xml_node_is(n, content_elements[i].name, content_elements[i].ns))
             content_take(r, content_elements[i].use,
@@ -235,5 +235,5 @@ void message_content_tombstone(uint64_t stamp_us, struct span id, struct strbuf 
 const char *message_content_type(uint32_t kind)
 {
     static const char *const types[] = {"normal", "chat", "headline", "groupchat", "error"};
-    return types[kind < sizeof(types) / sizeof(types[0]) ? kind : 0];
+    return types[kind < COUNT_OF(types) ? kind : 0];
 }

@@ -19,7 +19,7 @@ static struct span text_unescape(struct span rest, struct arena *arena)
         const char *name;
         char byte;
     } entities[] = {{"lt;", '<'}, {"gt;", '>'}, {"amp;", '&'}, {"apos;", '\''}, {"quot;", '"'}};
-    enum { COUNT = sizeof(entities) / sizeof(entities[0]) };
+    enum { COUNT = COUNT_OF(entities) };
     size_t size = 0;
 
     if (span_index(rest, '\r') < rest.size)

@@ -41,7 +41,7 @@ static bool transcript_is_device(const char *name)
     static const char *const devices[] = {"con", "prn", "aux", "nul", "com", "lpt"};
     const size_t size = strcspn(name, ".");
 
-    for (size_t i = 0; i < sizeof(devices) / sizeof(devices[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(devices); i++)
         if (size == (i < 4 ? 3 : 4) && strncasecmp(name, devices[i], 3) == 0)
             return i < 4 || (name[3] >= '0' && name[3] <= '9');
     return false;

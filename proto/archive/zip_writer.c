@@ -38,7 +38,7 @@ static void zip_put(struct strbuf *out, uint64_t number, unsigned size)
 
 static uint64_t zip_at_most(uint64_t number, uint64_t max)
 {
-    return number < max ? number : max;
+    return MIN(number, max);
 }
 
 struct zip_writer *zip_writer_new(int64_t local_s, uint64_t offset)

@@ -194,7 +194,7 @@ void pbkdf2_derive_many(enum pbkdf2_hash hash, const struct pbkdf2_ask *asks, si
     size_t i = 0;
     /* Below three eighths of the lanes, the scalar code is faster. */
     while (width > 0 && (count - i) * 8 >= width * 3) {
-        const size_t now = count - i < width ? count - i : width;
+        const size_t now = MIN(count - i, width);
         pbkdf2_derive_in_lanes(hash, asks + i, now, iterations);
         i += now;
     }

@@ -35,7 +35,7 @@ static const struct sasl_mechanism sasl_mechanisms[] = {
     {"OAUTHBEARER", FAMILY_OAUTH, 0, false},
     {"CISCO-VTG-TOKEN", FAMILY_VTG, 0, false},
 };
-enum { SASL_MECHANISMS = sizeof(sasl_mechanisms) / sizeof(sasl_mechanisms[0]) };
+enum { SASL_MECHANISMS = COUNT_OF(sasl_mechanisms) };
 
 /* Token mechanisms, also strongest first. */
 static const enum hashed_token_kind sasl_tokens[HASHED_TOKEN_KINDS] = {

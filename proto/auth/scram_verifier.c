@@ -100,8 +100,7 @@ void scram_verifier_derive_many(enum scram_verifier_kind kind, struct scram_veri
                                 size_t count, uint32_t iterations)
 {
     for (size_t i = 0; i < count; i += PBKDF2_MANY)
-        verifier_derive_some(kind, asks + i, count - i < PBKDF2_MANY ? count - i : PBKDF2_MANY,
-                             iterations);
+        verifier_derive_some(kind, asks + i, MIN(count - i, PBKDF2_MANY), iterations);
 }
 
 int scram_verifier_derive(enum scram_verifier_kind kind, struct span password, struct span salt,

@@ -132,7 +132,7 @@ static int digest_read_params(struct span text, struct arena *arena, struct sip_
         const struct span value = digest_take_value(&text, arena);
         if (!value.ptr || value.size > SIP_DIGEST_VALUE_MAX)
             return ERR_PROTOCOL;
-        for (size_t i = 0; i < sizeof(params) / sizeof(params[0]); i++) {
+        for (size_t i = 0; i < COUNT_OF(params); i++) {
             if (!digest_is(name, params[i].name))
                 continue;
             if (params[i].value->ptr)

@@ -67,7 +67,7 @@ int turn_server_parse(struct span uri, struct turn_server *ret_server)
     const struct span query = span_from(rest, place.size);
     const struct span prefix = SPAN("?transport=");
 
-    for (size_t i = 0; i < sizeof(turn_server_types) / sizeof(turn_server_types[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(turn_server_types); i++) {
         if (!span_is(scheme, turn_server_types[i].scheme))
             continue;
         struct turn_server s = {.type = scheme,
@@ -89,7 +89,7 @@ int turn_server_parse(struct span uri, struct turn_server *ret_server)
 
 bool turn_server_is_restricted(const struct turn_server *s)
 {
-    for (size_t i = 0; i < sizeof(turn_server_types) / sizeof(turn_server_types[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(turn_server_types); i++)
         if (span_is(s->type, turn_server_types[i].scheme))
             return turn_server_types[i].is_restricted;
     return false;

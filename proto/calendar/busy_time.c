@@ -7,9 +7,8 @@
 
 void busy_time_add(struct busy_time *busy, int64_t start_s, int64_t end_s)
 {
-    struct busy_time_period added = {start_s > busy->window.start_s ? start_s
-                                                                    : busy->window.start_s,
-                                     end_s < busy->window.end_s ? end_s : busy->window.end_s};
+    struct busy_time_period added = {MAX(start_s, busy->window.start_s),
+                                     MIN(end_s, busy->window.end_s)};
     struct busy_time_period *periods = busy->periods;
     size_t first = 0;
 

@@ -15,7 +15,7 @@ const struct freebusy_protocol *freebusy_protocol_of(const char *type)
     static const struct freebusy_protocol *const protocols[] = {
         &freebusy_graph_protocol, &freebusy_ews_protocol, &freebusy_caldav_protocol};
 
-    for (size_t i = 0; i < sizeof(protocols) / sizeof(protocols[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(protocols); i++)
         if (strcmp(protocols[i]->type, type) == 0)
             return protocols[i];
     return NULL;

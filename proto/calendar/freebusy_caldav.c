@@ -67,7 +67,7 @@ static void caldav_ask_events(struct freebusy *poll)
     strbuf_add_text(&body, CALDAV_PROLOGUE "<c:calendar-query" CALDAV_XMLNS
                                            "><d:prop><c:calendar-data><c:comp name='VCALENDAR'>"
                                            "<c:prop name='VERSION'/><c:comp name='VEVENT'>");
-    for (size_t i = 0; i < sizeof(properties) / sizeof(properties[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(properties); i++)
         strbuf_printf(&body, "<c:prop name='%s'/>", properties[i]);
     strbuf_printf(
         &body,

@@ -350,7 +350,7 @@ static bool config_file_connection_key(struct config_file_reader *r, char *key,
                  {"cert", &c->cert},
                  {"key", &c->key},
                  {"ca", &c->ca}};
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         if (strcmp(key, texts[i].key) == 0)
             return (*texts[i].text = config_file_text(r, value, key)) != NULL;
     return config_file_refuse(r, value, "cluster has the keys domain, node, cert, key and ca");

@@ -22,8 +22,8 @@ void h2_transfer_done(struct h2_transfer *t)
 /* NO_COPY flags stay off: nghttp2 copies names and values. */
 nghttp2_nv h2_transfer_field(struct span name, struct span value)
 {
-    return (nghttp2_nv){.name = (uint8_t *)(uintptr_t)name.ptr,
-                        .value = (uint8_t *)(uintptr_t)value.ptr,
+    return (nghttp2_nv){.name = UNCONST(name.ptr),
+                        .value = UNCONST(value.ptr),
                         .namelen = name.size,
                         .valuelen = value.size};
 }

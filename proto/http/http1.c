@@ -495,7 +495,7 @@ int http1_receive(struct http1 *h, struct span bytes)
 void http1_set_body_max(struct http1 *h, size_t body_max)
 {
     const size_t size = http1_body_size(h);
-    h->body_max = body_max > size ? body_max : size;
+    h->body_max = MAX(body_max, size);
 }
 
 size_t http1_body_size(const struct http1 *h)

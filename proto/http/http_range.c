@@ -37,7 +37,7 @@ enum http_range_outcome http_range_parse(struct span field, uint64_t size, uint6
     if (has_first ? first >= size : last == 0 || size == 0)
         return HTTP_RANGE_NONE;
     if (!has_first) { /* a suffix range: the last N bytes */
-        *ret_size = last < size ? last : size;
+        *ret_size = MIN(last, size);
         *ret_from = size - *ret_size;
         return HTTP_RANGE_PART;
     }

@@ -39,7 +39,6 @@ struct span static_file_begin(struct http_exchange *x, const struct static_file 
         {SPAN("x-content-type-options"), SPAN("nosniff")},
         {SPAN("referrer-policy"), SPAN("same-origin")},
         {SPAN("content-encoding"), SPAN("gzip")}}; /* must be last */
-    http_msg_head(x, is_cached ? 304 : 200, fields,
-                  sizeof(fields) / sizeof(fields[0]) - (is_gzip ? 0 : 1));
+    http_msg_head(x, is_cached ? 304 : 200, fields, COUNT_OF(fields) - (is_gzip ? 0 : 1));
     return is_cached || span_is(m->method, "HEAD") ? SPAN("") : body;
 }

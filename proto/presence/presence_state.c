@@ -30,7 +30,7 @@ static struct span presence_state_copy(char **room, struct span text, size_t max
 
 static size_t presence_state_dialog_count(const struct presence_state *s)
 {
-    return s->dialog_count < PRESENCE_DIALOG_MAX ? s->dialog_count : PRESENCE_DIALOG_MAX;
+    return MIN(s->dialog_count, PRESENCE_DIALOG_MAX);
 }
 
 static size_t presence_state_dialogs_size(const struct presence_state *fields)
@@ -68,9 +68,7 @@ static struct span presence_state_rich(struct span rich)
 struct presence_state *presence_state_new(const struct presence_state *fields)
 {
     enum { ID = PRESENCE_STATE_ID_MAX, NOTE = PRESENCE_STATE_NOTE_MAX };
-    const size_t count = fields->tuple_count < PRESENCE_STATE_TUPLES_MAX
-                             ? fields->tuple_count
-                             : PRESENCE_STATE_TUPLES_MAX;
+    const size_t count = MIN(fields->tuple_count, PRESENCE_STATE_TUPLES_MAX);
     size_t size = sizeof(*fields) + count * sizeof(*fields->tuples) +
                   presence_state_size(fields->note, NOTE) +
                   presence_state_size(fields->lang, ID) +
@@ -208,7 +206,7 @@ const char *presence_state_name(const struct presence_state *s)
 
 static ProtobufCBinaryData presence_state_bytes(struct span text)
 {
-    return (ProtobufCBinaryData){text.size, (uint8_t *)(uintptr_t)text.ptr};
+    return (ProtobufCBinaryData){text.size, UNCONST(text.ptr)};
 }
 
 static struct span presence_state_span(ProtobufCBinaryData bytes)

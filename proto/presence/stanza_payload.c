@@ -24,10 +24,7 @@ static const struct stanza_payload_activity {
     {PRESENCE_STATE_IDLE, "away", NULL, NULL},
     {PRESENCE_STATE_CHAT, "chat", NULL, NULL},
 };
-enum {
-    STANZA_PAYLOAD_ACTIVITIES =
-        sizeof(stanza_payload_activities) / sizeof(stanza_payload_activities[0])
-};
+enum { STANZA_PAYLOAD_ACTIVITIES = COUNT_OF(stanza_payload_activities) };
 
 static const struct xml_node *stanza_payload_parse(struct span payload, struct arena *arena)
 {

@@ -80,7 +80,7 @@ static const struct pws_error_row {
 
 static const struct pws_error_row *pws_error_find(enum pws_error error)
 {
-    for (size_t i = 0; i < sizeof(pws_errors) / sizeof(pws_errors[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(pws_errors); i++)
         if (pws_errors[i].code == error)
             return &pws_errors[i];
     return &pws_errors[0];

@@ -24,7 +24,7 @@ enum pws_error pws_pidf_read_basic(struct span value, bool is_override, struct a
                   {"VACATION", PRESENCE_STATE_AWAY},
                   {"DND", PRESENCE_STATE_DND},
                   {"UNAVAILABLE", 0}};
-    const size_t count = sizeof(values) / sizeof(values[0]);
+    const size_t count = COUNT_OF(values);
     size_t i = 0;
     while (i < count && !span_is(value, values[i].name))
         i++;
@@ -53,7 +53,7 @@ static struct span pws_pidf_namespace(struct span name)
                                            {"contact", PIDF_NS},       {"timestamp", PIDF_NS},
                                            {"servcaps", PIDF_NS_CAPS}, {"audio", PIDF_NS_CAPS},
                                            {"video", PIDF_NS_CAPS},    {"text", PIDF_NS_CAPS}};
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(names); i++)
         if (span_is(name, names[i][0]))
             return span_text(names[i][1]);
     return SPAN(PIDF_NS_CISCO);
@@ -154,7 +154,7 @@ static void pws_pidf_write_person(struct xml_builder *b, struct span user,
     xml_builder_attr(b, "xmlns", SPAN(PIDF_NS_CISCO));
     xml_builder_attr(b, "id", span_first(user, span_index(user, '@')));
     xml_builder_open(b, "activities");
-    for (size_t i = 0; i < sizeof(elements) / sizeof(elements[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(elements); i++)
         if (strcmp(basic, elements[i][0]) == 0)
             pws_pidf_write_empty(b, elements[i][1]);
     if (state->activities & PRESENCE_STATE_MEETING)

@@ -84,11 +84,10 @@ static void pws_wsdl_write_types(struct strbuf *out)
                 out,
                 "<xs:element name='%s%s'><xs:complexType>%s</xs:complexType></xs:element>\n",
                 pws_request_name(op), pws_wsdl_suffixes[i], pws_wsdl_messages[op][i]);
-    for (size_t i = 0; i < sizeof(pws_wsdl_types) / sizeof(pws_wsdl_types[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(pws_wsdl_types); i++)
         strbuf_printf(out, "<xs:complexType name='%s'>%s</xs:complexType>\n",
                       pws_wsdl_types[i][0], pws_wsdl_types[i][1]);
-    for (size_t i = 0; i < sizeof(pws_wsdl_enumerations) / sizeof(pws_wsdl_enumerations[0]);
-         i++)
+    for (size_t i = 0; i < COUNT_OF(pws_wsdl_enumerations); i++)
         strbuf_printf(out,
                       "<xs:simpleType name='%s'><xs:restriction base='xs:string'>%s"
                       "</xs:restriction></xs:simpleType>\n",

@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/util/macros.h"
+
 enum {
     CHECK_FAMILY_LOCAL_S = 60,   /* reads only the node's own memory and files */
     CHECK_FAMILY_REMOTE_S = 300, /* writes to the disk, or contacts a server */
@@ -53,5 +55,5 @@ static inline const struct check_family *check_family_at(size_t n)
         {"pws", "The Presence Web Service", false, CHECK_FAMILY_REMOTE_S},
         {"edge", "Remote access", true, CHECK_FAMILY_REMOTE_S},
     };
-    return n < sizeof(all) / sizeof(all[0]) ? &all[n] : NULL;
+    return n < COUNT_OF(all) ? &all[n] : NULL;
 }

@@ -105,9 +105,9 @@ static int rpc_json_input_integer(const struct rpc_json_input *in,
     bool is_negative = false;
     uint64_t size = 0;
     size_t i = 0;
-    while (i < sizeof(types) / sizeof(types[0]) && types[i].type != field->type)
+    while (i < COUNT_OF(types) && types[i].type != field->type)
         i++;
-    if (i == sizeof(types) / sizeof(types[0]))
+    if (i == COUNT_OF(types))
         return rpc_json_input_refuse(in, "has a type that JSON input does not support");
     if (!rpc_json_input_read_integer(value, &is_negative, &size))
         return rpc_json_input_refuse(in, "must be an integer");

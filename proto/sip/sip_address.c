@@ -140,7 +140,7 @@ static bool uri_params_agree(struct span params, struct span others)
             other = sip_text_next(&rest, ';');
         if (other.ptr && !uri_part_equal(param, other, true))
             return false;
-        for (size_t i = 0; !other.ptr && i < sizeof(needed) / sizeof(needed[0]); i++)
+        for (size_t i = 0; !other.ptr && i < COUNT_OF(needed); i++)
             if (sip_text_is(name, needed[i]))
                 return false;
     }

@@ -4,6 +4,8 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/util/macros.h"
+
 /* In each direction the first matching row wins. */
 static const struct {
     unsigned status;
@@ -42,7 +44,7 @@ static const struct {
     {604, "item-not-found"},
     {606, "not-acceptable"},
 };
-enum { SIP_ERROR_MAP_ROWS = sizeof(sip_error_map_rows) / sizeof(sip_error_map_rows[0]) };
+enum { SIP_ERROR_MAP_ROWS = COUNT_OF(sip_error_map_rows) };
 
 const char *sip_error_map_condition(unsigned status)
 {

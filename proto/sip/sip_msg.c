@@ -45,7 +45,7 @@ static const struct {
     {"INFO", SIP_MSG_CALL},
     {"REFER", SIP_MSG_CALL},
 };
-enum { SIP_MSG_METHOD_ROWS = sizeof(sip_msg_methods) / sizeof(sip_msg_methods[0]) };
+enum { SIP_MSG_METHOD_ROWS = COUNT_OF(sip_msg_methods) };
 
 static enum sip_msg_method sip_msg_method_of(struct span name)
 {
@@ -414,7 +414,7 @@ bool sip_msg_accepts(const struct sip_msg *message, const char *type)
     char family[32];
     (void)snprintf(family, sizeof(family), "%.*s/*", (int)strcspn(type, "/"), type);
     const char *const ranges[] = {type, family, "*/*"};
-    for (size_t i = 0; i < sizeof(ranges) / sizeof(ranges[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(ranges); i++) {
         const struct span item = sip_msg_find_item(message, "Accept", ranges[i]);
         const struct span q = sip_text_param(item, "q");
         if (item.ptr) /* unless q is zero */

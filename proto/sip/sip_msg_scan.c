@@ -43,7 +43,7 @@ static const struct scan_field {
     SCAN_FIELD("Subject", 's', 0),
     SCAN_FIELD("Allow-Events", 'u', 0),
 };
-enum { SCAN_FIELDS = sizeof(scan_fields) / sizeof(scan_fields[0]) };
+enum { SCAN_FIELDS = COUNT_OF(scan_fields) };
 
 struct scan_state {
     struct sip_msg_scan *scan;
@@ -76,7 +76,7 @@ static size_t scan_line_size(struct span text)
     size_t size = span_index(text, '\n') + 1;
     while (size > 2 && size < text.size && (text.ptr[size] == ' ' || text.ptr[size] == '\t'))
         size += span_index(span_from(text, size), '\n') + 1;
-    return size < text.size ? size : text.size;
+    return MIN(size, text.size);
 }
 
 /* Turns the line ends of a line into spaces. */

@@ -51,7 +51,7 @@ static const struct {
 
 const char *sip_render_phrase(unsigned status)
 {
-    for (size_t i = 0; i < sizeof(render_phrases) / sizeof(render_phrases[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(render_phrases); i++)
         if (render_phrases[i].status == status)
             return render_phrases[i].phrase;
     return status < 300 ? "OK" : "Error";

@@ -175,7 +175,7 @@ static void read_tokens(struct query *q, const char *text)
 /* The next token on the same level of parentheses. */
 static size_t next_on_level(const struct query *q, size_t i)
 {
-    return (q->at[i].partner > i ? q->at[i].partner : i) + 1;
+    return MAX(q->at[i].partner, i) + 1;
 }
 
 /* The first of the words from i on, or else the end of this level of parentheses. */
@@ -369,7 +369,7 @@ static bool names_table(const struct query *q, size_t from, size_t to,
 /* The end of the first term of a conjunction, which may be inside a parenthesis. */
 static size_t term_end(const struct query *q, size_t i, size_t limit)
 {
-    const size_t close = find_word(q, i, ""), end = close < limit ? close : limit;
+    const size_t close = find_word(q, i, ""), end = MIN(close, limit);
     size_t cases = 0, ranges = 0, found = end;
 
     for (; i < end; i = next_on_level(q, i)) {

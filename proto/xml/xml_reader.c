@@ -398,7 +398,7 @@ static void input_compact(struct xml_reader *r)
     strbuf_consume(&r->input, r->boundary);
     r->base += (XML_Index)r->boundary;
     r->taken -= r->boundary;
-    r->element_start -= r->element_start < r->boundary ? r->element_start : r->boundary;
+    r->element_start -= MIN(r->element_start, r->boundary);
     r->boundary = 0;
     if (r->input.size == 0 && r->input.capacity > READER_KEPT)
         strbuf_done(&r->input);

@@ -88,7 +88,7 @@ static void probe_remove(struct apply *a, const char *name)
     static const enum keyspace_probe kinds[] = {KEYSPACE_PROBE_REGISTER, KEYSPACE_PROBE_COUNTER,
                                                 KEYSPACE_PROBE_LIST};
     uint64_t rows = 0;
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(kinds); i++) {
         const struct probe p = probe_find(a, kinds[i], name);
         if (!p.is_there)
             continue;

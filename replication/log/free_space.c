@@ -24,7 +24,7 @@ int free_space_read(const char *path, struct free_space *ret_space)
 uint64_t free_space_default_min(uint64_t size)
 {
     const uint64_t share = size / 20;
-    return share > RESERVE_MIN_SIZE ? share : RESERVE_MIN_SIZE;
+    return MAX(share, RESERVE_MIN_SIZE);
 }
 
 int free_space_check(const char *path, uint64_t min, struct atomic_cell *free,

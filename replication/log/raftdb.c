@@ -509,7 +509,7 @@ int raftdb_found(struct raftdb *db, uint64_t term, struct span membership)
 int raftdb_bootstrap_restored(struct raftdb *db, uint64_t term,
                               const struct log_record_snapshot *snapshot)
 {
-    const struct log_record_vote vote = {.term = term > snapshot->term ? term : snapshot->term};
+    const struct log_record_vote vote = {.term = MAX(term, snapshot->term)};
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
     raftdb_add_vote(db, batch, &vote);
     raftdb_add_install(db, batch, snapshot);

@@ -331,9 +331,9 @@ uint64_t rocks_size(const struct rocks *r)
 size_t rocks_cache_size(uint64_t plain_size, uint64_t other_size)
 {
     const uint64_t other = other_size / READ_CACHE_SHARE;
-    const uint64_t size = READ_CACHE_MIN + plain_size / READ_CACHE_SHARE +
-                          (other < READ_CACHE_OTHER_MAX ? other : READ_CACHE_OTHER_MAX);
-    return size < READ_CACHE_MAX ? size : READ_CACHE_MAX;
+    const uint64_t size =
+        READ_CACHE_MIN + plain_size / READ_CACHE_SHARE + MIN(other, READ_CACHE_OTHER_MAX);
+    return MIN(size, READ_CACHE_MAX);
 }
 
 void rocks_fit_cache(const struct rocks *r)

@@ -4,6 +4,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/util/macros.h"
+
 static const struct command_level_rule level_rules[] = {
     {STORE__COMMAND__BODY_OBJECT_CHANGE, &store__command__descriptor, "object_change", 1},
     {STORE__COMMAND__BODY_PEER_CHANGE, &store__command__descriptor, "peer_change", 1},
@@ -46,7 +48,7 @@ static const struct command_level_rule level_rules[] = {
 
 const struct command_level_table command_level_rules = {
     .rules = level_rules,
-    .count = sizeof(level_rules) / sizeof(level_rules[0]),
+    .count = COUNT_OF(level_rules),
 };
 
 /* Whether the field would be on the wire. */
@@ -115,7 +117,7 @@ static uint8_t level_of_message(const struct command_level_table *table,
         ProtobufCMessage *const *inner = is_list ? *(void *const *)value : value;
         for (size_t k = 0; k < (is_list ? *(const size_t *)quantifier : 1); k++) {
             const uint8_t found = inner[k] ? level_of_message(table, body, inner[k]) : 0;
-            level = found > level ? found : level;
+            level = (uint8_t)MAX(found, level);
         }
     }
     return level;

@@ -71,8 +71,7 @@ static int post_durable(struct consensus *c)
 static int step_durable(struct consensus *c, const struct consensus_event *in)
 {
     uint64_t index = in->index;
-    const uint64_t kept =
-        c->cut_count < CONSENSUS_CORE_CUTS_MAX ? c->cut_count : CONSENSUS_CORE_CUTS_MAX;
+    const uint64_t kept = MIN(c->cut_count, CONSENSUS_CORE_CUTS_MAX);
     if (c->generation - in->generation > kept)
         return 0; /* its truncations are forgotten; a newer report covers it */
     for (uint64_t i = c->cut_count - kept; i < c->cut_count; i++) {
@@ -139,7 +138,7 @@ static int step_proposed(struct consensus *c, const struct consensus_event *in)
         entries[i] = (struct raft_entry){
             .term = raft_current_term(&c->raft),
             .type = RAFT_COMMAND,
-            .buf = {(void *)(uintptr_t)in->payloads[i].ptr, in->payloads[i].size},
+            .buf = {UNCONST(in->payloads[i].ptr), in->payloads[i].size},
             .batch = in->block,
         };
     c->update->proposed_index = c->last + 1;
@@ -290,7 +289,7 @@ static int conclude(struct consensus *c, const struct position *before)
         rc = consensus_core_spread(c);
     c->update->has_role_change =
         now.role != before->role || now.term != before->term || now.leader != before->leader;
-    const uint64_t ready = c->commit < c->durable ? c->commit : c->durable;
+    const uint64_t ready = MIN(c->commit, c->durable);
     if (ready > c->apply_to)
         c->apply_to = ready;
     c->update->apply_to = c->apply_to;
@@ -329,7 +328,7 @@ static struct raft_entry *boot_entries(const struct consensus_boot *b)
         const struct consensus_entry *e = &b->entries[i];
         entries[i].term = e->term;
         entries[i].type = (enum raft_entry_type)e->type;
-        entries[i].buf.base = (void *)(uintptr_t)e->payload.ptr;
+        entries[i].buf.base = UNCONST(e->payload.ptr);
         entries[i].buf.len = e->payload.size;
     }
     return entries;
@@ -437,7 +436,7 @@ void consensus_free(struct consensus *c)
 
 void consensus_release(struct consensus *c, uint64_t index)
 {
-    log_cache_drop(&c->cache, index < c->durable ? index : c->durable);
+    log_cache_drop(&c->cache, MIN(index, c->durable));
 }
 
 size_t consensus_held_size(const struct consensus *c)
@@ -448,7 +447,7 @@ size_t consensus_held_size(const struct consensus *c)
 /* Casts const away: some of libraft's getters take a non-const pointer but do not write. */
 static struct raft *core_of(const struct consensus *c)
 {
-    return (struct raft *)(uintptr_t)&c->raft;
+    return UNCONST(&c->raft);
 }
 
 enum consensus_role consensus_role(const struct consensus *c)
@@ -502,8 +501,8 @@ uint64_t consensus_wake_at_ms(const struct consensus *c)
 {
     const uint64_t core_ms = raft_timeout(&c->raft), held_ms = consensus_defer_wake_ms(c);
     const uint64_t backlog_ms = consensus_backlog_wake_ms(c);
-    const uint64_t own_ms = held_ms < backlog_ms ? held_ms : backlog_ms;
-    return own_ms < core_ms ? own_ms : core_ms;
+    const uint64_t own_ms = MIN(held_ms, backlog_ms);
+    return MIN(own_ms, core_ms);
 }
 
 uint64_t consensus_own_index(const struct consensus *c)
@@ -518,7 +517,7 @@ bool consensus_is_settled(const struct consensus *c)
 
 const struct membership *consensus_membership(const struct consensus *c)
 {
-    struct membership *m = &((struct consensus *)(uintptr_t)c)->members;
+    struct membership *m = &((struct consensus *)UNCONST(c))->members;
     const struct raft_configuration *conf = &c->raft.configuration;
     m->count = 0;
     for (unsigned i = 0; i < conf->n && i < MEMBERSHIP_MAX; i++) {

@@ -69,9 +69,7 @@ struct consensus_message *consensus_core_part(struct consensus *c, uint64_t to,
                                               const struct raft_append_entries *in,
                                               size_t size_max)
 {
-    const size_t room = in->n_entries < CONSENSUS_MESSAGE_ENTRIES_MAX
-                            ? in->n_entries
-                            : CONSENSUS_MESSAGE_ENTRIES_MAX;
+    const size_t room = MIN(in->n_entries, CONSENSUS_MESSAGE_ENTRIES_MAX);
     struct consensus_entry *entries =
         room ? arena_zeroed(&c->arena, room * sizeof(*entries)) : NULL;
     size_t count = 0;
@@ -92,7 +90,7 @@ struct consensus_message *consensus_core_part(struct consensus *c, uint64_t to,
     m->prev_log_term = in->prev_log_term;
     m->entries = entries;
     m->entry_count = count;
-    m->leader_commit = in->leader_commit < last ? in->leader_commit : last;
+    m->leader_commit = MIN(in->leader_commit, last);
     struct consensus_core_follower *f = consensus_core_follower(c, to);
     if (f && m->leader_commit > f->commit)
         f->commit = m->leader_commit;
@@ -286,7 +284,7 @@ int consensus_core_step(struct consensus *c, struct raft_event *event)
 
 bool consensus_core_is_led(const struct consensus *c)
 {
-    return raft_state((struct raft *)(uintptr_t)&c->raft) != RAFT_FOLLOWER ||
+    return raft_state(UNCONST(&c->raft)) != RAFT_FOLLOWER ||
            c->raft.now - c->heard_ms < c->config.election_timeout_ms;
 }
 
@@ -325,7 +323,7 @@ int consensus_core_configuration(struct span bytes, struct raft_configuration *r
     const int rc = membership_parse(bytes, &m);
     if (rc < 0)
         return rc;
-    const struct raft_buffer buffer = {(void *)(uintptr_t)bytes.ptr, bytes.size};
+    const struct raft_buffer buffer = {UNCONST(bytes.ptr), bytes.size};
     raft_configuration_init(ret_conf);
     return raft_configuration_decode(&buffer, ret_conf) == 0 ? 0 : ERR_PROTOCOL;
 }
@@ -341,7 +339,7 @@ int consensus_core_spread(struct consensus *c)
             continue;
         const struct consensus_core_follower *f = consensus_core_follower(c, to);
         const uint64_t match = consensus_match(c, to);
-        const uint64_t news = match < c->commit ? match : c->commit;
+        const uint64_t news = MIN(match, c->commit);
         struct consensus_entry entry;
         if (!f || news <= f->commit || !consensus_entry(c, news, &entry))
             continue;

@@ -70,7 +70,7 @@ static int feed_part(struct consensus *c, struct raft_message *message,
     /* Fence e (libraft workaround). Raft paper, figure 2: the commit index is min(leaderCommit,
      * index of the last new entry). */
     const uint64_t vouched = in->prev_log_index + end;
-    append->leader_commit = in->leader_commit < vouched ? in->leader_commit : vouched;
+    append->leader_commit = MIN(in->leader_commit, vouched);
     struct raft_event event = consensus_core_event(c, RAFT_RECEIVE);
     event.receive.message = message;
     return consensus_core_step(c, &event);
@@ -81,7 +81,7 @@ static int feed_part(struct consensus *c, struct raft_message *message,
  * match the leader's log, so they are acknowledged instead. */
 static void acknowledge_compacted(struct consensus *c, const struct consensus_message *in)
 {
-    const uint64_t committed = c->apply_to < c->durable ? c->apply_to : c->durable;
+    const uint64_t committed = MIN(c->apply_to, c->durable);
     struct consensus_message *answer =
         c->update->message_count ? &c->messages[c->update->message_count - 1] : NULL;
     if (!answer || answer->type != CONSENSUS_APPEND_RESULT || answer->rejected == 0 ||
@@ -133,7 +133,7 @@ static int receive_append(struct consensus *c, struct raft_message *message,
  * committed index, and only a repeated one starts a transfer. Returns true if it answered. */
 static bool acknowledge_offer(struct consensus *c, const struct consensus_message *in)
 {
-    const uint64_t committed = c->apply_to < c->durable ? c->apply_to : c->durable;
+    const uint64_t committed = MIN(c->apply_to, c->durable);
     if (committed == 0 || (c->offered_term == in->term && c->offered_index == committed))
         return false;
     c->offered_term = in->term;

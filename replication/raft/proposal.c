@@ -17,7 +17,7 @@ void proposal_fill_node_up(struct proposal *p, uint64_t node_id, const char *nod
 {
     Store__NodeUp up = STORE__NODE_UP__INIT;
     up.node_id = node_id;
-    up.node_name = (char *)(uintptr_t)node_name;
+    up.node_name = UNCONST(node_name);
     up.epoch = epoch;
     up.boot_id = boot_id;
     up.level = COMMAND_LEVEL;
@@ -34,7 +34,7 @@ void proposal_set_result(struct proposal *p, const Store__Result *result)
     if (!result->session && result->n_rows == 0 && result->value.len == 0 &&
         result->reason[0] == '\0') {
         p->numbers = *result;
-        p->numbers.reason = (char *)(uintptr_t)protobuf_c_empty_string;
+        p->numbers.reason = UNCONST(protobuf_c_empty_string);
         p->result = &p->numbers;
         return;
     }

@@ -13,7 +13,7 @@ enum { COMPRESSION_LEVEL = 1 };
 
 static ProtobufCBinaryData wire_bytes(struct span bytes)
 {
-    return (ProtobufCBinaryData){.len = bytes.size, .data = (uint8_t *)(uintptr_t)bytes.ptr};
+    return (ProtobufCBinaryData){.len = bytes.size, .data = UNCONST(bytes.ptr)};
 }
 
 static struct span wire_span(ProtobufCBinaryData bytes)

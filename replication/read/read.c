@@ -275,7 +275,7 @@ int read_is_blocked(const struct statedb_view *view, struct span user, struct sp
     const struct span covers[] = {address, bare, span_from(address, domain_at),
                                   span_from(bare, domain_at)};
 
-    for (size_t i = 0; i < sizeof(covers) / sizeof(covers[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(covers); i++) {
         keyspace_pair(&key, KEYSPACE_GROUP, user, covers[i]);
         const int rc = statedb_get(view, KEYSPACE_BLOCKS, strbuf_span(&key), &value);
         if (rc != 0)

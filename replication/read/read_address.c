@@ -125,7 +125,7 @@ int read_address_own(const struct statedb_view *view, struct span user, struct a
     if (rc >= 0)
         rc = read_purge_index(view, user, &purged);
     *ret_periods = history_of_former(row, false, arena);
-    history_add(ret_periods, user, row->since > purged ? row->since : purged, HISTORY_OPEN);
+    history_add(ret_periods, user, MAX(row->since, purged), HISTORY_OPEN);
     return rc;
 }
 

@@ -69,8 +69,8 @@ static int archive_source_open(const struct archive_range *r, const struct archi
                                enum keyspace_cf cf, struct archive_scan *scan)
 {
     CLEANUP(strbuf_done) struct strbuf lower = {0}, upper = {0};
-    const uint64_t low = part->low > r->low ? part->low : r->low;
-    const uint64_t high = part->high < r->high ? part->high : r->high;
+    const uint64_t low = MAX(part->low, r->low);
+    const uint64_t high = MIN(part->high, r->high);
 
     if (low > high)
         return 0;
@@ -253,8 +253,8 @@ static int archive_find_parts(struct archive_range *r, struct arena *arena)
     for (size_t i = 0; i < own.count * with.count; i++) {
         const struct read_address_period *one = &own.list[i / with.count];
         const struct read_address_period *other = &with.list[i % with.count];
-        const uint64_t after = one->after > other->after ? one->after : other->after;
-        const uint64_t until = one->until < other->until ? one->until : other->until;
+        const uint64_t after = MAX(one->after, other->after);
+        const uint64_t until = MIN(one->until, other->until);
         if (after < until)
             r->parts[r->part_count++] =
                 (struct archive_part){one->address, other->address, after + 1, until};

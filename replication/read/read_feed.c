@@ -63,8 +63,7 @@ struct feed_merge {
 
 static uint64_t feed_merge_index(const struct feed_merge *m)
 {
-    return m->sources[0].index < m->sources[1].index ? m->sources[0].index
-                                                     : m->sources[1].index;
+    return MIN(m->sources[0].index, m->sources[1].index);
 }
 
 /* Returns rc, or the error that ended a scan. */

@@ -140,7 +140,7 @@ static bool read_room_take_default(struct span name, const Store__SettingRow *ro
     if (!span_has_prefix(name, SPAN(READ_ROOM_DEFAULTS)))
         return true;
     name = span_from(name, strlen(READ_ROOM_DEFAULTS));
-    for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(switches); i++)
         if (span_is(name, switches[i].name))
             *switches[i].option = strcmp(row->value, switches[i].value) == 0;
     if (span_is(name, "private_messages"))

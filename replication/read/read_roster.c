@@ -372,7 +372,7 @@ int read_roster_version(const struct statedb_view *view, struct span user,
     struct roster_summary summary = {0};
     const int rc = row->has_contact_groups ? roster_summarize(view, user, &summary) : 0;
 
-    *ret_index = summary.index > row->roster_index ? summary.index : row->roster_index;
+    *ret_index = MAX(summary.index, row->roster_index);
     return rc;
 }
 

@@ -133,7 +133,7 @@ static void backup_restore_forget(struct backup_restore *r)
         keyspace_cluster(&key, KEYSPACE_GROUP, rows[i]);
         backup_restore_delete(r, KEYSPACE_CLUSTER, &key);
     }
-    for (size_t i = 0; i < sizeof(families) / sizeof(families[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(families); i++) {
         strbuf_clear(&key);
         strbuf_add_u32be(&key, KEYSPACE_GROUP);
         backup_restore_delete(r, families[i], &key);

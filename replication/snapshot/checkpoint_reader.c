@@ -138,7 +138,7 @@ static int reader_add(struct checkpoint_reader *r, uint32_t file, uint64_t offse
     const Store__CheckpointFile *f = r->checkpoint->files[file];
     const size_t size = f->size - offset < size_max ? (size_t)(f->size - offset) : size_max;
     const uint64_t end = checkpoint_content_size(f);
-    const uint64_t from = offset < end ? offset : end;
+    const uint64_t from = MIN(offset, end);
     const size_t content = end - from < size ? (size_t)(end - from) : size;
     CLEANUP(strbuf_done) struct strbuf path = {0};
     strbuf_printf(&path, "%s/%s", r->dir, f->name);

@@ -20,7 +20,7 @@ enum {
 
 static uint64_t plan_larger(uint64_t a, uint64_t b)
 {
-    return a > b ? a : b;
+    return MAX(a, b);
 }
 
 static uint64_t plan_live_rows(const struct compaction_plan_file *f)
@@ -110,7 +110,7 @@ static bool plan_merge(const struct compaction_plan_file *files, size_t count,
     for (size_t i = 0; i < count; i++)
         total += files[i].size;
     uint64_t goal = plan_larger(total / MERGED_SHARE, MERGED_SIZE_MIN);
-    goal = goal < MERGED_SIZE_MAX ? goal : MERGED_SIZE_MAX;
+    goal = MIN(goal, MERGED_SIZE_MAX);
     const uint64_t small = plan_larger(goal / SMALL_SHARE, SMALL_SIZE_MIN);
 
     for (size_t i = 0; i < count && files[i].level > 0; i++) {

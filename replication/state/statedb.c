@@ -391,7 +391,7 @@ void statedb_batch_abandon(struct statedb_batch *b)
 
 struct statedb_disk *statedb_core_enter(const struct statedb *db)
 {
-    struct rwlock *lock = &((struct statedb *)(uintptr_t)db)->lock;
+    struct rwlock *lock = &((struct statedb *)UNCONST(db))->lock;
     rwlock_read(lock);
     struct statedb_disk *base = db->base;
     reader_count_enter(&base->readers);

@@ -75,7 +75,7 @@ struct statedb_flush *statedb_flush_begin(struct statedb *db)
 static uint64_t key_number(struct span bytes)
 {
     uint64_t number = 0;
-    memcpy(&number, bytes.ptr, bytes.size < sizeof(number) ? bytes.size : sizeof(number));
+    memcpy(&number, bytes.ptr, MIN(bytes.size, sizeof(number)));
     return be64toh(number);
 }
 

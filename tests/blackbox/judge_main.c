@@ -63,7 +63,7 @@ int main(int argc, char **argv)
     int rc = argc > 1 ? 0 : 2;
     for (int i = 1; i < argc; i++) {
         const int one = judge_file(argv[i]);
-        rc = one < 0 ? 2 : one > rc ? one : rc;
+        rc = one < 0 ? 2 : MAX(one, rc);
     }
     return rc;
 }

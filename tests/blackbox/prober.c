@@ -183,8 +183,8 @@ static void prober_begin(struct prober_caller *c)
     (void)snprintf(key, sizeof(key), "%u", c->number);
     request.key = key;
     request.amount = 1;
-    request.value = (ProtobufCBinaryData){written.size, (uint8_t *)(uintptr_t)written.ptr};
-    request.expected = (ProtobufCBinaryData){expected.size, (uint8_t *)(uintptr_t)expected.ptr};
+    request.value = (ProtobufCBinaryData){written.size, UNCONST(written.ptr)};
+    request.expected = (ProtobufCBinaryData){expected.size, UNCONST(expected.ptr)};
     const char *method = methods[c->verb][c->kind == 'r' ? 0 : c->kind == 'l' ? 1 : 2];
     c->began = ++p->now;
     c->call = probeline_call(c->line, method, ANSWER_MS, &request.base, &prober_events, c);

@@ -132,7 +132,7 @@ static size_t draw_history(struct search *s, uint64_t *seed)
     for (size_t i = 0; i < OPS; i++) {
         const uint64_t a = moments[2 * i], b = moments[2 * i + 1];
         struct op *op = &s->ops[i];
-        *op = (struct op){.began = a < b ? a : b, .ended = a < b ? b : a, .former = JUDGE_ANY};
+        *op = (struct op){.began = MIN(a, b), .ended = MAX(a, b), .former = JUDGE_ANY};
         op->is_read = i >= writes;
         op->value = op->is_read ? draw(seed, writes + 1) : i + 1;
         if (!op->is_read && draw(seed, 3) == 0)

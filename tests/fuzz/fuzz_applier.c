@@ -262,7 +262,7 @@ static void fuzz_check(const char *name)
 
     if (read_inbox(store_view(&store), user, 0, fuzz_has_message, &inbox) < 0 ||
         read_roster_stored(store_view(&store), user, fuzz_count_listed, &listed) < 0 ||
-        read_roster(store_view(&store), user, fuzz_is_symmetric, (void *)(uintptr_t)name) < 0)
+        read_roster(store_view(&store), user, fuzz_is_symmetric, UNCONST(name)) < 0)
         abort();
     if (read_user(store_view(&store), user, &row) != 1)
         return;

@@ -26,7 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     dialog_info_render(&text, span_first(first.entity, 1000), 0,
                        &(struct dialog_info_view){.dialogs = first.dialogs,
-                                                  .count = first.count < 4 ? first.count : 4,
+                                                  .count = MIN(first.count, 4),
                                                   .has_details = size < 8000});
     if (dialog_info_parse(NULL, strbuf_span(&text), SPAN_NONE, &arena, &second) < 0 ||
         call_state_activities(first.dialogs, second.count) !=

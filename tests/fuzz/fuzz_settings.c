@@ -24,7 +24,7 @@ static const struct settings_key keys[] = {
     SETTINGS_TEXT(struct fuzzed, text, "b.text", "", "."),
     SETTINGS_CHOICE(struct fuzzed, choice, "b.choice", "one", choices, "."),
 };
-static const struct settings_table table = {keys, sizeof(keys) / sizeof(keys[0])};
+static const struct settings_table table = {keys, COUNT_OF(keys)};
 
 /* All values as text, a line each. */
 static void dump_values(const struct fuzzed *values, struct strbuf *out)

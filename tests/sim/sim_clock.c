@@ -3,6 +3,7 @@
 
 #include <assert.h>
 
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 
 enum { CAPACITY_FIRST = 64 };
@@ -66,7 +67,7 @@ void sim_clock_set(struct sim_clock *c, struct sim_clock_event *event, uint64_t 
 {
     assert(event->happens);
     sim_clock_cancel(c, event);
-    event->due_us = due_us > c->now_us ? due_us : c->now_us;
+    event->due_us = MAX(due_us, c->now_us);
     event->sequence = ++c->last_sequence;
     if (c->count == c->capacity) {
         c->capacity = c->capacity ? c->capacity * 2 : CAPACITY_FIRST;

@@ -140,13 +140,13 @@ static void client_set_up(struct sim_life *l, size_t machine)
     Store__UserPut user = STORE__USER_PUT__INIT;
     if (l->setup_done == 0) {
         init.cluster_id = (ProtobufCBinaryData){.len = sizeof(id) - 1, .data = id};
-        init.domain = (char *)(uintptr_t) "sim.example";
+        init.domain = UNCONST("sim.example");
         init.node_id = 1;
-        init.node_name = (char *)(uintptr_t) "n";
+        init.node_name = UNCONST("n");
         command.body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
         command.cluster_init = &init;
     } else {
-        user.user = (char *)(uintptr_t)users[l->setup_done - 1];
+        user.user = UNCONST(users[l->setup_done - 1]);
         command.body_case = STORE__COMMAND__BODY_USER_PUT;
         command.user_put = &user;
     }
@@ -161,8 +161,8 @@ static void client_send_message(struct sim_life *l, size_t machine)
     struct sim_life_op *op = op_new(l, machine, OP_MESSAGE);
     op->number = l->message_count++;
     (void)snprintf(id, sizeof(id), "%zu", op->number);
-    put.from = (char *)(uintptr_t) "a@sim.example/x";
-    put.to = (char *)(uintptr_t) "b@sim.example";
+    put.from = UNCONST("a@sim.example/x");
+    put.to = UNCONST("b@sim.example");
     put.class_ = STORE__MESSAGE_CLASS__KEEP;
     put.id = id;
     command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;

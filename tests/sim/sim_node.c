@@ -361,7 +361,7 @@ void sim_node_set_weather(struct sim_node *n, const struct sim_node_weather *wea
 void sim_node_pause(struct sim_node *n, uint64_t until_us)
 {
     struct sim_clock_event *const events[] = {&n->turn, &n->tick, &n->sync, &n->flushed};
-    for (size_t i = 0; i < sizeof(events) / sizeof(events[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(events); i++)
         if (events[i]->place && events[i]->due_us < until_us)
             sim_clock_set(n->config.clock, events[i], until_us);
 }

@@ -217,7 +217,7 @@ unsigned char rocksdb_iter_valid(const rocksdb_iterator_t *it)
 void rocksdb_iter_seek(rocksdb_iterator_t *it, const char *k, size_t klen)
 {
     const size_t at = sim_table_seek(it->rows, span_of(k, klen));
-    iterator_stand(it, at < it->from ? it->from : at);
+    iterator_stand(it, MAX(at, it->from));
 }
 
 void rocksdb_iter_seek_to_last(rocksdb_iterator_t *it)

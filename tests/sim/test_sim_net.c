@@ -31,7 +31,7 @@ static void message_arrived(size_t from, size_t to, enum sim_net_connection conn
     w->doubled_count += number == *last;
     *last = number;
     w->late_count += number < w->newest;
-    w->newest = number > w->newest ? number : w->newest;
+    w->newest = MAX(number, w->newest);
     w->arrived_count++;
     strbuf_printf(&w->trace, "%llu %zu>%zu.%d %u\n", (unsigned long long)w->clock.now_us, from,
                   to, (int)connection, number);

@@ -104,7 +104,7 @@ static inline void set_password(const char *user, const char *password)
     assert_int_equal(
         verifier_record_derive(span_text(password), SCRAM_VERIFIER_ALL, 4096, salts, &set), 0);
     put.mode = STORE__USER_PUT__MODE__REPLACE;
-    put.user = (char *)(uintptr_t)user;
+    put.user = UNCONST(user);
     put.verifiers = set.pointers;
     put.n_verifiers = set.count;
     command.body_case = STORE__COMMAND__BODY_USER_PUT;

@@ -200,8 +200,8 @@ static inline void clusterworld_set(struct clusterworld *w, size_t at, const cha
 {
     Store__Command command = STORE__COMMAND__INIT;
     Store__SettingSet set = STORE__SETTING_SET__INIT;
-    set.name = (char *)(uintptr_t)name;
-    set.value = (char *)(uintptr_t)value;
+    set.name = UNCONST(name);
+    set.value = UNCONST(value);
     command.body_case = STORE__COMMAND__BODY_SETTING_SET;
     command.setting_set = &set;
     clusterworld_commit(w, at, &command);
@@ -282,7 +282,7 @@ static inline void clusterworld_remove(struct clusterworld *w, size_t at, const 
 {
     Store__Command command = STORE__COMMAND__INIT;
     Store__NodeRemove gone = STORE__NODE_REMOVE__INIT;
-    gone.node_name = (char *)(uintptr_t)name;
+    gone.node_name = UNCONST(name);
     command.body_case = STORE__COMMAND__BODY_NODE_REMOVE;
     command.node_remove = &gone;
     clusterworld_commit(w, at, &command);

@@ -48,7 +48,7 @@ static inline uint64_t id_of(const struct world *w, const struct node *n)
 static inline void log_put(struct node *n, uint64_t index, const struct consensus_entry *e)
 {
     assert_true(index < LOG_MAX);
-    free((void *)(uintptr_t)n->log[index].payload.ptr);
+    free(UNCONST(n->log[index].payload.ptr));
     n->log[index] = *e;
     n->log[index].payload = span_of(mem_text(e->payload.ptr, e->payload.size), e->payload.size);
 }
@@ -192,7 +192,7 @@ static inline struct world *world_new(uint64_t voters)
 static inline void drop_mail(struct mail *m)
 {
     for (size_t i = 0; i < m->message.entry_count; i++)
-        free((void *)(uintptr_t)m->entries[i].payload.ptr);
+        free(UNCONST(m->entries[i].payload.ptr));
     free(m->entries);
 }
 
@@ -203,7 +203,7 @@ static inline void world_free(struct world *w)
     for (size_t i = 0; i < NODES_MAX; i++) {
         consensus_free(w->nodes[i].core);
         for (size_t k = 0; k < LOG_MAX; k++)
-            free((void *)(uintptr_t)w->nodes[i].log[k].payload.ptr);
+            free(UNCONST(w->nodes[i].log[k].payload.ptr));
     }
     free(w);
 }

@@ -26,7 +26,9 @@ static int is_log(int fd)
     char entry[64], target[512];
     (void)snprintf(entry, sizeof(entry), "/proc/self/fd/%d", fd);
     const ssize_t size = readlink(entry, target, sizeof(target) - 1);
-    target[size > 0 ? size : 0] = '\0';
+    if (size < 0)
+        return 0;
+    target[size] = '\0';
     return strstr(target, "/raftdb/") && strstr(target, ".log");
 }
 

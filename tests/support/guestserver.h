@@ -65,7 +65,7 @@ static inline void guest_write_big(struct guest *g, size_t size)
     for (size_t i = 0; i < size; i++)
         bytes[i] = (char)(i * 31 >> 3);
     for (size_t at = 0; at < size; at += 1000) /* many small writes */
-        bytestream_write(g->stream, span_of(bytes + at, size - at < 1000 ? size - at : 1000));
+        bytestream_write(g->stream, span_of(bytes + at, MIN(size - at, 1000)));
     free(bytes);
 }
 

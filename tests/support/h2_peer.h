@@ -88,8 +88,8 @@ static inline void h2_peer_done(struct h2_peer *p)
 
 static inline nghttp2_nv h2_peer_nv(const char *name, const char *value)
 {
-    return (nghttp2_nv){.name = (uint8_t *)(uintptr_t)name,
-                        .value = (uint8_t *)(uintptr_t)value,
+    return (nghttp2_nv){.name = UNCONST(name),
+                        .value = UNCONST(value),
                         .namelen = strlen(name),
                         .valuelen = strlen(value)};
 }

@@ -263,7 +263,7 @@ static inline int imcluster_teardown(void **state)
     struct test *t = *state;
     struct imclient *clients[] = {&t->a, &t->a2, &t->b, &t->b2, &t->b3, &t->carol, &t->carol2};
     imcluster_remove(&t->c);
-    for (size_t i = 0; i < sizeof(clients) / sizeof(clients[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(clients); i++)
         imclient_free(clients[i]);
     free(t);
     return 0;

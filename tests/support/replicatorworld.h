@@ -405,8 +405,8 @@ static inline void propose(struct node *n, struct call *call)
 {
     Store__SettingSet set = STORE__SETTING_SET__INIT;
     Store__Command command = STORE__COMMAND__INIT;
-    set.name = (char *)(uintptr_t) "k";
-    set.value = (char *)(uintptr_t) "v";
+    set.name = UNCONST("k");
+    set.value = UNCONST("v");
     command.body_case = STORE__COMMAND__BODY_SETTING_SET;
     command.setting_set = &set;
     propose_command(n, call, &command);

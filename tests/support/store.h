@@ -155,7 +155,7 @@ static inline Store__Result store_apply(struct store *s, const Store__Command *c
 
 static inline ProtobufCBinaryData store_bytes(const char *text)
 {
-    return (ProtobufCBinaryData){strlen(text), (uint8_t *)(uintptr_t)text};
+    return (ProtobufCBinaryData){strlen(text), UNCONST(text)};
 }
 
 /* Session ids of tests: 16 letters. */
@@ -168,7 +168,7 @@ static inline char *store_id(struct store *s, char letter)
 
 static inline char *store_text(struct store *s, const char *text)
 {
-    return (char *)(uintptr_t)arena_copy(&s->arena, span_text(text)).ptr;
+    return UNCONST(arena_copy(&s->arena, span_text(text)).ptr);
 }
 
 static inline Store__Result store_init(struct store *s)

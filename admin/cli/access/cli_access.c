@@ -23,14 +23,14 @@ enum { CLI_ACCESS_PEM_MAX = 64 * 1024 };
 static char *cli_access_option(const struct cli_command *command, const char *name)
 {
     const char *value = cli_command_flag(command, name);
-    return (char *)(uintptr_t)(value ? value : "");
+    return UNCONST(value ? value : "");
 }
 
 static int cli_access_add_token(struct cli_command *command)
 {
     Admin__CreateApiTokenRequest request = ADMIN__CREATE_API_TOKEN_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
-    request.holder = (char *)(uintptr_t)command->args[0];
+    request.holder = UNCONST(command->args[0]);
     request.role = cli_access_option(command, "role");
     if (!cli_time_seconds(command, "valid", &request.valid_seconds))
         return CLI_EXIT_USAGE;
@@ -56,7 +56,7 @@ static int cli_access_add_certificate(struct cli_command *command)
         cli_output_error(NULL, "cannot create %s: %s", path, strerror(errno));
         return CLI_EXIT_REFUSED;
     }
-    request.holder = (char *)(uintptr_t)command->args[0];
+    request.holder = UNCONST(command->args[0]);
     request.role = cli_access_option(command, "role");
     CLEANUP(cli_command_release)
     Admin__AdminCredential *made =
@@ -125,7 +125,7 @@ static int cli_access_finish(struct cli_command *command, const char *path,
 static int cli_access_remove(struct cli_command *command)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     return cli_access_finish(command, command->verb->data, &request.base, true);
 }
 

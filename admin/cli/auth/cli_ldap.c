@@ -12,7 +12,7 @@
 static int ldapcli_sync(struct cli_command *command)
 {
     Admin__LdapSyncRequest request = ADMIN__LDAP_SYNC_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     request.dry_run = strcmp(command->verb->word, "preview") == 0;
     request.confirm_disable = cli_command_flag(command, "confirm-disable") != NULL;
     request.relink = cli_command_flag(command, "relink") != NULL;
@@ -28,7 +28,7 @@ static int ldapcli_status(struct cli_command *command)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__LdapSyncStatus *status =
         cli_command_call(command, LDAP_SERVICE "GetSyncStatus", &request.base,

@@ -18,7 +18,7 @@ static int oauth_print_keys(struct cli_command *command, const char *path,
         command, path, request, &admin__oauth_key_list__descriptor, &exit_code);
     if (!list || cli_command_print(command, list))
         return exit_code;
-    struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
+    struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < list->n_keys; i++) {
         const Admin__OauthKey *key = list->keys[i];
         char created[CLI_OUTPUT_CELL], expires[CLI_OUTPUT_CELL];
@@ -51,9 +51,9 @@ static int oauth_run_revoke(struct cli_command *command)
 {
     Admin__RevokeOauthTokensRequest request = ADMIN__REVOKE_OAUTH_TOKENS_REQUEST__INIT;
     const char *client = cli_command_flag(command, "client");
-    request.user = (char *)(uintptr_t)command->args[0];
+    request.user = UNCONST(command->args[0]);
     if (client)
-        request.client_id = (char *)(uintptr_t)client;
+        request.client_id = UNCONST(client);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RevokeOauthTokensResponse *answer =

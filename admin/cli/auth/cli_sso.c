@@ -53,7 +53,7 @@ static int sso_run_test(struct cli_command *command)
     const ProtobufCMessageDescriptor *type = &admin__sso_test__descriptor;
     Admin__SsoTestRequest request = ADMIN__SSO_TEST_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
-    request.provider = (char *)(uintptr_t)command->args[0];
+    request.provider = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__SsoTest *started =
         cli_command_call(command, SERVICE "StartTest", &request.base, type, &exit_code);

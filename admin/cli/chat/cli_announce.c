@@ -10,8 +10,8 @@
 int cli_announce_send(struct cli_command *command)
 {
     Admin__AnnounceRequest request = ADMIN__ANNOUNCE_REQUEST__INIT;
-    request.text = (char *)(uintptr_t)command->args[0];
-    request.subject = (char *)(uintptr_t)(command->subject ? command->subject : "");
+    request.text = UNCONST(command->args[0]);
+    request.subject = UNCONST(command->subject ? command->subject : "");
     request.is_quiet = command->is_quiet;
     if (command->is_daily)
         request.kind = ADMIN__ANNOUNCE_REQUEST__KIND__DAY;

@@ -15,11 +15,11 @@ int cli_archive_keep(struct cli_command *command)
     Admin__KeepArchiveRequest request = ADMIN__KEEP_ARCHIVE_REQUEST__INIT;
     char *users[CLI_ARGS_MAX], *teams[CLI_ARGS_MAX];
     bool has_room = false;
-    request.policy = (char *)(uintptr_t)command->args[0];
+    request.policy = UNCONST(command->args[0]);
     request.users = users;
     request.teams = teams;
     for (size_t i = 1; i < command->arg_count; i++) {
-        char *whose = (char *)(uintptr_t)command->args[i];
+        char *whose = UNCONST(command->args[i]);
         has_room = has_room || strstr(whose, "@conference.");
         if (whose[0] == '@')
             teams[request.n_teams++] = whose + 1;
@@ -40,7 +40,7 @@ int cli_archive_keep(struct cli_command *command)
 int cli_archive_purge(struct cli_command *command)
 {
     Admin__PurgeArchiveRequest request = ADMIN__PURGE_ARCHIVE_REQUEST__INIT;
-    request.user = (char *)(uintptr_t)command->args[0];
+    request.user = UNCONST(command->args[0]);
     if (command->before) {
         char *end = NULL;
         const unsigned long days = strtoul(command->before, &end, 10);

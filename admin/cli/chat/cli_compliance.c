@@ -54,7 +54,7 @@ static const struct cli_flag compliance_export_flags[] = {
 static char *compliance_option(const struct cli_command *command, const char *name)
 {
     const char *value = cli_command_flag(command, name);
-    return (char *)(uintptr_t)(value ? value : "");
+    return UNCONST(value ? value : "");
 }
 
 static char **compliance_list(const struct cli_command *command, const char *name,
@@ -64,7 +64,7 @@ static char **compliance_list(const struct cli_command *command, const char *nam
 
     for (size_t i = 0; i < command->given_count; i++)
         if (strcmp(command->given[i].flag->name, name) == 0)
-            values[(*ret_count)++] = (char *)(uintptr_t)command->given[i].value;
+            values[(*ret_count)++] = UNCONST(command->given[i].value);
     return values;
 }
 

@@ -12,7 +12,7 @@ enum { MESSAGE_INPUT_MAX = 10001 }; /* the server's limit and a newline */
 static char *message_flag(const struct cli_command *command, const char *name)
 {
     const char *value = cli_command_flag(command, name);
-    return (char *)(uintptr_t)(value ? value : "");
+    return UNCONST(value ? value : "");
 }
 
 /* The argument, or with "-" standard input without its last newline. */

@@ -12,7 +12,7 @@ static int push_run_devices(struct cli_command *command)
     Admin__PushDevicesRequest request = ADMIN__PUSH_DEVICES_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
-    request.user = (char *)(uintptr_t)command->args[0];
+    request.user = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__PushDeviceList *list =
         cli_command_call(command, command->verb->data, &request.base,
@@ -23,7 +23,7 @@ static int push_run_devices(struct cli_command *command)
         cli_output_line("removed registrations: %zu", list->n_devices);
         return exit_code;
     }
-    struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
+    struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < list->n_devices; i++) {
         const Admin__PushDevice *device = list->devices[i];
         char registered[CLI_OUTPUT_CELL], pushed[CLI_OUTPUT_CELL];

@@ -31,7 +31,7 @@ static const char *room_kind(const Admin__Room *room, struct strbuf *text)
 
     strbuf_clear(text);
     strbuf_add_text(text, "");
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(words); i++)
         if (words[i].is_so)
             strbuf_printf(text, "%s%s", text->size ? ", " : "", words[i].word);
     return text->data;
@@ -52,7 +52,7 @@ static const char *room_relation(const Admin__RoomRelation *relation, struct str
 static char *room_flag(const struct cli_command *command, const char *name)
 {
     const char *value = cli_command_flag(command, name);
-    return (char *)(uintptr_t)(value ? value : "");
+    return UNCONST(value ? value : "");
 }
 
 static void room_rows(struct cli_table *table, const void *answer)
@@ -196,7 +196,7 @@ static int cli_room_show(struct cli_command *command)
 {
     Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
 
-    request.room = (char *)(uintptr_t)command->args[0];
+    request.room = UNCONST(command->args[0]);
     return room_call(command, SERVICE "Get", &request.base);
 }
 
@@ -222,7 +222,7 @@ static int room_input_read(const struct cli_command *command, struct room_input 
     for (const struct cli_given *g = command->given; g < command->given + command->given_count;
          g++) {
         const char *field = g->flag->data ? g->flag->data : "password";
-        char *value = (char *)(uintptr_t)g->value;
+        char *value = UNCONST(g->value);
         if (strstr(g->flag->name, "team")) {
             if (strcmp(g->flag->name, "team") == 0)
                 input->teams[input->team_count++] = value;
@@ -241,7 +241,7 @@ static int room_input_read(const struct cli_command *command, struct room_input 
             cli_output_error(NULL, "%s", error.text);
             return CLI_EXIT_USAGE;
         }
-        input->fields[input->field_count++] = (char *)(uintptr_t)field;
+        input->fields[input->field_count++] = UNCONST(field);
     }
     return CLI_EXIT_OK;
 }
@@ -254,8 +254,8 @@ static int cli_room_add(struct cli_command *command)
     const int exit_code = room_input_read(command, &input);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    request.room = (char *)(uintptr_t)command->args[0];
-    request.owner = (char *)(uintptr_t)command->args[1];
+    request.room = UNCONST(command->args[0]);
+    request.owner = UNCONST(command->args[1]);
     request.options = &input.options;
     request.fields = input.fields;
     request.n_fields = input.field_count;
@@ -272,7 +272,7 @@ static int cli_room_update(struct cli_command *command)
     const int exit_code = room_input_read(command, &input);
     if (exit_code != CLI_EXIT_OK)
         return exit_code;
-    request.room = (char *)(uintptr_t)command->args[0];
+    request.room = UNCONST(command->args[0]);
     request.options = &input.options;
     request.fields = input.fields;
     request.n_fields = input.field_count;
@@ -287,9 +287,9 @@ static int cli_room_affiliate(struct cli_command *command)
 {
     Admin__AffiliateRequest request = ADMIN__AFFILIATE_REQUEST__INIT;
 
-    request.room = (char *)(uintptr_t)command->args[0];
-    request.user = (char *)(uintptr_t)command->args[1];
-    request.affiliation = (char *)(uintptr_t)command->args[2];
+    request.room = UNCONST(command->args[0]);
+    request.user = UNCONST(command->args[1]);
+    request.affiliation = UNCONST(command->args[2]);
     return room_call(command, SERVICE "Affiliate", &request.base);
 }
 
@@ -302,7 +302,7 @@ static int cli_room_destroy(struct cli_command *command)
     if (refused != 0)
         return refused;
     Admin__DestroyRoomRequest request = ADMIN__DESTROY_ROOM_REQUEST__INIT;
-    request.room = (char *)(uintptr_t)name;
+    request.room = UNCONST(name);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__DestroyRoomResponse *answer =

@@ -17,7 +17,7 @@ int cli_cluster_init(struct cli_command *command)
         return CLI_EXIT_USAGE;
     }
     Admin__ClusterInitRequest request = ADMIN__CLUSTER_INIT_REQUEST__INIT;
-    request.domain = (char *)(uintptr_t)command->domain;
+    request.domain = UNCONST(command->domain);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ClusterInitResponse *answer =

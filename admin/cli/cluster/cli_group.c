@@ -101,8 +101,8 @@ static void group_print(const Admin__Group *const *groups, size_t count)
 static int group_send(struct cli_command *command, const char *path)
 {
     Admin__GroupRequest request = ADMIN__GROUP_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)command->args[0];
-    request.nodes = (char **)(uintptr_t)&command->args[1];
+    request.name = UNCONST(command->args[0]);
+    request.nodes = UNCONST(&command->args[1]);
     request.n_nodes = command->arg_count - 1;
     int exit_code = group_read_mode(command->mode, &request.mode);
     if (exit_code == 0)
@@ -157,7 +157,7 @@ int cli_group_remove(struct cli_command *command)
     if (refused != 0)
         return refused;
     Admin__RemoveGroupRequest request = ADMIN__REMOVE_GROUP_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)name;
+    request.name = UNCONST(name);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RemoveGroupResponse *answer =
@@ -174,7 +174,7 @@ int cli_node_order(struct cli_command *command, Admin__OrderNodeRequest__Order o
                    const char *says)
 {
     Admin__OrderNodeRequest request = ADMIN__ORDER_NODE_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     request.order = order;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
@@ -203,7 +203,7 @@ int cli_node_events(struct cli_command *command)
     static const char *const headers[] = {"TIME", "NODE", "FROM", "TO", "REASON", "BY"};
     Admin__ListNodeEventsRequest request = ADMIN__LIST_NODE_EVENTS_REQUEST__INIT;
     if (command->arg_count > 0)
-        request.name = (char *)(uintptr_t)command->args[0];
+        request.name = UNCONST(command->args[0]);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__ListNodeEventsResponse *answer =

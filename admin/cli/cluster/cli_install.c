@@ -172,7 +172,7 @@ static bool install_execute(const char *const *argv, const struct passwd *user)
         if (dup2(STDERR_FILENO, STDOUT_FILENO) >= 0 &&
             (!user || (initgroups(user->pw_name, user->pw_gid) == 0 &&
                        setgid(user->pw_gid) == 0 && setuid(user->pw_uid) == 0)))
-            (void)execvp(argv[0], (char *const *)(uintptr_t)argv);
+            (void)execvp(argv[0], UNCONST(argv));
         cli_output_error(NULL, "cannot run %s: %s", argv[0], strerror(errno));
         _exit(1);
     }

@@ -232,7 +232,7 @@ int cli_node_join(struct cli_command *command)
     request.addresses = place.addresses;
     request.n_addresses = place.count;
     request.port = place.port;
-    request.token = (char *)(uintptr_t)token;
+    request.token = UNCONST(token);
     CLEANUP(cli_command_release)
     Admin__JoinNodeResponse *answer =
         cli_command_call(command, SERVICE "Join", &request.base,
@@ -290,7 +290,7 @@ int cli_node_remove(struct cli_command *command)
     if (refused != 0)
         return refused;
     Admin__RemoveNodeRequest request = ADMIN__REMOVE_NODE_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)name;
+    request.name = UNCONST(name);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RemoveNodeResponse *answer =

@@ -34,8 +34,7 @@ static int restore_send(struct cli_command *command, struct span bytes, uint64_t
         const struct span next = span_first(rest, RESTORE_PIECE);
         Admin__RestorePiece piece = ADMIN__RESTORE_PIECE__INIT;
         piece.cluster_id = (*state)->cluster_id;
-        piece.data =
-            (ProtobufCBinaryData){.len = next.size, .data = (uint8_t *)(uintptr_t)next.ptr};
+        piece.data = (ProtobufCBinaryData){.len = next.size, .data = UNCONST(next.ptr)};
         Admin__RestoreState *former = *state;
         *state = restore_call(command, SERVICE "ContinueRestore", &piece.base, &exit_code);
         cli_command_release(&former);

@@ -22,7 +22,7 @@ static void schedule_print_list(const struct cli_command *command,
     char room[6][CLI_OUTPUT_CELL];
     if (cli_command_print(command, list))
         return;
-    struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
+    struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < list->n_backups; i++) {
         const Admin__BackupSummary *b = list->backups[i];
         const char *slash = strrchr(b->location, '/');
@@ -103,7 +103,7 @@ static int schedule_status(struct cli_command *command)
     Admin__BackupStatus *status = schedule_get_status(command, &exit_code);
     if (!status || cli_command_print(command, status))
         return exit_code;
-    struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
+    struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < status->n_schedules; i++) {
         const Admin__BackupScheduleStatus *s = status->schedules[i];
         CLEANUP(strbuf_done) struct strbuf state = {0};
@@ -197,9 +197,9 @@ static int schedule_run(struct cli_command *command)
     const char *backup = cli_command_flag(command, "backup");
     int exit_code = CLI_EXIT_OK;
     if (command->arg_count > 0)
-        request.schedule = (char *)(uintptr_t)command->args[0];
+        request.schedule = UNCONST(command->args[0]);
     if (backup)
-        request.backup = (char *)(uintptr_t)backup;
+        request.backup = UNCONST(backup);
     CLEANUP(cli_command_release)
     Admin__BackupRun *run = cli_command_call(command, command->verb->data, &request.base,
                                              &admin__backup_run__descriptor, &exit_code);

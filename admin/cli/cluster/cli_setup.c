@@ -122,9 +122,9 @@ static int setup_add_admin(struct setup *s)
     Admin__CreateUserRequest user = ADMIN__CREATE_USER_REQUEST__INIT;
     Admin__SetUserRoleRequest role = ADMIN__SET_USER_ROLE_REQUEST__INIT;
 
-    user.user = role.user = (char *)(uintptr_t)s->admin;
+    user.user = role.user = UNCONST(s->admin);
     user.password = s->secret;
-    role.role = (char *)(uintptr_t) "admin";
+    role.role = UNCONST("admin");
     const int exit_code = setup_call(s, "/presenced.admin.v1.UserService/Create", &user,
                                      &admin__user__descriptor);
     return exit_code != CLI_EXIT_OK ? exit_code
@@ -143,7 +143,7 @@ static bool setup_has_upload_url(const struct setup *s)
     Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
-    request.name = (char *)(uintptr_t) "upload.url";
+    request.name = UNCONST("upload.url");
     CLEANUP(cli_command_release)
     Admin__Setting *setting =
         cli_command_call(s->command, "/presenced.admin.v1.SettingService/Get", &request.base,
@@ -163,7 +163,7 @@ static int setup_place_uploads(const struct setup *s)
         setup_has_upload_url(s))
         return CLI_EXIT_OK;
     setup_add_url(s, "5443", &url);
-    setting.name = (char *)(uintptr_t) "upload.url";
+    setting.name = UNCONST("upload.url");
     setting.value = url.data;
     (void)printf("the certificate does not cover %s, so upload.url is set to %s\n", shared.data,
                  url.data);

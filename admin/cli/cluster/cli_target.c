@@ -414,8 +414,7 @@ static int target_send_chunk(struct span bytes, uint64_t offset, void *arg)
     int exit_code = CLI_EXIT_OK;
     chunk.id = u->id;
     chunk.offset = offset;
-    chunk.data =
-        (ProtobufCBinaryData){.len = bytes.size, .data = (uint8_t *)(uintptr_t)bytes.ptr};
+    chunk.data = (ProtobufCBinaryData){.len = bytes.size, .data = UNCONST(bytes.ptr)};
     CLEANUP(cli_command_release)
     Admin__UploadState *state =
         cli_command_call(u->target->command, RESTORE_UPLOAD, &chunk.base,
@@ -431,7 +430,7 @@ static int target_send_upload(const struct repository_index_entry *entry, void *
     struct target_stream stream = {.target = t, .take = target_send_chunk, .arg = u};
     if (entry->type != REPOSITORY_INDEX_UPLOAD)
         return 0;
-    u->id = (char *)(uintptr_t)entry->upload;
+    u->id = UNCONST(entry->upload);
     int rc = target_pass_on(SPAN(""), &stream); /* asks whether the node has it */
     if (rc == 0 && !u->is_stored)
         rc = repository_index_get(&t->repository, entry, target_pass_on, &stream);

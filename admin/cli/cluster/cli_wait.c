@@ -187,7 +187,7 @@ int cli_node_fallback(struct cli_command *command)
     Admin__OrderNodeRequest order = ADMIN__ORDER_NODE_REQUEST__INIT;
     struct wait w = {.name = command->args[0], .order = &order.base};
 
-    order.name = (char *)(uintptr_t)command->args[0];
+    order.name = UNCONST(command->args[0]);
     order.order = ADMIN__ORDER_NODE_REQUEST__ORDER__FALLBACK;
     return wait_until(command, &w, wait_is_serving, " serves its users again");
 }

@@ -49,7 +49,7 @@ static unsigned cli_apply_depth(const struct object_kind *kind, unsigned limit)
         const uint32_t other = kind->fields[i].refers;
         const unsigned below =
             other ? 1 + cli_apply_depth(object_kind_by_id(other), limit - 1) : 0;
-        depth = below > depth ? below : depth;
+        depth = MAX(below, depth);
     }
     return depth;
 }

@@ -51,7 +51,7 @@ static int setting_show(struct cli_command *command, const char *path,
 int cli_setting_get(struct cli_command *command)
 {
     Admin__GetSettingRequest request = ADMIN__GET_SETTING_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     return setting_show(command, SERVICE "Get", &request.base, false);
 }
 
@@ -68,7 +68,7 @@ static int setting_set_secret(struct cli_command *command)
     }
     if (!command->is_standard)
         exit_code = cli_command_password(command, command->args[0], secret);
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     request.value = secret;
     if (exit_code == CLI_EXIT_OK)
         exit_code = setting_show(command, SERVICE "Set", &request.base, true);
@@ -91,9 +91,9 @@ int cli_setting_set(struct cli_command *command)
         return CLI_EXIT_USAGE;
     }
     Admin__SetSettingRequest request = ADMIN__SET_SETTING_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     if (command->arg_count == 2)
-        request.value = (char *)(uintptr_t)command->args[1];
+        request.value = UNCONST(command->args[1]);
     return setting_show(command, SERVICE "Set", &request.base, true);
 }
 
@@ -112,7 +112,7 @@ int cli_setting_log(struct cli_command *command)
     }
     Admin__SetLogLevelRequest request = ADMIN__SET_LOG_LEVEL_REQUEST__INIT;
     request.module = module;
-    request.level = (char *)(uintptr_t)level;
+    request.level = UNCONST(level);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__SetLogLevelResponse *answer =

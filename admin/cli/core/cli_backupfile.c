@@ -47,7 +47,7 @@ int cli_backupfile_passphrase(const struct cli_command *command, struct strbuf *
     char *line = strbuf_reserve(ret_passphrase, PASSPHRASE_MAX);
     const ssize_t got = read(fd, line, PASSPHRASE_MAX); /* unbuffered, so stdio keeps no copy */
     (void)close(fd);
-    line[got > 0 ? got : 0] = '\0';
+    line[MAX(got, 0)] = '\0';
     ret_passphrase->size = strcspn(line, "\r\n");
     if (ret_passphrase->size > 0 && ret_passphrase->size < PASSPHRASE_MAX)
         return CLI_EXIT_OK;

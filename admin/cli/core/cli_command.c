@@ -97,7 +97,7 @@ static int option_with_value(struct cli_command *command, struct arguments *a,
         {"--format", &command->format_of_file},
         {"--passphrase-file", &command->passphrase_file},
     };
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         if (option_is(argument, texts[i].name)) {
             *texts[i].value = option_value(a, argument);
             return *texts[i].value ? 1 : -1;
@@ -134,7 +134,7 @@ static bool option_flag(struct cli_command *command, const char *argument)
         {"--quiet", &command->is_quiet},
         {"--consistent", &command->where.is_consistent},
     };
-    for (size_t i = 0; i < sizeof(flags) / sizeof(flags[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(flags); i++)
         if (strcmp(argument, flags[i].name) == 0) {
             *flags[i].flag = true;
             return true;
@@ -263,7 +263,7 @@ static int command_check(const struct cli_command *command, const char *noun)
         {command->format_of_file != NULL, CLI_OPTION_FORMAT, "--format"},
         {command->passphrase_file != NULL, CLI_OPTION_PASSPHRASE, "--passphrase-file"},
     };
-    for (size_t i = 0; i < sizeof(limited) / sizeof(limited[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(limited); i++)
         if (limited[i].is_given && !(allowed & limited[i].option))
             return usage_fault(command, "this command does not accept %s", limited[i].name);
     if (command->arg_count < command->verb->args_min)
@@ -438,7 +438,7 @@ int cli_command_confirm(const struct cli_command *command, const char *what, con
 /* ---- These signals are caught during a password prompt, so that terminal echo is restored. */
 
 static const int interrupts[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGTSTP};
-enum { INTERRUPT_COUNT = sizeof(interrupts) / sizeof(interrupts[0]) };
+enum { INTERRUPT_COUNT = COUNT_OF(interrupts) };
 
 static void interrupt_arrived(int number)
 {

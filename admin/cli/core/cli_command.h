@@ -87,7 +87,7 @@ struct cli_verb {
 
 #define CLI_VERBS(array)                                                                       \
     {                                                                                          \
-        .verbs = (array), .count = sizeof(array) / sizeof((array)[0])                          \
+        .verbs = (array), .count = COUNT_OF(array)                                             \
     }
 
 /* The last value given for one of the verb's own options, or NULL. */

@@ -22,7 +22,7 @@ static const struct {
     {"Phones, SIP", " sip gateway trunk line acl tlspeer tlscontext "},
     {"Other systems", " peer federation calendar pws proxy "},
 };
-enum { HELP_TOPICS = sizeof(help_topics) / sizeof(help_topics[0]) };
+enum { HELP_TOPICS = COUNT_OF(help_topics) };
 
 static const char options_help[] =
     "Options for every command:\n"

@@ -22,7 +22,7 @@ void cli_job_counts(const Admin__Job *job, struct strbuf *out)
                   {job->enabled, "enabled"},     {job->disabled, "disabled"},
                   {job->unchanged, "unchanged"}, {job->warnings, "warnings"},
                   {job->found, "found"},         {job->deleted, "deleted"}};
-    for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(counts); i++)
         if (counts[i].count > 0)
             strbuf_printf(out, "%u %s, ", counts[i].count, counts[i].word);
     strbuf_printf(out, "%u failed", job->failed);
@@ -37,7 +37,7 @@ static Admin__Job *jobcli_call(struct cli_command *command, const char *path, co
                                int *ret_exit)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)name;
+    request.name = UNCONST(name);
     return cli_command_call(command, path, &request.base, &admin__job__descriptor, ret_exit);
 }
 
@@ -56,8 +56,7 @@ Admin__Job *cli_job_await(struct cli_command *command, const char *id, int *ret_
             return STEAL(job);
         if (shows_progress)
             (void)fprintf(stderr, "%s: %u of %u %.40s", job->state, job->processed,
-                          job->total > job->processed ? job->total : job->processed,
-                          job->message);
+                          MAX(job->total, job->processed), job->message);
         (void)poll(NULL, 0, CLI_JOB_POLL_MS);
     }
 }
@@ -222,7 +221,7 @@ int cli_job_list(struct cli_command *command)
                                     .answer = &admin__job_list__descriptor,
                                     .name = "objects",
                                     .headers = headers,
-                                    .header_count = sizeof(headers) / sizeof(headers[0]),
+                                    .header_count = COUNT_OF(headers),
                                     .add_rows = jobcli_add_rows};
     return cli_pages_print(command, &pages);
 }

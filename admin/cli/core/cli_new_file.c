@@ -44,7 +44,7 @@ int cli_new_file_create(struct cli_new_file *f, const char *path)
         return new_file_failed(path);
     }
     new_file_unfinished = f->temporary.data;
-    for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(signals); i++)
         if (signal(signals[i], new_file_interrupted) == SIG_IGN)
             (void)signal(signals[i], SIG_IGN);
     f->file = fdopen(fd, "w");

@@ -178,7 +178,7 @@ static int verb_by_name(struct cli_command *command, const char *method, const c
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
 
     if (command->arg_count > 0)
-        request.name = (char *)(uintptr_t)command->args[0];
+        request.name = UNCONST(command->args[0]);
     return verb_call(command, method, &request, done);
 }
 
@@ -241,7 +241,7 @@ int cli_object_list(struct cli_command *command)
     }
     request.page_size = 1000;
     if (command->arg_count > 0)
-        request.search = (char *)(uintptr_t)command->args[0];
+        request.search = UNCONST(command->args[0]);
     return cli_pages_print(command, &(struct cli_pages){.path = verb_path(path, kind, "List"),
                                                         .request = &request.base,
                                                         .answer = kind->list,

@@ -9,7 +9,7 @@ static char **pages_field(const ProtobufCMessage *message, const char *name)
 {
     const ProtobufCFieldDescriptor *field =
         protobuf_c_message_descriptor_get_field_by_name(message->descriptor, name);
-    return (char **)(void *)((char *)(uintptr_t)message + field->offset);
+    return (char **)(void *)((char *)UNCONST(message) + field->offset);
 }
 
 int cli_pages_print(struct cli_command *command, const struct cli_pages *pages)

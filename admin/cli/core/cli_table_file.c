@@ -92,7 +92,7 @@ struct span cli_table_file_user(const struct cli_command *command, size_t line,
     const struct span name = span_from(cell, backslash + 1);
     if (backslash == 0 || name.size == 0)
         return cell;
-    for (size_t i = 0; i < sizeof(escapes) / sizeof(escapes[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(escapes); i++)
         if (span_has_prefix(name, span_text(escapes[i]))) /* XEP-0106 */
             return cell;
     cli_output_error(NULL, "%s:%zu: warning: %.*s is read as %.*s, without its Windows domain",

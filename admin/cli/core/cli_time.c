@@ -35,7 +35,7 @@ static bool time_read_date(const char *text, uint64_t *ret_us)
 {
     static const char *const formats[] = {"%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%d %H:%M:%S",
                                           "%Y-%m-%dT%H:%M", "%Y-%m-%dT%H:%M:%S"};
-    for (size_t i = 0; i < sizeof(formats) / sizeof(formats[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(formats); i++) {
         struct tm fields = {.tm_isdst = -1};
         const char *rest = strptime(text, formats[i], &fields);
         if (!rest || (rest[0] && strcmp(rest, "Z") != 0))

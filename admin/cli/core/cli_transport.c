@@ -85,8 +85,7 @@ void cli_transport_split(const char *node, const char *port,
             port = colon + 1;
         }
     }
-    (void)snprintf(ret_place->host, sizeof(ret_place->host), "%.*s",
-                   (int)(size < 255 ? size : 255), host);
+    (void)snprintf(ret_place->host, sizeof(ret_place->host), "%.*s", (int)MIN(size, 255), host);
     (void)snprintf(ret_place->port, sizeof(ret_place->port), "%s", port);
 }
 

@@ -107,8 +107,7 @@ struct cli_upload_table {
 #define UPLOAD_METHOD(name) "/presenced.admin.v1.BulkService/" name
 #define UPLOAD_TABLE(method, columns, is_positional)                                           \
     {                                                                                          \
-        UPLOAD_METHOD(method), (columns), sizeof(columns) / sizeof((columns)[0]),              \
-            (is_positional)                                                                    \
+        UPLOAD_METHOD(method), (columns), COUNT_OF(columns), (is_positional)                   \
     }
 
 const struct cli_upload_table cli_upload_users =
@@ -177,7 +176,7 @@ bool cli_upload_open(struct cli_upload *u, const struct cli_upload_table *table,
     request->columns = arena_zeroed(&u->arena, table->column_count * sizeof(char *));
     for (size_t i = 0; i < table->column_count; i++)
         if (upload_is_sent(u, i))
-            request->columns[request->n_columns++] = (char *)(uintptr_t)table->columns[i].field;
+            request->columns[request->n_columns++] = UNCONST(table->columns[i].field);
     return true;
 }
 

@@ -59,11 +59,11 @@ static void bundle_add(const struct bundle *b, const char *node, const char *nam
 static int bundle_run_into(const struct bundle *b, const char *const *words, int fd)
 {
     struct cli_command part;
-    char *argv[BUNDLE_WORDS_MAX + 1] = {(char *)(uintptr_t) "presencectl"};
+    char *argv[BUNDLE_WORDS_MAX + 1] = {UNCONST("presencectl")};
     int argc = 1;
 
     for (; words[argc - 1]; argc++)
-        argv[argc] = (char *)(uintptr_t)words[argc - 1];
+        argv[argc] = UNCONST(words[argc - 1]);
     const int out = dup(STDOUT_FILENO), errors = dup(STDERR_FILENO);
     (void)fflush(stdout);
     (void)dup2(fd, STDOUT_FILENO);
@@ -145,7 +145,7 @@ static void bundle_add_all(struct bundle *b)
         {"checks.txt", {"check", "-o", "wide"}}, /* last: it is the likeliest to time out */
     };
     bundle_add_nodes(b);
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(parts); i++)
         bundle_add_command(b, "", parts[i].name, parts[i].words);
     if (b->missing.size > 0)
         bundle_add(b, "", "missing.txt", strbuf_span(&b->missing));

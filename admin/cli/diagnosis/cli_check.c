@@ -61,11 +61,11 @@ static void check_print(const struct cli_command *command,
 int cli_check_run(struct cli_command *command)
 {
     Admin__RunChecksRequest request = ADMIN__RUN_CHECKS_REQUEST__INIT;
-    request.families = (char **)(uintptr_t)command->args;
+    request.families = UNCONST(command->args);
     request.n_families = command->arg_count;
     request.is_local = cli_command_flag(command, "local") != NULL;
     if (cli_command_flag(command, "only"))
-        request.node = (char *)(uintptr_t)cli_command_flag(command, "only");
+        request.node = UNCONST(cli_command_flag(command, "only"));
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RunChecksResponse *answer =

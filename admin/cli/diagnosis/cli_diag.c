@@ -57,7 +57,7 @@ static int diag_expiry(struct cli_command *command)
 static char *diag_flag(const struct cli_command *command, const char *name)
 {
     const char *value = cli_command_flag(command, name);
-    return (char *)(uintptr_t)(value ? value : "");
+    return UNCONST(value ? value : "");
 }
 
 static int diag_log(struct cli_command *command)
@@ -75,7 +75,7 @@ static int diag_log(struct cli_command *command)
     request.node = diag_flag(command, "only");
     request.level = diag_flag(command, "level");
     if (command->arg_count > 0)
-        request.text = (char *)(uintptr_t)command->args[0];
+        request.text = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__LogLineList *list = cli_command_call(command, SERVICE "ListLogs", &request.base,
                                                 &admin__log_line_list__descriptor, &exit_code);

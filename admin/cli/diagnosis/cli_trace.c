@@ -10,7 +10,7 @@ int cli_trace_print(struct cli_command *command)
     static const char *const headers[] = {"TIME", "MESSAGE", "FROM", "TO",
                                           "NODE", "CLIENT",  "WHAT"};
     Admin__TraceRequest request = ADMIN__TRACE_REQUEST__INIT;
-    request.subject = (char *)(uintptr_t)command->args[0];
+    request.subject = UNCONST(command->args[0]);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__TraceResponse *answer =

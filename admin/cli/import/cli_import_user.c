@@ -25,7 +25,7 @@ static bool import_user_add_scram(struct cli_import_user *u, struct span text)
     }
     struct xml_node *n = xml_node_new(&arena, "scram-credentials", CLI_IMPORT_USER_NS "#scram");
     xml_node_set(&arena, n, "mechanism", span_text(mechanism));
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
         if (text.size == 0)
             return false;
         (void)xml_node_add_leaf(&arena, n, names[i], span_first(text, span_index(text, ',')));
@@ -101,7 +101,7 @@ static void import_user_restore(struct cli_import_user *u, struct span xml)
     if (u->is_refused || r->exit_code != CLI_EXIT_OK || (xml.size == 0 && !u->is_new))
         return;
     request.user = u->address.data;
-    request.xml = (ProtobufCBinaryData){xml.size, (uint8_t *)(uintptr_t)xml.ptr};
+    request.xml = (ProtobufCBinaryData){xml.size, UNCONST(xml.ptr)};
     request.is_new = u->is_new;
     request.is_merge = u->is_new ? r->is_merge : u->is_merge;
     request.is_dry_run = r->is_dry_run;

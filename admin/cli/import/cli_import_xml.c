@@ -58,7 +58,7 @@ static void pie_read(struct pie_run *run, const char *path, struct span host, in
 
 static bool pie_open_list(struct pie_file *f, const struct xml_node *n)
 {
-    for (size_t i = 0; i < sizeof(pie_lists) / sizeof(pie_lists[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(pie_lists); i++) {
         const struct pie_list *list = &pie_lists[i];
         if (list->level != f->level || !xml_node_is(n, list->name, list->ns))
             continue;

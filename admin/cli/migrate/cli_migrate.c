@@ -19,7 +19,7 @@ static const struct migration_part migrate_parts[] = {
     {export_parts_is_contact_list, export_parts_run_contact_lists},
     {migration_database_accepts, migration_database_run},
 };
-enum { MIGRATE_PARTS = sizeof(migrate_parts) / sizeof(migrate_parts[0]) };
+enum { MIGRATE_PARTS = COUNT_OF(migrate_parts) };
 
 const struct cli_flag cli_migrate_flags[] = {
     {"dry-run", NULL, "Check the files and report the result; change nothing.", NULL},

@@ -72,7 +72,7 @@ static const struct dump_column dump_archive[] = {
     {"history_flag", DUMP_HISTORY_FLAG, false},
 };
 
-#define DUMP_COLUMNS(array) (array), sizeof(array) / sizeof((array)[0])
+#define DUMP_COLUMNS(array) (array), COUNT_OF(array)
 
 static const struct dump_layout {
     const char *name, *kind;

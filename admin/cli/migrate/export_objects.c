@@ -61,7 +61,7 @@ static int objects_find(struct objects_item *item, const struct object_kind *kin
     Admin__ObjectRequest get = ADMIN__OBJECT_REQUEST__INIT;
     if (export_objects_is_planned(item->o, kind, name))
         return 1;
-    get.name = (char *)(uintptr_t)name;
+    get.name = UNCONST(name);
     const void *object = cli_config_call(item->o->m->command, kind->service, "Get", &get,
                                          kind->type, &item->arena, &item->reply);
     if (object)

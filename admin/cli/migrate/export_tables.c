@@ -259,7 +259,7 @@ static bool tables_finish_authentication(struct export_tables_row *row)
 
 /* ---- All tables ------------------------------------------------------------------------- */
 
-#define TABLES_COLUMNS(array) (array), sizeof(array) / sizeof((array)[0])
+#define TABLES_COLUMNS(array) (array), COUNT_OF(array)
 
 static const struct {
     const char *title;

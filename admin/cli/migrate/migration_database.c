@@ -11,7 +11,7 @@ enum { DATABASE_FILES_MAX = 500 }; /* they are open at the same time */
 
 static char *database_value(const struct dump_file *f, enum dump_value value)
 {
-    return (char *)(uintptr_t)f->values[value].ptr;
+    return UNCONST(f->values[value].ptr);
 }
 
 static void database_add_room(struct migration_history *h, const struct dump_file *f,

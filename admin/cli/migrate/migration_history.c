@@ -30,7 +30,7 @@ struct history_row {
 
 static char *history_text(struct span text)
 {
-    return (char *)(uintptr_t)text.ptr;
+    return UNCONST(text.ptr);
 }
 
 static char history_letter(const struct dump_file *f, enum dump_value value)

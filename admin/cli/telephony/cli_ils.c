@@ -17,7 +17,7 @@ static void cli_ils_print(const Admin__IlsClusterList *list)
         cli_output_line("ILS is off: %s", list->notice);
         return;
     }
-    struct cli_table *table = cli_output_table(headers, sizeof(headers) / sizeof(headers[0]));
+    struct cli_table *table = cli_output_table(headers, COUNT_OF(headers));
     for (size_t i = 0; i < list->n_clusters; i++) {
         const Admin__IlsClusterStatus *c = list->clusters[i];
         cli_output_row(
@@ -57,7 +57,7 @@ static int cli_ils_remove(struct cli_command *command)
 
     if (exit_code)
         return exit_code;
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__IlsClusterStatus *removed =
         cli_command_call(command, SERVICE "Remove", &request.base,

@@ -49,7 +49,7 @@ static int sip_print_list(struct cli_command *command, const char *method,
     const char *headers[SIP_COLUMNS];
     size_t count = 0;
     if (command->arg_count > 0)
-        request.user = (char *)(uintptr_t)command->args[0];
+        request.user = UNCONST(command->args[0]);
     for (; columns[count] != SIP_COLUMN_END; count++)
         headers[count] = titles[columns[count]];
     const struct cli_pages pages = {

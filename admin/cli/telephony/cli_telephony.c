@@ -13,7 +13,7 @@ static int cli_sync_telephony(struct cli_command *command)
 {
     Admin__ObjectRequest request = ADMIN__OBJECT_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__TelephonyCluster *cluster =
         cli_command_call(command, "/presenced.admin.v1.TelephonyClusterService/Sync",
@@ -35,8 +35,8 @@ static int cli_request_readdress(struct cli_command *command, char *password,
     Admin__ReaddressRequest request = ADMIN__READDRESS_REQUEST__INIT;
 
     request.axl_password = password;
-    request.name = (char *)(uintptr_t)command->args[0];
-    request.address = (char *)(uintptr_t)command->args[1];
+    request.name = UNCONST(command->args[0]);
+    request.address = UNCONST(command->args[1]);
     if (!command->is_password_stdin) {
         cli_client_call(command->client, path, &request.base, type, ret_reply);
         if (ret_reply->status != RPC_STATUS_FAILED_PRECONDITION || !isatty(STDIN_FILENO) ||
@@ -74,9 +74,9 @@ static int cli_set_line_state(struct cli_command *command)
 {
     Admin__SetLineStateRequest request = ADMIN__SET_LINE_STATE_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     *(strcmp(command->verb->word, "dnd") == 0 ? &request.dnd : &request.state) =
-        (char *)(uintptr_t)command->args[1];
+        UNCONST(command->args[1]);
     CLEANUP(cli_command_release)
     Admin__Line *line = cli_command_call(command, "/presenced.admin.v1.LineService/SetState",
                                          &request.base, kinds_phone_line.type, &exit_code);

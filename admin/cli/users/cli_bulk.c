@@ -61,7 +61,7 @@ static const struct cli_flag *bulkcli_update_flags(struct arena *arena)
         BULK_DRY_RUN,
         CLI_JOB_NO_WAIT,
     };
-    size_t count = sizeof(own) / sizeof(own[0]);
+    size_t count = COUNT_OF(own);
     struct cli_flag *flags =
         arena_zeroed(arena, (count + kinds_directory_user.field_count + 1) * sizeof(*flags));
     memcpy(flags, own, sizeof(own));
@@ -204,7 +204,7 @@ static int bulkcli_rebalance(struct cli_command *command)
 {
     Admin__RebalanceRequest request = ADMIN__REBALANCE_REQUEST__INIT;
     if (command->arg_count > 0)
-        request.group = (char *)(uintptr_t)command->args[0];
+        request.group = UNCONST(command->args[0]);
     request.dry_run = cli_command_flag(command, "dry-run") != NULL;
     request.include_unassigned = cli_command_flag(command, "include-unassigned") != NULL;
     return cli_job_submit(command, "/presenced.admin.v1.BulkService/RebalanceUsers",

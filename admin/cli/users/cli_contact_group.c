@@ -22,7 +22,7 @@ const struct cli_flag cli_contact_group_flags[] = {
 static char *group_flag(const struct cli_command *command, const char *name)
 {
     const char *text = cli_command_flag(command, name);
-    return (char *)(uintptr_t)(text ? text : "");
+    return UNCONST(text ? text : "");
 }
 
 static void group_rows(struct cli_table *table, const void *answer)
@@ -55,15 +55,15 @@ int cli_contact_group_list(struct cli_command *command)
                                      .answer = &admin__list_contact_groups_response__descriptor,
                                      .name = "groups",
                                      .headers = headers,
-                                     .header_count = sizeof(headers) / sizeof(headers[0]),
+                                     .header_count = COUNT_OF(headers),
                                      .add_rows = group_rows});
 }
 
 static int group_assign(struct cli_command *command, bool is_removed)
 {
     Admin__AssignContactGroupRequest request = ADMIN__ASSIGN_CONTACT_GROUP_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)command->args[0];
-    request.user = (char *)(uintptr_t)command->args[1];
+    request.name = UNCONST(command->args[0]);
+    request.user = UNCONST(command->args[1]);
     request.directory = group_flag(command, "directory");
     request.is_removed = is_removed;
     int exit_code = CLI_EXIT_OK;
@@ -90,7 +90,7 @@ int cli_contact_group_unassign(struct cli_command *command)
 int cli_contact_group_remove(struct cli_command *command)
 {
     Admin__RemoveContactGroupRequest request = ADMIN__REMOVE_CONTACT_GROUP_REQUEST__INIT;
-    request.name = (char *)(uintptr_t)command->args[0];
+    request.name = UNCONST(command->args[0]);
     request.directory = group_flag(command, "directory");
     int exit_code =
         cli_command_confirm(command, "remove from all contact lists the group", request.name);

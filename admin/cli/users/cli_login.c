@@ -61,8 +61,8 @@ int cli_login_list(struct cli_command *command)
         cli_output_error(NULL, "--limit must be a positive number");
         return CLI_EXIT_USAGE;
     }
-    request.user = user ? (char *)(uintptr_t)user : request.user;
-    request.address = address ? (char *)(uintptr_t)address : request.address;
+    request.user = user ? UNCONST(user) : request.user;
+    request.address = address ? UNCONST(address) : request.address;
     request.failed_only = cli_command_flag(command, "failed") != NULL;
     CLEANUP(cli_command_release)
     Admin__LoginList *list = cli_command_call(command, SERVICE "List", &request.base,
@@ -80,7 +80,7 @@ int cli_login_unblock(struct cli_command *command)
     Admin__UnblockLoginRequest request = ADMIN__UNBLOCK_LOGIN_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
-    request.user = (char *)(uintptr_t)command->args[0];
+    request.user = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__UnblockLoginResponse *answer =
         cli_command_call(command, SERVICE "Unblock", &request.base,

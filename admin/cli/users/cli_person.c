@@ -231,7 +231,7 @@ static int person_show_account(struct cli_command *command)
     Admin__GetUserRequest request = ADMIN__GET_USER_REQUEST__INIT;
     int exit_code = CLI_EXIT_OK;
 
-    request.user = (char *)(uintptr_t)command->args[0];
+    request.user = UNCONST(command->args[0]);
     CLEANUP(cli_command_release)
     Admin__User *user = cli_command_call(command, API "UserService/Get", &request.base,
                                          &admin__user__descriptor, &exit_code);
@@ -248,7 +248,7 @@ int cli_person_show(struct cli_command *command)
 
     if (cli_command_flag(command, "entry"))
         return cli_object_show(command);
-    request.user = (char *)(uintptr_t)command->args[0];
+    request.user = UNCONST(command->args[0]);
     cli_client_call(command->client, API "PersonService/Get", &request.base,
                     &admin__person_details__descriptor, &reply);
     const person_details *p = (const person_details *)reply.answer;
@@ -263,7 +263,7 @@ int cli_person_show(struct cli_command *command)
     } else {
         person_print(p->account, p);
     }
-    for (size_t i = 0; i < sizeof(person_parts) / sizeof(person_parts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(person_parts); i++)
         person_add_part(command, &person_parts[i], p, document);
     if (document)
         cli_output_json(document, command->format);

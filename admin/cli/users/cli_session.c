@@ -40,7 +40,7 @@ int cli_session_list(struct cli_command *command)
                                           "PROTOCOL", "TLS",      ">UNACKED"};
     Admin__ListSessionsRequest request = ADMIN__LIST_SESSIONS_REQUEST__INIT;
     if (command->arg_count > 0)
-        request.user = (char *)(uintptr_t)command->args[0];
+        request.user = UNCONST(command->args[0]);
     const struct cli_pages pages = {
         .path = SERVICE "List",
         .request = &request.base,
@@ -67,7 +67,7 @@ int cli_session_end(struct cli_command *command)
     Admin__EndSessionsRequest request = ADMIN__END_SESSIONS_REQUEST__INIT;
     request.user = user;
     if (slash)
-        request.resource = (char *)(uintptr_t)(slash + 1);
+        request.resource = UNCONST(slash + 1);
     request.revoke = command->is_revoke;
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)

@@ -13,9 +13,9 @@
 static int team_change(struct cli_command *command, bool is_leaving)
 {
     Admin__ChangeTeamRequest request = ADMIN__CHANGE_TEAM_REQUEST__INIT;
-    char **users = (char **)(uintptr_t)&command->args[1];
+    char **users = UNCONST(&command->args[1]);
 
-    request.team = (char *)(uintptr_t)command->args[0];
+    request.team = UNCONST(command->args[0]);
     request.joining = request.leaving = users;
     *(is_leaving ? &request.n_leaving : &request.n_joining) = command->arg_count - 1;
     int exit_code = CLI_EXIT_OK;
@@ -47,7 +47,7 @@ const struct cli_flag cli_team_flags[] = {
 static char *team_search(const struct cli_command *command)
 {
     const char *text = cli_command_flag(command, "search");
-    return (char *)(uintptr_t)(text ? text : "");
+    return UNCONST(text ? text : "");
 }
 
 static void team_rows(struct cli_table *table, const void *answer)
@@ -89,7 +89,7 @@ int cli_team_show(struct cli_command *command)
     static const char *const headers[] = {"USER"};
     Admin__ListTeamUsersRequest request = ADMIN__LIST_TEAM_USERS_REQUEST__INIT;
     request.search = team_search(command);
-    request.team = (char *)(uintptr_t)command->args[0];
+    request.team = UNCONST(command->args[0]);
     return cli_pages_print(
         command, &(struct cli_pages){.path = SERVICE "ListUsers",
                                      .request = &request.base,
@@ -110,7 +110,7 @@ int cli_team_remove(struct cli_command *command)
     if (refused != 0)
         return refused;
     Admin__RemoveTeamRequest request = ADMIN__REMOVE_TEAM_REQUEST__INIT;
-    request.team = (char *)(uintptr_t)name;
+    request.team = UNCONST(name);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RemoveTeamResponse *answer =

@@ -27,7 +27,7 @@ static int user_change(struct cli_command *command, const char *path, bool is_ne
     }
     Admin__CreateUserRequest create = ADMIN__CREATE_USER_REQUEST__INIT;
     Admin__SetPasswordRequest set = ADMIN__SET_PASSWORD_REQUEST__INIT;
-    create.user = set.user = (char *)(uintptr_t)command->args[0];
+    create.user = set.user = UNCONST(command->args[0]);
     create.password = set.password = password;
     CLEANUP(cli_command_release)
     Admin__User *user = cli_command_call(command, path, is_new ? &create.base : &set.base,
@@ -129,7 +129,7 @@ static void user_rows(struct cli_table *table, const void *answer)
 static char *user_option(const struct cli_command *command, const char *name)
 {
     const char *value = cli_command_flag(command, name);
-    return (char *)(uintptr_t)(value ? value : "");
+    return UNCONST(value ? value : "");
 }
 
 /* A node of an earlier release would ignore the filters and the order. Returns an exit code. */
@@ -168,7 +168,7 @@ int cli_user_list(struct cli_command *command)
     if (cli_command_flag(command, "entry"))
         return cli_object_list(command);
     request.page_size = PAGE_SIZE;
-    request.search = (char *)(uintptr_t)(command->arg_count ? command->args[0] : "");
+    request.search = UNCONST(command->arg_count ? command->args[0] : "");
     request.state = user_option(command, "state");
     request.role = user_option(command, "role");
     request.sort = user_option(command, "sort");
@@ -193,12 +193,12 @@ int cli_user_rename(struct cli_command *command)
     Admin__EndUser user = ADMIN__END_USER__INIT;
     Admin__EndUserRequest request = ADMIN__END_USER_REQUEST__INIT;
     const char *id = cli_command_flag(command, "user-id");
-    char *fields[] = {(char *)(uintptr_t) "address", (char *)(uintptr_t) "name"};
+    char *fields[] = {UNCONST("address"), UNCONST("name")};
     int exit_code = CLI_EXIT_OK;
 
-    user.address = (char *)(uintptr_t)command->args[1];
-    user.name = id ? (char *)(uintptr_t)id : user.name;
-    request.name = (char *)(uintptr_t)command->args[0];
+    user.address = UNCONST(command->args[1]);
+    user.name = id ? UNCONST(id) : user.name;
+    request.name = UNCONST(command->args[0]);
     request.object = &user;
     request.fields = fields;
     request.n_fields = id ? 2 : 1;
@@ -227,7 +227,7 @@ int cli_user_remove(struct cli_command *command)
         return refused;
     Admin__RemoveUserRequest request = ADMIN__REMOVE_USER_REQUEST__INIT;
     request.erase = cli_command_flag(command, "erase") != NULL;
-    request.user = (char *)(uintptr_t)command->args[0];
+    request.user = UNCONST(command->args[0]);
     int exit_code = CLI_EXIT_OK;
     CLEANUP(cli_command_release)
     Admin__RemoveUserResponse *answer =
@@ -282,7 +282,7 @@ static int user_alter(struct cli_command *command, const char *path,
 static int user_switch(struct cli_command *command, bool is_disabled)
 {
     Admin__SetUserDisabledRequest request = ADMIN__SET_USER_DISABLED_REQUEST__INIT;
-    request.user = (char *)(uintptr_t)command->args[0];
+    request.user = UNCONST(command->args[0]);
     request.is_disabled = is_disabled;
     return user_alter(command, SERVICE "SetDisabled", &request.base,
                       is_disabled ? "disabled" : "enabled");
@@ -301,8 +301,8 @@ int cli_user_enable(struct cli_command *command)
 int cli_user_role(struct cli_command *command)
 {
     Admin__SetUserRoleRequest request = ADMIN__SET_USER_ROLE_REQUEST__INIT;
-    request.user = (char *)(uintptr_t)command->args[0];
-    request.role = (char *)(uintptr_t)command->args[1];
+    request.user = UNCONST(command->args[0]);
+    request.role = UNCONST(command->args[1]);
     return user_alter(command, SERVICE "SetRole", &request.base, command->args[1]);
 }
 
@@ -322,7 +322,7 @@ int cli_user_roster(struct cli_command *command)
 {
     static const char *const headers[] = {"CONTACT", "NAME", "SUBSCRIPTION"};
     Admin__ListRosterRequest request = ADMIN__LIST_ROSTER_REQUEST__INIT;
-    request.user = (char *)(uintptr_t)command->args[0];
+    request.user = UNCONST(command->args[0]);
     return cli_pages_print(
         command, &(struct cli_pages){.path = "/presenced.admin.v1.RosterService/List",
                                      .request = &request.base,

@@ -54,7 +54,7 @@ static void portable_export_user(struct portable_export *e, const char *user)
     strbuf_add_text(&cursor, "");
     do {
         Admin__ExportUserRequest request = ADMIN__EXPORT_USER_REQUEST__INIT;
-        request.user = (char *)(uintptr_t)user;
+        request.user = UNCONST(user);
         request.cursor = cursor.data;
         request.is_archive_only = e->is_archive_only;
         CLEANUP(cli_command_release)
@@ -74,7 +74,7 @@ static void portable_export_user(struct portable_export *e, const char *user)
 static void portable_export_room(struct portable_export *e, const char *name)
 {
     Admin__GetRoomRequest request = ADMIN__GET_ROOM_REQUEST__INIT;
-    request.room = (char *)(uintptr_t)name;
+    request.room = UNCONST(name);
     CLEANUP(cli_command_release)
     Admin__Room *room =
         cli_command_call(e->command, "/presenced.admin.v1.RoomService/Get", &request.base,
@@ -93,7 +93,7 @@ static void portable_export_named(struct portable_export *e, const char *name,
         return;
     }
     Admin__GetUserRequest request = ADMIN__GET_USER_REQUEST__INIT;
-    request.user = (char *)(uintptr_t)name;
+    request.user = UNCONST(name);
     CLEANUP(cli_command_release)
     Admin__User *user = cli_command_call(e->command, SERVICE "Get", &request.base,
                                          &admin__user__descriptor, &e->exit_code);

@@ -59,13 +59,12 @@ uint64_t backup_plan_wait_ms(const Admin__BackupSchedule *schedule,
 {
     const uint64_t order[] = {state->run ? state->run->node_id : 0, preferred, state->node_id};
     uint64_t ahead = 0;
-    for (size_t i = 0; i < sizeof(order) / sizeof(order[0]) && order[i] != self; i++) {
+    for (size_t i = 0; i < COUNT_OF(order) && order[i] != self; i++) {
         bool is_counted = order[i] == 0;
         for (size_t k = 0; k < i; k++)
             is_counted = is_counted || order[k] == order[i];
         ahead += !is_counted;
     }
     const uint32_t granted = state->run ? state->run->takeover_seconds : 0;
-    return ahead * 1000 *
-           (granted > schedule->takeover_seconds ? granted : schedule->takeover_seconds);
+    return ahead * 1000 * MAX(granted, schedule->takeover_seconds);
 }

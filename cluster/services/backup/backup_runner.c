@@ -243,8 +243,7 @@ static void runner_supervise(struct runner_slot *slot, const struct runner_view 
         runner_abandon(slot, v);
     } else if (is_ours && v->is_ready) {
         const uint64_t pause_ms = v->state->run->takeover_seconds * UINT64_C(125);
-        if (monoclock_ms() - slot->proposed_ms <
-            (pause_ms < RUNNER_RENEW_MS ? pause_ms : RUNNER_RENEW_MS))
+        if (monoclock_ms() - slot->proposed_ms < MIN(pause_ms, RUNNER_RENEW_MS))
             return;
         runner_copy_progress(w, v);
         runner_propose(slot, v, NULL);

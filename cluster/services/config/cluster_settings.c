@@ -375,7 +375,7 @@ static const struct settings_key keys[] = {
 
 const struct settings_table cluster_settings_table = {
     .keys = keys,
-    .key_count = sizeof(keys) / sizeof(keys[0]),
+    .key_count = COUNT_OF(keys),
 };
 
 static const struct {
@@ -390,7 +390,7 @@ static const struct {
 
 const char *cluster_settings_stored_name(const char *name)
 {
-    for (size_t i = 0; i < sizeof(renamed) / sizeof(renamed[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(renamed); i++)
         if (strcmp(name, renamed[i].current) == 0)
             return renamed[i].stored;
     return name;
@@ -398,7 +398,7 @@ const char *cluster_settings_stored_name(const char *name)
 
 const char *cluster_settings_current_name(const char *name)
 {
-    for (size_t i = 0; i < sizeof(renamed) / sizeof(renamed[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(renamed); i++)
         if (strcmp(name, renamed[i].stored) == 0)
             return renamed[i].current;
     return name;

@@ -112,7 +112,7 @@ static const struct settings_key node_keys[] = {
 };
 static const struct settings_table node_table = {
     .keys = node_keys,
-    .key_count = sizeof(node_keys) / sizeof(node_keys[0]),
+    .key_count = COUNT_OF(node_keys),
 };
 
 /* ---- Validation and defaults beyond the key table ---------------------------------------- */
@@ -305,7 +305,7 @@ static void config_complete(struct node_config *config, const char *wildcard)
     config_apply_kind(config);
     config_default_path(config->data_dir, "/var/lib/presenced", config->name);
     config_default_path(config->run_dir, "/run/presenced", config->name);
-    for (size_t i = 0; i < sizeof(public) / sizeof(public[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(public); i++)
         config_default_listener(public[i], first,
                                 wildcard[0] ? NULL : config_second_address(config));
     config_default_listener(&config->listeners.link, first, NULL);

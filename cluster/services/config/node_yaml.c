@@ -46,7 +46,7 @@ static void fault_caret(struct yaml_reader *r, yaml_mark_t at, size_t width, con
         else if (c != '\r')
             strbuf_add_byte(r->faults, (char)((uint8_t)c < ' ' || c == 0x7f ? '?' : c));
     }
-    strbuf_printf(r->faults, "\n    %*s^", (int)(at.column < 200 ? at.column : 200), "");
+    strbuf_printf(r->faults, "\n    %*s^", (int)MIN(at.column, 200), "");
     for (size_t i = 1; i < width && i < 60; i++)
         strbuf_add_byte(r->faults, '~');
     if (hint && hint[0])

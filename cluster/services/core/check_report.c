@@ -22,10 +22,10 @@ void check_report_add(struct check_report *report, const char *id, Admin__Findin
     utf8_repair(text);
     Admin__Finding *finding = arena_zeroed(arena, sizeof(*finding));
     admin__finding__init(finding);
-    finding->id = (char *)(uintptr_t)id;
+    finding->id = UNCONST(id);
     finding->family = arena_text(arena, span_of(id, strcspn(id, ".")));
     finding->state = state;
-    finding->node = (char *)(uintptr_t)report->services->node->name;
+    finding->node = UNCONST(report->services->node->name);
     finding->seen = arena_text(arena, span_text(text));
     if (state != CHECK_REPORT_PASS && fix)
         finding->fix = arena_text(arena, span_text(fix));

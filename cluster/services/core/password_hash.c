@@ -82,7 +82,7 @@ static void password_list_continue(struct password_hash_list *list)
                     .home = list->home},
             .list = list,
             .first = list->next,
-            .count = left < PASSWORD_HASH_ROWS_A_JOB ? left : PASSWORD_HASH_ROWS_A_JOB,
+            .count = MIN(left, PASSWORD_HASH_ROWS_A_JOB),
         };
         const int rc = pool_submit(list->pool, &self->job);
         if (rc < 0) {

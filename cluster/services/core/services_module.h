@@ -42,13 +42,10 @@ struct services_module {
         .out = &admin__##out_##__descriptor, .kind = RPC_KIND_UNARY, .role = RPC_ROLE_##role_, \
         .handle = (handle_)                                                                    \
     }
-#define SERVICES_METHODS(array)                                                                \
-    .methods = (array), .method_count = sizeof(array) / sizeof((array)[0])
-#define SERVICES_HOOKS(array) .hooks = (array), .hook_count = sizeof(array) / sizeof((array)[0])
-#define SERVICES_CHECKS(array)                                                                 \
-    .checks = (array), .check_count = sizeof(array) / sizeof((array)[0])
-#define SERVICES_JOB_TYPES(array)                                                              \
-    .job_types = (array), .job_type_count = sizeof(array) / sizeof((array)[0])
+#define SERVICES_METHODS(array)   .methods = (array), .method_count = COUNT_OF(array)
+#define SERVICES_HOOKS(array)     .hooks = (array), .hook_count = COUNT_OF(array)
+#define SERVICES_CHECKS(array)    .checks = (array), .check_count = COUNT_OF(array)
+#define SERVICES_JOB_TYPES(array) .job_types = (array), .job_type_count = COUNT_OF(array)
 
 /* Sets the process's list of modules, which must be static. Call it before any thread that uses
  * modules starts. A repeated call with the same list does nothing. */

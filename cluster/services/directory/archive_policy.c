@@ -24,7 +24,7 @@ char *archive_policy_format(struct arena *arena, const Store__ArchivePolicy *pol
 bool archive_policy_parse(const char *text, Store__ArchivePolicy *ret_policy)
 {
     char *end = NULL;
-    for (size_t i = 0; i < sizeof(policies) / sizeof(policies[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(policies); i++)
         if (policies[i] && strcmp(text, policies[i]) == 0) {
             ret_policy->kind = (Store__ArchivePolicy__Kind)i;
             return true;

@@ -154,7 +154,7 @@ static void rename_follow_names(struct object_edit *edit, struct strbuf *notice)
     if (is_id_kept && span_is(address_domain_of(span_text(user->address)),
                               directory_domain_default(edit->view, arena)))
         return; /* the scheme user-id */
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(fields); i++) {
         char **value = object_value_at(user, fields[i]);
         if (!object_value_equal(former, user, fields[i]) ||
             !rename_spells(*value, former->address, arena))

@@ -75,7 +75,7 @@ static Store__Person *change_person(const struct object_edit *edit, struct arena
     struct search_words words = {0};
     bool is_changed = false;
 
-    for (size_t i = 0; i < sizeof(sources) / sizeof(sources[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(sources); i++) {
         const struct span text =
             span_text(object_value_text(edit->object, sources[i], 0, NULL));
         is_changed |= edit->former ? !object_value_equal(edit->former, edit->object, sources[i])

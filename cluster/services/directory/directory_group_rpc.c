@@ -179,7 +179,7 @@ void directory_group_rpc_assign(struct rpc_call *call, const ProtobufCMessage *r
     if (!target)
         return;
     cluster_settings_get(&settings, group_store(call));
-    set.user = remove.user = (char *)(uintptr_t)user;
+    set.user = remove.user = UNCONST(user);
     set.contact_group = remove.contact_group = target->id;
     set.items_max = settings.roster_max;
     if (ask->is_removed) {

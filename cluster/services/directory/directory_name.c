@@ -24,7 +24,7 @@ static const struct {
     {"user_principal_name", "UPN"},
     {"mail", "mail address"},
 };
-enum { NAME_FIELDS = sizeof(name_fields) / sizeof(name_fields[0]) };
+enum { NAME_FIELDS = COUNT_OF(name_fields) };
 
 /* The user's nth name, or NULL. A mail address without '@', such as "n/a", is no name. */
 static const char *name_at(const void *user, size_t n)

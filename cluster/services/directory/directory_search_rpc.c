@@ -73,7 +73,7 @@ static bool search_take_state(struct directory_index_query *query, const char *t
         LOGIN_REASON_NOT_HOME, LOGIN_REASON_IM_DISABLED, LOGIN_REASON_NO_PASSWORD};
     if (strcmp(text, "blocked") == 0)
         query->without_states = 1U << LOGIN_REASON_NONE;
-    for (size_t i = 0; i < sizeof(states) / sizeof(states[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(states); i++)
         if (strcmp(text, directory_login_state_name(states[i])) == 0)
             query->without_states = ~(1U << states[i]);
     return !text[0] || query->without_states;
@@ -108,9 +108,7 @@ static const char *search_take(struct directory_index_query *query,
         return "the order must be address, name or last-seen";
     query->is_descending = ask->descending;
     query->without = DIRECTORY_INDEX_REMOTE | (ask->is_disabled ? DIRECTORY_INDEX_ENABLED : 0U);
-    query->max = !ask->page_size                    ? SEARCH_PAGE
-                 : ask->page_size < SEARCH_PAGE_MAX ? ask->page_size
-                                                    : SEARCH_PAGE_MAX;
+    query->max = !ask->page_size ? SEARCH_PAGE : MIN(ask->page_size, SEARCH_PAGE_MAX);
     query->after = span_text(search_is_by_address(query) ? ask->page_token : "");
     if (!search_is_by_address(query) && ask->page_token[0] &&
         decimal_u64(span_text(ask->page_token), &query->start) < 0)
@@ -173,7 +171,7 @@ void directory_search_rpc_entries(struct rpc_call *call)
     const Admin__ListObjectsRequest *ask = (const void *)call->request;
     Admin__ListUsersRequest users = ADMIN__LIST_USERS_REQUEST__INIT;
 
-    users.page_size = ask->page_size < SEARCH_ENTRIES_MAX ? ask->page_size : SEARCH_ENTRIES_MAX;
+    users.page_size = MIN(ask->page_size, SEARCH_ENTRIES_MAX);
     users.page_token = ask->page_token;
     users.prefix = ask->prefix;
     users.search = ask->search;

@@ -54,7 +54,7 @@ static void team_propose(struct rpc_call *call, const Store__TeamChange *change,
 {
     Store__Command command = STORE__COMMAND__INIT;
     command.body_case = STORE__COMMAND__BODY_TEAM_CHANGE;
-    command.team_change = (Store__TeamChange *)(uintptr_t)change;
+    command.team_change = UNCONST(change);
     services_propose(call, &command, answered);
 }
 
@@ -216,7 +216,7 @@ void directory_team_rpc_list(struct rpc_call *call, const ProtobufCMessage *requ
     answer.teams = (Admin__Team **)page.items;
     answer.n_teams = page.count;
     answer.total = page.total;
-    answer.next_page_token = (char *)(uintptr_t)page.next;
+    answer.next_page_token = UNCONST(page.next);
     rpc_call_finish(call, &answer.base);
 }
 
@@ -254,7 +254,7 @@ void directory_team_rpc_list_users(struct rpc_call *call, const ProtobufCMessage
     answer.users = (Admin__TeamUser **)page.items;
     answer.n_users = page.count;
     answer.total = page.total;
-    answer.next_page_token = (char *)(uintptr_t)page.next;
+    answer.next_page_token = UNCONST(page.next);
     rpc_call_finish(call, &answer.base);
 }
 

@@ -94,7 +94,7 @@ Admin__User *directory_user_rpc_read(struct rpc_call *call, const char *name)
         const int kind = (int)row->verifiers[i]->kind;
         if (kind >= 1 && kind <= SCRAM_VERIFIER_KINDS)
             user->mechanisms[user->n_mechanisms++] =
-                (char *)(uintptr_t)scram_verifier_kind_name((enum scram_verifier_kind)kind);
+                UNCONST(scram_verifier_kind_name((enum scram_verifier_kind)kind));
     }
     return user;
 }
@@ -283,8 +283,7 @@ static void user_derived(int rc, void *arg)
 {
     struct rpc_call *call = arg;
     struct user_change *change = call->user;
-    OPENSSL_cleanse((void *)(uintptr_t)change->password.password.ptr,
-                    change->password.password.size);
+    OPENSSL_cleanse(UNCONST(change->password.password.ptr), change->password.password.size);
     if (rc < 0) {
         rpc_call_fail(call, RPC_STATUS_RESOURCE_EXHAUSTED, "try again in a moment",
                       "too many passwords are being hashed");
@@ -433,7 +432,7 @@ void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *
     Store__UserUpdate body = STORE__USER_UPDATE__INIT;
     Store__Command command = STORE__COMMAND__INIT;
     user_role.role = is_none ? (char *)"" : ask->role;
-    body.user = (char *)(uintptr_t)name;
+    body.user = UNCONST(name);
     body.role = &user_role;
     command.body_case = STORE__COMMAND__BODY_USER_UPDATE;
     command.user_update = &body;
@@ -461,7 +460,7 @@ static void user_removal_finish(struct rpc_call *call, const Store__Result *resu
         return;
     }
     answer.sessions_ended = removal->sessions;
-    answer.user = (char *)(uintptr_t)removal->name;
+    answer.user = UNCONST(removal->name);
     answer.is_erased = removal->is_erased;
     rpc_call_finish(call, removal->reply ? removal->reply : &answer.base);
 }
@@ -494,7 +493,7 @@ Store__UserRemove directory_user_rpc_removal(const struct statedb_view *view, co
                                              bool erases)
 {
     Store__UserRemove body = STORE__USER_REMOVE__INIT;
-    body.user = (char *)(uintptr_t)user;
+    body.user = UNCONST(user);
     body.keeps_history = !erases && read_node_has_level(view, 2); /* level 1 can only erase */
     if (read_node_has_level(view, 1))
         body.rows_max = USER_PURGE_STEP_ROWS;

@@ -46,7 +46,7 @@ void phone_credential_set(Admin__EndUser *user, struct arena *arena)
     if (!span_is(local, user->name) && !span_is(address, user->name))
         digests_add_name(&digests, user, span_text(user->name));
     const char *const others[] = {user->directory_uri, user->user_principal_name, user->mail};
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(others); i++)
         if (strchr(others[i], '@') && !span_is(address, others[i]) &&
             digests.size + DIGEST_NAME_AT + strlen(others[i]) < DIGESTS_SIZE_MAX)
             digests_add_name(&digests, user, span_text(others[i]));

@@ -83,7 +83,7 @@ static void edge_check_run(struct check_report *check)
          "presencectl edge update --host NAME"},
     };
     size_t count = 0;
-    for (size_t i = 0; c->enabled && i < sizeof(faults) / sizeof(faults[0]); i++) {
+    for (size_t i = 0; c->enabled && i < COUNT_OF(faults); i++) {
         if (faults[i].applies)
             check_report_add(check, faults[i].id, CHECK_REPORT_WARN, faults[i].fix, "%s",
                              faults[i].text);

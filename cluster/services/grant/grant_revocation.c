@@ -213,7 +213,7 @@ int grant_revocation_applies(const struct statedb_view *view, const struct grant
     int rc = 0;
     if (object_store_version(view, &kinds_oauth_revocation) == 0)
         return 0;
-    for (size_t i = 0; rc == 0 && i < sizeof(grant->ids) / sizeof(grant->ids[0]); i++)
+    for (size_t i = 0; rc == 0 && i < COUNT_OF(grant->ids); i++)
         if (grant->ids[i] && grant->ids[i][0])
             rc = revocation_find(view, "id", span_text(grant->ids[i]), "", 0);
     if (rc == 0 && scope)

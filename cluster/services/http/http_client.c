@@ -193,7 +193,7 @@ static curl_socket_t http_client_open_socket(void *arg, curlsocktype purpose,
     (void)purpose;
     /* libcurl keeps a whole sockaddr_storage where it declares a sockaddr. */
     memcpy(&peer, (const char *)to + offsetof(struct curl_sockaddr, addr),
-           to->addrlen < sizeof(peer) ? to->addrlen : sizeof(peer));
+           MIN(to->addrlen, sizeof(peer)));
     cidr_address(&peer, address);
     for (struct span next = cidr_next(&list); next.size; next = cidr_next(&list)) {
         if (cidr_parse(next, &network) < 0 || !cidr_has(&network, address))
@@ -223,8 +223,7 @@ static void http_client_set_policy(CURL *easy, const struct http_client_request 
     if (request->ca.size > 0 || request->ca_file || curl_version_info(CURLVERSION_NOW)->cainfo)
         (void)curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     if (request->ca.size > 0) {
-        struct curl_blob ca = {(void *)(uintptr_t)request->ca.ptr, request->ca.size,
-                               CURL_BLOB_COPY};
+        struct curl_blob ca = {UNCONST(request->ca.ptr), request->ca.size, CURL_BLOB_COPY};
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &ca);
         (void)curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
     } else if (request->ca_file) {

@@ -51,7 +51,7 @@ static bool ils_directory_add_user(const void *object, void *arg)
     if (!user->home_cluster || user->disabled || !ils_directory_is_plain(id))
         return true;
     directory->user_count++;
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
         if (!ils_directory_write_key(i == 0 ? ILS_DIRECTORY_USER_ID : ILS_DIRECTORY_MAIL,
                                      span_text(names[i]), &arena, &key))
             continue;
@@ -125,7 +125,7 @@ bool ils_directory_find(const struct statedb_view *view, unsigned keys, struct s
     static const enum ils_directory_key kinds[] = {ILS_DIRECTORY_USER_ID, ILS_DIRECTORY_MAIL};
     struct ils_search search = {.view = view, .arena = arena};
 
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]) && !search.home.node; i++) {
+    for (size_t i = 0; i < COUNT_OF(kinds) && !search.home.node; i++) {
         if (!(keys & kinds[i]) || !ils_directory_write_key(kinds[i], name, arena, &search.key))
             continue;
         const char *prefix = ils_store_page_name(ils_directory_page_of(&search.key), "", arena);

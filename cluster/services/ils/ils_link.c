@@ -55,7 +55,7 @@ static void ils_link_fail(struct ils_link *l, const char *why)
     if (l->failures++ == 0)
         l->failed_ms = now_ms;
     l->endpoint++;
-    l->retry_ms = now_ms + (pause_ms < ILS_RETRY_MAX_MS ? pause_ms : ILS_RETRY_MAX_MS);
+    l->retry_ms = now_ms + MIN(pause_ms, ILS_RETRY_MAX_MS);
 }
 
 static void ils_link_watch(struct ils_link *l, uint64_t digest, uint32_t wait_s)

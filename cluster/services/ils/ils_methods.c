@@ -117,7 +117,7 @@ static void ils_methods_hello(struct rpc_call *call, const ProtobufCMessage *req
     CLEANUP(object_batch_done) struct object_batch batch = {0};
     CLEANUP(strbuf_done) struct strbuf why = {0};
     const struct ils_network network = ils_store_read(ils_methods_view(call), &call->arena);
-    Peering__IlsHello *hello = (void *)(uintptr_t)request;
+    Peering__IlsHello *hello = UNCONST(request);
     struct ils_conn *c = call->caller.line;
     const bool is_repeated = call->user && network.own;
     const bool is_authentic = is_repeated || ils_methods_authenticate(&network, c, hello, &why);
@@ -198,8 +198,7 @@ static void ils_methods_watch(struct rpc_call *call, const ProtobufCMessage *req
     call->gone = ils_methods_watch_gone;
     c->watch = call;
     c->watch_version = UINT64_MAX;
-    c->watch_until_ms = loop_now_ms(services->loop) +
-                        (wait_s < ILS_WAIT_MAX_S ? wait_s : ILS_WAIT_MAX_S) * 1000;
+    c->watch_until_ms = loop_now_ms(services->loop) + MIN(wait_s, ILS_WAIT_MAX_S) * 1000;
     ils_methods_answer_watch(c);
 }
 
@@ -245,5 +244,4 @@ static const struct rpc_method ils_service_methods[] = {
      &peering__ils_pages__descriptor, .role = RPC_ROLE_ANYONE, .handle = ils_methods_fetch},
 };
 
-const struct rpc_table ils_methods_table = {
-    ils_service_methods, sizeof(ils_service_methods) / sizeof(ils_service_methods[0])};
+const struct rpc_table ils_methods_table = {ils_service_methods, COUNT_OF(ils_service_methods)};

@@ -259,7 +259,7 @@ static bool ils_setup_needs_registration(const struct object_edit *edit)
 
     if (!ils_store_is_active(config->role) || !config->registration_server[0])
         return false;
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
         if (!object_value_equal(edit->object, edit->former, fields[i]))
             return true;
     return false;

@@ -140,7 +140,7 @@ void job_api_list(struct rpc_call *call, const ProtobufCMessage *request)
                             ask->page_size ? ask->page_size : JOB_PAGE_DEFAULT};
     if (!page.view)
         return;
-    page.max = page.max < JOB_PAGE_MAX ? page.max : JOB_PAGE_MAX;
+    page.max = MIN(page.max, JOB_PAGE_MAX);
     page.list.objects = arena_zeroed(&call->arena, page.max * sizeof(void *));
     const int rc = object_store_list(page.view, &kinds_ldap_job, SPAN(""),
                                      span_text(ask->page_token), job_page_add, &page);

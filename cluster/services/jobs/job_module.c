@@ -85,7 +85,7 @@ static void job_poll(struct wheel_timer *timer, void *arg)
         if (s->runs[i] && job_run_is_over(s->runs[i]))
             job_run_free(STEAL(s->runs[i]));
     }
-    for (size_t i = 0; is_runner && i < sizeof(states) / sizeof(states[0]); i++)
+    for (size_t i = 0; is_runner && i < COUNT_OF(states); i++)
         (void)object_store_list_by(view, &kinds_ldap_job, "state", span_text(states[i]),
                                    job_start_if_due, s);
     wheel_set(loop_wheel(s->services->loop), timer,

@@ -375,7 +375,7 @@ static void job_stage_checkpoint(struct job_run *run)
     Admin__JobCheckpoint *checkpoint = run->job->checkpoint;
     Admin__JobChunk chunk = ADMIN__JOB_CHUNK__INIT;
     chunk.lines = run->lines;
-    chunk.n_lines = run->line_count < JOB_CHUNK_LINES ? run->line_count : JOB_CHUNK_LINES;
+    chunk.n_lines = MIN(run->line_count, JOB_CHUNK_LINES);
     checkpoint->report_count += chunk.n_lines > 0;
     if (run->end_state && chunk.n_lines == run->line_count)
         job_store_end(run->job, run->end_state, run->job->message);

@@ -93,8 +93,8 @@ void job_store_delete_chunk(struct object_batch *batch, const Admin__Job *job, c
 
 void job_store_end(Admin__Job *job, const char *state, const char *message)
 {
-    job->state = (char *)(uintptr_t)state;
-    job->message = (char *)(uintptr_t)message;
+    job->state = UNCONST(state);
+    job->message = UNCONST(message);
     job->finished_us = wallclock_us();
     object_value_clear(job, "lock");
 }

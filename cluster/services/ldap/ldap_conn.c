@@ -306,7 +306,7 @@ int ldap_conn_bind(struct ldap_conn *c, const char *dn, struct span password,
 {
     if (password.size == 0 || !dn[0])
         return ldap_conn_fail(c, ERR_DENIED, "bind", "the DN or the password is empty");
-    struct berval credentials = {password.size, (char *)(uintptr_t)password.ptr};
+    struct berval credentials = {password.size, UNCONST(password.ptr)};
     int id = 0;
     const int code = ldap_sasl_bind(c->ld, dn, LDAP_SASL_SIMPLE, &credentials, NULL, NULL, &id);
     return ldap_conn_await(c, "bind", code, id, timeout_ms);
@@ -329,7 +329,7 @@ const char *ldap_conn_rejection(const struct ldap_conn *c)
         {"data 775,", "the account is locked"},
     };
     const char *error = c->error.size ? c->error.data : "";
-    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(reasons); i++)
         if (strstr(error, reasons[i].sub_code))
             return reasons[i].reason;
     return error;
@@ -383,7 +383,7 @@ static int ldap_conn_search_page(struct ldap_conn *c, struct ldap_conn_search *s
     *cookie = (struct berval){0};
     if (code == LDAP_SUCCESS)
         code = ldap_search_ext(c->ld, search->base, search->scope, search->filter,
-                               (char **)(uintptr_t)search->attributes, 0, controls, NULL, NULL,
+                               UNCONST(search->attributes), 0, controls, NULL, NULL,
                                LDAP_NO_LIMIT, &id);
     ldap_control_free(controls[0]);
     int rc = code == LDAP_SUCCESS ? 0 : ldap_conn_fail_code(c, "search", code);

@@ -86,8 +86,7 @@ static bool contacts_send_leavers(struct contacts_step *step,
                                   const struct ldap_fetch_group *group, uint32_t member_count)
 {
     struct ldap_sync *s = step->sync;
-    const size_t max =
-        member_count < READ_CONTACT_GROUP_STEP_MAX ? member_count : READ_CONTACT_GROUP_STEP_MAX;
+    const size_t max = MIN(member_count, READ_CONTACT_GROUP_STEP_MAX);
     struct contacts_leavers leavers = {
         .change = ldap_contacts_change(s->source.directory, group->name, max, &s->run->scratch),
         .max = max,
@@ -128,7 +127,7 @@ static void contacts_compare_member(const struct contacts_step *step,
                        "a user is in at most %d contact groups. Not added to %s",
                        READ_CONTACT_GROUP_MEMBER_OF_MAX, change->options->name);
     else
-        ldap_contacts_join(change, address, (char *)(uintptr_t)name, &run->scratch);
+        ldap_contacts_join(change, address, UNCONST(name), &run->scratch);
     store__user_contact_groups_row__free_unpacked(groups, NULL);
 }
 
@@ -141,8 +140,7 @@ static void contacts_send_members(struct contacts_step *step,
     struct ldap_sync *s = step->sync;
     const Admin__LdapDirectory *directory = s->source.directory;
     const size_t left = group->user_count - s->member_position;
-    const size_t count =
-        left < READ_CONTACT_GROUP_STEP_MAX ? left : READ_CONTACT_GROUP_STEP_MAX;
+    const size_t count = MIN(left, READ_CONTACT_GROUP_STEP_MAX);
     Store__ContactGroupChange *change =
         ldap_contacts_change(directory, group->name, count, &s->run->scratch);
     Store__ContactGroupOptions *options = change->options;

@@ -37,7 +37,7 @@ static bool groups_names_have(char *const *names, size_t count, const char *name
 static void groups_names_add(struct groups_names *list, const char *name)
 {
     if (list->count < GROUPS_PER_CONTACT && !groups_names_have(list->names, list->count, name))
-        list->names[list->count++] = (char *)(uintptr_t)name;
+        list->names[list->count++] = UNCONST(name);
 }
 
 /* ---- Teams ---------------------------------------------------------------------------- */
@@ -290,7 +290,7 @@ static size_t groups_sync_roster(struct groups_step *step, const struct ldap_fet
         Store__RosterRow row = STORE__ROSTER_ROW__INIT;
         row.is_listed = row.is_to = row.is_from = true;
         if (!r.has_names)
-            row.name = (char *)(uintptr_t)names->entry->values[LDAP_SCHEMA_DISPLAY_NAME];
+            row.name = UNCONST(names->entry->values[LDAP_SCHEMA_DISPLAY_NAME]);
         groups_put_contact(&r, contact, row, names);
     }
     hashmap_done(&r.wanted);

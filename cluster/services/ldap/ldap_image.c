@@ -16,7 +16,7 @@ const char *ldap_image_type(struct span bytes)
                                                 {"GIF87a", "image/gif"},
                                                 {"GIF89a", "image/gif"}};
 
-    for (size_t i = 0; i < sizeof(signatures) / sizeof(signatures[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(signatures); i++)
         if (bytes.size > strlen(signatures[i][0]) &&
             span_has_prefix(bytes, span_text(signatures[i][0])))
             return signatures[i][1];

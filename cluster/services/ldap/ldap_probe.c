@@ -44,7 +44,7 @@ static bool ldap_probe_open(struct object_probe *p, struct ldap_conn *c,
     };
     const int rc = ldap_conn_open(c, config, server);
 
-    for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(steps); i++) {
         if (rc < 0 && strstr(c->step, steps[i].failure))
             return object_probe_step(p, steps[i].name, false, "%s",
                                      c->error.data + strlen(p->server) + strlen(": "));

@@ -25,9 +25,9 @@ static Admin__EndUser change_sources(const struct ldap_fetch_user *entry)
 {
     Admin__EndUser user = ADMIN__END_USER__INIT;
 
-    user.name = (char *)(uintptr_t)entry->values[LDAP_SCHEMA_USER_ID];
+    user.name = UNCONST(entry->values[LDAP_SCHEMA_USER_ID]);
     if (strchr(entry->values[LDAP_SCHEMA_DIRECTORY_URI], '@'))
-        user.directory_uri = (char *)(uintptr_t)entry->values[LDAP_SCHEMA_DIRECTORY_URI];
+        user.directory_uri = UNCONST(entry->values[LDAP_SCHEMA_DIRECTORY_URI]);
     return user;
 }
 
@@ -52,8 +52,7 @@ bool ldap_rename_collect(struct ldap_sync *s)
         for (int is_uri = 0; is_uri <= s->renames.uses_uri; is_uri++) {
             const char *name = change_name_of(s, &user, is_uri);
             if (name && (!is_uri || !hashmap_find(&s->renames.wanted, span_text(name))))
-                (void)hashmap_set(&s->renames.wanted, span_text(name),
-                                  (void *)(uintptr_t)entry);
+                (void)hashmap_set(&s->renames.wanted, span_text(name), UNCONST(entry));
         }
     }
     return s->position == s->fetch.user_count;
@@ -234,7 +233,7 @@ static bool change_entry_user(struct ldap_sync *s, struct ldap_rename_change *ch
     } else {
         Admin__EndUser *user = object_value_clone(former, &run->scratch);
         user->name = sources.name;
-        user->address = (char *)(uintptr_t)change->new_address;
+        user->address = UNCONST(change->new_address);
         if (!directory_address_is_derived(user, user->address, &run->scratch) &&
             strcmp(user->address, former->address) != 0)
             user->directory_uri = sources.directory_uri;

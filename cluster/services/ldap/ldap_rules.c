@@ -59,7 +59,7 @@ static bool ldap_rules_check_field(struct object_edit *edit,
 
 static bool ldap_rules_check(struct object_edit *edit)
 {
-    for (size_t i = 0; i < sizeof(ldap_rules_syntaxes) / sizeof(ldap_rules_syntaxes[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(ldap_rules_syntaxes); i++)
         if (!ldap_rules_check_field(edit, &ldap_rules_syntaxes[i]))
             return false;
     if (object_value_field(edit->object, "bind_dn") &&

@@ -39,7 +39,7 @@ uint64_t ldap_schedule_interval_us(const Admin__LdapDirectory *directory)
         uint64_t seconds;
     } units[] = {
         {"minute", 60}, {"hour", 3600}, {"day", 86400}, {"week", 604800}, {"month", 2592000}};
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(units); i++)
         if (strcmp(units[i].name, directory->sync_unit) == 0)
             return directory->sync_interval * units[i].seconds * SCHEDULE_US;
     return 0;

@@ -123,7 +123,7 @@ void ldap_sync_api_status(struct rpc_call *call, const ProtobufCMessage *request
         job_api_present(call, status.job);
         word = status.job->state;
     }
-    status.state = (char *)(uintptr_t)(state->last_start_us ? word : "never");
+    status.state = UNCONST(state->last_start_us ? word : "never");
     rpc_call_finish(call, &status.base);
 }
 

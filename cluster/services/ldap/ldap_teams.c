@@ -41,7 +41,7 @@ uint64_t ldap_teams_digest(const char *name)
 static void teams_add(struct hashmap *names, const char *name)
 {
     const uint64_t digest = ldap_teams_digest(name);
-    (void)hashmap_set(names, span_of(&digest, sizeof(digest)), (void *)(uintptr_t)name);
+    (void)hashmap_set(names, span_of(&digest, sizeof(digest)), UNCONST(name));
 }
 
 bool ldap_teams_has(const struct hashmap *names, const char *name)
@@ -145,7 +145,7 @@ char *ldap_teams_address(struct ldap_sync *s, struct ldap_fetch_user *entry)
             strcasecmp(user->ldap_directory, s->source.directory->name) == 0;
         entry->address = is_synced ? arena_text(&s->arena, span_text(user->address)) : "";
     }
-    return entry->address[0] ? (char *)(uintptr_t)entry->address : NULL;
+    return entry->address[0] ? UNCONST(entry->address) : NULL;
 }
 
 /* ---- Naming --------------------------------------------------------------------------- */
@@ -228,7 +228,7 @@ static void teams_decide(struct ldap_sync *s, struct teams_rivals *rivals)
             continue;
         const size_t share = rivals->groups->next ? teams_share(s, group) : 1;
         rivals->owner = share > best ? group : rivals->owner;
-        best = share > best ? share : best;
+        best = MAX(share, best);
     }
     if (!s->has_level_2 && rivals->groups) /* as an older leader would decide */
         rivals->owner = rivals->groups->item;

@@ -97,7 +97,7 @@ bool ldap_users_disable(struct ldap_sync *s)
         Admin__EndUser *user = object_value_clone(former, &run->scratch);
         const char *directory = ldap_sync_moved_to(s, user->ldap_id);
         if (directory)
-            user->ldap_directory = (char *)(uintptr_t)directory;
+            user->ldap_directory = UNCONST(directory);
         else
             user->disabled = user->ldap_missing = true;
         uint32_t *counter = directory ? &run->job->updated : &run->job->disabled;
@@ -207,7 +207,7 @@ static Admin__EndUser *ldap_users_merge(struct ldap_sync *s,
                                   : object_rules_new(&kinds_directory_user, arena);
     ldap_values_fill(s, entry, former, user);
     user->ldap_directory = s->source.directory->name;
-    user->ldap_id = (char *)(uintptr_t)entry->id;
+    user->ldap_id = UNCONST(entry->id);
     if (user->ldap_missing)
         user->disabled = user->ldap_missing = false;
     if (!former && ldap_users_is_at_peer(s, user))

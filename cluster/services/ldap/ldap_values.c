@@ -229,7 +229,7 @@ static const char *values_value(struct ldap_sync *s, const struct ldap_fetch_use
 void ldap_values_fill(struct ldap_sync *s, const struct ldap_fetch_user *entry,
                       const Admin__EndUser *former, Admin__EndUser *user)
 {
-    user->name = (char *)(uintptr_t)entry->values[LDAP_SCHEMA_USER_ID];
+    user->name = UNCONST(entry->values[LDAP_SCHEMA_USER_ID]);
     for (size_t i = LDAP_SCHEMA_USER_ID + 1; i < LDAP_SCHEMA_FIELD_COUNT; i++)
         if (s->fetch.schema.attributes[i])
             *(const char **)object_value_at(user, ldap_schema_field(i)) =

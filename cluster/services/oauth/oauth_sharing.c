@@ -96,9 +96,7 @@ void oauth_sharing_stage_import(const struct statedb_view *view, struct span doc
     const json_t *entries = json_object_get(json, "revocations");
     const size_t count = json_array_size(entries);
     /* Oldest first, so that a user's latest revocation wins. */
-    for (size_t i = count < OAUTH_SHARING_REVOCATIONS_MAX ? count
-                                                          : OAUTH_SHARING_REVOCATIONS_MAX;
-         i > 0; i--)
+    for (size_t i = MIN(count, OAUTH_SHARING_REVOCATIONS_MAX); i > 0; i--)
         sharing_import_one(view, json_array_get(entries, i - 1), batch);
     json_decref(json);
 }

@@ -111,7 +111,7 @@ Store__ObjectOp *object_batch_put(struct object_batch *batch, const struct objec
     op->row = object_value_new(&store__object_row__descriptor, arena);
     op->row->name = arena_text(arena, name);
     op->row->uuid = uuid.size || !kind->noun ? arena_text(arena, uuid) : batch_new_uuid(arena);
-    for (size_t i = 0; i < sizeof(in_row) / sizeof(in_row[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(in_row); i++)
         object_value_clear(data, in_row[i]);
     for (size_t i = 0; i < kind->field_count; i++) {
         const struct object_field *field = &kind->fields[i];

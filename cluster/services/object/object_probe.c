@@ -43,7 +43,7 @@ bool object_probe_step(struct object_probe *probe, const char *name, bool is_pas
     Admin__ConnectionTestStep *step =
         object_value_new(&admin__connection_test_step__descriptor, arena);
     step->server = arena_text(arena, span_text(probe->server));
-    step->name = (char *)(uintptr_t)name;
+    step->name = UNCONST(name);
     step->is_passed = is_passed;
     step->text = arena_text(arena, span_text(text));
     probe->result.steps[probe->result.n_steps++] = step;

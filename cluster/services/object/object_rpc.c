@@ -162,11 +162,11 @@ static void object_call_list(struct rpc_call *call, const ProtobufCMessage *requ
     const struct object_kind *kind = call->method->data;
     const char *key_field = object_edit_hooks(kind)->key_field;
     const size_t requested = ask->page_size ? ask->page_size : OBJECT_PAGE_DEFAULT;
-    struct object_page page = {
-        .key_field = key_field ? key_field : "name",
-        .prefix = object_rules_fold(span_text(ask->prefix), &call->arena),
-        .call = call,
-        .max = requested < OBJECT_PAGE_MAX ? requested : OBJECT_PAGE_MAX};
+    struct object_page page = {.key_field = key_field ? key_field : "name",
+                               .prefix =
+                                   object_rules_fold(span_text(ask->prefix), &call->arena),
+                               .call = call,
+                               .max = MIN(requested, OBJECT_PAGE_MAX)};
 
     if (!services_context_has_directory(call))
         return;
@@ -469,8 +469,7 @@ size_t object_rpc_methods(const struct object_kind *kind, struct arena *arena,
 {
     const ProtobufCMessageDescriptor *by_name = &admin__object_request__descriptor;
     /* Removing a user destroys messages; it needs the role that UserService/Remove needs. */
-    const enum rpc_role delete_role =
-        kind->write_role < RPC_ROLE_OPERATOR ? RPC_ROLE_OPERATOR : kind->write_role;
+    const enum rpc_role delete_role = MAX(kind->write_role, RPC_ROLE_OPERATOR);
     const struct rpc_method methods[OBJECT_RPC_METHODS_MAX] = {
         {"Get", by_name, kind->type, .role = kind->read_role, .handle = object_call_get},
         {"Update", kind->request, kind->type, .role = kind->write_role,

@@ -42,7 +42,7 @@ static void peer_propose(struct rpc_call *call, Store__PeerChange__Step step, ui
 
     change.step = step;
     change.peer_id = peer;
-    change.name = (char *)(uintptr_t)name;
+    change.name = UNCONST(name);
     services_propose(call, &command, done);
 }
 
@@ -131,7 +131,7 @@ static const char *peer_move_refusal(const char *reason)
         {"name-taken", "another user of the peer has one of the user's names"},
         {"wrong-domain", "the peer does not serve the user's domain"},
     };
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         if (strcmp(reason, texts[i][0]) == 0)
             return texts[i][1];
     return "the peer refused it";
@@ -150,11 +150,11 @@ static void peer_answer_move(struct rpc_call *call, const char *user)
         rpc_call_fail(call, RPC_STATUS_NOT_FOUND, NULL, "%s is not being moved", user);
         return;
     }
-    answer.user = (char *)(uintptr_t)user;
+    answer.user = UNCONST(user);
     answer.peer = peer->name;
-    answer.state = (char *)(uintptr_t)states[move->state];
+    answer.state = UNCONST(states[move->state]);
     if (move->state == STORE__PEER_MOVE_ROW__STATE__DECLINED)
-        answer.reason = (char *)(uintptr_t)peer_move_refusal(move->reason);
+        answer.reason = UNCONST(peer_move_refusal(move->reason));
     if (directory_user_by_address(peer_view(call), span_text(user), &call->arena, &entry) ==
             1 &&
         entry->ldap_directory[0])
@@ -202,7 +202,7 @@ static void peer_handle_move(struct rpc_call *call, const ProtobufCMessage *requ
         return;
     for (size_t i = 0; i < row->cluster->n_domains; i++)
         is_served |= span_is(routing_domain(span_text(user)), row->cluster->domains[i]);
-    call->user = (char *)(uintptr_t)user;
+    call->user = UNCONST(user);
     if (directory_user_by_address(peer_view(call), span_text(user), &call->arena, &entry) == 1)
         rival = peer_user_rival(peer_view(call), row->id, entry, &call->arena, &name);
     if (!row->is_up)

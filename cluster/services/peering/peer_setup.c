@@ -131,7 +131,7 @@ const char *peer_setup_refusal(const char *reason)
         {"too-many-tokens", "100 tokens are still valid"},
         {"removing", "the removal of that peer is not finished; repeat peer remove"},
     };
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         if (strcmp(reason, texts[i][0]) == 0)
             return texts[i][1];
     return "the store refused it";

@@ -28,7 +28,7 @@ static const struct {
     SHARED(mobile_number, false), SHARED(home_number, false),
     SHARED(pager_number, false),  SHARED(user_principal_name, true),
 };
-enum { SHARED_COUNT = sizeof(shared_fields) / sizeof(shared_fields[0]) };
+enum { SHARED_COUNT = COUNT_OF(shared_fields) };
 
 static char **shared_field(Admin__EndUser *user, size_t n)
 {
@@ -63,8 +63,8 @@ static void shared_add(Peering__DirectoryEntry *entry, const char *name, const c
 {
     Peering__Attribute *attribute = arena_zeroed(arena, sizeof(*attribute));
     peering__attribute__init(attribute);
-    attribute->name = (char *)(uintptr_t)name;
-    attribute->value = (char *)(uintptr_t)value;
+    attribute->name = UNCONST(name);
+    attribute->value = UNCONST(value);
     entry->attributes[entry->n_attributes++] = attribute;
 }
 
@@ -171,7 +171,7 @@ const char *peer_user_rival(const struct statedb_view *view, uint64_t peer,
                                  user->user_principal_name, user->mail};
     struct peer_user_rival rival = {.peer = peer, .address = user->address, .arena = arena};
 
-    for (size_t i = 0; !rival.found && i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; !rival.found && i < COUNT_OF(names); i++) {
         const struct span key = span_text(shared_key(span_text(names[i]), arena));
         if (i > 0 && !strchr(names[i], '@'))
             continue;

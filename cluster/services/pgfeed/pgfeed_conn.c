@@ -92,7 +92,7 @@ static bool conn_file_make(struct conn_file *file, const char *pem, const char *
 static void conn_files_done(struct conn_files *files)
 {
     const int fds[] = {files->ca.fd, files->certificate.fd, files->key.fd};
-    for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(fds); i++)
         if (fds[i] >= 0)
             (void)close(fds[i]);
 }
@@ -131,7 +131,7 @@ static PGconn *conn_start(const Admin__Feed *feed, const char *address,
         {"client_encoding", "UTF8"},
         {"application_name", "presenced"},
     };
-    enum { COUNT = sizeof(pairs) / sizeof(pairs[0]) };
+    enum { COUNT = COUNT_OF(pairs) };
     const char *keys[COUNT + 1] = {NULL}, *values[COUNT + 1] = {NULL};
 
     (void)snprintf(port, sizeof(port), "%u", feed->port);

@@ -98,7 +98,7 @@ static void rows_add_file(struct pgfeed_rows *rows, const Store__ComplianceRow *
                             : row->type != STORE__COMPLIANCE_ROW__TYPE__GROUPCHAT ? "im"
                             : row->is_room_persistent                             ? "persistent"
                                                                                   : "groupchat";
-    const uint64_t size = file->size < INT64_MAX ? file->size : INT64_MAX;
+    const uint64_t size = MIN(file->size, INT64_MAX);
 
     rows_put(rows, PGFEED_TABLE_FILES,
              (struct pgfeed_table_value[]){

@@ -225,9 +225,8 @@ static int send_resume_point(const struct pgfeed_send *s, const struct send_sour
     struct send_cursor row;
     uint64_t older = 0;
 
-    *ret_after = cursor.position < source->after  ? source->after
-                 : cursor.position > source->last ? source->last
-                                                  : cursor.position;
+    *ret_after =
+        cursor.position < source->after ? source->after : MIN(cursor.position, source->last);
     if (*ret_after == source->after)
         return 0;
     int rc = send_next_row(s, *ret_after - 1, *ret_after, &row);
@@ -235,7 +234,7 @@ static int send_resume_point(const struct pgfeed_send *s, const struct send_sour
         return rc;
     rc = read_compliance_find(s->view, cursor.time_us + 1, &older);
     if (rc == 0)
-        rc = send_next_row(s, older > source->after ? older : source->after, *ret_after, &row);
+        rc = send_next_row(s, MAX(older, source->after), *ret_after, &row);
     if (rc == 0 && row.position)
         *ret_after = row.position - 1;
     return rc;

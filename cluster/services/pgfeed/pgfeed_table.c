@@ -72,7 +72,7 @@ static const struct pgfeed_table_column room_columns[] = {
     {"next_msg_id", .type = PGFEED_TABLE_BIGINT},
 };
 
-#define COLUMNS(array) (array), sizeof(array) / sizeof((array)[0])
+#define COLUMNS(array) (array), COUNT_OF(array)
 
 const struct pgfeed_table pgfeed_table_all[PGFEED_TABLE_COUNT] = {
     [PGFEED_TABLE_JM] = {"jm", COLUMNS(jm_columns), "CREATE INDEX ON jm (sent_date)"},
@@ -197,7 +197,7 @@ static void table_add_text(struct span text, size_t width, bool counts_bytes,
 static void table_add_time(uint64_t time_us, struct strbuf *out)
 {
     const uint64_t last_s = UINT64_C(253402300799); /* of the year 9999 */
-    const uint64_t seconds = time_us / 1000000 < last_s ? time_us / 1000000 : last_s;
+    const uint64_t seconds = MIN(time_us / 1000000, last_s);
     char text[UTC_TIME_SIZE];
 
     strbuf_add_text(

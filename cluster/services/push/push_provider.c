@@ -289,7 +289,7 @@ push_provider_read_response(bool is_apns, const struct http_client_response *res
         status && status < 500 && status != 429 ? PUSH_PROVIDER_REFUSED : PUSH_PROVIDER_RETRY;
     if (!is_apns && status == 429 && result.wait_s == 0)
         result.wait_s = PROVIDER_FCM_QUOTA_WAIT_S;
-    for (size_t i = sizeof(rules) / sizeof(rules[0]); i-- > 0;) /* the first match wins */
+    for (size_t i = COUNT_OF(rules); i-- > 0;) /* the first match wins */
         if (rules[i].is_apns == is_apns && rules[i].status == status &&
             (!rules[i].reason || strcmp(rules[i].reason, reason) == 0))
             result.verdict = rules[i].verdict;

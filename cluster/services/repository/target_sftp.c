@@ -79,7 +79,7 @@ static bool sftp_load_curl(struct sftp_library *curl)
         {"curl_slist_free_all", &curl->slist_free_all},
     };
     void *library = dlopen(CURL_LIBRARY, RTLD_NOW); /* never unloaded */
-    for (size_t i = 0; i < sizeof(functions) / sizeof(functions[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(functions); i++) {
         void *function = library ? dlsym(library, functions[i].name) : NULL;
         if (!function)
             return false;

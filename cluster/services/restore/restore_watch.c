@@ -152,10 +152,10 @@ static void watch_note_answer(struct restore_watch *w, const Store__RestoreRecor
     /* Positions are times, and an original that was stopped for a takeover ran until then. */
     const bool is_estimated =
         peer->link == RESTORE_VERDICT_LINK_UNSUPPORTED && record->is_confirmed;
-    w->peers[w->peer_count++] = (struct watch_peer){
-        .id = peer->id,
-        .used = is_estimated ? record->changed_us : peer->position,
-        .delivered = peer->position < record->backup_us ? peer->position : record->backup_us};
+    w->peers[w->peer_count++] =
+        (struct watch_peer){.id = peer->id,
+                            .used = is_estimated ? record->changed_us : peer->position,
+                            .delivered = MIN(peer->position, record->backup_us)};
 }
 
 /* Returns whether a waiting peer has been removed. */

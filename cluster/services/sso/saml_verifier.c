@@ -21,7 +21,7 @@ bool saml_verifier_find(struct strbuf *ret_path)
     char own[PATH_MAX] = "";
     char *slash =
         readlink("/proc/self/exe", own, sizeof(own) - 1) > 0 ? strrchr(own, '/') : NULL;
-    for (size_t i = 0; slash && i < sizeof(places) / sizeof(places[0]); i++) {
+    for (size_t i = 0; slash && i < COUNT_OF(places); i++) {
         strbuf_clear(ret_path);
         strbuf_printf(ret_path, "%.*s/%s", (int)(slash - own), own, places[i]);
         if (access(ret_path->data, X_OK) == 0)

@@ -123,7 +123,7 @@ static void audit_report_users(struct audit *a)
          "--default"},
     };
     size_t wrong = 0;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(rows); i++)
         wrong += telephony_check_report(a->check, rows[i].id, rows[i].tally, a->cluster->name,
                                         rows[i].problem, rows[i].fix);
     if (wrong == 0)

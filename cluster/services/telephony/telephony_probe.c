@@ -21,7 +21,7 @@ static void telephony_probe_answered(const struct telephony_remote_reply *reply,
     struct object_probe *probe = arg;
     bool is_passed = true;
 
-    for (size_t i = 0; is_passed && i < sizeof(steps) / sizeof(steps[0]); i++) {
+    for (size_t i = 0; is_passed && i < COUNT_OF(steps); i++) {
         is_passed = reply->status != steps[i].failure;
         (void)object_probe_step(probe, steps[i].name, is_passed, "%s",
                                 is_passed ? steps[i].text : reply->reason);

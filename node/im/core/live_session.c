@@ -121,7 +121,7 @@ void live_session_inherit(struct live_session *l, struct live_session *former)
     live_session_forget_directed(former);
     former->directed = (struct hashmap){0};
     former->is_available = false;
-    l->last_put = former->last_put > l->last_put ? former->last_put : l->last_put;
+    l->last_put = MAX(former->last_put, l->last_put);
 }
 
 /* ---- Wire format ------------------------------------------------------------------------ */
@@ -142,7 +142,7 @@ void live_session_fill_presence(const struct presence *p, Live__Presence *ret)
 
 static ProtobufCBinaryData live_session_id(const struct live_session *l)
 {
-    return (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)l->id};
+    return (ProtobufCBinaryData){SESSION_ID_SIZE, UNCONST(l->id)};
 }
 
 void live_session_pack_for(struct span user, Live__Note *note, struct strbuf *out)
@@ -279,7 +279,7 @@ void live_session_pack_bounce(const struct live_session *l, const struct packet 
     Live__Bounce m = LIVE__BOUNCE__INIT;
     packet_borrow_row(p, &stanza);
     m.session_id = live_session_id(l);
-    m.reason = (char *)(uintptr_t)reason;
+    m.reason = UNCONST(reason);
     m.stanza = &stanza.message;
     Live__Note note = LIVE__NOTE__INIT;
     note.body_case = LIVE__NOTE__BODY_BOUNCE;
@@ -292,8 +292,7 @@ void live_session_pack_taken(const struct live_session *l, uint64_t n,
 {
     Store__SendMark mark = STORE__SEND_MARK__INIT;
     Live__Taken m = LIVE__TAKEN__INIT;
-    mark.session_id =
-        (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)by->session_id};
+    mark.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, UNCONST(by->session_id)};
     mark.epoch = by->epoch;
     mark.seq = by->seq;
     m.session_id = live_session_id(l);

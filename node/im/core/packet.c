@@ -161,8 +161,7 @@ void packet_borrow_row(const struct packet *p, struct packet_row *ret_row)
     row->lang = packet_borrowed(p->lang);
     row->n = p->n;
     if (p->n)
-        row->session_id =
-            (ProtobufCBinaryData){PACKET_SENDER_SIZE, (uint8_t *)(uintptr_t)p->sender_id};
+        row->session_id = (ProtobufCBinaryData){PACKET_SENDER_SIZE, UNCONST(p->sender_id)};
     store__room_message__init(&ret_row->room);
     ret_row->room.nick = packet_borrowed(p->nick);
     row->room = span_is_none(p->room) ? NULL : &ret_row->room;
@@ -174,7 +173,7 @@ const char *packet_reason(const char *word)
         "resource-constraint", "remote-server-not-found", "remote-server-timeout",
         "item-not-found",      "internal-server-error",   "blocked",
         "forbidden",           "not-acceptable"};
-    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(reasons); i++)
         if (strcmp(word, reasons[i]) == 0)
             return reasons[i];
     return "service-unavailable";
@@ -196,7 +195,7 @@ const char *packet_refusal(const char *reason)
         {"banned", "forbidden"},
         {"too-many-members", "resource-constraint"},
     };
-    for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(errors); i++)
         if (strcmp(reason, errors[i][0]) == 0)
             return errors[i][1];
     return "service-unavailable"; /* an unknown user looks like a block (M7) */

@@ -122,7 +122,7 @@ enum packet_kind packet_kind_of(uint32_t stored);
  * "". */
 static inline char *packet_borrowed(struct span text)
 {
-    return (char *)(uintptr_t)(span_is_none(text) ? "" : text.ptr);
+    return UNCONST(span_is_none(text) ? "" : text.ptr);
 }
 /* The inverse: NULL and "" become SPAN_NONE. */
 static inline struct span packet_optional(const char *text)

@@ -18,18 +18,18 @@ uint64_t session_info_known(const struct session *s)
 {
     if (s->worker->is_alone)
         return s->inbound.safe;
-    return s->safe_applied > s->safe_mirrored ? s->safe_applied : s->safe_mirrored;
+    return MAX(s->safe_applied, s->safe_mirrored);
 }
 
 uint64_t session_info_safe(const struct session *s)
 {
     const uint64_t known = session_info_known(s);
-    const uint64_t safe = known < s->inbound.safe ? known : s->inbound.safe;
-    return inbound_seq_safe_h(&s->inbound, safe > s->safe_local ? safe : s->safe_local);
+    const uint64_t safe = MIN(known, s->inbound.safe);
+    return inbound_seq_safe_h(&s->inbound, MAX(safe, s->safe_local));
 }
 
 uint32_t session_info_resume_window_ms(const struct session *s)
 {
     const uint32_t now_ms = s->worker->settings.resume_window_ms;
-    return s->window_told_ms > now_ms ? s->window_told_ms : now_ms;
+    return MAX(s->window_told_ms, now_ms);
 }

@@ -58,7 +58,7 @@ static void push_trigger_handle(struct push_trigger *u, const struct push_trigge
         event->message->class_ == STORE__MESSAGE_CLASS__KEEP &&
         event->age_ms < u->worker->settings.unreached_ms + PUSH_TRIGGER_GAP_MS)
         push_trigger_put(u, event->index, span_text(event->row->user),
-                         age < PUSH_TRIGGER_SLOTS ? age : PUSH_TRIGGER_SLOTS);
+                         MIN(age, PUSH_TRIGGER_SLOTS));
     if (u->notify)
         u->notify(u->arg, event);
 }
@@ -124,7 +124,7 @@ static void push_trigger_take_over(struct push_trigger *u)
     const uint64_t from =
         recent_changes_index(&w->recent, now_ms > back_ms ? now_ms - back_ms : 0);
 
-    if (read_feed(im_view(w->im), from > most ? from : most, push_trigger_take_row, u) < 0)
+    if (read_feed(im_view(w->im), MAX(from, most), push_trigger_take_row, u) < 0)
         log_error("im: change feed cannot be read");
 }
 

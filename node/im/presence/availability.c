@@ -55,7 +55,7 @@ static void availability_send(struct user *u, const struct live_session *l, stru
     struct actor_msg *n = actor_msg_new(ACTOR_MSG_PRESENCE);
     actor_msg_add_user(n, im_bare(to));
     n->presence = availability_made(l, p, is_directed ? to : SPAN_NONE);
-    n->after_index = after_index > l->last_put ? after_index : l->last_put;
+    n->after_index = MAX(after_index, l->last_put);
     n->is_directed = is_directed;
     /* An occupant leaves a remote room after its last message has been queued. */
     if (l->session && n->presence->kind == PRESENCE_UNAVAILABLE &&

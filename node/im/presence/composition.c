@@ -246,7 +246,7 @@ struct composition composition_merge(const struct composition_input *inputs, siz
     CLEANUP(arena_done) struct arena arena = {0};
     struct composition_calls calls;
     struct composition result = {0};
-    count = count < COMPOSITION_INPUTS_MAX ? count : COMPOSITION_INPUTS_MAX;
+    count = MIN(count, COMPOSITION_INPUTS_MAX);
     for (size_t i = 0; i < count; i++) {
         parts[i] = composition_part_of(inputs, count, i);
         if (!composition_is_client(&parts[i]))

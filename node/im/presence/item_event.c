@@ -28,7 +28,7 @@ struct packet *item_event_new(const Store__FeedRow *row, uint64_t stamp_us)
     CLEANUP(strbuf_done) struct strbuf subject = {0}, body = {0};
     Store__FeedRow shown = *row;
 
-    shown.contact = (char *)(uintptr_t)directory_profile_public_node(row->contact);
+    shown.contact = UNCONST(directory_profile_public_node(row->contact));
     const size_t size = store__feed_row__get_packed_size(&shown);
     item_event_subject(&shown, &subject);
     store__feed_row__pack(&shown, (uint8_t *)strbuf_reserve(&body, size));

@@ -216,8 +216,8 @@ static struct packet *pep_notify_packet_of_item(const char *owner, const char *n
     Store__FeedRow row = STORE__FEED_ROW__INIT;
 
     row.kind = STORE__FEED_ROW__KIND__ITEM;
-    row.user = (char *)(uintptr_t)owner;
-    row.contact = (char *)(uintptr_t)node;
+    row.user = UNCONST(owner);
+    row.contact = UNCONST(node);
     row.step = STORE__ITEM_STEP__KIND__PUBLISH;
     row.item = item->id;
     row.item_number = number;
@@ -367,11 +367,11 @@ void pep_notify_take_over(struct session *s, uint64_t bind_index, uint64_t since
 {
     const uint64_t known = recent_changes_index(&s->worker->recent, since_ms);
 
-    pubsub_notify_take_over(s, known > bind_index ? known : bind_index);
+    pubsub_notify_take_over(s, MAX(known, bind_index));
     if (!s->live.is_available)
         return;
     s->eventing.state = PEP_NOTIFY_RESUMED;
-    s->eventing.since_index = known > bind_index ? known : bind_index;
+    s->eventing.since_index = MAX(known, bind_index);
     s->eventing.resumed_h = s->outbound.acked_seq;
 }
 

@@ -129,7 +129,7 @@ static void publication_drop(struct im_worker *w, const struct publication *p)
 
 static ProtobufCBinaryData publication_bytes(struct span bytes)
 {
-    return (ProtobufCBinaryData){bytes.size, (uint8_t *)(uintptr_t)bytes.ptr};
+    return (ProtobufCBinaryData){bytes.size, UNCONST(bytes.ptr)};
 }
 
 static void publication_store(struct im_worker *w, struct span key, struct publication *p,

@@ -46,7 +46,7 @@ static void record_table_wake(struct record_table *t, struct wheel_timer *timer,
 static void record_table_free_record(struct record_table *t, struct record *r)
 {
     wheel_cancel(loop_wheel(t->channel.loop), &r->timer);
-    free((void *)(uintptr_t)r->key.ptr);
+    free(UNCONST(r->key.ptr));
     free(r);
 }
 
@@ -76,7 +76,7 @@ static void record_table_set_value(struct record *r, struct span key, struct spa
     memcpy(bytes, key.ptr, key.size);
     if (value.size)
         memcpy(bytes + key.size + 1, value.ptr, value.size);
-    free((void *)(uintptr_t)r->key.ptr);
+    free(UNCONST(r->key.ptr));
     r->key = span_of(bytes, key.size);
     r->value = span_of(bytes + key.size + 1, value.size);
 }
@@ -122,8 +122,8 @@ static void record_table_send(struct record_table *t, uint64_t to, const struct 
     const uint64_t now_ms = record_table_now(t);
     Live__Record m = LIVE__RECORD__INIT;
     m.action = r->is_removed ? LIVE__RECORD__ACTION__REMOVE : LIVE__RECORD__ACTION__PUT;
-    m.key = (ProtobufCBinaryData){r->key.size, (uint8_t *)(uintptr_t)r->key.ptr};
-    m.value = (ProtobufCBinaryData){r->value.size, (uint8_t *)(uintptr_t)r->value.ptr};
+    m.key = (ProtobufCBinaryData){r->key.size, UNCONST(r->key.ptr)};
+    m.value = (ProtobufCBinaryData){r->value.size, UNCONST(r->value.ptr)};
     m.version = r->version;
     m.owner_node = r->owner_node;
     m.owner_epoch = r->owner_epoch;

@@ -42,7 +42,7 @@ static void remote_outbox_report(struct remote_outbox *q)
     Store__Command command = STORE__COMMAND__INIT;
     if (q->is_telling || q->told_to >= q->handed_to)
         return;
-    gate.domain = (char *)(uintptr_t)q->domain;
+    gate.domain = UNCONST(q->domain);
     gate.last = q->telling_to = q->handed_to;
     progress.gates = gates;
     progress.n_gates = 1;

@@ -344,7 +344,7 @@ void remote_peer_spread(struct im_worker *w, uint64_t peer, struct span frame,
     char key[IM_PEER_KEY_SIZE];
 
     gate.peer = peer;
-    gate.frame = (ProtobufCBinaryData){frame.size, (uint8_t *)(uintptr_t)frame.ptr};
+    gate.frame = (ProtobufCBinaryData){frame.size, UNCONST(frame.ptr)};
     note.after_index = after_index;
     note.body_case = LIVE__NOTE__BODY_REMOTE_DOMAIN;
     note.remote_domain = &gate;

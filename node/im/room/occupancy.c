@@ -181,7 +181,7 @@ void occupancy_notify_occupant(const struct occupancy *at, const Store__RoomOccu
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     Store__RoomEvent event = STORE__ROOM_EVENT__INIT;
     event.cause = STORE__ROOM_EVENT__CAUSE__PRESENCE;
-    event.occupant = (Store__RoomOccupantRow *)(uintptr_t)row;
+    event.occupant = UNCONST(row);
     feed.kind = STORE__FEED_ROW__KIND__ROOM_OCCUPANT;
     feed.user = at->room->name;
     feed.room = &event;

@@ -218,7 +218,7 @@ void room_catchup_open(struct room_catchup *a, struct session *s,
     occupancy_restore(s);
     for (struct occupancy *at = s->attendances; at && rc >= 0; at = at->next_entered) {
         const bool knows = at->entered <= sent->position || takeover_has(sent, at->entered);
-        const uint64_t after = at->entered > sent->position ? at->entered : sent->position;
+        const uint64_t after = MAX(at->entered, sent->position);
         if (!knows) { /* after an earlier join the client may still list departed occupants */
             room_catchup_departures(s, changes_after, at);
             room_join_again(at, sent);

@@ -234,7 +234,7 @@ static void resumption_ended(struct session_request *r)
         return;
     }
     const uint64_t h = result->session ? resumption_final_h(r, result->session) : 0;
-    claim_answer_resume(r, SESSION_RESUME_FAILED, NULL, h > r->failed_h ? h : r->failed_h);
+    claim_answer_resume(r, SESSION_RESUME_FAILED, NULL, MAX(h, r->failed_h));
 }
 
 static void resumption_end_row(struct session_request *r, const Store__SessionRow *row)

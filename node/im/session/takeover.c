@@ -44,8 +44,7 @@ struct session *takeover_session(struct user *u, struct live_session *copy,
     s->live.node_epoch = row->node_epoch;
     if (row->claim_index > s->live.last_put)
         s->live.last_put = row->claim_index;
-    inbound_seq_restore(&s->inbound, s->live.safe > row->safe ? s->live.safe : row->safe,
-                        row->durable_n);
+    inbound_seq_restore(&s->inbound, MAX(s->live.safe, row->safe), row->durable_n);
     outbound_queue_restore(&s->outbound, row->client_h);
     s->safe_stored = s->safe_applied = row->safe;
     s->acked_stored = row->client_h;
@@ -270,7 +269,7 @@ static void takeover_changes(struct session *s, uint64_t bind_index, uint64_t si
 {
     const struct im_worker *w = s->worker;
     const uint64_t known = recent_changes_index(&w->recent, since_ms);
-    const uint64_t after = known > bind_index ? known : bind_index;
+    const uint64_t after = MAX(known, bind_index);
     struct takeover_walk walk = {
         .session = s, .limit = w->feed.position, .since_ms = since_ms ? since_ms : 1};
     if (!group_backlog_take_over(s, after))

@@ -162,8 +162,7 @@ static bool hold_queue_is_reserving(struct pending_op *op)
     envelope.body = SPAN("");
     envelope.bound_index = s->live.bound_index;
     msg->packet = packet_new(&envelope);
-    msg->after_index =
-        s->live.last_put > s->live.bound_index ? s->live.last_put : s->live.bound_index;
+    msg->after_index = MAX(s->live.last_put, s->live.bound_index);
     if (actor_msg_post(w->im, w, msg) < 0) {
         actor_msg_free(msg);
         return false;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 
 enum { INBOUND_SEQ_SMALLEST = 4 }; /* enough for most sessions */
@@ -198,7 +199,7 @@ void inbound_seq_proposed(struct inbound_seq *in, uint64_t n)
     e->tries++;
     in->flight_count++;
     /* A retry after an unknown outcome may have a lower n than the last applied stanza. */
-    in->proposed_n = n > in->proposed_n ? n : in->proposed_n;
+    in->proposed_n = MAX(n, in->proposed_n);
 }
 
 void inbound_seq_refused(struct inbound_seq *in, uint64_t n)
@@ -223,13 +224,13 @@ void inbound_seq_withdraw(struct inbound_seq *in, uint64_t n)
 
 void inbound_seq_note_refusal(struct inbound_seq *in, uint64_t n)
 {
-    in->refused_n = n > in->refused_n ? n : in->refused_n;
+    in->refused_n = MAX(n, in->refused_n);
 }
 
 uint64_t inbound_seq_safe_past(struct inbound_seq *in, uint64_t after,
                                bool (*may_wait)(const void *op))
 {
-    uint64_t safe = after > in->safe ? after : in->safe;
+    uint64_t safe = MAX(after, in->safe);
     for (size_t i = inbound_seq_search(in, safe + 1); i < in->count; i++) {
         const struct inbound_seq_entry *e = inbound_seq_at(in, i);
         if (e->state != INBOUND_SEQ_EFFECTIVE &&

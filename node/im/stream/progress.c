@@ -44,7 +44,7 @@ struct progress_batch {
 static size_t progress_rows_max(const struct im_worker *w)
 {
     const size_t share = w->settings.inbox_max / PROGRESS_INBOX_SHARE;
-    return share < PROGRESS_ROWS_MAX ? share : PROGRESS_ROWS_MAX;
+    return MIN(share, PROGRESS_ROWS_MAX);
 }
 
 /* Stores the index shifted left, with is_marked in the low bit. Log indexes are far below

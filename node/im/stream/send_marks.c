@@ -135,7 +135,7 @@ static void send_marks_drop_stale(struct send_marks *m)
 
 static struct send_marks_flight *send_marks_flight_new(struct send_marks *m)
 {
-    const size_t count = m->count < SEND_MARKS_BATCH_MAX ? m->count : SEND_MARKS_BATCH_MAX;
+    const size_t count = MIN(m->count, SEND_MARKS_BATCH_MAX);
     struct send_marks_flight *f = mem_zeroed(1, sizeof(*f) + count * sizeof(f->list[0]));
     f->marks = m;
     f->count = count;

@@ -200,8 +200,8 @@ static void session_input_copy_private(struct session *s, const struct packet *p
 /* Records a safe count that the log has applied. */
 static void session_input_note_safe(struct session *s, uint64_t safe)
 {
-    s->safe_stored = safe > s->safe_stored ? safe : s->safe_stored;
-    s->safe_applied = safe > s->safe_applied ? safe : s->safe_applied;
+    s->safe_stored = MAX(safe, s->safe_stored);
+    s->safe_applied = MAX(safe, s->safe_applied);
 }
 
 static void session_input_applied(struct pending_op *op, const Store__Result *result)
@@ -371,8 +371,7 @@ static int session_input_propose(struct pending_op *op,
     const struct session *s = op->session;
     const struct im_worker *w = s->worker;
     Store__Origin origin = STORE__ORIGIN__INIT;
-    origin.session_id =
-        (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)s->live.id};
+    origin.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, UNCONST(s->live.id)};
     origin.epoch = op->epoch = s->live.epoch;
     origin.n = numbers->n;
     origin.prev = numbers->prev;

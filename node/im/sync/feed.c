@@ -421,7 +421,7 @@ static bool feed_read(struct im_worker *w, uint64_t limit, bool is_bounded)
 void feed_follow(struct im_worker *w, uint64_t index)
 {
     const uint64_t applied = replica_applied(im_replica(w->im));
-    feed_read(w, index < applied ? index : applied, false);
+    feed_read(w, MIN(index, applied), false);
 }
 
 static void feed_ask(struct feed *f)

@@ -287,7 +287,7 @@ static struct live_session_after live_send_after(const struct session *s)
 {
     const struct live_session *l = &s->live;
     const uint64_t changed = s->user->changed_index;
-    return (struct live_session_after){.index = l->last_put > changed ? l->last_put : changed,
+    return (struct live_session_after){.index = MAX(l->last_put, changed),
                                        .n = pending_op_newest_message(s)};
 }
 
@@ -384,7 +384,7 @@ void live_send_reserve(struct im_worker *w, const struct live_session *to,
     Live__Reserve m = LIVE__RESERVE__INIT;
     Live__Note note = LIVE__NOTE__INIT;
     packet_borrow_row(p, &stanza);
-    m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)to->id};
+    m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, UNCONST(to->id)};
     m.stanza = &stanza.message;
     m.count = (uint32_t)count;
     m.bound_index = p->bound_index;
@@ -420,7 +420,7 @@ void live_send_reserved(struct im_worker *w, uint64_t to, const struct packet *p
     Store__SendMark mark = live_send_mark(&by);
     Live__Reserved m = LIVE__RESERVED__INIT;
     Live__Note note = LIVE__NOTE__INIT;
-    m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, (uint8_t *)(uintptr_t)p->sender_id};
+    m.session_id = (ProtobufCBinaryData){SESSION_ID_SIZE, UNCONST(p->sender_id)};
     m.n = p->n;
     m.count = (uint32_t)count;
     m.by = &mark;

@@ -77,7 +77,7 @@ uint32_t sip_incoming_lifetime(const struct sip_incoming *request)
     const uint32_t max = (uint32_t)(request->context->settings->sip_expires_max_ms / 1000);
     const struct sip_msg *m = request->message;
     const uint32_t asked = m->has_expires ? m->expires : INCOMING_EXPIRES_S;
-    return asked < max ? asked : max;
+    return MIN(asked, max);
 }
 
 bool sip_incoming_grant(struct sip_incoming *request, const struct sip_msg_contact *contact,
@@ -91,10 +91,10 @@ bool sip_incoming_grant(struct sip_incoming *request, const struct sip_msg_conta
     uint32_t asked = m->has_expires ? m->expires : INCOMING_EXPIRES_S;
     if (contact && contact->has_expires)
         asked = contact->expires;
-    *ret_seconds = asked < max ? asked : max;
+    *ret_seconds = MIN(asked, max);
     if (asked == 0 || asked >= min || asked >= max)
         return true;
-    sip_text_add_number(&header, "Min-Expires", min < max ? min : max);
+    sip_text_add_number(&header, "Min-Expires", MIN(min, max));
     sip_incoming_reply(request, &(struct sip_incoming_response){
                                     .status = 423, .headers = strbuf_span(&header)});
     return false;

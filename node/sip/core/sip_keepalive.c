@@ -85,7 +85,7 @@ static uint64_t keepalive_lifetime_ms(const struct sip_incoming *request)
     uint64_t asked_ms = m->has_expires ? m->expires * 1000ULL : max_ms;
     if (m->method == SIP_MSG_REGISTER && m->contacts[0].has_expires)
         asked_ms = m->contacts[0].expires * 1000ULL;
-    return asked_ms < max_ms ? asked_ms : max_ms;
+    return MIN(asked_ms, max_ms);
 }
 
 static void keepalive_extend(struct sip_keepalives *all, const struct sip_incoming *request,
@@ -105,7 +105,7 @@ static void keepalive_extend(struct sip_keepalives *all, const struct sip_incomi
         hashmap_set(&all->flows, key, k);
         metric_add(all->gauge, 1);
     }
-    k->until_ms = until_ms > k->until_ms ? until_ms : k->until_ms;
+    k->until_ms = MAX(until_ms, k->until_ms);
     sip_client_cancel(STEAL(k->call)); /* the request shows that the client is alive */
     keepalive_wait(k);
 }

@@ -121,7 +121,7 @@ static void requests_make_keys(struct open_request *o, struct strbuf *text)
     const struct sip_msg *m = o->message;
     const struct span parts[] = {m->call_id, m->from.tag, m->to.tag, m->method_name};
     strbuf_add_u32be(text, m->cseq);
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(parts); i++) {
         strbuf_add(text, parts[i]);
         strbuf_add_byte(text, '\n');
     }

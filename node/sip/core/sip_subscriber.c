@@ -171,8 +171,7 @@ static void subscriber_lose(struct sip_subscriber *s, struct sip_subscriber_news
     s->retry_ms =
         (uint32_t)backoff_next(delay_ms, SUBSCRIBER_RETRY_MS, SUBSCRIBER_RETRY_MAX_MS);
     if (wait_s > 0)
-        delay_ms =
-            (uint64_t)(wait_s < SUBSCRIBER_WAIT_MAX_S ? wait_s : SUBSCRIBER_WAIT_MAX_S) * 1000;
+        delay_ms = (uint64_t)MIN(wait_s, SUBSCRIBER_WAIT_MAX_S) * 1000;
     if (news.state == SIP_SUBSCRIBER_RETRYING)
         subscriber_wake(s, subscriber_now(s) + delay_ms);
     s->config.changed(&news, s->config.arg);
@@ -197,10 +196,8 @@ static void subscriber_timer_expired(struct wheel_timer *timer, void *arg)
 static void subscriber_plan_refresh(struct sip_subscriber *s, uint32_t expires_s,
                                     bool is_granted)
 {
-    const uint64_t left_ms =
-        (expires_s < s->config.expires ? expires_s : s->config.expires) * 1000ULL;
-    const uint64_t margin_ms =
-        left_ms / 10 > SIP_TXN_TIMEOUT_MS ? left_ms / 10 : SIP_TXN_TIMEOUT_MS;
+    const uint64_t left_ms = MIN(expires_s, s->config.expires) * 1000ULL;
+    const uint64_t margin_ms = MAX(left_ms / 10, SIP_TXN_TIMEOUT_MS);
     uint64_t wait_ms = margin_ms < left_ms / 2 ? left_ms - margin_ms : left_ms / 2;
     if (wait_ms < SIP_TXN_T1_MS)
         wait_ms = SIP_TXN_T1_MS;

@@ -55,7 +55,7 @@ static void line_dialog_free(struct line_dialog *d)
 {
     char *texts[] = {d->key,        d->call_id, d->remote_tag, d->local_uri,
                      d->remote_uri, d->contact, d->route,      d->event};
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(texts); i++)
         free(texts[i]);
     wheel_cancel(loop_wheel(d->notifier->context->loop), &d->expiry);
     wheel_cancel(loop_wheel(d->notifier->context->loop), &d->retry);
@@ -91,7 +91,7 @@ static void line_dialog_retry_later(struct line_dialog *d, const struct sip_msg 
 {
     struct loop *loop = d->notifier->context->loop;
     const uint32_t asked_s = sip_text_seconds(sip_msg_header(response, "Retry-After"), 0);
-    const uint64_t wait_s = asked_s < LINE_RETRY_AFTER_MAX_S ? asked_s : LINE_RETRY_AFTER_MAX_S;
+    const uint64_t wait_s = MIN(asked_s, LINE_RETRY_AFTER_MAX_S);
 
     d->retry = (struct wheel_timer){.expired = line_dialog_retry, .arg = d};
     wheel_set(loop_wheel(loop), &d->retry,

@@ -267,7 +267,7 @@ static void line_publish_handle(struct sip_incoming *request, void *state)
         return;
     }
     const size_t max = is_dialog ? 1 : LINE_PUBLISH_LINES_MAX;
-    c.target.lines.count = c.target.lines.count < max ? c.target.lines.count : max;
+    c.target.lines.count = MIN(c.target.lines.count, max);
     strbuf_printf(&owner, "%s %s", is_dialog ? "dialog" : "presence", c.target.key);
     c.state.target = owner.data;
     if (message->body.size == 0 || line_change_read_body(&c, is_dialog))

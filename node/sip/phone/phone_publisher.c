@@ -238,7 +238,7 @@ static void publisher_refused(struct published_user *user, const struct sip_msg 
         free(STEAL(user->etag));
         published_user_queue(user);
     } else if (response->status == 423 && minimum > 0 && user->retry_ms == 0) {
-        p->config.expires = minimum > p->config.expires ? minimum : p->config.expires;
+        p->config.expires = MAX(minimum, p->config.expires);
         user->retry_ms = PUBLISHER_RETRY_MIN_MS;
         published_user_queue(user);
     } else if (user->is_final) {

@@ -81,7 +81,7 @@ bool sip_dialog_read_rates(struct sip_dialog *dialog, struct span event)
     if (!rate_read_interval(sip_text_param(event, "max-rate"), &min_ms) ||
         !rate_read_interval(sip_text_param(event, "min-rate"), &max_ms))
         return false;
-    const uint32_t least_ms = min_ms > RATE_PERIODIC_MIN_MS ? min_ms : RATE_PERIODIC_MIN_MS;
+    const uint32_t least_ms = MAX(min_ms, RATE_PERIODIC_MIN_MS);
     dialog->min_interval_ms = min_ms;
     dialog->max_interval_ms = max_ms && max_ms < least_ms ? least_ms : max_ms;
     return true;
@@ -95,7 +95,7 @@ static void rate_add(struct strbuf *out, const char *name, uint64_t interval_ms,
     if (interval_ms < least_ms)
         interval_ms = least_ms;
     const double rate = 1000.0 / (double)interval_ms;
-    strbuf_printf(out, ";%s=%.6f", name, rate < 99 ? rate : 99);
+    strbuf_printf(out, ";%s=%.6f", name, MIN(rate, 99));
     while (out->data[out->size - 1] == '0')
         out->size--;
     out->size -= out->data[out->size - 1] == '.';

@@ -220,8 +220,7 @@ static uint64_t notify_step(struct sip_subscription *s)
     uint64_t gap_ms = s->notifier->context->settings->sip_notify_interval_ms;
     if (gap_ms < dialog.min_interval_ms)
         gap_ms = dialog.min_interval_ms;
-    const uint64_t period_ms =
-        dialog.max_interval_ms > gap_ms ? dialog.max_interval_ms : gap_ms;
+    const uint64_t period_ms = MAX(dialog.max_interval_ms, gap_ms);
     const uint64_t periodic_ms = dialog.max_interval_ms ? s->sent_ms + period_ms : UINT64_MAX;
     s->is_due = s->is_due || now_ms >= periodic_ms;
     if (!s->is_due && (!s->is_changed || (dialog.flags & SIP_DIALOG_QUENCHED)))

@@ -32,7 +32,7 @@ static void sip_websocket_requested(struct http_exchange *x, void *arg)
             {SPAN("sec-websocket-accept"), strbuf_span(&accept)},
             {SPAN("sec-websocket-protocol"), SPAN("sip")},
         };
-        http_msg_head(x, 101, fields, sizeof(fields) / sizeof(fields[0]));
+        http_msg_head(x, 101, fields, COUNT_OF(fields));
     }
     http_msg_end(x, NULL, 0);
 }

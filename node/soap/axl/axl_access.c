@@ -49,7 +49,7 @@ const struct axl_access_group *axl_access_find(const char *name)
 
 static bool access_is_dropped(const char *name, bool is_application)
 {
-    for (size_t i = 0; i < sizeof(access_dropped) / sizeof(access_dropped[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(access_dropped); i++)
         if (strncasecmp(name, access_dropped[i].prefix, strlen(access_dropped[i].prefix)) == 0)
             return is_application || !access_dropped[i].is_administration;
     return false;

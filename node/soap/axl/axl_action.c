@@ -98,7 +98,7 @@ static void axl_got_sync_status(struct axl_call *call, const void *reply)
     };
     const Admin__LdapSyncStatus *status = reply;
     CLEANUP(strbuf_done) struct strbuf text = {0};
-    for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(sentences); i++)
         if (strcmp(status->state, sentences[i][0]) == 0)
             strbuf_add_text(&text, sentences[i][1]);
     if (text.size == 0)

@@ -59,7 +59,7 @@ bool axl_convert_read_policy(struct axl_input *in, const struct axl_tag *tag,
         {"pwdCredUserCantChange", "users can always change a local password"},
         {"pwdCredUserMustChange", "passwords do not expire"}};
 
-    for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(refused); i++)
         if (object_value_boolean(span_text(axl_call_child_text(element, refused[i][0]))) == 1)
             return axl_call_fail(in->call, AXL_INVALID_VALUE, "%s/%s is not supported: %s",
                                  tag->name, refused[i][0], refused[i][1]);

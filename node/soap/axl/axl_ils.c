@@ -17,7 +17,7 @@ static const char *const axl_ils_roles[][2] = {
 
 static const char *axl_ils_role(const char *text, size_t to)
 {
-    for (size_t i = 0; i < sizeof(axl_ils_roles) / sizeof(axl_ils_roles[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(axl_ils_roles); i++)
         if (strcasecmp(axl_ils_roles[i][1 - to], text) == 0)
             return axl_ils_roles[i][to];
     return text;

@@ -345,7 +345,7 @@ bool axl_object_run(struct axl_call *call)
                  {"remove", axl_remove, true, false}, {"apply", axl_apply, true, true},
                  {"reset", axl_apply, true, true},    {"restart", axl_apply, true, true}};
     const struct span name = call->arguments->name;
-    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(verbs); i++) {
         const struct span prefix = span_text(verbs[i].prefix);
         for (const struct axl_entity *e = axl_entity_table; e->name; e++) {
             if (!span_has_prefix(name, prefix) ||

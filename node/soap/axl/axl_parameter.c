@@ -37,10 +37,7 @@ static const struct axl_parameter {
     {"OAuthAccessTokenExpiryTimer", "oauth.access_token_lifetime", AXL_MINUTE_MS, false},
     {"OAuthRefreshTokenExpiryTimer", "oauth.refresh_token_lifetime", AXL_DAY_MS, false},
 };
-enum {
-    AXL_CISCO_NAME_COUNT = 4,
-    AXL_ALIAS_COUNT = sizeof(axl_aliases) / sizeof(axl_aliases[0])
-};
+enum { AXL_CISCO_NAME_COUNT = 4, AXL_ALIAS_COUNT = COUNT_OF(axl_aliases) };
 
 /* An exact match comes first: two names differ only in case. NULL if there is none. */
 static const struct axl_parameter *axl_alias_named(const char *name)

@@ -47,7 +47,7 @@ static void axl_dispatch(struct axl_call *call)
         (void)axl_call_fail(call, AXL_INVALID_VALUE, "more than %d tags", AXL_ARGUMENTS_MAX);
         return;
     }
-    for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(tables); i++)
         for (const struct axl_operation *o = tables[i]; o->name; o++)
             if (span_is(operation->name, o->name)) {
                 o->run(call);

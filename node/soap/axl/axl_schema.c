@@ -72,7 +72,7 @@ bool axl_schema_is_list(struct span tag)
 
 const char *axl_schema_default(struct span parent, struct span tag)
 {
-    for (size_t i = 0; i < sizeof(schema_defaults) / sizeof(schema_defaults[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(schema_defaults); i++)
         if (span_is(tag, schema_defaults[i].tag) &&
             (!schema_defaults[i].parent || span_is(parent, schema_defaults[i].parent)))
             return schema_defaults[i].text;

@@ -310,7 +310,7 @@ static struct xml_node *axl_service_record(struct axl_call *call,
     };
     struct arena *arena = call->arena;
 
-    if (n >= (axl_is_central(call) ? sizeof(services) / sizeof(services[0]) : ON_TELEPHONY))
+    if (n >= (axl_is_central(call) ? COUNT_OF(services) : ON_TELEPHONY))
         return NULL;
     struct xml_node *record = axl_record_new(
         arena, "processNodeService", axl_call_derive_uuid(arena, services[n].name, node->name));

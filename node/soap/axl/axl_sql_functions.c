@@ -4,6 +4,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/util/macros.h"
 #include "base/util/utc_time.h"
 
 static const char *function_text(sqlite3_value *value)
@@ -74,7 +75,7 @@ int axl_sql_functions_install(sqlite3 *db)
                      {"dbinfo", 2, function_dbinfo}};
     int rc = SQLITE_OK;
 
-    for (size_t i = 0; rc == SQLITE_OK && i < sizeof(functions) / sizeof(functions[0]); i++)
+    for (size_t i = 0; rc == SQLITE_OK && i < COUNT_OF(functions); i++)
         rc = sqlite3_create_function(db, functions[i].name, functions[i].count,
                                      SQLITE_UTF8 | SQLITE_DETERMINISTIC, NULL,
                                      functions[i].call, NULL, NULL);

@@ -4,6 +4,7 @@
 #include <stdbool.h>
 
 #include "base/sys/monoclock.h"
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 
 enum { GUARD_TRIM_MAX = 256 /* bytes of the characters to trim */ };
@@ -40,7 +41,7 @@ static int guard_prepare(struct guard *g, sqlite3 *outer)
 
     if (rc != SQLITE_OK)
         return rc;
-    for (size_t i = 0; i < sizeof(limits) / sizeof(limits[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(limits); i++)
         (void)sqlite3_limit(g->db, limits[i], sqlite3_limit(outer, limits[i], -1));
     return sqlite3_prepare_v2(g->db, g->function->sql, -1, &g->statement, NULL);
 }
@@ -82,8 +83,7 @@ static void guard_free(void *arg)
 int axl_sql_guard_install(sqlite3 *db, uint64_t deadline_ms)
 {
     int rc = SQLITE_OK;
-    for (size_t i = 0;
-         rc == SQLITE_OK && i < sizeof(guard_functions) / sizeof(*guard_functions); i++) {
+    for (size_t i = 0; rc == SQLITE_OK && i < COUNT_OF(guard_functions); i++) {
         struct guard *g = mem_zeroed(1, sizeof(*g));
         g->function = &guard_functions[i];
         g->deadline_ms = deadline_ms;

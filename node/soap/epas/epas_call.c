@@ -62,7 +62,7 @@ static struct epas_status epas_status_of(int rc, const Store__Result *result)
         return (struct epas_status){EPAS_NOT_FOUND, "There is no such entry"};
     if (outcome == STORE__RESULT__OUTCOME__MALFORMED)
         return (struct epas_status){EPAS_INVALID, "A name is too long, or there are too many"};
-    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(refusals); i++)
         if (span_is(span_text(result->reason), refusals[i].reason))
             return (struct epas_status){EPAS_REFUSED, refusals[i].text};
     return (struct epas_status){EPAS_REFUSED, "The change was refused"};

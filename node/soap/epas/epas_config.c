@@ -161,7 +161,7 @@ void epas_config_get_all(struct epas_call *call)
         {"im-domains", "epas:get-im-domains-resp", config_write_domains},
     };
     const struct xml_node *request = call->envelope.operation;
-    for (size_t i = 0; i < sizeof(sections) / sizeof(sections[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(sections); i++) {
         if (xml_node_child_count(request) > 0 &&
             !xml_node_child(request, sections[i].request, NULL))
             continue;

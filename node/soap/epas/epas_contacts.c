@@ -258,7 +258,7 @@ static void contacts_plan_group(struct epas_call *call, struct epas_entry *entry
 static void contacts_describe_group(struct epas_call *call, const struct epas_entry *entry)
 {
     static const char *const names[] = {"name", "old-name", "new-name"};
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(names); i++)
         xml_builder_attr(&call->out, names[i], xml_node_attr(entry->element, names[i]));
 }
 

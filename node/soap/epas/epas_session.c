@@ -77,7 +77,7 @@ static void session_start(struct epas_call *call, enum jwt_token_type type,
     xml_builder_open(&call->out, "epas:success");
     xml_builder_leaf(&call->out, "epas:session-key", key);
     xml_builder_open(&call->out, "epas:service-versions");
-    for (size_t i = 0; i < sizeof(versions) / sizeof(versions[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(versions); i++)
         xml_builder_leaf(&call->out, "epas:version", versions[i]);
     epas_call_reply(call);
 }

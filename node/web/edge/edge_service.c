@@ -53,7 +53,7 @@ static const char *edge_on_request(struct httpd_request *request, void *arg)
         return NULL;
     if (edge_policy_has(&request->peer, EDGE_DISABLED))
         return "Remote access is disabled: presencectl edge update --enabled";
-    for (size_t i = 0; i < sizeof(allowed) / sizeof(allowed[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(allowed); i++)
         if (span_has_prefix(request->message.path, span_text(allowed[i])))
             return NULL;
     return "This service is not available from outside";

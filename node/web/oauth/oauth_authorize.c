@@ -43,7 +43,7 @@ static const char *authorize_skip_port(const char *uri, size_t *ret_host_size)
 {
     static const char *const origins[] = {"http://127.0.0.1", "http://[::1]",
                                           "http://localhost"};
-    for (size_t i = 0; i < sizeof(origins) / sizeof(origins[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(origins); i++) {
         *ret_host_size = strlen(origins[i]);
         if (strncmp(uri, origins[i], *ret_host_size) != 0)
             continue;
@@ -89,7 +89,7 @@ static void authorize_redirect(struct oauth_call *call, const char *name, const 
                                                a->fields[FIELD_STATE]};
     CLEANUP(strbuf_wipe) struct strbuf location = {0};
     strbuf_add_text(&location, a->redirect_uri);
-    for (size_t i = 0; i < sizeof(results) / sizeof(results[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(results); i++) {
         if (!results[i].value[0])
             continue;
         strbuf_printf(&location, "%c%s=", strchr(location.data, '?') ? '&' : '?',

@@ -77,7 +77,7 @@ void uds_call_write_user(struct xml_builder *out, const Admin__EndUser *user)
         {"title", "title"},
         {"pager", "pager_number"},
     };
-    for (size_t i = 0; i < sizeof(elements) / sizeof(elements[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(elements); i++)
         xml_builder_leaf(out, elements[i][0],
                          elements[i][1] ? object_value_text(user, elements[i][1], 0, NULL)
                                         : "");

@@ -125,7 +125,7 @@ void uds_discovery_cluster_user(struct uds_call *call)
     struct span name = SPAN_NONE;
     size_t given = 0;
     int rc = 0;
-    for (size_t i = 0; rc == 0 && i < sizeof(lookups) / sizeof(lookups[0]); i++) {
+    for (size_t i = 0; rc == 0 && i < COUNT_OF(lookups); i++) {
         struct span value;
         if (http_params_find(call->request->message.query, lookups[i].parameter, call->arena,
                              &value) != 1 ||
@@ -174,7 +174,7 @@ static const struct {
     {"timeOfDay", (const char *const[]){NULL}},
     {"dayOfWeek", (const char *const[]){NULL}},
 };
-enum { UDS_OPTION_LISTS = sizeof(uds_option_lists) / sizeof(uds_option_lists[0]) };
+enum { UDS_OPTION_LISTS = COUNT_OF(uds_option_lists) };
 
 void uds_discovery_options(struct uds_call *call)
 {

@@ -169,12 +169,12 @@ void uds_search_users(struct uds_call *call)
         uds_call_fail(call, 400, "start and max must be non-negative integers");
         return;
     }
-    q->max = q->max < UDS_PAGE_MAX ? q->max : UDS_PAGE_MAX;
+    q->max = MIN(q->max, UDS_PAGE_MAX);
     q->search = (struct directory_index_query){.without = DIRECTORY_INDEX_DISABLED,
                                                .order = DIRECTORY_INDEX_BY_CLAUSE,
                                                .start = q->start,
                                                .max = q->max};
-    for (size_t i = 0; i < sizeof(uds_filters) / sizeof(uds_filters[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(uds_filters); i++) {
         struct span term = SPAN_NONE;
         if (http_params_find(call->request->message.query, uds_filters[i].parameter,
                              call->arena, &term) < 0 ||

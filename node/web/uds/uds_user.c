@@ -24,7 +24,7 @@ static const char *const uds_editable[][2] = {{"displayName", "display_name"},
                                               {"homeNumber", "home_number"},
                                               {"mobileNumber", "mobile_number"},
                                               {"pager", "pager_number"}};
-enum { UDS_UUID_SIZE = 36, UDS_EDITABLE = sizeof(uds_editable) / sizeof(uds_editable[0]) };
+enum { UDS_UUID_SIZE = 36, UDS_EDITABLE = COUNT_OF(uds_editable) };
 
 static struct span uds_boolean(bool value)
 {

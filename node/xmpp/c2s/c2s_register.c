@@ -122,5 +122,5 @@ void c2s_register_start(struct c2s *c)
                         "too many accounts were created from your address; try again later");
     else
         register_ask(c, request);
-    OPENSSL_cleanse((void *)(uintptr_t)request->password.ptr, request->password.size);
+    OPENSSL_cleanse(UNCONST(request->password.ptr), request->password.size);
 }

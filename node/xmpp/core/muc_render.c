@@ -84,8 +84,7 @@ static unsigned muc_event_status(const Store__RoomEvent *event, bool is_own,
         [STORE__ROOM_EVENT__CAUSE__MEMBERS_ONLY] = MUC_STATUS_MEMBERS_ONLY,
     };
     const Store__RoomConfig *config = row ? row->config : NULL;
-    unsigned status =
-        event->cause < sizeof(causes) / sizeof(causes[0]) ? causes[event->cause] : 0;
+    unsigned status = event->cause < COUNT_OF(causes) ? causes[event->cause] : 0;
 
     if (!is_own)
         return status;

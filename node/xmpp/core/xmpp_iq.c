@@ -23,7 +23,7 @@ static void iq_send_remote(struct im_worker *w, const struct xml_node *answer)
     CLEANUP(strbuf_done) struct strbuf body = {0};
     enum stanza_error_condition condition = STANZA_ERROR_BAD_REQUEST;
     struct stanza stanza;
-    if (stanza_parse((struct xml_node *)(uintptr_t)answer, &stanza, &condition) != 0)
+    if (stanza_parse(UNCONST(answer), &stanza, &condition) != 0)
         return;
     if (xml_writer_size(answer, SPAN(XMPP_NS_CLIENT)) <= XML_WRITER_STANZA_MAX) {
         xml_writer_children(&body, answer, SPAN(XMPP_NS_CLIENT));
@@ -103,7 +103,7 @@ void xmpp_iq_ticket(const struct xmpp_iq *iq, struct strbuf *out)
 {
     const struct span texts[] = {iq->stanza->id, iq->stanza->to,
                                  iq->xmpp ? SPAN_NONE : iq->stanza->from};
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
         strbuf_add_u32be(out, (uint32_t)texts[i].size);
         if (texts[i].size)
             strbuf_add(out, texts[i]);
@@ -115,7 +115,7 @@ struct xmpp_iq_asked xmpp_iq_ticket_read(struct span ticket)
     struct xmpp_iq_asked asked;
     struct span *const texts[] = {&asked.id, &asked.to, &asked.from};
     struct cursor c = cursor_of(ticket.ptr, ticket.size);
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(texts); i++) {
         const uint32_t size = cursor_u32be(&c);
         const void *text = cursor_take(&c, size);
         *texts[i] = size ? span_of(text, size) : SPAN_NONE;

@@ -30,7 +30,7 @@ static ProtobufCBinaryData account_bytes(const struct xep0227_import *in,
     struct span bytes = account_decode(in, child ? xml_node_text(child, in->arena) : SPAN(""));
     if (is_encoded_twice)
         bytes = account_decode(in, bytes);
-    return (ProtobufCBinaryData){bytes.size, (uint8_t *)(uintptr_t)bytes.ptr};
+    return (ProtobufCBinaryData){bytes.size, UNCONST(bytes.ptr)};
 }
 
 /* NULL if the credentials are unusable. ejabberd encodes the salt and the keys in base64 twice,

@@ -97,7 +97,7 @@ static void import_create_unconfigured(struct xep0227_import *in, struct span no
                                             .access = PUBSUB_STANZA_WHITELIST,
                                             .last = PUBSUB_STANZA_LAST_NEVER,
                                             .items_max = UINT32_MAX};
-    for (size_t i = 0; i < sizeof(public) / sizeof(public[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(public); i++)
         if (span_has_prefix(node, span_text(public[i])))
             options = (struct pubsub_stanza_options){0};
     if (span_has_prefix(node, SPAN("urn:xmpp:omemo:2:bundles")))

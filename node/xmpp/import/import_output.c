@@ -39,7 +39,7 @@ void import_output_refuse(struct xep0227_import *in, const struct xml_node *what
     static const char *const names[] = {"jid", "node", "from", "id"};
     CLEANUP(strbuf_done) struct strbuf text = {0};
     strbuf_printf(&text, "<%.*s", SPAN_ARG(utf8_cut(what->name, 128)));
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
         const struct span value = xml_node_attr(what, names[i]);
         if (value.size > 0)
             strbuf_printf(&text, " %s='%.*s'", names[i], SPAN_ARG(utf8_cut(value, 128)));
@@ -91,7 +91,7 @@ char *import_output_text(const struct xep0227_import *in, struct span text)
 
 char *import_output_user(const struct xep0227_import *in)
 {
-    return (char *)(uintptr_t)in->user;
+    return UNCONST(in->user);
 }
 
 char *import_output_address(const struct xep0227_import *in, struct span text)

@@ -258,7 +258,7 @@ void import_rooms_add_member(struct import_migration *m, const Admin__MigratedMe
 {
     /* Indexed by the stored enum values. */
     static const char *const words[] = {"none", "outcast", "member", "admin", "owner"};
-    enum { COUNT = sizeof(words) / sizeof(words[0]) };
+    enum { COUNT = COUNT_OF(words) };
     char *user = import_migration_bare(m, item->user);
     size_t word = 0;
 

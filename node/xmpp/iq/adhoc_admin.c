@@ -287,7 +287,7 @@ static const struct adhoc_admin admin_commands[] = {
     {ADMIN_NODE("shutdown"), "Stop the server", 0, 0, NULL, NULL, AT_THE_NODE},
 };
 
-enum { ADMIN_COMMANDS = sizeof(admin_commands) / sizeof(admin_commands[0]) };
+enum { ADMIN_COMMANDS = COUNT_OF(admin_commands) };
 
 const struct adhoc_admin *adhoc_admin_find(struct span node)
 {
@@ -311,7 +311,7 @@ struct xml_node *adhoc_admin_form(const struct adhoc_admin *command, struct aren
         return NULL;
     struct xml_node *form = dataform_new(arena, "form", XMPP_NS_ADMIN);
     xml_node_add_leaf(arena, form, "title", span_text(command->name));
-    for (size_t i = 0; i < sizeof(admin_fields) / sizeof(admin_fields[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(admin_fields); i++) {
         const struct admin_field_row *f = &admin_fields[i];
         if (!(command->fields & (unsigned)f->field))
             continue;

@@ -47,7 +47,7 @@ struct iq_account_change {
 static void account_wipe(struct span secret)
 {
     if (secret.size)
-        OPENSSL_cleanse((void *)(uintptr_t)secret.ptr, secret.size);
+        OPENSSL_cleanse(UNCONST(secret.ptr), secret.size);
 }
 
 static void account_change_free(struct iq_account_change *change)

@@ -129,13 +129,13 @@ void iq_command_cancel(struct xmpp_session *f, bool has_session)
 static void command_wipe_form(const struct xml_node *form)
 {
     static const char *const secrets[] = {"password", "password-verify"};
-    for (size_t i = 0; i < sizeof(secrets) / sizeof(secrets[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(secrets); i++) {
         const struct xml_node *field = dataform_field(form, secrets[i]);
         const struct xml_node *value =
             field ? xml_node_child(field, "value", XMPP_NS_DATA) : NULL;
         for (const struct xml_node *c = value ? value->first_child : NULL; c; c = c->next)
             if (c->text.size)
-                OPENSSL_cleanse((void *)(uintptr_t)c->text.ptr, c->text.size);
+                OPENSSL_cleanse(UNCONST(c->text.ptr), c->text.size);
     }
 }
 

@@ -36,7 +36,7 @@ static const struct {
     {STORE__ARCHIVE_PREFS__DEFAULT__NEVER, ARCHIVE_PREFS_NEVER},
     {STORE__ARCHIVE_PREFS__DEFAULT__ROSTER, ARCHIVE_PREFS_ROSTER},
 };
-enum { PREFS_MODES = sizeof(prefs_defaults) / sizeof(prefs_defaults[0]) };
+enum { PREFS_MODES = COUNT_OF(prefs_defaults) };
 
 /* The stored preferences as `<prefs/>`; NULL on a read error. */
 static struct xml_node *prefs_stored(struct arena *arena, const struct statedb_view *view,

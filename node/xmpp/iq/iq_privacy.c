@@ -99,7 +99,7 @@ static bool privacy_is_about_all(const struct xml_node *item)
 {
     static const char *const kinds[] = {"message", "iq", "presence-in", "presence-out"};
     size_t found = 0;
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(kinds); i++)
         found += xml_node_child(item, kinds[i], XMPP_NS_PRIVACY) != NULL;
     return xml_node_child_count(item) == found && (found == 0 || found == 4);
 }

@@ -62,7 +62,7 @@ void iq_router_handle(struct xmpp_iq *iq)
                             : span_equal(address_full(&iq->to), iq->asker) ? IQ_OWN
                                                                            : IQ_OTHER;
 
-    for (size_t i = 0; payload && i < sizeof(iq_handlers) / sizeof(iq_handlers[0]); i++) {
+    for (size_t i = 0; payload && i < COUNT_OF(iq_handlers); i++) {
         const struct iq_handler *h = &iq_handlers[i];
         if ((h->targets & target) && xml_node_is(payload, h->name, h->ns)) {
             h->handle(iq, payload);

@@ -35,8 +35,7 @@ bool iq_upload_is_for(const struct xmpp_session *f, struct span domain)
 /* The maximum file size in bytes; 0: uploads are disabled. */
 static uint64_t upload_max(const struct cluster_settings *settings)
 {
-    return settings->upload_max < settings->upload_day_max ? settings->upload_max
-                                                           : settings->upload_day_max;
+    return MIN(settings->upload_max, settings->upload_day_max);
 }
 
 static void upload_settings(const struct xmpp_iq *iq, struct cluster_settings *ret_settings)

@@ -16,7 +16,7 @@ bool mam_page_take(const struct read_archive_row *row, void *page)
 
     if (p->row_count > 0 && size > MAM_PAGE_BYTES - p->byte_count)
         return false;
-    p->byte_count += size < MAM_PAGE_BYTES ? size : MAM_PAGE_BYTES;
+    p->byte_count += MIN(size, MAM_PAGE_BYTES);
     p->rows[p->row_count++] = packet_of_row(row->message, row->index);
     return true;
 }

@@ -112,7 +112,7 @@ static void disco_service_items(struct xmpp_iq *iq, const struct xml_node *paylo
         return;
     }
     if (rsm.has_max)
-        rooms.max = rsm.max < MUC_DISCO_PAGE_MAX ? rsm.max : MUC_DISCO_PAGE_MAX;
+        rooms.max = MIN(rsm.max, MUC_DISCO_PAGE_MAX);
     rooms.service = iq->to.domain;
     rooms.after = rsm.after;
     read_peer_entries(xmpp_iq_view(iq), PEERING__DIRECTORY_ENTRY__KIND__ROOM, SPAN(""),

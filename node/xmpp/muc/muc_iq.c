@@ -265,7 +265,7 @@ static ProtobufCBinaryData muc_iq_content(struct arena *arena, const struct xml_
     CLEANUP(strbuf_done) struct strbuf bytes = {0};
     xml_writer_children(&bytes, n, SPAN(XMPP_NS_CLIENT));
     const struct span copy = arena_copy(arena, strbuf_span(&bytes));
-    return (ProtobufCBinaryData){copy.size, (uint8_t *)(uintptr_t)copy.ptr};
+    return (ProtobufCBinaryData){copy.size, UNCONST(copy.ptr)};
 }
 
 static struct muc_moderate_by muc_iq_moderator(const struct xmpp_iq *iq)
@@ -452,7 +452,7 @@ void muc_iq_handle(struct xmpp_iq *iq)
         xmpp_iq_fail(iq, STANZA_ERROR_ITEM_NOT_FOUND);
         return;
     }
-    for (size_t i = 0; i < sizeof(muc_iq_handlers) / sizeof(muc_iq_handlers[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(muc_iq_handlers); i++) {
         const struct muc_iq_handler *h = &muc_iq_handlers[i];
         if ((h->is_of_service || !is_service) && xml_node_is(payload, h->name, h->ns)) {
             h->handle(iq, payload);
@@ -493,7 +493,7 @@ enum stanza_error_condition muc_iq_condition(int rc, const Store__Result *result
         return STANZA_ERROR_RESOURCE_CONSTRAINT;
     if (result->outcome != STORE__RESULT__OUTCOME__REFUSED)
         return STANZA_ERROR_INTERNAL_SERVER_ERROR;
-    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(refusals); i++)
         if (strcmp(result->reason, refusals[i].reason) == 0)
             return refusals[i].condition;
     return STANZA_ERROR_NOT_ALLOWED;

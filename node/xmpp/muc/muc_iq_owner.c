@@ -79,7 +79,7 @@ void muc_iq_owner_take(struct arena *arena, const struct muc_config *said, Store
         {MUC_CONFIG_HAS_CAN_INVITE, said->can_invite, &c->is_invite_free},
     };
 
-    for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(switches); i++)
         if (said->fields & switches[i].field)
             *switches[i].option = switches[i].value;
     /* Two fields set this option and clients submit both, so the one that differs wins. */

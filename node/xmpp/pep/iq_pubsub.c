@@ -436,7 +436,7 @@ void iq_pubsub_list(struct xmpp_iq *iq, struct xml_node *query)
 
     if (span_is_none(iq->to.local))
         return;
-    for (size_t i = 0; i < sizeof(supplied) / sizeof(supplied[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(supplied); i++)
         if (pubsub_is_supplied(iq, span_text(supplied[i])))
             disco_add_node(iq->arena, query, address_full(&iq->to), span_text(supplied[i]));
     (void)read_item_nodes(xmpp_iq_view(iq), address_full(&iq->to), pubsub_list_node, &nodes);

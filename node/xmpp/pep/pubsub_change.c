@@ -32,7 +32,7 @@ struct xml_node *pubsub_change_error(struct arena *arena, const char *reason)
         {"last-owner", {STANZA_ERROR_NOT_ACCEPTABLE, NULL, NULL}},
     };
 
-    for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(refusals); i++)
         if (strcmp(reason, refusals[i].reason) == 0)
             return pubsub_stanza_error(arena, &refusals[i].refusal);
     return stanza_error_node(arena, STANZA_ERROR_INTERNAL_SERVER_ERROR, NULL);

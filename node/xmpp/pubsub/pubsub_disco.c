@@ -53,8 +53,7 @@ static const char *const pubsub_disco_features[] = {
     XMPP_NS_PUBSUB "#subscribe",
 };
 static const struct disco_entity pubsub_disco_service = {
-    &pubsub_disco_identity, 1, pubsub_disco_features,
-    sizeof(pubsub_disco_features) / sizeof(pubsub_disco_features[0])};
+    &pubsub_disco_identity, 1, pubsub_disco_features, COUNT_OF(pubsub_disco_features)};
 
 struct pubsub_disco_page {
     const struct xmpp_iq *iq;

@@ -343,7 +343,7 @@ static uint32_t bosh_wait_ms(const struct bosh *b)
     const uint32_t most_ms = b->context->c2s->config.limits.bosh_wait_ms;
     if (!b->hold || !wait_ms)
         return BOSH_POLL_MS;
-    return wait_ms < most_ms ? wait_ms : most_ms;
+    return MIN(wait_ms, most_ms);
 }
 
 /* Puts a request into its slot. An earlier call with the same rid has lost its connection, and
@@ -429,8 +429,8 @@ static void bosh_context_begin(struct bosh_context *context, struct bosh_call *c
     }
     struct bosh *b = mem_zeroed(1, sizeof(*b));
     *b = (struct bosh){.context = context,
-                       .hold = body->hold > BOSH_HOLD_MAX ? BOSH_HOLD_MAX : body->hold,
-                       .wait_s = body->wait_s > most_s ? most_s : body->wait_s,
+                       .hold = MIN(body->hold, BOSH_HOLD_MAX),
+                       .wait_s = MIN(body->wait_s, most_s),
                        .next = body->rid,
                        .timer = {.expired = bosh_timer_due, .arg = b}};
     entropy_fill(id, sizeof(id));

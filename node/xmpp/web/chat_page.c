@@ -140,7 +140,7 @@ static void chat_answer_site(const struct c2s_config *config, const struct chat_
     strbuf_add_text(&out, ",\"upload\":");
     chat_write_string(&out, strbuf_span(&upload));
     strbuf_add_text(&out, "}\n");
-    http_msg_head(x, 200, fields, sizeof(fields) / sizeof(fields[0]));
+    http_msg_head(x, 200, fields, COUNT_OF(fields));
     http_msg_body(x, strbuf_span(&out));
     http_msg_end(x, NULL, 0);
 }

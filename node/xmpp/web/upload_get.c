@@ -86,7 +86,7 @@ static struct http_exchange *get_end(struct upload_get *g)
 static void get_read(uv_work_t *work)
 {
     struct upload_get *g = CONTAINER_OF(work, struct upload_get, work);
-    const size_t size = g->left < UPLOAD_GET_PIECE_SIZE ? g->left : UPLOAD_GET_PIECE_SIZE;
+    const size_t size = MIN(g->left, UPLOAD_GET_PIECE_SIZE);
     const long got = file_store_read(g->fd, g->from, strbuf_reserve(&g->piece, size), size);
     g->piece.size = got > 0 ? (size_t)got : 0;
     g->rc = got == (long)size ? 0 : ERR_STORAGE;

@@ -81,7 +81,7 @@ static void put_answer(struct upload_put *p)
                    {ERR_INVALID, 403, UPLOAD_PUT_BAD_SLOT},
                    {ERR_CLOSED, 503, "The cluster that issued the slot may be unreachable.\n"},
                    {ERR_STORAGE, 500, "The file could not be stored.\n"}};
-    const size_t last = sizeof(answers) / sizeof(answers[0]) - 1;
+    const size_t last = COUNT_OF(answers) - 1;
     size_t i = 0;
     while (i < last && answers[i].rc != p->rc)
         i++;

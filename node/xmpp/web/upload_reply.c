@@ -38,7 +38,7 @@ void upload_reply_options(struct http_exchange *x)
         {SPAN("access-control-max-age"), SPAN("86400")},
         {SPAN("allow"), SPAN("GET, HEAD, PUT, OPTIONS")},
     };
-    http_msg_head(x, 204, fields, sizeof(fields) / sizeof(fields[0]));
+    http_msg_head(x, 204, fields, COUNT_OF(fields));
     http_msg_end(x, NULL, 0);
 }
 
@@ -48,7 +48,7 @@ struct span upload_reply_disposition(struct span type)
     static const struct span shown[] = {
         {"image/jpeg", 10}, {"image/png", 9}, {"image/gif", 9}, {"image/webp", 10},
         {"image/avif", 10}, {"audio/", 6},    {"video/", 6}};
-    for (size_t i = 0; i < sizeof(shown) / sizeof(shown[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(shown); i++) {
         const struct span rest = span_from(type, shown[i].size);
         const bool is_whole = shown[i].ptr[shown[i].size - 1] == '/';
         if (span_has_prefix(type, shown[i]) &&
@@ -63,7 +63,7 @@ struct span upload_reply_type(struct span type)
     static const char *const parts[] = {"javascript", "ecmascript", "jscript", "livescript",
                                         "/css"};
     for (size_t at = 0; at < type.size; at++)
-        for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++)
+        for (size_t i = 0; i < COUNT_OF(parts); i++)
             if (type.size - at >= strlen(parts[i]) &&
                 strncasecmp(type.ptr + at, parts[i], strlen(parts[i])) == 0)
                 return SPAN("application/octet-stream");

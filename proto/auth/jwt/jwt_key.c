@@ -109,7 +109,7 @@ static bool jwt_key_has_members(const json_t *json)
 {
     static const char *const names[] = {"k", "n", "e", "d", "p", "q", "dp", "dq", "qi"};
     const struct span type = span_text(json_string_value(json_object_get(json, "kty")));
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
         const json_t *member = json_object_get(json, names[i]);
         const struct span text = span_text(json_string_value(member));
         if (member && (text.size == 0 || !jwt_key_is_base64url(text)))

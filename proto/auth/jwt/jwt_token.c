@@ -53,7 +53,7 @@ static const struct jwt_claim {
     {"iat_ms", offsetof(struct jwt_claims, issued_ms), true},
     {"gen", offsetof(struct jwt_claims, generation), true},
 };
-enum { JWT_CLAIMS = sizeof(jwt_claim_table) / sizeof(jwt_claim_table[0]) };
+enum { JWT_CLAIMS = COUNT_OF(jwt_claim_table) };
 
 /* ---- Writing ---------------------------------------------------------------------------- */
 

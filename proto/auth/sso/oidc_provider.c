@@ -45,7 +45,7 @@ bool oidc_provider_parse(struct span document, const char *issuer, struct arena 
         return sso_claims_refuse(
             claims, "the discovery document has the issuer \"%.200s\" instead of \"%.200s\"",
             named, issuer);
-    for (size_t i = 0; i < sizeof(endpoints) / sizeof(endpoints[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(endpoints); i++) {
         const char *url = json_string_value(json_object_get(json, endpoints[i].name));
         if ((url || !endpoints[i].is_optional) && !sso_claims_is_https_url(span_text(url)))
             return sso_claims_refuse(claims, "the discovery document has no https URL as %s",

@@ -90,7 +90,7 @@ static bool oidc_is_signed_by(struct span token, struct span key_set, const char
 
 static const struct oidc_algorithm *oidc_find_algorithm(const char *name)
 {
-    for (size_t i = 0; i < sizeof(oidc_algorithms) / sizeof(oidc_algorithms[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(oidc_algorithms); i++)
         if (strcmp(oidc_algorithms[i].name, name) == 0)
             return &oidc_algorithms[i];
     return NULL;
@@ -168,7 +168,7 @@ static bool oidc_read_signals(const json_t *payload, bool *is_verified,
 {
     static const char *const signals[][2] = {{"email_verified", "email_verified is not true"},
                                              {"xms_edov", "xms_edov is not true"}};
-    for (size_t i = 0; i < sizeof(signals) / sizeof(signals[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(signals); i++) {
         const json_t *value = json_object_get(payload, signals[i][0]);
         const char *text = oidc_member(payload, signals[i][0]);
         if (!value || json_is_null(value))

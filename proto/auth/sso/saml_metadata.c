@@ -59,7 +59,7 @@ static const char *metadata_read_keys(const struct xml_node *role, struct arena 
     for (const struct xml_node *key = xml_node_child(role, "KeyDescriptor", NS_METADATA);
          key && !error; key = xml_node_next(key, "KeyDescriptor", NS_METADATA)) {
         const struct xml_node *n = key;
-        for (size_t i = 0; n && i < sizeof(path) / sizeof(path[0]); i++)
+        for (size_t i = 0; n && i < COUNT_OF(path); i++)
             n = xml_node_child(n, path[i], SAML_METADATA_NS_SIGNATURE);
         if (n && !span_is(xml_node_attr(key, "use"), "encryption"))
             error = metadata_add_certificate(

@@ -33,7 +33,7 @@ static const struct object_kind_table *const kind_tables[] = {
 
 const struct object_kind *object_kind_at(size_t n)
 {
-    for (size_t i = 0; i < sizeof(kind_tables) / sizeof(kind_tables[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(kind_tables); i++) {
         if (n < kind_tables[i]->count)
             return kind_tables[i]->kinds[n];
         n -= kind_tables[i]->count;

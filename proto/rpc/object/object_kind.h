@@ -94,11 +94,10 @@ struct object_kind_table {
     .request = &admin__##name##_request__descriptor
 #define OBJECT_MESSAGES(Name, name)                                                            \
     OBJECT_SINGLETON_MESSAGES(Name, name), .list = &admin__##name##_list__descriptor
-#define OBJECT_FIELDS(array)                                                                   \
-    .fields = (array), .field_count = sizeof(array) / sizeof((array)[0])
+#define OBJECT_FIELDS(array) .fields = (array), .field_count = COUNT_OF(array)
 #define OBJECT_KINDS(array)                                                                    \
     {                                                                                          \
-        .kinds = (array), .count = sizeof(array) / sizeof((array)[0])                          \
+        .kinds = (array), .count = COUNT_OF(array)                                             \
     }
 
 /* The nth of all kinds, or NULL after the last. */

@@ -303,7 +303,7 @@ static bool rules_check_field(const struct object_field *field, void *object,
 bool object_rules_check_text(const struct object_field *field, const char *text,
                              struct arena *arena, struct object_error *ret_error)
 {
-    char *unchanged = (char *)(uintptr_t)text;
+    char *unchanged = UNCONST(text);
     return rules_check_text(field, &unchanged, arena, ret_error);
 }
 

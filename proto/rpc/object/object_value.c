@@ -53,7 +53,7 @@ struct value_slot {
 static struct value_slot value_slot_of(const void *object, const char *name)
 {
     const ProtobufCFieldDescriptor *field = object_value_field(object, name);
-    char *base = (char *)(uintptr_t)object;
+    char *base = UNCONST(object);
     assert(field);
     struct value_slot slot = {
         .field = field, .value = base + field->offset, .size = sizeof(char *)};
@@ -107,7 +107,7 @@ int object_value_boolean(struct span text)
 {
     static const char *const words[] = {"false", "true", "f",  "t", "no",
                                         "yes",   "off",  "on", "0", "1"};
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(words); i++)
         if (text.size == strlen(words[i]) && strncasecmp(text.ptr, words[i], text.size) == 0)
             return (int)(i % 2);
     return -1;

@@ -62,7 +62,7 @@ static const char *dialog_info_read_dialog(const struct xml_node *element, struc
         .remote_display = dialog_info_attr(dialog_info_child(remote, "identity"), "display"),
         .remote_target = dialog_info_attr(dialog_info_child(remote, "target"), "uri"),
         .state = (enum presence_dialog_state)state,
-        .direction = (enum presence_dialog_direction)(direction < 0 ? 0 : direction)};
+        .direction = (enum presence_dialog_direction)MAX(direction, 0)};
     return NULL;
 }
 

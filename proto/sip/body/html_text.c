@@ -58,7 +58,7 @@ static uint32_t html_reference(struct span name)
         const bool is_valid = code < 0xd800 || (code >= 0xe000 && code <= 0x10ffff);
         return end == name.ptr + name.size && is_valid ? (uint32_t)code : 0;
     }
-    for (size_t i = 0; i < sizeof(html_references) / sizeof(html_references[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(html_references); i++)
         if (span_is(name, html_references[i].name))
             return html_references[i].code;
     const int position = html_position(html_latin1, name, true);
@@ -157,7 +157,7 @@ static size_t html_tag_size(struct span html)
     for (; size < html.size && html.ptr[size] != '>'; size++)
         if (html.ptr[size - 1] == '=' && (html.ptr[size] == '"' || html.ptr[size] == '\''))
             size += span_index(span_from(html, size + 1), html.ptr[size]) + 1;
-    return size < html.size ? size : html.size;
+    return MIN(size, html.size);
 }
 
 void html_text_convert(struct span html, struct strbuf *out)

@@ -66,7 +66,7 @@ static void render_activity_list(struct xml_builder *b, uint32_t activities,
     if (activities & PRESENCE_STATE_DND)
         activities &= ~(uint32_t)PRESENCE_STATE_AVAILABLE;
     bool is_open = false;
-    for (size_t i = 0; i < sizeof(render_activities) / sizeof(render_activities[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(render_activities); i++) {
         const char *name = render_activities[i].names[dialect];
         if (!name || !(activities & render_activities[i].activities))
             continue;

@@ -30,9 +30,9 @@ static const char *const server_features[] = {
 };
 const struct disco_entity disco_server = {
     server_identities,
-    sizeof(server_identities) / sizeof(server_identities[0]),
+    COUNT_OF(server_identities),
     server_features,
-    sizeof(server_features) / sizeof(server_features[0]),
+    COUNT_OF(server_features),
 };
 
 static const struct disco_identity account_identities[] = {{"account", "registered", NULL},
@@ -57,18 +57,18 @@ static const char *const account_features[] = {
 };
 const struct disco_entity disco_account = {
     account_identities,
-    sizeof(account_identities) / sizeof(account_identities[0]),
+    COUNT_OF(account_identities),
     account_features,
-    sizeof(account_features) / sizeof(account_features[0]),
+    COUNT_OF(account_features),
 };
 
 static const char *const non_subscriber_features[] = {
     XMPP_NS_DISCO_INFO, XMPP_NS_DISCO_ITEMS, XMPP_NS_PING, XMPP_NS_LAST, XMPP_NS_PUBSUB};
 const struct disco_entity disco_non_subscriber = {
     account_identities,
-    sizeof(account_identities) / sizeof(account_identities[0]),
+    COUNT_OF(account_identities),
     non_subscriber_features,
-    sizeof(non_subscriber_features) / sizeof(non_subscriber_features[0]),
+    COUNT_OF(non_subscriber_features),
 };
 
 static const struct disco_identity leaf_identities[] = {{"pubsub", "leaf", NULL}};

@@ -8,7 +8,7 @@ static const char *const kind_names[] = {
     [STANZA_PRESENCE] = "presence",
     [STANZA_IQ] = "iq",
 };
-enum { STANZA_KINDS = sizeof(kind_names) / sizeof(kind_names[0]) };
+enum { STANZA_KINDS = COUNT_OF(kind_names) };
 
 /* The values of the type attribute, and the stanza kinds that allow each. */
 static const struct {
@@ -33,7 +33,7 @@ static const struct {
      STANZA_ERROR,
      {[STANZA_MESSAGE] = true, [STANZA_PRESENCE] = true, [STANZA_IQ] = true}},
 };
-enum { STANZA_TYPE_NAMES = sizeof(types) / sizeof(types[0]) };
+enum { STANZA_TYPE_NAMES = COUNT_OF(types) };
 
 const char *stanza_kind_name(enum stanza_kind kind)
 {

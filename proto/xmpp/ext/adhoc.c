@@ -16,7 +16,7 @@ static const struct adhoc_action {
 
 static const struct adhoc_action *adhoc_action_find(struct span name)
 {
-    for (size_t i = 0; i < sizeof(adhoc_actions) / sizeof(adhoc_actions[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(adhoc_actions); i++)
         if (span_is(name, adhoc_actions[i].name))
             return &adhoc_actions[i];
     return span_is_none(name) ? &adhoc_actions[0] : NULL;

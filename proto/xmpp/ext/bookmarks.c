@@ -10,7 +10,7 @@ static void bookmarks_copy(struct arena *arena, const struct xml_node *from,
                            struct xml_node *to)
 {
     xml_node_set(arena, to, "name", xml_node_attr(from, "name"));
-    for (size_t i = 0; i < sizeof(bookmarks_texts) / sizeof(bookmarks_texts[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(bookmarks_texts); i++) {
         const struct xml_node *text = xml_node_child(from, bookmarks_texts[i], NULL);
         if (text)
             xml_node_add_leaf(arena, to, bookmarks_texts[i], xml_node_text(text, arena));
@@ -61,7 +61,7 @@ bool bookmarks_equal(struct arena *arena, const struct xml_node *a, const struct
     if (bookmarks_is_joined(a) != bookmarks_is_joined(b) ||
         !span_equal(xml_node_attr(a, "name"), xml_node_attr(b, "name")))
         return false;
-    for (size_t i = 0; i < sizeof(bookmarks_texts) / sizeof(bookmarks_texts[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(bookmarks_texts); i++)
         if (!span_equal(bookmarks_text(arena, a, bookmarks_texts[i]),
                         bookmarks_text(arena, b, bookmarks_texts[i])))
             return false;

@@ -18,7 +18,7 @@ static const struct {
 
 enum entity_query entity_query_parse(const struct xml_node *payload, bool is_set)
 {
-    for (size_t i = 0; i < sizeof(queries) / sizeof(queries[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(queries); i++)
         if (queries[i].is_set == is_set && xml_node_is(payload, queries[i].name, queries[i].ns))
             return queries[i].query;
     return ENTITY_QUERY_NONE;

@@ -129,7 +129,7 @@ struct xml_node *pubsub_admin_configuration(struct arena *arena, struct span nod
     struct xml_node *pubsub = pubsub_stanza_configuration(arena, node, options);
     struct xml_node *form = dataform_find(pubsub->first_child);
 
-    for (size_t i = 0; i < sizeof(of_pep) / sizeof(of_pep[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(of_pep); i++)
         xml_node_remove(form, dataform_field(form, of_pep[i]));
     dataform_add_choice(arena, form, "pubsub#access_model", access, 2,
                         options->access != PUBSUB_STANZA_OPEN);

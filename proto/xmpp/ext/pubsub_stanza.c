@@ -40,8 +40,8 @@ static const char *const pubsub_last_names[] = {
     [PUBSUB_STANZA_LAST_ON_SUBSCRIBE] = "on_sub",
 };
 enum {
-    PUBSUB_ACCESS_COUNT = sizeof(pubsub_access_names) / sizeof(pubsub_access_names[0]),
-    PUBSUB_LAST_COUNT = sizeof(pubsub_last_names) / sizeof(pubsub_last_names[0]),
+    PUBSUB_ACCESS_COUNT = COUNT_OF(pubsub_access_names),
+    PUBSUB_LAST_COUNT = COUNT_OF(pubsub_last_names),
 };
 
 /* State for parsing a form into options. */
@@ -122,7 +122,7 @@ static const struct dataform_fixed pubsub_fixed[] = {
     {"pubsub#body_xslt", "", 0},
     {"pubsub#dataform_xslt", "", 0},
 };
-enum { PUBSUB_FIXED_COUNT = sizeof(pubsub_fixed) / sizeof(pubsub_fixed[0]) };
+enum { PUBSUB_FIXED_COUNT = COUNT_OF(pubsub_fixed) };
 
 /* Ignores unknown fields. Returns false for an invalid value. */
 static bool pubsub_options_read(const struct xml_node *form, struct arena *arena,
@@ -353,7 +353,7 @@ static const struct {
 
 static int pubsub_refuse_unknown(const struct pubsub_reading *r)
 {
-    for (size_t i = 0; i < sizeof(pubsub_unsupported) / sizeof(pubsub_unsupported[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(pubsub_unsupported); i++)
         if (xml_node_is(r->inner, pubsub_unsupported[i].name, pubsub_unsupported[i].ns))
             return pubsub_refuse_feature(r->refusal, pubsub_unsupported[i].feature);
     return pubsub_refuse(r->refusal, STANZA_ERROR_BAD_REQUEST, NULL);
@@ -373,7 +373,7 @@ int pubsub_stanza_parse(const struct xml_node *payload, bool is_set, struct aren
 
     if (!r.inner || !span_equal(r.inner->ns, payload->ns))
         return pubsub_refuse(ret_refusal, STANZA_ERROR_BAD_REQUEST, NULL);
-    for (size_t i = 0; i < sizeof(pubsub_requests) / sizeof(pubsub_requests[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(pubsub_requests); i++)
         if (pubsub_requests[i].is_set == is_set &&
             xml_node_is(r.inner, pubsub_requests[i].name, pubsub_requests[i].ns))
             found = &pubsub_requests[i];

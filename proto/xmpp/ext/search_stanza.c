@@ -12,7 +12,7 @@ static const struct search_field {
     {"user", "User name"}, {"name", "Name"},     {"first", "First name"},
     {"last", "Last name"}, {"nick", "Nickname"}, {"email", "Email address"},
 };
-enum { SEARCH_FIELDS = sizeof(search_fields) / sizeof(search_fields[0]), SEARCH_USER = 0 };
+enum { SEARCH_FIELDS = COUNT_OF(search_fields), SEARCH_USER = 0 };
 
 static struct span search_value(const struct xml_node *query, const struct xml_node *form,
                                 const char *var, struct arena *arena)

@@ -11,8 +11,7 @@ static const struct disco_identity upload_identities[] = {{"store", "file", "Fil
 static const char *const upload_features[] = {XMPP_NS_DISCO_INFO, XMPP_NS_DISCO_ITEMS,
                                               XMPP_NS_PING, XMPP_NS_UPLOAD};
 const struct disco_entity upload_stanza_service = {upload_identities, 1, upload_features,
-                                                   sizeof(upload_features) /
-                                                       sizeof(upload_features[0])};
+                                                   COUNT_OF(upload_features)};
 
 int upload_stanza_parse(const struct xml_node *payload, struct upload_stanza *ret_request)
 {

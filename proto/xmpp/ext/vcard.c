@@ -24,7 +24,7 @@ void vcard_read(const struct xml_node *element, struct arena *arena, struct vcar
     if (email && v.email.size == 0) /* some clients omit <USERID/> */
         v.email = vcard_field(element, "EMAIL", arena);
     const struct span fields[] = {v.name, v.given, v.family, v.nick, v.email};
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
         search_words_add(&v.words, fields[i], arena);
     *ret_vcard = v;
 }
@@ -97,8 +97,7 @@ static size_t vcard_kind(const struct xml_node *field)
 {
     static const char *const kinds[] = {"CELL", "PAGER", "FAX", "HOME"};
 
-    for (size_t i = 0; xml_node_is(field, "TEL", NULL) && i < sizeof(kinds) / sizeof(kinds[0]);
-         i++)
+    for (size_t i = 0; xml_node_is(field, "TEL", NULL) && i < COUNT_OF(kinds); i++)
         if (xml_node_child(field, kinds[i], NULL))
             return i + 1;
     return 0;

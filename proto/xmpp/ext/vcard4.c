@@ -43,7 +43,7 @@ static const struct vcard4_property {
 static const char *const vcard4_types[][2] = {{"home", "HOME"},   {"work", "WORK"},
                                               {"voice", "VOICE"}, {"fax", "FAX"},
                                               {"cell", "CELL"},   {"pager", "PAGER"}};
-enum { VCARD4_TYPE_COUNT = sizeof(vcard4_types) / sizeof(vcard4_types[0]) };
+enum { VCARD4_TYPE_COUNT = COUNT_OF(vcard4_types) };
 
 static struct span vcard4_value(struct arena *arena, const struct xml_node *property,
                                 const char *name)
@@ -86,7 +86,7 @@ static void vcard4_convert(struct arena *arena, const struct vcard4_property *ru
 struct xml_node *vcard4_to_legacy(struct arena *arena, const struct xml_node *vcard)
 {
     struct xml_node *legacy = xml_node_new(arena, "vCard", XMPP_NS_VCARD);
-    for (size_t i = 0; i < sizeof(vcard4_properties) / sizeof(vcard4_properties[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(vcard4_properties); i++) {
         const struct vcard4_property *rule = &vcard4_properties[i];
         for (const struct xml_node *n = xml_node_child(vcard, rule->name, VCARD4_NS); n;
              n = xml_node_next(n, rule->name, VCARD4_NS))
@@ -150,7 +150,7 @@ static void vcard4_add_property(struct arena *arena, const struct vcard4_propert
 struct xml_node *vcard4_of_legacy(struct arena *arena, const struct xml_node *legacy)
 {
     struct xml_node *vcard = xml_node_new(arena, "vcard", VCARD4_NS);
-    for (size_t i = 0; i < sizeof(vcard4_properties) / sizeof(vcard4_properties[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(vcard4_properties); i++) {
         const struct vcard4_property *rule = &vcard4_properties[i];
         for (const struct xml_node *n = xml_node_child(legacy, rule->legacy, XMPP_NS_VCARD); n;
              n = xml_node_next(n, rule->legacy, XMPP_NS_VCARD))

@@ -9,7 +9,7 @@ static const char *const default_names[] = {
     [ARCHIVE_PREFS_NEVER] = "never",
     [ARCHIVE_PREFS_ROSTER] = "roster",
 };
-enum { PREFS_DEFAULTS = sizeof(default_names) / sizeof(default_names[0]) };
+enum { PREFS_DEFAULTS = COUNT_OF(default_names) };
 
 static int list_parse(const struct xml_node *list, struct arena *arena, struct span **ret_items,
                       size_t *ret_count, enum stanza_error_condition *ret_condition)

@@ -105,7 +105,7 @@ static const struct {
     {MAM_FIELD_FULLTEXT, read_fulltext},
     {MAM_FIELD_FROM, read_from},
 };
-enum { MAM_FIELDS = sizeof(fields) / sizeof(fields[0]) };
+enum { MAM_FIELDS = COUNT_OF(fields) };
 
 static int mam_read_field(struct mam_reader *m)
 {

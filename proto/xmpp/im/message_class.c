@@ -73,7 +73,7 @@ static const struct {
 
 static unsigned content_of(const struct xml_node *n)
 {
-    for (size_t i = 0; i < sizeof(contents) / sizeof(contents[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(contents); i++) {
         if (!xml_node_is(n, contents[i].name, contents[i].ns))
             continue;
         /* XEP-0045, 7.8.2: a mediated invitation, or its answer */

@@ -11,7 +11,7 @@ static const char *const show_names[] = {
     [PRESENCE_STANZA_XA] = "xa",
     [PRESENCE_STANZA_DND] = "dnd",
 };
-enum { PRESENCE_SHOWS = sizeof(show_names) / sizeof(show_names[0]) };
+enum { PRESENCE_SHOWS = COUNT_OF(show_names) };
 
 const char *presence_stanza_show_name(enum presence_stanza_show show)
 {

@@ -57,7 +57,7 @@ static bool channel_parse_options(const struct xml_node *form, struct arena *are
                     {"sinaddr", &search->in_address}};
     const struct span users_min = dataform_value(dataform_field(form, "min_users"), arena);
 
-    for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(switches); i++) {
         const struct span value = dataform_value(dataform_field(form, switches[i].var), arena);
         if (value.size && !dataform_bool(value, switches[i].value))
             return false;
@@ -136,7 +136,7 @@ struct xml_node *channel_search_form(struct arena *arena)
     struct xml_node *form = dataform_new(arena, "form", CHANNEL_NS("search-params"));
 
     xml_node_add(search, form);
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
         xml_node_set(arena,
                      dataform_add_field(arena, form, fields[i].var, fields[i].type,
                                         span_text(fields[i].value)),

@@ -66,7 +66,7 @@ static struct xml_node *muc_config_show_count(const struct muc_config_value *v)
                                                 decimal_text(v->arena, current));
     bool is_offered = false;
 
-    for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(counts); i++) {
         dataform_add_option(v->arena, field, decimal_text(v->arena, counts[i]));
         is_offered = is_offered || counts[i] == current;
     }
@@ -96,7 +96,7 @@ static const char *const muc_config_privacies[] = {
     [MUC_CONFIG_MODERATORS] = "moderators",
     [MUC_CONFIG_NOBODY] = "none",
 };
-enum { MUC_CONFIG_PRIVACIES = sizeof(muc_config_privacies) / sizeof(muc_config_privacies[0]) };
+enum { MUC_CONFIG_PRIVACIES = COUNT_OF(muc_config_privacies) };
 
 static bool muc_config_read_privacy(const struct muc_config_value *v)
 {
@@ -206,7 +206,7 @@ static const struct {
     {"muc#roomconfig_enablelogging", "Log messages (the same as archiving)", MUC_CONFIG_BOOL,
      MUC_CONFIG_AT(is_logged)},
 };
-enum { MUC_CONFIG_FIELDS = sizeof(muc_config_fields) / sizeof(muc_config_fields[0]) };
+enum { MUC_CONFIG_FIELDS = COUNT_OF(muc_config_fields) };
 _Static_assert(MUC_CONFIG_HAS_IS_LOGGED == 1 << (MUC_CONFIG_FIELDS - 1),
                "every field has a row");
 
@@ -217,7 +217,7 @@ static const struct dataform_fixed muc_config_fixed[] = {
     {"muc#roomconfig_pubsub", "", 0},
     {"muc#maxhistoryfetch", "", 0},
 };
-enum { MUC_CONFIG_FIXED = sizeof(muc_config_fixed) / sizeof(muc_config_fixed[0]) };
+enum { MUC_CONFIG_FIXED = COUNT_OF(muc_config_fixed) };
 
 int muc_config_parse(const struct xml_node *form, struct arena *arena,
                      struct muc_config *ret_config)

@@ -12,8 +12,7 @@ static const char *const muc_info_service_features[] = {
     XMPP_NS_OCCUPANT_ID, XMPP_NS_VCARD,      CHANNEL_SEARCH_NS,
 };
 const struct disco_entity muc_info_service = {muc_info_identities, 1, muc_info_service_features,
-                                              sizeof(muc_info_service_features) /
-                                                  sizeof(muc_info_service_features[0])};
+                                              COUNT_OF(muc_info_service_features)};
 
 /* The features of every room. */
 static const char *const muc_info_room_features[] = {
@@ -84,8 +83,7 @@ static struct xml_node *muc_info_form(struct arena *arena, const struct muc_info
 struct xml_node *muc_info_room(struct arena *arena, const struct muc_info *info)
 {
     const struct disco_entity room = {muc_info_identities, 1, muc_info_room_features,
-                                      sizeof(muc_info_room_features) /
-                                          sizeof(muc_info_room_features[0])};
+                                      COUNT_OF(muc_info_room_features)};
     struct xml_node *query = disco_info(arena, &room, SPAN_NONE);
 
     xml_node_set(arena, query->first_child, "name", info->name);

@@ -26,7 +26,7 @@ static struct span mark_session_id(const Store__SessionRow *session)
 
 static size_t mark_count(const Store__MarkRow *row)
 {
-    return row->n_seqs < row->n_messages ? row->n_seqs : row->n_messages;
+    return MIN(row->n_seqs, row->n_messages);
 }
 
 /* ---- Adding ----------------------------------------------------------------------------- */

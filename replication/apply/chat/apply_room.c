@@ -365,7 +365,7 @@ static void room_configure_occupants(struct apply *a, struct room_change *ch)
         room_event(ch,
                    role == ROOM_PRIVILEGE_OUTSIDE ? STORE__ROOM_EVENT__CAUSE__MEMBERS_ONLY
                                                   : STORE__ROOM_EVENT__CAUSE__RIGHTS,
-                   (char *)(uintptr_t) "");
+                   UNCONST(""));
 
     for (size_t i = 0; i < occupants.count; i++) {
         Store__RoomOccupantRow *row = occupants.rows[i];

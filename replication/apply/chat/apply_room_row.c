@@ -468,8 +468,8 @@ struct apply_room_row_list apply_room_row_by_user(struct apply *a, struct span r
     list.rows = arena_zeroed(a->arena, (ids.count + 1) * sizeof(void *));
     for (size_t i = 0; i < ids.count; i++) {
         const struct span id = keyspace_tail(ids.rows[i].key, KEYSPACE_SESSION_SIZE);
-        Store__RoomOccupantRow *occupant = apply_room_row_occupant(
-            a, room, (ProtobufCBinaryData){id.size, (uint8_t *)(uintptr_t)id.ptr});
+        Store__RoomOccupantRow *occupant =
+            apply_room_row_occupant(a, room, (ProtobufCBinaryData){id.size, UNCONST(id.ptr)});
         if (occupant)
             list.rows[list.count++] = occupant;
     }

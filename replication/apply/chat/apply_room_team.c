@@ -111,8 +111,7 @@ static void roomteam_follow_users(struct apply *a, char *const *users, size_t co
         const struct apply_list ids = apply_list_prefix(a, KEYSPACE_SESSIONS_OF, SIZE_MAX);
         for (size_t k = 0; k < ids.count; k++) {
             const struct span id = keyspace_tail(ids.rows[k].key, KEYSPACE_SESSION_SIZE);
-            roomteam_follow_session(
-                a, (ProtobufCBinaryData){id.size, (uint8_t *)(uintptr_t)id.ptr});
+            roomteam_follow_session(a, (ProtobufCBinaryData){id.size, UNCONST(id.ptr)});
         }
     }
 }

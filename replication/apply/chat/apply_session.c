@@ -245,7 +245,7 @@ size_t apply_session_sent(struct apply *a, struct span user)
 
     for (size_t i = 0; i < count; i++) {
         const size_t sent = apply_mark_count(a, sessionrow_id(rows[i]));
-        most = sent > most ? sent : most;
+        most = MAX(sent, most);
     }
     return most;
 }

@@ -33,7 +33,7 @@ static bool expiry_is_kept(struct apply *a, const Store__ComplianceState *state,
 void apply_expiry_trim(struct apply *a, const Store__ComplianceTrim *c)
 {
     CLEANUP(strbuf_done) struct strbuf upper = {0};
-    const uint64_t last = c->last < a->index ? c->last : a->index;
+    const uint64_t last = MIN(c->last, a->index);
     Store__ComplianceState state;
     size_t lookups = 0;
 

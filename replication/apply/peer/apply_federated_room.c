@@ -70,8 +70,7 @@ static size_t federated_find_history(struct apply *a, const struct apply_room_ro
     size_t size_left = asked && asked->has_size_max ? asked->size_max : SIZE_MAX;
 
     if (asked && asked->has_messages_max)
-        max = asked->messages_max < FEDERATED_HISTORY_MAX ? asked->messages_max
-                                                          : FEDERATED_HISTORY_MAX;
+        max = MIN(asked->messages_max, FEDERATED_HISTORY_MAX);
     keyspace_user_number(&upper, a->group, room->name, a->index);
     keyspace_user_number(&a->key, a->group, room->name, room->row->created_index);
     const struct apply_list rows =

@@ -270,7 +270,7 @@ void apply_homes_begin_scan(Store__PeerRow *peer)
 {
     peer->is_scanning = true;
     peer->scan_kind = HOMES_USER;
-    peer->scan_after = (char *)(uintptr_t) "";
+    peer->scan_after = UNCONST("");
 }
 
 /* If the queue has no space for the change, a full sync replaces it. */

@@ -100,8 +100,7 @@ static Peering__Item outbox_item_of(const ProtobufCMessage *body)
     for (unsigned i = 0; i < type->n_fields; i++)
         if (type->fields[i].descriptor == body->descriptor)
             item.body_case = (Peering__Item__BodyCase)type->fields[i].id;
-    item.stanza =
-        (Peering__Stanza *)(uintptr_t)body; /* the members of the union are pointers */
+    item.stanza = UNCONST(body); /* the members of the union are pointers */
     return item;
 }
 
@@ -273,7 +272,7 @@ void apply_outbox_requeue(struct apply *a, uint64_t peer, uint64_t after, uint64
 static bool outbox_expire(struct apply *a, uint64_t peer, Store__PeerQueueRow *queue,
                           uint64_t last, bool is_all)
 {
-    const uint64_t after = queue->expired > queue->trimmed ? queue->expired : queue->trimmed;
+    const uint64_t after = MAX(queue->expired, queue->trimmed);
     const struct apply_list rows = outbox_list(a, peer, after, last, OUTBOX_EXPIRY_STEP);
 
     for (size_t i = 0; i < rows.count; i++) {
@@ -303,7 +302,7 @@ void apply_outbox_trim(struct apply *a, const Store__PeerChange *c)
 
     if (!queue)
         return;
-    const uint64_t last = c->position < queue->last ? c->position : queue->last;
+    const uint64_t last = MIN(c->position, queue->last);
     const struct apply_list rows =
         outbox_list(a, c->peer_id, queue->trimmed, last, OUTBOX_STEP);
     for (size_t i = 0; i < rows.count; i++) {

@@ -51,7 +51,7 @@ static bool follow_has_new_name(struct apply *a, const Peering__DirectoryEntry *
     const Peering__DirectoryEntry *former =
         read_peer_entry(a->view, a->peer, entry->kind, span_text(entry->address), a->arena);
 
-    for (size_t i = 0; !entry->is_removed && i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; !entry->is_removed && i < COUNT_OF(names); i++) {
         const char *before = former ? follow_attribute(former, names[i]) : NULL;
         const char *now = follow_attribute(entry, names[i]);
         if (strcmp(before ? before : "", now ? now : "") != 0)

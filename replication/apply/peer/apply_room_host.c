@@ -217,7 +217,7 @@ void apply_room_host_event(struct apply *a, const struct apply_room_row *room,
             a, room->name,
             (Peering__RoomUpdate__Kind)(PEERING__ROOM_UPDATE__KIND__OCCUPANT +
                                         (kind - STORE__FEED_ROW__KIND__ROOM_OCCUPANT)));
-        update.event = (Store__RoomEvent *)(uintptr_t)event;
+        update.event = UNCONST(event);
         if (mirror->peer == ROUTING_FEDERATION) {
             if (!mirror->is_destroyed)
                 apply_federated_room_event(a, room, &update);

@@ -19,7 +19,7 @@ bool apply_account_is_person(const Store__Person *person)
     const char *const fields[] = {person->name, person->given, person->family, person->nick,
                                   person->email};
 
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(fields); i++)
         if (strlen(fields[i]) > NOTE_FIELD_MAX)
             return false;
     for (size_t i = 0; i < person->n_words; i++)
@@ -52,7 +52,7 @@ void apply_account_person(struct apply *a, struct span user, const Store__Person
         note_word_key(a, user, person->words[i]);
         apply_put_bytes(a, KEYSPACE_MENTIONS, SPAN(""));
     }
-    row->person = (Store__Person *)(uintptr_t)person;
+    row->person = UNCONST(person);
     apply_user_put(a, user, row);
 }
 
@@ -98,7 +98,7 @@ void apply_account_announce(struct apply *a, const Store__Announce *c)
         keyspace_announcement(&a->key, a->group, c->kind);
         const Store__AnnouncementRow *former =
             apply_get(a, KEYSPACE_CLUSTER, &store__announcement_row__descriptor);
-        row.announce = (Store__Announce *)(uintptr_t)c;
+        row.announce = UNCONST(c);
         /* A quiet edit keeps the timestamp, so users who have seen the text do not get it
          * again. */
         row.stamp_us = former && c->is_quiet ? former->stamp_us : a->stamp_us;
@@ -111,6 +111,6 @@ void apply_account_announce(struct apply *a, const Store__Announce *c)
         return;
     Store__FeedRow feed = STORE__FEED_ROW__INIT;
     feed.kind = STORE__FEED_ROW__KIND__ANNOUNCEMENT;
-    feed.announce = (Store__Announce *)(uintptr_t)c;
+    feed.announce = UNCONST(c);
     apply_feed(a, &feed);
 }

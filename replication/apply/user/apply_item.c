@@ -357,7 +357,7 @@ static void item_purge(struct apply *a, const struct item_change *change)
 {
     static const enum keyspace_item what[] = {KEYSPACE_ITEM_ID, KEYSPACE_ITEM_NUMBER};
 
-    for (size_t i = 0; i < sizeof(what) / sizeof(what[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(what); i++) {
         keyspace_item_node(&a->key, a->group, change->user, what[i],
                            span_text(change->step->node));
         apply_delete_prefix(a, KEYSPACE_ITEMS);

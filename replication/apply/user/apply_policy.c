@@ -78,7 +78,7 @@ void apply_policy_mark(struct apply *a, struct span user)
 {
     static const Store__ArchivePolicy standard = STORE__ARCHIVE_POLICY__INIT;
     if (!apply_counters(a, user)->policy)
-        policy_store(a, user, (Store__ArchivePolicy *)(uintptr_t)&standard);
+        policy_store(a, user, UNCONST(&standard));
 }
 
 Store__ArchivePolicy__Kind apply_policy_of(struct apply *a, struct span user)

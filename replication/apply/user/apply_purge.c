@@ -183,7 +183,7 @@ static void purge_contacts(struct apply *a, struct purge *p)
         p->contact = contact;
         if (!is_held)
             purge_contact(a, p, has_holders);
-        p->left -= p->left < PURGE_CONTACT_COST ? p->left : PURGE_CONTACT_COST;
+        p->left -= MIN(p->left, PURGE_CONTACT_COST);
     }
 }
 
@@ -262,7 +262,7 @@ static void purge_run(struct apply *a, struct purge *p, uint32_t rows_max)
     };
     const uint64_t end = p->keeps_history ? PURGE_CONTACTS : PURGE_DONE;
 
-    p->left = rows_max < PURGE_ROWS_MAX ? rows_max : PURGE_ROWS_MAX;
+    p->left = MIN(rows_max, PURGE_ROWS_MAX);
     while (p->left > 0 && p->phase < end) {
         phases[p->phase](a, p);
         p->phase += p->left > 0;

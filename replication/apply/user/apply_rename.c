@@ -126,7 +126,7 @@ void apply_rename_account(struct apply *a, struct span from, struct span to, uin
     apply_dedupe_forget(a, from);
     rename_counters(a, from, to);
     rename_user_row(a, from, to, row);
-    for (size_t i = 0; i < sizeof(moved) / sizeof(moved[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(moved); i++)
         rename_rows(a, moved[i], from, to);
     apply_block_rename_own(a, from, to);
     apply_homes_user_renamed(a, from, to, is_home && !is_duplicate, forward_s);

@@ -10,7 +10,7 @@ void apply_upload_grant(struct apply *a, const Store__UploadGrant *c)
 {
     const struct span user = span_text(c->user);
     const uint64_t day = a->stamp_us / UPLOAD_DAY_US;
-    const uint64_t size = c->size > APPLY_UPLOAD_SIZE_MIN ? c->size : APPLY_UPLOAD_SIZE_MIN;
+    const uint64_t size = MAX(c->size, APPLY_UPLOAD_SIZE_MIN);
 
     if (!apply_is_asker(a, user))
         return;

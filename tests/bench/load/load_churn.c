@@ -83,7 +83,7 @@ static uint64_t churn_due(const struct churn *s, uint64_t count, uint32_t rate)
 
 static uint64_t churn_sooner(uint64_t a, uint64_t b)
 {
-    return a < b ? a : b;
+    return MIN(a, b);
 }
 
 static int churn_until(struct load_world *w, struct churn *s, uint64_t until_us)

@@ -10,6 +10,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 
 enum { FILE_MAX = 4096, PROCESSES_MAX = 65536 };
@@ -30,7 +31,7 @@ static bool gauge_file(int pid, const char *name, char *text)
         return false;
     const ssize_t size = read(fd, text, FILE_MAX - 1);
     (void)close(fd);
-    text[size > 0 ? size : 0] = '\0';
+    text[MAX(size, 0)] = '\0';
     return size > 0;
 }
 

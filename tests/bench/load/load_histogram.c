@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/bench/load/load_histogram.h"
 
+#include "base/util/macros.h"
+
 enum { STEP_BITS = 7 };
 
 static unsigned histogram_index(uint64_t value)
@@ -38,7 +40,7 @@ uint64_t load_histogram_at(const struct load_histogram *h, double part)
     for (unsigned i = 0; i < LOAD_HISTOGRAM_BUCKETS && h->count; i++) {
         seen += h->buckets[i];
         if (h->buckets[i] && (double)seen >= wanted)
-            return histogram_bound(i) < h->max ? histogram_bound(i) : h->max;
+            return MIN(histogram_bound(i), h->max);
     }
     return h->max;
 }

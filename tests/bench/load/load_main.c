@@ -33,7 +33,7 @@ static const struct scenario scenarios[] = {
     {"refuge", load_refuge_run, "who loses his node comes back at another (--sm on, implied)"},
 };
 
-enum { SCENARIO_COUNT = sizeof(scenarios) / sizeof(scenarios[0]) };
+enum { SCENARIO_COUNT = COUNT_OF(scenarios) };
 
 static const struct scenario *scenario_named(const char *name)
 {

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/util/macros.h"
+
 enum option_kind { OPTION_TEXT, OPTION_NUMBER, OPTION_SECONDS, OPTION_CHOICE };
 
 struct option_row {
@@ -87,7 +89,7 @@ static const struct option_row rows[] = {
     CHOICE("receipts", has_receipts, "off", "office: a receipt and a marker each", "off", "on"),
 };
 
-enum { ROW_COUNT = sizeof(rows) / sizeof(rows[0]) };
+enum { ROW_COUNT = COUNT_OF(rows) };
 
 static int number_set(const char *text, uint32_t min, uint32_t max, double scale, uint32_t *ret)
 {

@@ -74,7 +74,7 @@ static int pace_until(struct load_world *w, struct load_pace *p, uint64_t until_
             const uint64_t now_us = load_hub_clock_us();
             while (pace_due(p) <= now_us && pace_due(p) < until_us)
                 pace_send_next(w, p, pace_due(p));
-            wake_us = pace_due(p) < until_us ? pace_due(p) : until_us;
+            wake_us = MIN(pace_due(p), until_us);
         }
         const int rc = load_world_turn(w, wake_us);
         if (rc < 0)

@@ -72,7 +72,7 @@ void load_report_latency(json_t *report, const char *beginning, const struct loa
         double part;
     } points[] = {{"p50_ms", 0.5}, {"p99_ms", 0.99}, {"p999_ms", 0.999}};
     char name[64];
-    for (size_t i = 0; i < sizeof(points) / sizeof(points[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(points); i++) {
         (void)snprintf(name, sizeof(name), "%s%s", beginning, points[i].name);
         report_set(report, name, (double)load_histogram_at(h, points[i].part) / 1e3);
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/util/err.h"
+#include "base/util/macros.h"
 #include "base/util/mem.h"
 
 enum { WORD_BITS = 64 };
@@ -30,7 +31,7 @@ uint32_t load_tally_sent(struct load_tally *t, size_t flow)
 
 static void tally_grow(struct load_tally_flow *f, size_t words)
 {
-    const size_t wanted = words > 2 * f->words ? words : 2 * f->words;
+    const size_t wanted = MAX(words, 2 * f->words);
     f->seen = mem_resized(f->seen, wanted, sizeof(f->seen[0]));
     memset(f->seen + f->words, 0, (wanted - f->words) * sizeof(f->seen[0]));
     f->words = wanted;

@@ -125,7 +125,7 @@ int load_world_turn(struct load_world *w, uint64_t until_us)
 {
     const uint64_t now_us = w->crowd.hub.now_us;
     const uint64_t latest_us = now_us + TURN_MAX_US;
-    load_hub_turn(&w->crowd.hub, until_us < latest_us ? until_us : latest_us);
+    load_hub_turn(&w->crowd.hub, MIN(until_us, latest_us));
     if (w->options->has_sm && w->crowd.hub.now_us > w->sweep_us) {
         w->sweep_us = w->crowd.hub.now_us + SWEEP_US;
         for (uint32_t i = 0; i < w->client_count; i++)

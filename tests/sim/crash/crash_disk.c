@@ -131,11 +131,11 @@ static void disk_commit(struct crash_disk *d)
 
 static void disk_sync(struct crash_disk *d, struct crash_disk_file *f)
 {
-    const uint64_t from = f->changed < f->synced.size ? f->changed : f->synced.size;
+    const uint64_t from = MIN(f->changed, f->synced.size);
     if (f->is_named || f->now.size != f->synced.size)
         disk_commit(d);
     if (f->changed != UINT64_MAX || f->now.size != f->synced.size) {
-        f->synced.size = from < f->now.size ? from : f->now.size;
+        f->synced.size = MIN(from, f->now.size);
         strbuf_add(&f->synced, span_from(strbuf_span(&f->now), f->synced.size));
     }
     f->changed = UINT64_MAX;
@@ -217,11 +217,11 @@ static void disk_leave(const struct crash_disk_file *f, enum disk_loss loss, str
         if (!loss_spares(loss, prng, page, torn_at))
             continue;
         const uint64_t at = page * PAGE_SIZE;
-        const uint64_t to = at + PAGE_SIZE < size ? at + PAGE_SIZE : size;
+        const uint64_t to = MIN(at + PAGE_SIZE, size);
         if (to > ret_bytes->size)
             resize(ret_bytes, to);
         memcpy(ret_bytes->data + at, f->now.data + at, to - at);
-        end = to > end ? to : end;
+        end = MAX(to, end);
     }
     const bool has_size = loss == DISK_ZEROED || (loss == DISK_MIXED && prng_below(prng, 2));
     resize(ret_bytes, has_size && size > end ? size : end);

@@ -71,10 +71,8 @@ static void journal_note_names(enum crash_journal_kind kind, const char *path, c
     if (to && crash_journal_machine(to, &to_below) != machine)
         abort(); /* no link or rename crosses machines */
     if (machine)
-        journal_note(&(struct crash_journal_item){.kind = kind,
-                                                  .machine = machine,
-                                                  .path = (char *)(uintptr_t)below,
-                                                  .to = (char *)(uintptr_t)to_below});
+        journal_note(&(struct crash_journal_item){
+            .kind = kind, .machine = machine, .path = UNCONST(below), .to = UNCONST(to_below)});
 }
 
 static void journal_note_new_file(int fd, const char *path)
@@ -94,7 +92,7 @@ static void journal_note_new_file(int fd, const char *path)
     journal_note(&(struct crash_journal_item){.kind = CRASH_JOURNAL_MAKE,
                                               .machine = machine,
                                               .file = (uint32_t)journal.file_count,
-                                              .path = (char *)(uintptr_t)below});
+                                              .path = UNCONST(below)});
 }
 
 /* The journal's number for an open file, or 0 if it is not tracked. */
@@ -133,7 +131,7 @@ static void journal_note_sync(int fd)
         return;
     (void)snprintf(entry, sizeof(entry), "/proc/self/fd/%d", fd);
     const ssize_t size = readlink(entry, target, sizeof(target) - 1);
-    target[size > 0 ? size : 0] = '\0';
+    target[MAX(size, 0)] = '\0';
     if (!(skipped && strcmp(skipped, "/") == 0))
         journal_note_names(CRASH_JOURNAL_SYNC, target, NULL);
 }
@@ -159,7 +157,7 @@ void crash_journal_cut(size_t count)
         const struct crash_journal_item *item = &journal.items[journal.count - 1];
         free(item->path);
         free(item->to);
-        free((void *)(uintptr_t)item->bytes.ptr);
+        free(UNCONST(item->bytes.ptr));
         if (item->kind == CRASH_JOURNAL_MAKE && item->file)
             free(journal.files[--journal.file_count].path);
     }
@@ -214,7 +212,7 @@ int open(const char *path, int flags, ...)
 
 ssize_t pwrite(int fd, const void *bytes, size_t size, off_t offset)
 {
-    const struct iovec part = {.iov_base = (void *)(uintptr_t)bytes, .iov_len = size};
+    const struct iovec part = {.iov_base = UNCONST(bytes), .iov_len = size};
     rwlock_write(&journal.lock);
     const ssize_t done = pwritev(fd, &part, 1, offset);
     if (done > 0)
@@ -226,7 +224,7 @@ ssize_t pwrite(int fd, const void *bytes, size_t size, off_t offset)
 
 ssize_t write(int fd, const void *bytes, size_t size)
 {
-    const struct iovec part = {.iov_base = (void *)(uintptr_t)bytes, .iov_len = size};
+    const struct iovec part = {.iov_base = UNCONST(bytes), .iov_len = size};
     rwlock_write(&journal.lock);
     const ssize_t done = writev(fd, &part, 1);
     if (done > 0 && journal_file_of(fd))

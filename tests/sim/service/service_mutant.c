@@ -187,7 +187,7 @@ void __wrap_send_marks_add(struct send_marks *m, const struct session *s, uint64
 {
     __real_send_marks_add(m, s, seq, message);
     if (alive == SERVICE_MUTANT_HASTY_BYTES)
-        outbound_queue_marked((struct outbound_queue *)(uintptr_t)&s->outbound, seq);
+        outbound_queue_marked(UNCONST(&s->outbound), seq);
 }
 
 int __real_read_feed_wanted(const struct statedb_view *view, uint64_t after,

@@ -35,9 +35,9 @@ static void setup_domain(struct service *s)
     Store__Command command = STORE__COMMAND__INIT;
     Store__ClusterInit init = STORE__CLUSTER_INIT__INIT;
     init.cluster_id = (ProtobufCBinaryData){.len = sizeof(id) - 1, .data = id};
-    init.domain = (char *)(uintptr_t)SERVICE_DOMAIN;
+    init.domain = UNCONST(SERVICE_DOMAIN);
     init.node_id = 1;
-    init.node_name = (char *)(uintptr_t) "n";
+    init.node_name = UNCONST("n");
     command.body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
     command.cluster_init = &init;
     setup_propose(s, &command);

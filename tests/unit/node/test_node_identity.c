@@ -69,7 +69,7 @@ static void reads_only_the_exact_format(void **state)
 
 int main(void)
 {
-    enum { CASES = sizeof(cases) / sizeof(cases[0]) };
+    enum { CASES = COUNT_OF(cases) };
     struct CMUnitTest tests[CASES + 1] = {
         cmocka_unit_test(the_id_is_generated_once_and_persisted)};
     for (size_t i = 0; i < CASES; i++)

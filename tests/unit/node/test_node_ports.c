@@ -24,7 +24,7 @@ static const struct ports_case {
     {LISTENER(admin), false}, {LISTENER(link), false}, {LISTENER(xmpp), true},
     {LISTENER(xmpps), true},  {LISTENER(web), true},   {LISTENER(component), true},
 };
-enum { CASES = sizeof(cases) / sizeof(cases[0]) };
+enum { CASES = COUNT_OF(cases) };
 
 static struct node_config_listener *listener_of(struct node_config *config, size_t i)
 {

@@ -20,9 +20,9 @@ static struct commit_news news_of(const char *to, const char *room)
     Store__Command command = STORE__COMMAND__INIT;
     struct commit_news news = {.is_chat_only = true};
     put.origin = &origin;
-    put.from = (char *)(uintptr_t) "alice@d/phone";
-    put.to = (char *)(uintptr_t)to;
-    put.room = (char *)(uintptr_t)room;
+    put.from = UNCONST("alice@d/phone");
+    put.to = UNCONST(to);
+    put.room = UNCONST(room);
     command.body_case = STORE__COMMAND__BODY_SEND_MARKS;
     commit_watch_note(&news, &command);
     command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;

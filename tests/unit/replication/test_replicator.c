@@ -62,7 +62,7 @@ static void an_older_version_cannot_start_again(void **state)
     Store__NodeUp up = STORE__NODE_UP__INIT;
     Store__Command command = STORE__COMMAND__INIT;
     up.node_id = 1;
-    up.node_name = (char *)(uintptr_t) "n";
+    up.node_name = UNCONST("n");
     up.epoch = 2;
     up.level = COMMAND_LEVEL + 1;
     command.body_case = STORE__COMMAND__BODY_NODE_UP;

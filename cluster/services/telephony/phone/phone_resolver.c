@@ -55,7 +55,7 @@ struct phone_resolver_names phone_resolver_names(const struct statedb_view *view
                   {&kinds_phone_acl, "address"}};
     struct phone_resolver_names names = {.at = arena_zeroed(arena, HOSTS_MAX * sizeof(char *))};
 
-    for (size_t p = 0; p < sizeof(places) / sizeof(places[0]); p++) {
+    for (size_t p = 0; p < COUNT_OF(places); p++) {
         void **objects = NULL;
         size_t count = 0;
         (void)object_store_all(view, places[p].kind, arena, &objects, &count);
@@ -94,7 +94,7 @@ static int hosts_lookup(const char *servers, const char *name, struct dns_lookup
     struct dns_lookup_addresses target;
     int rc = dns_lookup_host(servers, name, ret);
 
-    for (size_t i = 0; rc == ERR_NOT_FOUND && i < sizeof(services) / sizeof(services[0]); i++)
+    for (size_t i = 0; rc == ERR_NOT_FOUND && i < COUNT_OF(services); i++)
         rc = dns_lookup_service(servers, services[i], name, &found);
     for (size_t i = 0; i < found.count; i++) {
         if (dns_lookup_host(servers, found.records[i].target, &target) < 0)

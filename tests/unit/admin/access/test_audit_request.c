@@ -23,7 +23,7 @@ static void the_password_of_a_url_is_hidden(void **state)
         {"", NULL},
     };
     CLEANUP(arena_done) struct arena arena = {0};
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(rows); i++)
         assert_string_equal(audit_request_without_userinfo(rows[i].text, &arena),
                             rows[i].wanted ? rows[i].wanted : rows[i].text);
 }

@@ -31,7 +31,7 @@ static void records_read_as_sentences(void **state)
         {"DomainService", "[]", "", "ABORTED", "could not call DomainService"},
     };
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(arena_done) struct arena arena = {0};
         Admin__AuditRecord record = ADMIN__AUDIT_RECORD__INIT;
         record.method = arena_text(&arena, span_text(rows[i].method));

@@ -23,7 +23,7 @@ static void each_key_comes_once(void **state)
     static const uint64_t shares[] = {7, 333, ENTRIES};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(shares) / sizeof(shares[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(shares); i++) {
         struct export_groups groups = {.file = tmpfile(), .share = shares[i]};
         unsigned seen[KEYS] = {0};
         for (uint64_t position = ENTRIES; position-- > 0;) {

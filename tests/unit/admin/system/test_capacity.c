@@ -79,7 +79,7 @@ static void capacity_check_case(const struct capacity_case *row)
 static void alarms_follow_the_sessions(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < sizeof(capacity_cases) / sizeof(capacity_cases[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(capacity_cases); i++)
         capacity_check_case(&capacity_cases[i]);
 }
 

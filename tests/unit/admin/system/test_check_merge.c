@@ -40,7 +40,7 @@ static Admin__Finding *make_finding(const char *text, size_t node, struct arena 
 static void findings_are_merged(void **state)
 {
     (void)state;
-    for (size_t row = 0; row < sizeof(merge_cases) / sizeof(merge_cases[0]); row++) {
+    for (size_t row = 0; row < COUNT_OF(merge_cases); row++) {
         const struct merge_case *c = &merge_cases[row];
         Admin__RunChecksResponse *nodes[NODES];
         struct arena arena = {0};

@@ -246,7 +246,7 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(troubles); i++)
         tests[i] = (struct CMUnitTest){.name = troubles[i].name,
                                        .test_func = trouble_is_told,
-                                       .initial_state = (void *)(uintptr_t)&troubles[i]};
+                                       .initial_state = UNCONST(&troubles[i])};
     const struct CMUnitTest more[] = {
         cmocka_unit_test(all_is_well),
         cmocka_unit_test(one_node_is_not_named),

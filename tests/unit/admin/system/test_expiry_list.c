@@ -20,7 +20,7 @@ static void renewal_is_due_by_the_length_of_the_life(void **state)
 {
     const int64_t day_s = 86400, until_s = 20000 * day_s;
     (void)state;
-    for (size_t i = 0; i < sizeof(state_cases) / sizeof(state_cases[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(state_cases); i++) {
         const char found =
             "?vre"[expiry_list_state(until_s - state_cases[i].life_days * day_s, until_s,
                                      until_s - state_cases[i].left_days * day_s)];

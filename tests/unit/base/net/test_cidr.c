@@ -91,7 +91,7 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = network_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     tests[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(a_list_is_taken_apart);
     tests[COUNT_OF(cases) + 1] = (struct CMUnitTest)cmocka_unit_test(where_a_peer_is);
     return cmocka_run_group_tests(tests, NULL, NULL);

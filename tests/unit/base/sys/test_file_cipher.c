@@ -207,6 +207,6 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(heads); i++)
         tests[6 + i] = (struct CMUnitTest){.name = heads[i].name,
                                            .test_func = refused_head,
-                                           .initial_state = (void *)(uintptr_t)&heads[i]};
+                                           .initial_state = UNCONST(&heads[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -112,8 +112,7 @@ static void observation_falls_into_its_bucket(void **state)
     assert_true(rendered_has(true, text));
     (void)snprintf(text, sizeof(text), "presenced_%s_count 1\n", name);
     assert_true(rendered_has(true, text));
-    (void)snprintf(text, sizeof(text), "presenced_%s_sum %.15g\n", name,
-                   c->seconds > 0 ? c->seconds : 0);
+    (void)snprintf(text, sizeof(text), "presenced_%s_sum %.15g\n", name, MAX(c->seconds, 0));
     assert_true(rendered_has(true, text));
 }
 

@@ -93,6 +93,6 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = csv_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

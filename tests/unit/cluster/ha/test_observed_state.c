@@ -69,7 +69,7 @@ static void a_starting_node_waits_for_its_links(void **state)
     static struct cluster_nodes nodes;
     (void)state;
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         make_nodes(&nodes, 2);
         nodes.nodes[1].silent_ms = UINT64_MAX;
         memcpy(nodes.nodes[1].why, rows[i].why, strlen(rows[i].why));

@@ -58,7 +58,7 @@ static void the_failover_target_is_another_serving_node(void **state)
         {1, 2, FAILOVER_DOWN, FAILOVER_IDLE, false, 0},
     };
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         char room[32];
         const struct redirect s = three(N, rows[i].two, rows[i].three);
         const struct span user = user_of(&s, rows[i].home, rows[i].backup, room);
@@ -82,7 +82,7 @@ static void serving_nodes_are_listed(void **state)
          {1, 2, 3}}, /* none serves: all are listed */
     };
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const struct redirect s = three(rows[i].one, rows[i].two, rows[i].three);
         const struct redirect_node *nodes[PLACEMENT_NODES_MAX];
         const size_t count = redirect_open(&s, nodes);
@@ -112,7 +112,7 @@ static void a_drained_node_redirects_clients(void **state)
     };
     char room[32];
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const struct redirect s = three(rows[i].one, rows[i].two, rows[i].three);
         if (redirect_is_away(&s) != rows[i].want)
             fail_msg("row %zu", i);

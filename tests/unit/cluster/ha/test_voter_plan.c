@@ -312,8 +312,8 @@ static struct groups world_groups(const struct world *w)
     }
     for (size_t i = 0; i < COUNT_OF(g.nodes); i++) {
         g.count += g.nodes[i] > 0;
-        g.spread += g.nodes[i] < 2 ? g.nodes[i] : 2;
-        g.voters_max = g.voters[i] > g.voters_max ? g.voters[i] : g.voters_max;
+        g.spread += MIN(g.nodes[i], 2);
+        g.voters_max = MAX(g.voters[i], g.voters_max);
     }
     return g;
 }
@@ -347,7 +347,7 @@ static const char *check_end(struct world *w, bool has_pairs)
         return NULL; /* the node table does not allow that */
     if (w->members.count != nodes)
         return "members are not the nodes of the table";
-    if (has_pairs && full_voters != (full < t.voters ? full : t.voters))
+    if (has_pairs && full_voters != MIN(full, t.voters))
         return "a witness votes in the place of a full node";
     if (world_node(w, w->plan.leader)->is_witness)
         return "a witness is the leader";

@@ -82,7 +82,7 @@ static void the_wire_format_is_stable(void **state)
     hello.epoch = 9;
     hello.version_min = 1;
     hello.version_max = 2;
-    hello.product = (char *)(uintptr_t) "presenced 0.1.0";
+    hello.product = UNCONST("presenced 0.1.0");
     Link__Welcome welcome = LINK__WELCOME__INIT;
     welcome.version = 1;
     welcome.epoch = 7;

@@ -194,7 +194,7 @@ static void ask(struct linkworld *w, uint64_t to, const char *path, const char *
                 uint32_t deadline_ms)
 {
     Grpc__Health__V1__HealthCheckRequest request = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
-    request.service = (char *)(uintptr_t)what;
+    request.service = UNCONST(what);
     const int answers = w->answers;
     links_call(w->nodes[0].links, to, path, &request.base, deadline_ms, linkworld_answered, w);
     assert_int_equal(w->answers, answers);

@@ -32,8 +32,7 @@ static void the_encoding_matches_protobuf(void **state)
             n;
         same.run = n - 1;
         same.is_lost = i % 2 == 1;
-        same.messages =
-            (ProtobufCBinaryData){.data = (uint8_t *)(uintptr_t) "parcel", .len = i};
+        same.messages = (ProtobufCBinaryData){.data = UNCONST("parcel"), .len = i};
         struct strbuf ours = {0}, theirs = {0};
         struct live_frame read;
         live_frame_format(&frame, &ours);

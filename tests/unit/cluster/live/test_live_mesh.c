@@ -340,7 +340,7 @@ static void a_large_initial_transfer_is_paced(void **state)
         size_t size = 0;
         for (const struct liveworld_frame *f = w->links[0][1].first; f; f = f->next)
             size += f->size;
-        most = size > most ? size : most;
+        most = MAX(size, most);
         if (received_count % 1000 == 0)
             liveworld_post(&w->nodes[0], 0, false, SPAN("news"));
         (void)liveworld_deliver(w, 0, 1);

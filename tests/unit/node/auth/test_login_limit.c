@@ -89,7 +89,7 @@ static void the_rate_adapts_to_event_loop_load(void **state)
     };
     static struct login_limit_place places[10000];
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         struct login_limit p;
         uint64_t now_ms = 1000;
         memset(places, 0, sizeof(places));
@@ -127,7 +127,7 @@ static void simulate_storm(const struct machine *m)
     for (size_t i = 0; i < COUNT; i++)
         (void)login_limit_join(&p, &places[i], LOGIN_LIMIT_HANDSHAKE, A, 0);
     for (uint64_t now_ms = 5; now_ms <= TICKS * 5UL; now_ms += 5) {
-        backlog_us -= backlog_us < TICK_US ? backlog_us : TICK_US;
+        backlog_us -= MIN(backlog_us, TICK_US);
         load.delayed_us +=
             backlog_us > TICK_US ? TICK_US * 9 / 10 : TICK_US * m->others_percent / 100;
         if (now_ms < p.measured_ms + login_limit_tick_ms(&p))
@@ -136,7 +136,7 @@ static void simulate_storm(const struct machine *m)
         load.delayed_us = 0;
         for (; login_limit_next(&p, now_ms); count++)
             backlog_us += 1000000 / m->capacity;
-        backlog_max_us = backlog_us > backlog_max_us ? backlog_us : backlog_max_us;
+        backlog_max_us = MAX(backlog_us, backlog_max_us);
     }
     if (count / SECONDS < m->rate_min || count / SECONDS > m->rate_max ||
         backlog_max_us / 1000 > m->backlog_max_ms)
@@ -157,7 +157,7 @@ static void the_rate_adapts_to_cpu_load(void **state)
          true},
     };
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(rows); i++)
         simulate_storm(&rows[i]);
 }
 

@@ -87,13 +87,13 @@ static void a_stanza_escapes_its_envelope(void **state)
 
 int main(void)
 {
-    enum { COUNT = sizeof(cases) / sizeof(cases[0]) };
+    enum { COUNT = COUNT_OF(cases) };
     struct CMUnitTest tests[COUNT + 1] = {[COUNT] =
                                               cmocka_unit_test(a_stanza_escapes_its_envelope)};
 
     for (size_t i = 0; i < COUNT; i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = content_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -57,13 +57,13 @@ static void only_the_heading_begins_a_line(void **state)
 
 int main(void)
 {
-    enum { COUNT = sizeof(cases) / sizeof(cases[0]) };
+    enum { COUNT = COUNT_OF(cases) };
     struct CMUnitTest tests[COUNT + 1] = {[COUNT] =
                                               cmocka_unit_test(only_the_heading_begins_a_line)};
 
     for (size_t i = 0; i < COUNT; i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = text_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -55,12 +55,12 @@ static void zip_case_holds(void **state)
 
 int main(void)
 {
-    enum { COUNT = sizeof(cases) / sizeof(cases[0]) };
+    enum { COUNT = COUNT_OF(cases) };
     struct CMUnitTest tests[COUNT];
 
     for (size_t i = 0; i < COUNT; i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = zip_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -26,7 +26,7 @@ static void refuses_with_the_line_and_the_cause(void **state)
         {"a: [[[[[[[[[]]]]]]]]]", "line 1: it is nested too deeply"},
         {"domain: &a [*a]", "line 1: domain must have keys"},
     };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(arena_done) struct arena arena = {0};
         CLEANUP(strbuf_done) struct strbuf why = {0};
         struct config_file_cluster *clusters = NULL;

@@ -388,7 +388,7 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = http1_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     const struct CMUnitTest more[] = {
         cmocka_unit_test(an_endless_head_is_refused),
         cmocka_unit_test(an_endless_chunk_extension_is_refused),
@@ -405,6 +405,6 @@ int main(void)
         tests[COUNT_OF(cases) + COUNT_OF(more) + i] =
             (struct CMUnitTest){.name = taker_cases[i].name,
                                 .test_func = taker_case_holds,
-                                .initial_state = (void *)(uintptr_t)&taker_cases[i]};
+                                .initial_state = UNCONST(&taker_cases[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -102,7 +102,7 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = target_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     const struct CMUnitTest more[] = {
         cmocka_unit_test(fields_are_lowered_counted_and_limited),
         cmocka_unit_test(a_head_is_limited_in_bytes),

@@ -26,7 +26,7 @@ static void presence_maps_both_ways(void **state)
         {PRESENCE_STATE_MEETING, "Budget",
          "<show>dnd</show><status>Budget</status>" RPID("meeting"), PRESENCE_STATE_MEETING},
     };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(strbuf_done) struct strbuf out = {0};
         CLEANUP(arena_done) struct arena arena = {0};
         struct presence_state_tuple tuple = {0};

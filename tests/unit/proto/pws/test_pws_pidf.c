@@ -30,7 +30,7 @@ static void rich_presence_is_read_and_written(void **state)
         {"no tuple", "<presence/>", false, PWS_BAD_PRESENCE, NULL},
     };
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(arena_done) struct arena arena = {0};
         CLEANUP(xml_builder_done) struct xml_builder out = {0};
         struct xml_node *root = NULL;

@@ -78,7 +78,7 @@ static const struct row {
 static void requests_get_their_error_codes(void **state)
 {
     (void)state;
-    for (const struct row *row = rows; row < rows + sizeof(rows) / sizeof(rows[0]); row++) {
+    for (const struct row *row = rows; row < rows + COUNT_OF(rows); row++) {
         CLEANUP(http_msg_done) struct http_msg m = {.method = span_text(row->method)};
         struct pws_request request;
         http_msg_add_body(&m, span_text(row->body));
@@ -109,7 +109,7 @@ static void urls_have_one_host(void **state)
         {"gopher://h/", ""},
     };
     (void)state;
-    for (size_t i = 0; i < sizeof(urls) / sizeof(urls[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(urls); i++)
         if (!span_is(pws_request_url_host(span_text(urls[i][0])), urls[i][1]))
             fail_msg("%s", urls[i][0]);
 }

@@ -278,7 +278,7 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = call_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     const struct CMUnitTest more[] = {
         cmocka_unit_test(an_answer_after_the_client_has_gone_is_dropped),
         cmocka_unit_test(a_deadline_answers_at_once),

@@ -208,7 +208,7 @@ static void world_call(struct world *w, const char *path)
 static void world_ask(struct world *w, const char *service)
 {
     Grpc__Health__V1__HealthCheckRequest ask = GRPC__HEALTH__V1__HEALTH_CHECK_REQUEST__INIT;
-    ask.service = (char *)(uintptr_t)service;
+    ask.service = UNCONST(service);
     world_call(w, "/t/Echo");
     rpc_client_send(w->call, &ask.base);
     rpc_client_finish(w->call);

@@ -36,7 +36,7 @@ static const struct {
 static void follows_the_proto3_mapping(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         CLEANUP(arena_done) struct arena arena = {0};
         CLEANUP(strbuf_done) struct strbuf packed = {0}, seen = {0};
         ProtobufCMessage *message = NULL;

@@ -120,7 +120,7 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = message_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     const struct CMUnitTest more[] = {
         cmocka_unit_test(amplification_is_refused),
         cmocka_unit_test(size_is_limited),

@@ -23,7 +23,7 @@ static void maps_statuses_and_conditions(void **state)
         {604, "item-not-found", 404},
         {699, "recipient-unavailable", 480},
     };
-    for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         assert_string_equal(sip_error_map_condition(rows[i].status), rows[i].condition);
         assert_int_equal(sip_error_map_status(rows[i].condition), rows[i].back);
     }

@@ -62,7 +62,7 @@ static void queries_are_translated(void **state)
     CLEANUP(arena_done) struct arena arena = {0};
     (void)state;
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const char *error = NULL;
         const char *sql = informix_translate(rows[i][0], &schema, &arena, &error);
         assert_null(error);
@@ -86,7 +86,7 @@ static void errors_name_their_cause(void **state)
     CLEANUP(arena_done) struct arena arena = {0};
     (void)state;
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const char *error = NULL;
         assert_null(informix_translate(rows[i][0], &schema, &arena, &error));
         assert_non_null(strstr(error, rows[i][1]));

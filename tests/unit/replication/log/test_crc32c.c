@@ -34,8 +34,7 @@ int main(void)
 {
     struct CMUnitTest tests[COUNT_OF(cases)];
     for (size_t i = 0; i < COUNT_OF(cases); i++)
-        tests[i] = (struct CMUnitTest){.name = cases[i].name,
-                                       .test_func = matches,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+        tests[i] = (struct CMUnitTest){
+            .name = cases[i].name, .test_func = matches, .initial_state = UNCONST(&cases[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

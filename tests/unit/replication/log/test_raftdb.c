@@ -377,6 +377,6 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(damages); i++)
         tests[9 + i] = (struct CMUnitTest){.name = damages[i].name,
                                            .test_func = a_damaged_log_never_loads_as_complete,
-                                           .initial_state = (void *)(uintptr_t)&damages[i]};
+                                           .initial_state = UNCONST(&damages[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -67,7 +67,7 @@ static int message_faults(const ProtobufCMessageDescriptor *type, uint32_t body,
         const ProtobufCFieldDescriptor *field = &type->fields[i];
         const uint32_t in = body ? body : field->id;
         const int own = listed_level(type->name, field->name);
-        const int level = own > outer ? own : outer;
+        const int level = MAX(own, outer);
         if (own > outer && !has_rule(in, type, field->name, own)) {
             print_error("command_level.c has no rule for %s.%s\n", type->name, field->name);
             faults++;

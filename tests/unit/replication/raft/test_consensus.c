@@ -323,9 +323,8 @@ int main(void)
     while (tests[count].test_func)
         count++;
     for (size_t i = 0; i < COUNT_OF(bad_messages); i++)
-        tests[count++] =
-            (struct CMUnitTest){.name = bad_messages[i].name,
-                                .test_func = a_bad_message_is_dropped,
-                                .initial_state = (void *)(uintptr_t)&bad_messages[i]};
+        tests[count++] = (struct CMUnitTest){.name = bad_messages[i].name,
+                                             .test_func = a_bad_message_is_dropped,
+                                             .initial_state = UNCONST(&bad_messages[i])};
     return _cmocka_run_group_tests("consensus", tests, count, NULL, NULL);
 }

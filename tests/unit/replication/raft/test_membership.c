@@ -121,8 +121,7 @@ int main(void)
         cmocka_unit_test(one_step_changes_one_member),
     };
     for (size_t i = 0; i < COUNT_OF(cases); i++)
-        tests[2 + i] = (struct CMUnitTest){.name = cases[i].name,
-                                           .test_func = parses,
-                                           .initial_state = (void *)(uintptr_t)&cases[i]};
+        tests[2 + i] = (struct CMUnitTest){
+            .name = cases[i].name, .test_func = parses, .initial_state = UNCONST(&cases[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

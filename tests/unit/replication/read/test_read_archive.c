@@ -126,8 +126,8 @@ static void setup_large(struct store *s)
     for (uint64_t i = 1; i <= LARGE; i++) {
         Store__MessageRow m = STORE__MESSAGE_ROW__INIT;
         Store__ArchiveRow row = STORE__ARCHIVE_ROW__INIT;
-        m.from = (char *)(uintptr_t)STORE_ALICE;
-        m.to = (char *)(uintptr_t)(i % 1000 == 0 ? STORE_CAROL : STORE_BOB);
+        m.from = UNCONST(STORE_ALICE);
+        m.to = UNCONST(i % 1000 == 0 ? STORE_CAROL : STORE_BOB);
         m.stamp_us = row.stamp_us = AT(i);
         row.with = m.to;
         row.is_sent = true;

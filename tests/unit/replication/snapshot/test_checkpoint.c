@@ -91,7 +91,7 @@ static void refuses_unsafe_file_names(void **state)
         Store__Checkpoint c;
         struct strbuf configuration = {0};
         fill(&c, &configuration);
-        c.files[1]->name = (char *)(uintptr_t)names[i];
+        c.files[1]->name = UNCONST(names[i]);
         if (parse(&c) != ERR_PROTOCOL)
             fail_msg("took \"%s\"", names[i]);
         release(&c, &configuration);

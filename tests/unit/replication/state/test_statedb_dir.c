@@ -135,7 +135,7 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(crashes); i++)
         tests[i] = (struct CMUnitTest){.name = crashes[i].name,
                                        .test_func = the_next_start_completes_the_install,
-                                       .initial_state = (void *)(uintptr_t)&crashes[i]};
+                                       .initial_state = UNCONST(&crashes[i])};
     tests[COUNT_OF(crashes)] =
         (struct CMUnitTest)cmocka_unit_test(a_failed_log_write_is_retried_on_the_next_start);
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -233,7 +233,7 @@ int main(void)
     for (size_t i = 0; i < COUNT_OF(cases); i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = config_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     const struct CMUnitTest more[] = {
         cmocka_unit_test(defaults_depend_on_the_node_name),
         cmocka_unit_test(the_admin_listener_defaults_to_loopback),

@@ -114,7 +114,7 @@ static void searches_match_names_and_numbers(void **state)
         {"+", "0"},
     };
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(rows); i++)
         if (strcmp(found(rows[i][0]), rows[i][1]) != 0)
             fail_msg("%s: %s", rows[i][0], found(rows[i][0]));
 }

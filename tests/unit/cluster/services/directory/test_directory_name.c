@@ -116,7 +116,7 @@ static void every_name_finds_its_user(void **state)
     struct object_error error;
     (void)state;
     assert_true(change(NULL, user_of(yuna)));
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(names); i++) {
         assert_string_equal(found(names[i]), "yuna" AT);
         assert_string_equal(resolved(names[i], &error)->address, "yuna" AT);
         assert_false(
@@ -124,7 +124,7 @@ static void every_name_finds_its_user(void **state)
         assert_true(
             directory_name_is_free(store_view(&store), span_text(names[i]), "yuna" AT, &error));
     }
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(others); i++)
         assert_string_equal(found(others[i]), "");
 }
 
@@ -143,7 +143,7 @@ static void a_taken_name_is_refused_in_every_field(void **state)
     };
     (void)state;
     assert_true(change(NULL, user_of(yuna)));
-    for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(refused); i++) {
         CLEANUP(object_batch_done) struct object_batch batch = {0};
         assert_false(stage(&batch, NULL, user_of(refused[i])));
     }

@@ -24,7 +24,7 @@ static void the_policy_checks_length_and_name(void **state)
         {"a short name alone", "AL", "al", 0, true, false},
     };
     (void)state;
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         const struct cluster_settings settings = {.password_length_min = rows[i].length_min,
                                                   .password_rejects_name =
                                                       rows[i].rejects_name};

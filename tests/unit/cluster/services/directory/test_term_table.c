@@ -39,14 +39,14 @@ static void ranges_agree_with_a_scan(void **state)
         terms[i] = mem_zeroed(1, sizeof(struct term) + TEXT_SIZE);
         (void)snprintf(terms[i]->text, TEXT_SIZE, "%zu", i % 7 ? i * 7919 % 1000 : 7);
     }
-    for (size_t round = 0; round < sizeof(kept_of_100) / sizeof(kept_of_100[0]); round++) {
+    for (size_t round = 0; round < COUNT_OF(kept_of_100); round++) {
         for (size_t i = 0; i < TERMS; i++) {
             const bool is_kept = (i * 31 + i / 100 + round * 17) % 100 < kept_of_100[round];
             if (is_kept != terms[i]->fields)
                 (is_kept ? term_table_add : term_table_remove)(&table, terms[i]);
             terms[i]->fields = is_kept;
         }
-        for (size_t i = 0; i < 2 * sizeof(texts) / sizeof(texts[0]); i++)
+        for (size_t i = 0; i < 2 * COUNT_OF(texts); i++)
             assert_range(&table, terms, texts[i / 2], i % 2);
     }
     assert_int_equal(table.count, 0);

@@ -63,7 +63,7 @@ static const struct rows_case {
 
 static char *text_of(const char *text)
 {
-    return (char *)(uintptr_t)(text ? text : "");
+    return UNCONST(text ? text : "");
 }
 
 static void rows_case_holds(void **state)
@@ -173,6 +173,6 @@ int main(void)
     for (size_t i = 0; i < COUNT; i++)
         tests[i] = (struct CMUnitTest){.name = cases[i].name,
                                        .test_func = rows_case_holds,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -77,7 +77,7 @@ static void add_backup(uint8_t day)
     summary.taken_us = day * DAY_US;
     repository_catalog_name(summary.taken_us, name);
     summary.name = name;
-    summary.index_object = (char *)(uintptr_t)repository_object_path(&object, path);
+    summary.index_object = UNCONST(repository_object_path(&object, path));
     assert_int_equal(repository_catalog_add(&repo, &summary), 0);
 }
 

@@ -126,7 +126,7 @@ static const struct row {
 static void composes_as_the_table_says(void **state)
 {
     (void)state;
-    for (const struct row *row = rows; row < rows + sizeof(rows) / sizeof(*rows); row++) {
+    for (const struct row *row = rows; row < rows + COUNT_OF(rows); row++) {
         struct presence_state_tuple tuples[4];
         struct presence_state states[4];
         struct composition_input inputs[4];

@@ -285,7 +285,7 @@ static void archives_follow_users_across_renames(void **state)
                 leave(address, false);
             }
         purge_all();
-        for (size_t i = 0; i < sizeof(families) / sizeof(families[0]); i++)
+        for (size_t i = 0; i < COUNT_OF(families); i++)
             assert_int_equal(row_count(families[i]), 0);
         store_close(&m.store);
     }

@@ -46,8 +46,7 @@ static Store__MessagePut message(struct store *s)
 
 static Store__Result put(struct store *s, const Store__MessagePut *c)
 {
-    return store_apply(
-        s, STORE_COMMAND(MESSAGE_PUT, message_put, (Store__MessagePut *)(uintptr_t)c));
+    return store_apply(s, STORE_COMMAND(MESSAGE_PUT, message_put, UNCONST(c)));
 }
 
 static int in_archive(struct store *s, const char *user)

@@ -81,7 +81,7 @@ static void purge_keys(const struct store *s, struct strbuf *keys)
     static const enum keyspace_cf families[] = {
         KEYSPACE_MESSAGES, KEYSPACE_ARCHIVE,  KEYSPACE_ARCHIVE_BOTH, KEYSPACE_ARCHIVE_WITH,
         KEYSPACE_INBOX,    KEYSPACE_MENTIONS, KEYSPACE_USERS,        KEYSPACE_CLUSTER};
-    for (size_t i = 0; i < sizeof(families) / sizeof(families[0]); i++)
+    for (size_t i = 0; i < COUNT_OF(families); i++)
         (void)purge_rows(s, families[i], keys);
 }
 
@@ -114,7 +114,7 @@ static void bounded_steps_end_like_a_removal_at_once(void **state)
     static const uint32_t sizes[] = {0, 1, 7};
     for (int is_held = 0; is_held < 2; is_held++) {
         CLEANUP(strbuf_done) struct strbuf wanted = {0};
-        for (size_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+        for (size_t i = 0; i < COUNT_OF(sizes); i++) {
             CLEANUP(strbuf_done) struct strbuf keys = {0};
             struct store s;
             purge_populate(&s);

@@ -197,7 +197,7 @@ static void a_refused_rename_changes_nothing(void **state)
     };
     befriend(STORE_ALICE, STORE_BOB);
     const size_t keys = store_count_keys(&store, STORE_ALICE);
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < COUNT_OF(rows); i++) {
         assert_int_equal(store_rename(&store, rows[i].from, rows[i].to).outcome,
                          rows[i].outcome);
         assert_int_equal(store_count_keys(&store, STORE_ALICE), keys);

@@ -104,7 +104,7 @@ int main(void)
                        cases[i].direction == OUT ? "out" : "in", cases[i].name);
         tests[i] = (struct CMUnitTest){.name = labels[i],
                                        .test_func = row_matches_the_rfc,
-                                       .initial_state = (void *)(uintptr_t)&cases[i]};
+                                       .initial_state = UNCONST(&cases[i])};
     }
     tests[COUNT_OF(cases)] = (struct CMUnitTest)cmocka_unit_test(states_and_rows_map_both_ways);
     return cmocka_run_group_tests(tests, NULL, NULL);
