@@ -216,8 +216,7 @@ static void conn_idle_expired(struct wheel_timer *timer, void *arg)
         return;
     }
     conn->had_request = is_busy; /* IDLE_MS starts only after that request has ended */
-    wheel_set(loop_wheel(conn->home->loop), timer,
-              loop_now_ms(conn->home->loop) + (is_busy ? BUSY_MS : IDLE_MS));
+    loop_timer_after(conn->home->loop, timer, is_busy ? BUSY_MS : IDLE_MS);
 }
 
 /* ---- Authentication on the admin socket -------------------------------------------------- */
@@ -296,7 +295,7 @@ static struct admin_conn *conn_open(struct admin_conn_home *home, struct listene
     home->count++;
     conn->idle.expired = conn_idle_expired;
     conn->idle.arg = conn;
-    wheel_set(loop_wheel(home->loop), &conn->idle, loop_now_ms(home->loop) + FIRST_REQUEST_MS);
+    loop_timer_after(home->loop, &conn->idle, FIRST_REQUEST_MS);
     return conn;
 }
 

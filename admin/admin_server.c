@@ -80,8 +80,7 @@ static void server_call_began(struct rpc_call *call, void *arg)
     call->host_data = state;
     s->services.call_count++;
     if (call->timeout_ms)
-        wheel_set(loop_wheel(s->loop), &state->deadline,
-                  loop_now_ms(s->loop) + call->timeout_ms);
+        loop_timer_after(s->loop, &state->deadline, call->timeout_ms);
 }
 
 static void server_continue(struct rpc_call *call, int rc)

@@ -166,7 +166,7 @@ static void cluster_notify_others(struct cluster *c)
 static void cluster_hurry(struct cluster *c)
 {
     if (wheel_is_set(&c->look)) /* otherwise a check is in progress */
-        wheel_set(loop_wheel(c->loop), &c->look, loop_now_ms(c->loop));
+        loop_timer_after(c->loop, &c->look, 0);
 }
 
 static void cluster_message_received(struct cluster *c, uint64_t from, struct span message)
@@ -246,8 +246,7 @@ static void cluster_group_returned(struct replica_group *group, void *owner)
     cluster_publish(c);
     const bool is_new = !cert_renewal_is_known(&c->identity) && c->identity.failed_s == 0 &&
                         c->view.row_count > 0;
-    wheel_set(loop_wheel(c->loop), &c->look,
-              loop_now_ms(c->loop) + (is_new ? CLUSTER_SOON_MS : CLUSTER_LOOK_MS));
+    loop_timer_after(c->loop, &c->look, is_new ? CLUSTER_SOON_MS : CLUSTER_LOOK_MS);
 }
 
 static void cluster_look_due(struct wheel_timer *timer, void *arg)
@@ -485,7 +484,7 @@ int cluster_open(struct cluster *c, struct replica *replica, struct strbuf *why)
     c->asked.home = c->loop;
     c->asked.told = cluster_group_returned;
     if (rc == 0)
-        wheel_set(loop_wheel(c->loop), &c->look, loop_now_ms(c->loop));
+        loop_timer_after(c->loop, &c->look, 0);
     /* Start the thread even after an error: only it can close the open links. */
     const int started = loop_start(c->loop);
     c->is_started = started == 0;
@@ -500,7 +499,7 @@ static void cluster_go(struct cluster *c)
     if (c->joining)
         join_client_cancel(c->joining);
     links_close(STEAL(c->links));
-    wheel_set(loop_wheel(c->loop), &c->leave_end, loop_now_ms(c->loop) + CLUSTER_ANSWER_MS);
+    loop_timer_after(c->loop, &c->leave_end, CLUSTER_ANSWER_MS);
 }
 
 /* A leader transfers leadership before it stops, so that the others need not wait for an
@@ -544,8 +543,7 @@ static void cluster_close_arrived(struct message *self, void *owner)
     checkpoint_pull_close(&c->pull);
     live_link_close(&c->live);
     c->leave_end = (struct wheel_timer){.expired = cluster_leave_overdue, .arg = c};
-    wheel_set(loop_wheel(c->loop), &c->leave_end,
-              loop_now_ms(c->loop) + CLUSTER_HANDOVER_MS + CLUSTER_LOOK_MS);
+    loop_timer_after(c->loop, &c->leave_end, CLUSTER_HANDOVER_MS + CLUSTER_LOOK_MS);
     if (wheel_is_set(&c->look)) /* otherwise cluster_group_returned() continues the shutdown */
         cluster_look_due(&c->look, c);
 }

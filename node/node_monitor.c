@@ -120,7 +120,7 @@ static void watch_turn(struct wheel_timer *timer, void *arg)
         if (has_changed)
             watch->events.certificates_changed(watch->events.arg);
     }
-    wheel_set(loop_wheel(watch->loop), timer, loop_now_ms(watch->loop) + WATCH_TURN_MS);
+    loop_timer_after(watch->loop, timer, WATCH_TURN_MS);
 }
 
 static void watch_handle_closed(uv_handle_t *handle)
@@ -152,7 +152,7 @@ int node_monitor_open(struct loop *loop, const struct node_monitor_events *event
             return rc;
         }
     }
-    wheel_set(loop_wheel(loop), &watch->timer, loop_now_ms(loop) + WATCH_TURN_MS);
+    loop_timer_after(loop, &watch->timer, WATCH_TURN_MS);
     *ret_watch = watch;
     return 0;
 }

@@ -160,8 +160,7 @@ static void node_quorum_overdue(struct wheel_timer *timer, void *arg)
     struct presence_node *node = arg;
     node_try_serving(node);
     if (node_phase_of(node) == NODE_WAITING)
-        wheel_set(loop_wheel(node->main), timer,
-                  loop_now_ms(node->main) + NODE_QUORUM_WAIT_MS / 8);
+        loop_timer_after(node->main, timer, NODE_QUORUM_WAIT_MS / 8);
 }
 
 /* ---- Callbacks from other components ---------------------------------------------------- */
@@ -247,8 +246,7 @@ static void node_signalled(enum node_monitor_signal signal, void *arg)
         break;
     case NODE_MONITOR_DEBUG:
         (void)log_set_level(NULL, LOG_LEVEL_DEBUG);
-        wheel_set(loop_wheel(node->main), &node->debug_end,
-                  loop_now_ms(node->main) + NODE_DEBUG_MS);
+        loop_timer_after(node->main, &node->debug_end, NODE_DEBUG_MS);
         break;
     case NODE_MONITOR_DUMP:
         node_report_dump(node->replica, node->workers, (int)node_phase_of(node));
@@ -344,7 +342,7 @@ static void node_teardown_overdue(struct wheel_timer *timer, void *arg)
     struct replica_status status;
     replica_status(node->replica, &status);
     if (status.leader_id != 0) {
-        wheel_set(loop_wheel(node->main), timer, loop_now_ms(node->main) + NODE_LEADERLESS_MS);
+        loop_timer_after(node->main, timer, NODE_LEADERLESS_MS);
         return;
     }
     log_warn("node: no leader, closing sessions without recording their end");
@@ -361,8 +359,7 @@ static void node_stop(struct presence_node *node, enum presence_node_exit why)
     log_info("node: stopping");
     node->watchdog = stop_watchdog_start(NODE_STOP_MS, PRESENCE_NODE_EXIT_CANNOT_START);
     stop_watchdog_step(node->watchdog, "client sessions");
-    wheel_set(loop_wheel(node->main), &node->session_teardown_end,
-              loop_now_ms(node->main) + NODE_LEADERLESS_MS);
+    loop_timer_after(node->main, &node->session_teardown_end, NODE_LEADERLESS_MS);
     node->front_end_count = 2;
     web_server_close(node->web, node->main, node_front_end_closed, node);
     node->hub_count = 3;

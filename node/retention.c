@@ -48,7 +48,7 @@ struct retention {
 
 static void retention_set_timer(struct retention *r, uint64_t in_ms)
 {
-    wheel_set(loop_wheel(r->config.loop), &r->timer, loop_now_ms(r->config.loop) + in_ms);
+    loop_timer_after(r->config.loop, &r->timer, in_ms);
 }
 
 static void retention_finish(struct retention *r)

@@ -73,7 +73,7 @@ static void sip_server_ticked(struct wheel_timer *timer, void *arg)
     for (size_t i = 0; i < server->open_count; i++)
         if (server->open[i].module->tick)
             server->open[i].module->tick(server->open[i].state);
-    wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + SERVER_TICK_MS);
+    loop_timer_after(loop, timer, SERVER_TICK_MS);
 }
 
 static void sip_server_open_modules(void *arg)
@@ -98,8 +98,7 @@ static void sip_server_open_modules(void *arg)
     }
     sip_dispatch_set_serving(context->dispatch, true);
     server->tick = (struct wheel_timer){.expired = sip_server_ticked, .arg = server};
-    wheel_set(loop_wheel(context->loop), &server->tick,
-              loop_now_ms(context->loop) + SERVER_TICK_MS);
+    loop_timer_after(context->loop, &server->tick, SERVER_TICK_MS);
 }
 
 static void sip_server_refuse_query(struct message *self)

@@ -35,7 +35,7 @@ struct stop_watchdog *stop_watchdog_start(uint64_t limit_ms, int exit_status)
     w->exit_status = exit_status;
     w->timer = (struct wheel_timer){.expired = stop_watchdog_expired, .arg = w};
     stop_watchdog_step(w, "");
-    wheel_set(loop_wheel(loop), &w->timer, loop_now_ms(loop) + limit_ms);
+    loop_timer_after(loop, &w->timer, limit_ms);
     if (loop_start(loop) == 0)
         return w;
     stop_watchdog_free(w);

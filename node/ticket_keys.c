@@ -35,7 +35,7 @@ struct ticket_keys {
 
 static void ticket_keys_set_timer(struct ticket_keys *t, uint64_t in_ms)
 {
-    wheel_set(loop_wheel(t->config.loop), &t->timer, loop_now_ms(t->config.loop) + in_ms);
+    loop_timer_after(t->config.loop, &t->timer, in_ms);
 }
 
 /* HKDF-Expand (RFC 5869, 2.3); the secret is random, so it needs no extraction. */

@@ -37,7 +37,7 @@ static void upload_expiry_finish(struct upload_expiry *f)
 
 static void upload_expiry_set_timer(struct upload_expiry *f, uint64_t in_ms)
 {
-    wheel_set(loop_wheel(f->config.loop), &f->timer, loop_now_ms(f->config.loop) + in_ms);
+    loop_timer_after(f->config.loop, &f->timer, in_ms);
 }
 
 static bool upload_expiry_is_kept(struct span id, void *arg)

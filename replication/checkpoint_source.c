@@ -144,7 +144,7 @@ static void files_forgotten(struct message *self)
 static void look_later(struct checkpoint_source_files *f, uint64_t wait_ms)
 {
     struct loop *loop = f->source->config.loop;
-    wheel_set(loop_wheel(loop), &f->timer, loop_now_ms(loop) + wait_ms);
+    loop_timer_after(loop, &f->timer, wait_ms);
 }
 
 /* If the pool's queue is full, the checkpoint keeps its place and a timer retries. */

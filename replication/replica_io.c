@@ -152,8 +152,7 @@ static void replica_io_applied(uint64_t index, void *arg)
     if (commit_watch_notify(&r->listeners, index, news))
         wheel_cancel(loop_wheel(r->loop), &r->notify_all);
     else if (!wheel_is_set(&r->notify_all))
-        wheel_set(loop_wheel(r->loop), &r->notify_all,
-                  loop_now_ms(r->loop) + COMMIT_WATCH_DELAY_MS);
+        loop_timer_after(r->loop, &r->notify_all, COMMIT_WATCH_DELAY_MS);
 }
 
 static void replica_io_changed(void *arg)

@@ -123,8 +123,7 @@ static void syslog_rest(struct audit_syslog *s, uint64_t delay_ms)
     object_batch_done(&s->deletions);
     s->deletions = (struct object_batch){0};
     if (!s->is_closed)
-        wheel_set(loop_wheel(s->services->loop), &s->timer,
-                  loop_now_ms(s->services->loop) + delay_ms);
+        loop_timer_after(s->services->loop, &s->timer, delay_ms);
 }
 
 static void syslog_fail(struct audit_syslog *s, const char *why)
@@ -212,7 +211,7 @@ static void syslog_connected(int result, void *arg)
         return;
     }
     services_context_hold(s->services);
-    wheel_set(loop_wheel(loop), &s->deadline, loop_now_ms(loop) + SYSLOG_DEADLINE_MS);
+    loop_timer_after(loop, &s->deadline, SYSLOG_DEADLINE_MS);
 }
 
 static bool syslog_take(const void *object, void *arg)

@@ -94,8 +94,7 @@ static void audit_drop_first(struct audit_trail *t, size_t count)
 static void audit_wake(struct audit_trail *t, uint64_t delay_ms)
 {
     if (t->first && !t->is_closed && !wheel_is_set(&t->timer))
-        wheel_set(loop_wheel(t->services->loop), &t->timer,
-                  loop_now_ms(t->services->loop) + delay_ms);
+        loop_timer_after(t->services->loop, &t->timer, delay_ms);
 }
 
 static void audit_written(int rc, const Store__Result *result, void *arg)
@@ -284,7 +283,7 @@ static bool audit_add_import(struct audit_trail *t, const struct rpc_call *call,
     log_info("admin: part of an import ended", LOG_STR("caller", call->caller.name),
              LOG_U64("rows", ask->n_rows));
     if (!wheel_is_set(&import->timer))
-        wheel_set(loop_wheel(loop), &import->timer, loop_now_ms(loop) + AUDIT_IMPORT_MS);
+        loop_timer_after(loop, &import->timer, AUDIT_IMPORT_MS);
     return true;
 }
 

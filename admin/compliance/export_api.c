@@ -101,7 +101,7 @@ static void export_session_answer(struct rpc_call *call, struct export_session *
     piece.files = atomic_cell_get(&s->run.files);
     piece.missing = atomic_cell_get(&s->run.missing);
     s->offset += bytes.size;
-    wheel_set(loop_wheel(loop), &s->idle, loop_now_ms(loop) + EXPORT_IDLE_MS);
+    loop_timer_after(loop, &s->idle, EXPORT_IDLE_MS);
     rpc_call_finish(call, &piece.base);
 }
 

@@ -153,8 +153,7 @@ static void event_tick(struct wheel_timer *timer, void *arg)
         if (w->call && s->tick >= w->last_tick)
             event_end(w->call);
     }
-    wheel_set(loop_wheel(s->services->loop), timer,
-              loop_now_ms(s->services->loop) + EVENT_INTERVAL_MS);
+    loop_timer_after(s->services->loop, timer, EVENT_INTERVAL_MS);
 }
 
 static void event_watch(struct rpc_call *call, const ProtobufCMessage *request)
@@ -209,8 +208,7 @@ static void *event_open(struct services_context *services)
     s->topics[s->kind_count].name = "Setting";
     s->totals = event_read_totals();
     s->timer = (struct wheel_timer){.expired = event_tick, .arg = s};
-    wheel_set(loop_wheel(services->loop), &s->timer,
-              loop_now_ms(services->loop) + EVENT_INTERVAL_MS);
+    loop_timer_after(services->loop, &s->timer, EVENT_INTERVAL_MS);
     return s;
 }
 

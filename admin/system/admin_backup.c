@@ -65,8 +65,7 @@ static void backup_answered(struct checkpoint_source_request *q, void *owner)
     (void)owner;
     if (q->rc == ERR_FULL && !q->id && ask->retry_count++ < BACKUP_RETRIES_MAX) {
         ask->retry = (struct wheel_timer){.expired = backup_retry, .arg = ask};
-        wheel_set(loop_wheel(q->job.home), &ask->retry,
-                  loop_now_ms(q->job.home) + BACKUP_RETRY_MS);
+        loop_timer_after(q->job.home, &ask->retry, BACKUP_RETRY_MS);
         return;
     }
     if (q->rc == ERR_FULL)

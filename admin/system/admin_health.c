@@ -151,7 +151,7 @@ static void health_watch_look(struct wheel_timer *timer, void *arg)
     answer.status = !watch->is_known                                ? SERVICE_UNKNOWN
                     : admin_health_ready(services, SPAN_NONE, NULL) ? SERVING
                                                                     : NOT_SERVING;
-    wheel_set(loop_wheel(services->loop), timer, loop_now_ms(services->loop) + WATCH_MS);
+    loop_timer_after(services->loop, timer, WATCH_MS);
     if ((int)answer.status == watch->told)
         return;
     watch->told = (int)answer.status;

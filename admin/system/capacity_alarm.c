@@ -131,8 +131,7 @@ static void alarm_poll(struct wheel_timer *timer, void *arg)
     }
     for (enum capacity_scope scope = 0; scope < CAPACITY_SCOPES; scope++)
         alarm_publish(m, c, scope);
-    wheel_set(loop_wheel(m->services->loop), timer,
-              loop_now_ms(m->services->loop) + ALARM_POLL_MS);
+    loop_timer_after(m->services->loop, timer, ALARM_POLL_MS);
 }
 
 static void *alarm_open(struct services_context *services)
@@ -154,8 +153,7 @@ static void *alarm_open(struct services_context *services)
             metric_gauge("capacity_alarm", "1 while that ratio exceeds capacity.alarm_percent.",
                          "scope", alarm_scopes[scope].label);
     }
-    wheel_set(loop_wheel(services->loop), &m->timer,
-              loop_now_ms(services->loop) + ALARM_POLL_MS);
+    loop_timer_after(services->loop, &m->timer, ALARM_POLL_MS);
     return m;
 }
 

@@ -116,7 +116,7 @@ static void monitor_ran(int rc, const struct check_report *report, void *arg)
         check_monitor_record(m->services, m->running, report);
     m->running = 0;
     if (!m->is_closing) /* the next one may be due too */
-        wheel_set(loop_wheel(m->services->loop), &m->timer, loop_now_ms(m->services->loop));
+        loop_timer_after(m->services->loop, &m->timer, 0);
 }
 
 static void monitor_tick(struct wheel_timer *timer, void *arg)

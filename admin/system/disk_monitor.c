@@ -95,8 +95,7 @@ static void disk_ticked(struct wheel_timer *timer, void *arg)
     struct disk_monitor *m = arg;
 
     disk_measure(m);
-    wheel_set(loop_wheel(m->services->loop), timer,
-              loop_now_ms(m->services->loop) + (m->save_ms ? DISK_MEASURE_MS : DISK_WAIT_MS));
+    loop_timer_after(m->services->loop, timer, m->save_ms ? DISK_MEASURE_MS : DISK_WAIT_MS);
 }
 
 /* The archive's indexes are about a quarter of the store, and are rewritten whole. */

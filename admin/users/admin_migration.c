@@ -122,7 +122,7 @@ static void migration_continue(struct migration_call *m)
         idle += m->state.command_count == 0 || m->state.is_dry_run;
         m->is_paused = idle == MIGRATION_TURN;
         if (m->is_paused)
-            wheel_set(loop_wheel(loop), &m->pause, loop_now_ms(loop));
+            loop_timer_after(loop, &m->pause, 0);
     }
     m->is_proposing = false;
     if (m->pending > 0 || m->is_paused)
@@ -131,7 +131,7 @@ static void migration_continue(struct migration_call *m)
     hashmap_done(&m->state.seen);
     m->module->call_count--;
     if (!m->module->is_closed)
-        wheel_set(loop_wheel(loop), &m->module->idle, loop_now_ms(loop) + MIGRATION_IDLE_MS);
+        loop_timer_after(loop, &m->module->idle, MIGRATION_IDLE_MS);
     if (m->rc < 0)
         (void)services_propose_succeeded(m->call, m->rc, NULL);
     else

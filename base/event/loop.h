@@ -54,6 +54,12 @@ struct wheel *loop_wheel(struct loop *loop);
 /* Own thread: CLOCK_BOOTTIME in ms, as of the last time the loop woke. */
 uint64_t loop_now_ms(const struct loop *loop);
 
+/* Own thread: sets or moves a timer of the loop's wheel to delay_ms after loop_now_ms(). */
+static inline void loop_timer_after(struct loop *loop, struct wheel_timer *t, uint64_t delay_ms)
+{
+    wheel_set(loop_wheel(loop), t, loop_now_ms(loop) + delay_ms);
+}
+
 /* CPU time that the calling thread has used, in us. */
 uint64_t loop_worked_us(void);
 

@@ -100,7 +100,7 @@ static void stream_deadline_passed(struct wheel_timer *t, void *arg)
 
 static void stream_set_deadline(struct bytestream *b, uint64_t after_ms)
 {
-    wheel_set(loop_wheel(b->loop), &b->deadline, loop_now_ms(b->loop) + after_ms);
+    loop_timer_after(b->loop, &b->deadline, after_ms);
 }
 
 /* Schedules the stream's end-of-iteration processing. */

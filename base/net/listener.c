@@ -81,7 +81,7 @@ static void listener_rest(struct listener *l)
 {
     for (size_t i = 0; i < l->socket_count; i++)
         (void)uv_poll_stop(&l->polls[i]);
-    wheel_set(loop_wheel(l->loop), &l->rest, loop_now_ms(l->loop) + LISTENER_REST_MS);
+    loop_timer_after(l->loop, &l->rest, LISTENER_REST_MS);
 }
 
 static void listener_hand_over(struct listener *l, int fd, const struct sockaddr_storage *peer)

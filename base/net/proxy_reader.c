@@ -91,7 +91,7 @@ void proxy_reader_start(struct proxy_reader *reader, struct loop *loop, int fd,
     LIST_INSERT_HEAD(&reader->waits, w, entry);
     reader->count++;
     w->poll.data = w;
-    wheel_set(loop_wheel(loop), &w->deadline, loop_now_ms(loop) + PROXY_READER_WAIT_MS);
+    loop_timer_after(loop, &w->deadline, PROXY_READER_WAIT_MS);
     (void)uv_poll_start(&w->poll, UV_READABLE, proxy_wait_read);
 }
 

@@ -327,7 +327,7 @@ struct link *link_open(const struct link_home *home, uint64_t peer_id,
     link_set_addresses(l, addresses, count, port);
     l->turn_end = (struct message){.deliver = link_turn_ended, .discard = link_turn_discarded};
     l->pause = (struct wheel_timer){.expired = link_pause_ended, .arg = l};
-    wheel_set(loop_wheel(home->loop), &l->pause, loop_now_ms(home->loop));
+    loop_timer_after(home->loop, &l->pause, 0);
     return l;
 }
 
@@ -387,5 +387,5 @@ void link_ask(struct link *l, struct node_call *question)
 void link_hurry(struct link *l)
 {
     if (wheel_is_set(&l->pause))
-        wheel_set(loop_wheel(l->home->loop), &l->pause, loop_now_ms(l->home->loop));
+        loop_timer_after(l->home->loop, &l->pause, 0);
 }

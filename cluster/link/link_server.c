@@ -193,8 +193,7 @@ static void link_server_call_began(struct rpc_call *call, void *arg)
     call->host_data = deadline;
     s->call_count++;
     if (call->timeout_ms)
-        wheel_set(loop_wheel(s->config.loop), deadline,
-                  loop_now_ms(s->config.loop) + call->timeout_ms);
+        loop_timer_after(s->config.loop, deadline, call->timeout_ms);
 }
 
 static void link_server_call_ended(struct rpc_call *call, enum rpc_status status, void *arg)

@@ -105,7 +105,7 @@ void node_call_start(struct node_call *c, struct node_client *client)
         return;
     }
     c->deadline = (struct wheel_timer){.expired = node_call_deadline_passed, .arg = c};
-    wheel_set(loop_wheel(c->loop), &c->deadline, loop_now_ms(c->loop) + c->deadline_ms);
+    loop_timer_after(c->loop, &c->deadline, c->deadline_ms);
     rpc_client_send_frames(c->call, strbuf_span(&c->request));
     rpc_client_finish(c->call);
 }

@@ -93,8 +93,7 @@ static void node_client_pulsed(struct wheel_timer *timer, void *arg)
         return;
     }
     n->unanswered++;
-    wheel_set(loop_wheel(n->config.loop), timer,
-              loop_now_ms(n->config.loop) + n->config.ping_ms);
+    loop_timer_after(n->config.loop, timer, n->config.ping_ms);
     h2_client_ping(n->http);
 }
 
@@ -105,8 +104,7 @@ static void node_client_opened(void *arg)
     n->http = h2_client_new(&events);
     n->endpoint.type = &http_io_client;
     n->endpoint.machine = n->http;
-    wheel_set(loop_wheel(n->config.loop), &n->pulse,
-              loop_now_ms(n->config.loop) + n->config.ping_ms);
+    loop_timer_after(n->config.loop, &n->pulse, n->config.ping_ms);
 
     struct node_subject name;
     X509 *certificate = bytestream_peer_certificate(n->endpoint.stream);

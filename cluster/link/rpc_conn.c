@@ -122,7 +122,7 @@ bool rpc_conn_start_tls(struct rpc_conn *c, struct tls_context *tls)
 void rpc_conn_set_deadline(struct rpc_conn *c, uint64_t timeout_ms)
 {
     struct loop *loop = c->list->loop;
-    wheel_set(loop_wheel(loop), &c->deadline, loop_now_ms(loop) + timeout_ms);
+    loop_timer_after(loop, &c->deadline, timeout_ms);
 }
 
 void rpc_conn_limit(const struct rpc_conn *c, size_t max,

@@ -102,7 +102,7 @@ void live_link_open(struct live_link *l, struct loop *loop, struct links **links
     /* The clock keeps run numbers increasing across restarts, because incarnations that start
      * without a quorum can share an epoch. */
     l->mesh.run = monoclock_wall_us();
-    wheel_set(loop_wheel(loop), &l->beat, loop_now_ms(loop) + LIVE_MESH_BEAT_MS);
+    loop_timer_after(loop, &l->beat, LIVE_MESH_BEAT_MS);
 }
 
 struct live_link_upper {

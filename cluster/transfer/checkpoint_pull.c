@@ -93,7 +93,7 @@ static void pull_again(struct checkpoint_pull *p, const char *why, bool is_hopel
             return;
         }
     }
-    wheel_set(loop_wheel(p->loop), &p->pause, loop_now_ms(p->loop) + CHECKPOINT_PULL_PAUSE_MS);
+    loop_timer_after(p->loop, &p->pause, CHECKPOINT_PULL_PAUSE_MS);
 }
 
 /* ---- Speed ------------------------------------------------------------------------------- */

@@ -180,7 +180,7 @@ void auth_password_begin_with(struct auth_check *check,
         auth_service_finish(check, AUTH_THROTTLED, LOGIN_REASON_THROTTLED,
                             "Too many failed logins; try again later");
     else if (delay_ms > 0)
-        wheel_set(loop_wheel(loop), &check->timer, loop_now_ms(loop) + delay_ms);
+        loop_timer_after(loop, &check->timer, delay_ms);
     else
         verify(&check->timer, check);
 }

@@ -321,8 +321,7 @@ struct credentials_check *credentials_serve(struct credentials_context *context,
     }
     (void)hashmap_set(&context->checks, check_key(&check->number), check);
     if (delay_ms) {
-        wheel_set(loop_wheel(context->loop), &check->timer,
-                  loop_now_ms(context->loop) + delay_ms);
+        loop_timer_after(context->loop, &check->timer, delay_ms);
         return check;
     }
     struct credentials_start *start = mem_zeroed(1, sizeof(*start));

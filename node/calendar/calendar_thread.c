@@ -36,9 +36,8 @@ static void calendar_thread_tick(struct wheel_timer *timer, void *arg)
     calendar_directory_sync(context, false);
     for (struct calendar_source *source = context->sources; source; source = source->next)
         calendar_poller_run(source);
-    wheel_set(loop_wheel(context->loop), timer,
-              loop_now_ms(context->loop) +
-                  (context->sources ? CALENDAR_TICK_MS : CALENDAR_IDLE_TICK_MS));
+    loop_timer_after(context->loop, timer,
+                     context->sources ? CALENDAR_TICK_MS : CALENDAR_IDLE_TICK_MS);
 }
 
 static void calendar_thread_record_changed(void *arg, struct record *r)
@@ -77,8 +76,7 @@ static void calendar_thread_begin(struct message *self, void *owner)
     context->records = im_hub_open_table(context->hub, &table);
     im_hub_observe(context->hub, &observer);
     /* The first tick leaves time for the other nodes' records to arrive. */
-    wheel_set(loop_wheel(context->loop), &thread->tick,
-              loop_now_ms(context->loop) + CALENDAR_IDLE_TICK_MS);
+    loop_timer_after(context->loop, &thread->tick, CALENDAR_IDLE_TICK_MS);
 }
 
 static void calendar_thread_refuse(struct message *self)

@@ -78,7 +78,7 @@ static void sender_finished(struct federation_route_owner *owner, uint64_t posit
     else
         strbuf_add(&o->delivered, span_of(&position, sizeof(position)));
     if (!wheel_is_set(&o->flush))
-        wheel_set(loop_wheel(loop), &o->flush, loop_now_ms(loop) + SENDER_FLUSH_MS);
+        loop_timer_after(loop, &o->flush, SENDER_FLUSH_MS);
 }
 
 static void sender_removed(int rc, const Store__Result *result, void *arg)
@@ -132,7 +132,7 @@ static void sender_flush(struct wheel_timer *timer, void *arg)
     if (done)
         strbuf_consume(&o->failed, done);
     if (o->failed.size)
-        wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + SENDER_FLUSH_MS);
+        loop_timer_after(loop, timer, SENDER_FLUSH_MS);
 }
 
 /* ---- Distributing ----------------------------------------------------------------------- */

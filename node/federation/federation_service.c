@@ -58,7 +58,7 @@ static void federation_ticked(struct wheel_timer *timer, void *arg)
         federation_follow_settings(s);
     if (!s->is_used)
         return; /* no tick until the settings change */
-    wheel_set(loop_wheel(c->loop), timer, loop_now_ms(c->loop) + FEDERATION_TICK_MS);
+    loop_timer_after(c->loop, timer, FEDERATION_TICK_MS);
     replica_status(im_replica(c->im), &status);
     if (status.is_leader && read_node_has_level(c->view, 1) && !egress_refusal(EGRESS_ACT))
         federation_outbox_tick(&s->outbox, is_slow_tick);

@@ -147,7 +147,7 @@ static void federation_stream_received(struct span bytes, void *arg)
     if (wait_ms == 0 || !federation_stream_is_open(s))
         return;
     bytestream_pause(s->socket);
-    wheel_set(loop_wheel(loop), &s->throttle, loop_now_ms(loop) + wait_ms);
+    loop_timer_after(loop, &s->throttle, wait_ms);
 }
 
 void federation_stream_hold(struct federation_stream *s, bool is_held)

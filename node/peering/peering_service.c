@@ -210,7 +210,7 @@ static void service_ticked(struct wheel_timer *timer, void *arg)
     const Store__PeeringRow *identity = read_peer_identity(c->view, &arena);
     struct replica_status status;
 
-    wheel_set(loop_wheel(c->loop), timer, loop_now_ms(c->loop) + SERVICE_TICK_MS);
+    loop_timer_after(c->loop, timer, SERVICE_TICK_MS);
     if (!identity)
         return;
     const bool is_slow_tick = s->ticks++ % SERVICE_SLOW_TICKS == 0;

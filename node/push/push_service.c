@@ -118,7 +118,7 @@ static void notify_finish(struct push_target *t, enum push_provider_verdict verd
     notify_drop(t, 0);
     t->backoff_ms = 0;
     if (!device) {
-        wheel_set(loop_wheel(s->worker->loop), &t->timer, im_worker_now_ms(s->worker));
+        loop_timer_after(s->worker->loop, &t->timer, 0);
         return;
     }
     if (verdict == PUSH_PROVIDER_DEAD_TOKEN) {
@@ -216,8 +216,7 @@ static void notify_responded(const struct http_client_response *response, void *
         notify_finish(t, result.verdict);
     } else {
         metric_add(s->retried, 1);
-        wheel_set(loop_wheel(s->worker->loop), &t->timer,
-                  im_worker_now_ms(s->worker) + notify_back_off(t, &result));
+        loop_timer_after(s->worker->loop, &t->timer, notify_back_off(t, &result));
     }
     channel->changed(channel);
 }

@@ -267,7 +267,7 @@ static void component_hand_up(struct component *c, const struct xml_reader_event
         return;
     c->held = *event;
     bytestream_pause(c->stream);
-    wheel_set(loop_wheel(loop), &c->later, loop_now_ms(loop) + COMPONENT_RETRY_MS);
+    loop_timer_after(loop, &c->later, COMPONENT_RETRY_MS);
 }
 
 static void component_read_on(struct component *c)
@@ -353,8 +353,7 @@ void component_open(struct component_service *s, int fd, const struct sockaddr_s
         return;
     }
     component_apply_limits(c);
-    wheel_set(loop_wheel(s->config.loop), &c->patience,
-              loop_now_ms(s->config.loop) + s->limits.sign_in_ms);
+    loop_timer_after(s->config.loop, &c->patience, s->limits.sign_in_ms);
 }
 
 struct component_service *component_service_open(const struct component_config *config,

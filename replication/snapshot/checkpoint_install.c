@@ -194,8 +194,7 @@ static void readers_looked(struct wheel_timer *timer, void *arg)
             at = &former->next;
     }
     if (t->retired)
-        wheel_set(loop_wheel(t->config.loop), timer,
-                  loop_now_ms(t->config.loop) + READERS_LOOK_MS);
+        loop_timer_after(t->config.loop, timer, READERS_LOOK_MS);
 }
 
 void checkpoint_install_retire(struct checkpoint_install *t, struct statedb_disk *base)

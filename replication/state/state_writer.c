@@ -154,7 +154,7 @@ static void quiet_looked(struct wheel_timer *timer, void *arg)
     const bool is_due = applied - w->quiet.seen <= IDLE_RELEASE_ENTRIES_MAX ||
                         ++w->look_count % WRITER_BUSY_LOOKS == 0;
     const enum idle_release_action action = idle_release_step(&w->quiet, applied);
-    wheel_set(loop_wheel(w->home), timer, loop_now_ms(w->home) + IDLE_RELEASE_LOOK_MS);
+    loop_timer_after(w->home, timer, IDLE_RELEASE_LOOK_MS);
     if (action == IDLE_RELEASE_FLUSH || (is_due && action != IDLE_RELEASE_COOL))
         state_writer_flush(w);
     if (action != IDLE_RELEASE_COOL || w->job)
@@ -189,7 +189,7 @@ int state_writer_open(struct statedb *statedb, const struct raftdb *raftdb, stru
         loop_free(w->loop);
         return rc;
     }
-    wheel_set(loop_wheel(home), &w->look, loop_now_ms(home) + IDLE_RELEASE_LOOK_MS);
+    loop_timer_after(home, &w->look, IDLE_RELEASE_LOOK_MS);
     *ret_writer = STEAL(w);
     return 0;
 }

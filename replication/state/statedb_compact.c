@@ -150,7 +150,7 @@ static void compact_work(struct pool_job *self)
 
 static void compact_wait(struct statedb_compact *c, uint64_t ms)
 {
-    wheel_set(loop_wheel(c->home), &c->timer, loop_now_ms(c->home) + ms);
+    loop_timer_after(c->home, &c->timer, ms);
 }
 
 static void compact_release(struct statedb_compact *c)

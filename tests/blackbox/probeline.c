@@ -32,7 +32,7 @@ static void probeline_drained(void *arg)
 static void probeline_try_later(struct probeline *p)
 {
     if (!p->is_closing)
-        wheel_set(loop_wheel(p->loop), &p->again, loop_now_ms(p->loop) + PROBELINE_AGAIN_MS);
+        loop_timer_after(p->loop, &p->again, PROBELINE_AGAIN_MS);
 }
 
 static void probeline_closed(int rc, void *arg)

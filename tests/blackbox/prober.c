@@ -121,8 +121,7 @@ static void prober_rest(struct prober_caller *c)
     c->answer = NULL;
     arena_reset(&c->arena);
     if (!p->is_stopping)
-        wheel_set(loop_wheel(p->config.loop), &c->timer,
-                  loop_now_ms(p->config.loop) + pause_ms);
+        loop_timer_after(p->config.loop, &c->timer, pause_ms);
 }
 
 static void prober_received(struct span message, void *arg)
@@ -189,13 +188,11 @@ static void prober_begin(struct prober_caller *c)
     c->began = ++p->now;
     c->call = probeline_call(c->line, method, ANSWER_MS, &request.base, &prober_events, c);
     if (!c->call) {
-        wheel_set(loop_wheel(p->config.loop), &c->timer,
-                  loop_now_ms(p->config.loop) + PROBELINE_AGAIN_MS);
+        loop_timer_after(p->config.loop, &c->timer, PROBELINE_AGAIN_MS);
         return;
     }
     c->key->writes += c->verb != PROBER_READ;
-    wheel_set(loop_wheel(p->config.loop), &c->timer,
-              loop_now_ms(p->config.loop) + ANSWER_MS + LATE_MS);
+    loop_timer_after(p->config.loop, &c->timer, ANSWER_MS + LATE_MS);
 }
 
 static void prober_timer_expired(struct wheel_timer *timer, void *arg)

@@ -65,7 +65,7 @@ int main(int argc, char **argv)
     r.signal.data = &r;
     (void)uv_signal_start(&r.signal, run_signalled, SIGTERM);
     r.end = (struct wheel_timer){.expired = run_expired, .arg = &r};
-    wheel_set(loop_wheel(r.loop), &r.end, loop_now_ms(r.loop) + numbers[0] * 1000);
+    loop_timer_after(r.loop, &r.end, numbers[0] * 1000);
     r.prober = prober_start(&config);
     loop_run(r.loop);
     prober_free(r.prober);

@@ -127,7 +127,7 @@ static inline void guest_received(struct span bytes, void *arg)
         if (bytes.ptr[0] == 'p')
             bytestream_write(g->stream, SPAN("paused"));
         bytestream_pause(g->stream);
-        wheel_set(loop_wheel(s->loop), &g->resume, loop_now_ms(s->loop) + 30);
+        loop_timer_after(s->loop, &g->resume, 30);
         break;
     case 'X':
         guest_write_facts(g);

@@ -128,7 +128,7 @@ static void backup_poll(struct wheel_timer *timer, void *arg)
     struct loop *loop = b->services->loop;
     backup_runner_poll(b->runner);
     backup_publish(b);
-    wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + BACKUP_POLL_MS);
+    loop_timer_after(loop, timer, BACKUP_POLL_MS);
 }
 
 static void *backup_open(struct services_context *services)
@@ -145,8 +145,7 @@ static void *backup_open(struct services_context *services)
     b->failed = metric_gauge("backup_failed_schedules",
                              "Schedules whose last backup or verification failed.");
     if (services->node->role == NODE_CONFIG_FULL)
-        wheel_set(loop_wheel(services->loop), &b->timer,
-                  loop_now_ms(services->loop) + BACKUP_POLL_MS);
+        loop_timer_after(services->loop, &b->timer, BACKUP_POLL_MS);
     return b;
 }
 

@@ -125,7 +125,7 @@ static void repair_later(struct upload_repair *r, uint64_t ms)
 {
     struct loop *loop = r->services->loop;
     if (!atomic_cell_get(&r->is_closed))
-        wheel_set(loop_wheel(loop), &r->timer, loop_now_ms(loop) + ms);
+        loop_timer_after(loop, &r->timer, ms);
 }
 
 static void repair_returned(struct message *self, void *owner)

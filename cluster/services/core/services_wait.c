@@ -38,7 +38,7 @@ static void wait_look(struct wheel_timer *timer, void *arg)
     }
     call->user = wait;
     call->gone = wait_gone;
-    wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + LOOK_MS);
+    loop_timer_after(loop, timer, LOOK_MS);
 }
 
 void services_wait_start(struct rpc_call *call, bool (*look)(struct rpc_call *call),

@@ -26,8 +26,7 @@ struct purger {
 static void purger_wait(struct purger *p, uint64_t ms)
 {
     if (!p->is_closed)
-        wheel_set(loop_wheel(p->services->loop), &p->timer,
-                  loop_now_ms(p->services->loop) + ms);
+        loop_timer_after(p->services->loop, &p->timer, ms);
 }
 
 static void purger_answered(int rc, const Store__Result *result, void *arg)

@@ -230,7 +230,7 @@ static void httpd_on_cancel(struct http_exchange *x, void *arg)
 static void httpd_set_deadline(struct httpd_connection *c, uint32_t after_ms)
 {
     struct loop *loop = c->server->config.loop;
-    wheel_set(loop_wheel(loop), &c->deadline, loop_now_ms(loop) + after_ms);
+    loop_timer_after(loop, &c->deadline, after_ms);
 }
 
 static void httpd_flush(void *arg)

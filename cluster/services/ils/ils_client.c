@@ -165,7 +165,7 @@ struct ils_client *ils_client_open(struct services_context *services,
                                                   .arg = c};
     if (!c->tls || node_client_open(&connection, &c->connection) < 0) {
         c->refusal = (struct wheel_timer){.expired = ils_client_refused, .arg = c};
-        wheel_set(loop_wheel(services->loop), &c->refusal, loop_now_ms(services->loop) + 1);
+        loop_timer_after(services->loop, &c->refusal, 1);
     }
     return c;
 }

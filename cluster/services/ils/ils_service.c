@@ -152,8 +152,7 @@ static void ils_service_ticked(struct wheel_timer *timer, void *arg)
     struct ils_service *s = arg;
     struct replica_status status;
 
-    wheel_set(loop_wheel(s->services->loop), timer,
-              loop_now_ms(s->services->loop) + ILS_TICK_MS);
+    loop_timer_after(s->services->loop, timer, ILS_TICK_MS);
     ils_service_follow_store(s);
     if (s->config_version == 0)
         return;
@@ -205,8 +204,7 @@ void *ils_service_open(struct services_context *services)
             metric_gauge("ils_clusters", "Clusters of the ILS network.", "status", labels[i]);
     if (services->node->role == NODE_CONFIG_FULL &&
         services->node->kind == NODE_CONFIG_TELEPHONY)
-        wheel_set(loop_wheel(services->loop), &s->tick,
-                  loop_now_ms(services->loop) + ILS_TICK_MS);
+        loop_timer_after(services->loop, &s->tick, ILS_TICK_MS);
     return s;
 }
 

@@ -88,8 +88,7 @@ static void job_poll(struct wheel_timer *timer, void *arg)
     for (size_t i = 0; is_runner && i < COUNT_OF(states); i++)
         (void)object_store_list_by(view, &kinds_ldap_job, "state", span_text(states[i]),
                                    job_start_if_due, s);
-    wheel_set(loop_wheel(s->services->loop), timer,
-              loop_now_ms(s->services->loop) + JOB_POLL_MS);
+    loop_timer_after(s->services->loop, timer, JOB_POLL_MS);
 }
 
 static void *job_scheduler_open(struct services_context *services)
@@ -97,7 +96,7 @@ static void *job_scheduler_open(struct services_context *services)
     struct job_scheduler *s = mem_zeroed(1, sizeof(*s));
     s->services = services;
     s->timer = (struct wheel_timer){.expired = job_poll, .arg = s};
-    wheel_set(loop_wheel(services->loop), &s->timer, loop_now_ms(services->loop) + JOB_POLL_MS);
+    loop_timer_after(services->loop, &s->timer, JOB_POLL_MS);
     return s;
 }
 

@@ -253,7 +253,7 @@ static void job_schedule(struct job_run *run)
     if (run->is_over || run->pending_count > 0)
         return;
     if (run->pause_ms)
-        wheel_set(loop_wheel(loop), &run->timer, loop_now_ms(loop) + run->pause_ms);
+        loop_timer_after(loop, &run->timer, run->pause_ms);
     else
         job_step(&run->timer, run);
 }

@@ -403,7 +403,7 @@ struct ldap_auth_request *ldap_auth_check(struct ldap_auth *auth, struct loop *l
     r->user_id = arena_text(&r->arena, span_text(user->user_id));
     r->ldap_id = arena_text(&r->arena, span_text(user->ldap_id));
     r->password = arena_copy(&r->arena, password);
-    wheel_set(loop_wheel(loop), &r->deadline, loop_now_ms(loop) + LDAP_AUTH_DEADLINE_MS);
+    loop_timer_after(loop, &r->deadline, LDAP_AUTH_DEADLINE_MS);
 
     if (!ldap_source_load_for_bind(view, user->ldap_directory, &r->arena, &r->source))
         r->result = LDAP_AUTH_NOT_CONFIGURED;

@@ -36,8 +36,7 @@ static void ldap_module_tick(struct wheel_timer *timer, void *arg)
     if (object_store_version(replica_view(services->replica), &kinds_ldap_directory) > 0 &&
         job_module_is_runner(services))
         ldap_sync_api_start_due(services);
-    wheel_set(loop_wheel(services->loop), timer,
-              loop_now_ms(services->loop) + LDAP_MODULE_TICK_MS);
+    loop_timer_after(services->loop, timer, LDAP_MODULE_TICK_MS);
 }
 
 static void *ldap_module_open(struct services_context *services)
@@ -46,8 +45,7 @@ static void *ldap_module_open(struct services_context *services)
     ldap_conn_initialize();
     m->services = services;
     m->timer = (struct wheel_timer){.expired = ldap_module_tick, .arg = services};
-    wheel_set(loop_wheel(services->loop), &m->timer,
-              loop_now_ms(services->loop) + LDAP_MODULE_TICK_MS);
+    loop_timer_after(services->loop, &m->timer, LDAP_MODULE_TICK_MS);
     return m;
 }
 

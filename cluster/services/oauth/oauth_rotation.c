@@ -112,8 +112,7 @@ static bool rotation_stage_new(const struct rotation_job *job, size_t role_count
 static void first_poll_later(struct rotation_first *first)
 {
     if (!first->is_closing)
-        wheel_set(loop_wheel(first->services->loop), &first->timer,
-                  loop_now_ms(first->services->loop) + first->pause_ms);
+        loop_timer_after(first->services->loop, &first->timer, first->pause_ms);
 }
 
 static void first_drop_keys(struct rotation_first *first)

@@ -90,8 +90,7 @@ static void setup_await_listener(struct wheel_timer *timer, void *arg)
         rpc_call_fail(call, RPC_STATUS_UNAVAILABLE, "try again in a moment",
                       "this node is not serving");
     else
-        wheel_set(loop_wheel(services->loop), timer,
-                  loop_now_ms(services->loop) + SETUP_POLL_MS);
+        loop_timer_after(services->loop, timer, SETUP_POLL_MS);
 }
 
 static void setup_identity_stored(struct rpc_call *call, const Store__Result *result)

@@ -220,8 +220,7 @@ static void *pgfeed_open(struct services_context *services)
                             "Age of the oldest row that an enabled feed has not sent."),
         .stopped = metric_gauge("feed_stopped_feeds", "Feeds whose last attempt failed.")};
     if (services->node->role == NODE_CONFIG_FULL)
-        wheel_set(loop_wheel(services->loop), &s->timer,
-                  loop_now_ms(services->loop) + PGFEED_POLL_MS);
+        loop_timer_after(services->loop, &s->timer, PGFEED_POLL_MS);
     return s;
 }
 

@@ -248,7 +248,7 @@ struct restore_probe *restore_probe_start(struct services_context *services,
                                 .done = done,
                                 .arg = arg};
     services_context_hold(services);
-    wheel_set(loop_wheel(services->loop), &p->begun, loop_now_ms(services->loop) + 1);
+    loop_timer_after(services->loop, &p->begun, 1);
     if (record->state != RESTORE_RECORD_FINAL)
         probe_ask_nodes(p, record);
     probe_ask_peers(p, record);

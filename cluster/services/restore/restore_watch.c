@@ -308,8 +308,7 @@ static void watch_ticked(struct wheel_timer *timer, void *arg)
 
     if (is_initialised && watch_is_finished(record))
         return;
-    wheel_set(loop_wheel(w->services->loop), timer,
-              loop_now_ms(w->services->loop) + WATCH_TICK_MS);
+    loop_timer_after(w->services->loop, timer, WATCH_TICK_MS);
     if (!record || w->probe || w->is_proposing)
         return;
     replica_status(w->services->replica, &status);
@@ -332,8 +331,7 @@ void *restore_watch_open(struct services_context *services)
     w->services = services;
     w->tick = (struct wheel_timer){.expired = watch_ticked, .arg = w};
     if (services->node->role == NODE_CONFIG_FULL)
-        wheel_set(loop_wheel(services->loop), &w->tick,
-                  loop_now_ms(services->loop) + WATCH_TICK_MS);
+        loop_timer_after(services->loop, &w->tick, WATCH_TICK_MS);
     return w;
 }
 

@@ -114,8 +114,7 @@ struct search_keeper {
 static void search_wait(struct search_keeper *k)
 {
     if (!k->is_closed)
-        wheel_set(loop_wheel(k->services->loop), &k->timer,
-                  loop_now_ms(k->services->loop) + SEARCH_POLL_MS);
+        loop_timer_after(k->services->loop, &k->timer, SEARCH_POLL_MS);
 }
 
 static void search_refresh(struct pool_job *job)

@@ -292,7 +292,7 @@ void telephony_sync_run(struct services_context *services, const char *uuid,
 static void keysync_tick_within(struct keysync *sync, uint64_t ms)
 {
     struct loop *loop = sync->services->loop;
-    wheel_set(loop_wheel(loop), &sync->tick, loop_now_ms(loop) + ms);
+    loop_timer_after(loop, &sync->tick, ms);
 }
 
 static void keysync_scheduled_done(const struct object_error *error, void *arg)

@@ -199,8 +199,7 @@ static void actor_msg_keep(struct im_worker *from, struct actor_msg *n)
     if (!wheel_is_set(&from->outbox_timer)) {
         from->outbox_timer.expired = actor_msg_retry;
         from->outbox_timer.arg = from;
-        wheel_set(loop_wheel(from->loop), &from->outbox_timer,
-                  im_worker_now_ms(from) + RETRY_MS);
+        loop_timer_after(from->loop, &from->outbox_timer, RETRY_MS);
     }
 }
 
@@ -239,8 +238,7 @@ bool actor_msg_flush(struct im_worker *from)
         is_empty = is_empty && !box->head;
     }
     if (!is_empty)
-        wheel_set(loop_wheel(from->loop), &from->outbox_timer,
-                  im_worker_now_ms(from) + RETRY_MS);
+        loop_timer_after(from->loop, &from->outbox_timer, RETRY_MS);
     return is_empty;
 }
 

@@ -66,7 +66,7 @@ static void hub_contact_report(struct wheel_timer *t, void *arg)
 static void hub_contact_report_in(struct hub_contact *c, uint64_t delay_ms)
 {
     struct im_worker *w = c->link->worker;
-    wheel_set(loop_wheel(w->loop), &c->report, im_worker_now_ms(w) + delay_ms);
+    loop_timer_after(w->loop, &c->report, delay_ms);
 }
 
 static void hub_contact_take(struct hub_contact *c, struct presence *p)

@@ -183,7 +183,7 @@ static void watcher_sweep_later(struct im_hub *hub, uint64_t delay_ms)
     if (wheel_is_set(&hub->sweep))
         return;
     hub->sweep = (struct wheel_timer){.expired = watcher_sweep, .arg = hub};
-    wheel_set(loop_wheel(hub->loop), &hub->sweep, loop_now_ms(hub->loop) + delay_ms);
+    loop_timer_after(hub->loop, &hub->sweep, delay_ms);
 }
 
 static unsigned watcher_visit_contact(struct watcher *w, const void *arg)

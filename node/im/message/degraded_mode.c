@@ -115,7 +115,7 @@ void degraded_mode_open(struct degraded_mode *o, struct im_worker *w)
     if (status.epoch == 0 && status.leader_id == 0) /* the node started without a quorum */
         degraded_mode_begin(o);
     o->timer = (struct wheel_timer){.expired = degraded_mode_look, .arg = o};
-    wheel_set(loop_wheel(w->loop), &o->timer, im_worker_now_ms(w) + DEGRADED_MODE_LOOK_MS);
+    loop_timer_after(w->loop, &o->timer, DEGRADED_MODE_LOOK_MS);
 }
 
 void degraded_mode_close(struct degraded_mode *o)

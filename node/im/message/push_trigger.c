@@ -150,8 +150,7 @@ static void push_trigger_due(struct wheel_timer *t, void *arg)
     u->now = (u->now + 1) % (PUSH_TRIGGER_SLOTS + 1);
     push_trigger_look_at_all(u, &u->slots[u->now]);
     strbuf_done(&u->slots[u->now]);
-    wheel_set(loop_wheel(u->worker->loop), &u->timer,
-              im_worker_now_ms(u->worker) + push_trigger_slot_ms(u));
+    loop_timer_after(u->worker->loop, &u->timer, push_trigger_slot_ms(u));
 }
 
 void push_trigger_open(struct push_trigger *u, struct im_worker *w)

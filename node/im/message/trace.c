@@ -209,7 +209,7 @@ static void trace_begin(struct message *message, void *owner)
         return;
     }
     q->timer = (struct wheel_timer){.expired = trace_overdue, .arg = q};
-    wheel_set(loop_wheel(w->loop), &q->timer, im_worker_now_ms(w) + TRACE_ANSWER_MS);
+    loop_timer_after(w->loop, &q->timer, TRACE_ANSWER_MS);
     trace_send(w, 0, span_text(q->ask->user), &question);
 }
 

@@ -204,7 +204,7 @@ static void presentity_sweep(struct wheel_timer *t, void *arg)
 
     presentity_expire(&w->leases, false);
     if (w->leases.count)
-        wheel_set(loop_wheel(w->loop), t, im_worker_now_ms(w) + PRESENTITY_LEASE_MS);
+        loop_timer_after(w->loop, t, PRESENTITY_LEASE_MS);
 }
 
 static void presentity_lease(struct im_worker *w, struct span user, struct span watcher)
@@ -221,7 +221,7 @@ static void presentity_lease(struct im_worker *w, struct span user, struct span 
     if (wheel_is_set(&leases->sweep))
         return;
     leases->sweep = (struct wheel_timer){.expired = presentity_sweep, .arg = w};
-    wheel_set(loop_wheel(w->loop), &leases->sweep, im_worker_now_ms(w) + PRESENTITY_LEASE_MS);
+    loop_timer_after(w->loop, &leases->sweep, PRESENTITY_LEASE_MS);
 }
 
 void presentity_take_temporary(struct im_worker *w, struct presence *p)

@@ -179,7 +179,7 @@ static void temporary_due(struct wheel_timer *timer, void *arg)
         live_send_update(s, 0, NULL);
     t->is_changed = false;
     if (s && hashmap_count(&s->live.watched))
-        wheel_set(loop_wheel(w->loop), timer, im_worker_now_ms(w) + delay_ms);
+        loop_timer_after(w->loop, timer, delay_ms);
     else
         free(hashmap_remove(&w->temporary.timers, id));
 }
@@ -198,7 +198,7 @@ static struct temporary_timer *temporary_schedule(struct session *s)
         memcpy(t->session_id, s->live.id, SESSION_ID_SIZE);
         (void)hashmap_set(&w->temporary.timers, session_info_id(s), t);
     }
-    wheel_set(loop_wheel(w->loop), &t->timer, im_worker_now_ms(w));
+    loop_timer_after(w->loop, &t->timer, 0);
     return t;
 }
 

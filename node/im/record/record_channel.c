@@ -94,7 +94,7 @@ static void record_channel_ping_step(struct wheel_timer *t, void *arg)
     struct record_channel_ping *ping = arg;
     struct record_channel *c = ping->channel;
     if (!ping->id && !c->closed && im_worker_awaits_streams(c->im, c->peers.count, SIZE_MAX)) {
-        wheel_set(loop_wheel(c->loop), t, loop_now_ms(c->loop) + RECORD_CHANNEL_START_POLL_MS);
+        loop_timer_after(c->loop, t, RECORD_CHANNEL_START_POLL_MS);
         return;
     }
     ping->missing = ping->id || c->closed ? 0 : record_peers_reachable(&c->peers);
@@ -107,7 +107,7 @@ static void record_channel_ping_step(struct wheel_timer *t, void *arg)
     m.key = (ProtobufCBinaryData){ping->key_size, (uint8_t *)ping->key};
     m.version = ping->id = ++c->ping_count;
     record_channel_send(c, 0, &m);
-    wheel_set(loop_wheel(c->loop), t, loop_now_ms(c->loop) + RECORD_CHANNEL_PING_MS);
+    loop_timer_after(c->loop, t, RECORD_CHANNEL_PING_MS);
 }
 
 static void record_channel_ping_all(struct record_channel *c, struct span key,

@@ -28,7 +28,7 @@ static void remote_outbox_reported(struct proposal *p, void *owner)
         q->told_to = q->telling_to;
         remote_outbox_report(q);
     } else if (!w->is_closing) {
-        wheel_set(loop_wheel(w->loop), &q->again, im_worker_now_ms(w) + REMOTE_OUTBOX_AGAIN_MS);
+        loop_timer_after(w->loop, &q->again, REMOTE_OUTBOX_AGAIN_MS);
     }
     im_worker_settled(w);
 }

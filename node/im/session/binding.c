@@ -75,8 +75,7 @@ static void binding_succeed(struct session *s, struct live_session *former)
     if (s->live.shown) {
         s->timer.expired = binding_grace_over;
         s->timer.arg = s;
-        wheel_set(loop_wheel(w->loop), &s->timer,
-                  im_worker_now_ms(w) + LIVE_SESSION_SUCCESSOR_MS);
+        loop_timer_after(w->loop, &s->timer, LIVE_SESSION_SUCCESSOR_MS);
     }
 }
 
@@ -200,7 +199,7 @@ static void binding_timed_out(struct wheel_timer *t, void *arg)
     struct session_request *r = arg;
     struct im_worker *w = r->worker;
     if (!w->outage.is_on || w->is_closing || r->is_cancelled) {
-        wheel_set(loop_wheel(w->loop), t, im_worker_now_ms(w) + DEGRADED_MODE_LOOK_MS);
+        loop_timer_after(w->loop, t, DEGRADED_MODE_LOOK_MS);
         return;
     }
     const struct im_config *config = &w->im->config;
@@ -260,8 +259,7 @@ void binding_bind(struct im_worker *w, const struct session_options *options,
     r->seen_index = w->feed.position;
     r->claimed = binding_bound;
     r->patience = (struct wheel_timer){.expired = binding_timed_out, .arg = r};
-    wheel_set(loop_wheel(w->loop), &r->patience,
-              im_worker_now_ms(w) + (w->outage.is_on ? 0 : DEGRADED_MODE_LOOK_MS));
+    loop_timer_after(w->loop, &r->patience, w->outage.is_on ? 0 : DEGRADED_MODE_LOOK_MS);
     claim_send(r);
 }
 

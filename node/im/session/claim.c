@@ -155,8 +155,7 @@ static void claim_answered(struct proposal *p, void *owner)
         r->tries = is_slow ? 1 : r->tries + 1;
         r->retry.expired = claim_retry;
         r->retry.arg = r;
-        wheel_set(loop_wheel(w->loop), &r->retry,
-                  im_worker_now_ms(w) + (is_slow ? CLAIM_OUTAGE_RETRY_MS : CLAIM_RETRY_MS));
+        loop_timer_after(w->loop, &r->retry, is_slow ? CLAIM_OUTAGE_RETRY_MS : CLAIM_RETRY_MS);
         return;
     }
     if (claim_is_contested(p) && claim_is_wanted(r) && r->tries < CLAIM_TRIES_MAX) {

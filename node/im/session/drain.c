@@ -9,8 +9,7 @@
 
 static void drain_later(struct drain *d)
 {
-    wheel_set(loop_wheel(d->worker->loop), &d->timer,
-              im_worker_now_ms(d->worker) + DRAIN_TICK_MS);
+    loop_timer_after(d->worker->loop, &d->timer, DRAIN_TICK_MS);
 }
 
 static bool drain_is_due(const struct drain *d, const struct session *s)

@@ -110,8 +110,7 @@ static void orphans_search(struct orphans *o)
 
 static void orphans_later(struct orphans *o)
 {
-    wheel_set(loop_wheel(o->worker->loop), &o->timer,
-              im_worker_now_ms(o->worker) + ORPHANS_LOOK_MS);
+    loop_timer_after(o->worker->loop, &o->timer, ORPHANS_LOOK_MS);
 }
 
 static void orphans_next(struct orphans *o);

@@ -274,7 +274,7 @@ static bool resumption_may_wait(struct session_request *r)
         resumption_ask_peers(r);
     r->retry.expired = resumption_look_due;
     r->retry.arg = r;
-    wheel_set(loop_wheel(w->loop), &r->retry, im_worker_now_ms(w) + LOOK_MS);
+    loop_timer_after(w->loop, &r->retry, LOOK_MS);
     return true;
 }
 
@@ -389,7 +389,7 @@ static void resumption_read_refused(struct session_request *r, int rc)
     }
     r->retry.expired = resumption_inform_due;
     r->retry.arg = r;
-    wheel_set(loop_wheel(w->loop), &r->retry, im_worker_now_ms(w) + LOOK_MS);
+    loop_timer_after(w->loop, &r->retry, LOOK_MS);
 }
 
 static void resumption_informed(struct read_index_read *read, void *owner)

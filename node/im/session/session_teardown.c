@@ -79,8 +79,7 @@ static void session_teardown_answered(struct proposal *p, void *owner)
      * orphan. */
     const bool is_vain = p->rc == ERR_NOT_LEADER && s->worker->is_closing;
     if (p->rc < 0 && p->rc != ERR_CLOSED && !is_vain) {
-        wheel_set(loop_wheel(s->worker->loop), &s->ending->retry,
-                  im_worker_now_ms(s->worker) + SESSION_TEARDOWN_RETRY_MS);
+        loop_timer_after(s->worker->loop, &s->ending->retry, SESSION_TEARDOWN_RETRY_MS);
         return;
     }
     session_teardown_free(s);
@@ -110,9 +109,8 @@ static void session_teardown_propose(struct session *s)
     p->answered = session_teardown_answered;
     const int rc = replica_propose(im_replica(s->worker->im), p);
     if (rc < 0)
-        wheel_set(loop_wheel(s->worker->loop), rc == ERR_CLOSED ? &s->timer : &s->ending->retry,
-                  im_worker_now_ms(s->worker) +
-                      (rc == ERR_CLOSED ? 0 : SESSION_TEARDOWN_RETRY_MS));
+        loop_timer_after(s->worker->loop, rc == ERR_CLOSED ? &s->timer : &s->ending->retry,
+                         rc == ERR_CLOSED ? 0 : SESSION_TEARDOWN_RETRY_MS);
 }
 
 void session_teardown_settle(struct session *s)
@@ -126,7 +124,7 @@ void session_teardown_settle(struct session *s)
     if (is_ended || s->is_fenced || s->end == SESSION_END_ELSEWHERE) {
         /* The store has already ended the session, or it resumes on another node. Free it after
          * the current callback. */
-        wheel_set(loop_wheel(s->worker->loop), &s->timer, im_worker_now_ms(s->worker));
+        loop_timer_after(s->worker->loop, &s->timer, 0);
         return;
     }
     session_teardown_propose(s);
@@ -305,8 +303,7 @@ void session_teardown_wait(struct session *s)
 {
     s->timer.expired = session_teardown_expired;
     s->timer.arg = s;
-    wheel_set(loop_wheel(s->worker->loop), &s->timer,
-              im_worker_now_ms(s->worker) + session_info_resume_window_ms(s));
+    loop_timer_after(s->worker->loop, &s->timer, session_info_resume_window_ms(s));
 }
 
 void session_teardown_detach(struct session *s)

@@ -65,8 +65,7 @@ static void spool_drain_later(struct spool *spool)
     spool->retry.expired = spool_drain_due;
     spool->retry.arg = spool;
     if (!wheel_is_set(&spool->retry))
-        wheel_set(loop_wheel(spool->loop), &spool->retry,
-                  loop_now_ms(spool->loop) + SPOOL_DRAIN_RETRY_MS);
+        loop_timer_after(spool->loop, &spool->retry, SPOOL_DRAIN_RETRY_MS);
 }
 
 static void spool_drain_answered(struct proposal *p, void *owner)

@@ -35,8 +35,7 @@ static bool final_count_is_missing(const struct im_worker *w, const struct final
 static void final_count_schedule(struct final_count *f, uint64_t delay_ms)
 {
     if (!f->is_proposing && !f->worker->is_closing && !wheel_is_set(&f->timer))
-        wheel_set(loop_wheel(f->worker->loop), &f->timer,
-                  im_worker_now_ms(f->worker) + delay_ms);
+        loop_timer_after(f->worker->loop, &f->timer, delay_ms);
 }
 
 static void final_count_answered(struct proposal *p, void *owner)

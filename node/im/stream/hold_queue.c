@@ -168,7 +168,7 @@ static bool hold_queue_is_reserving(struct pending_op *op)
         return false;
     }
     op->reserving = (struct wheel_timer){.expired = hold_queue_reserve_overdue, .arg = s};
-    wheel_set(loop_wheel(w->loop), &op->reserving, im_worker_now_ms(w) + HOLD_QUEUE_RESERVE_MS);
+    loop_timer_after(w->loop, &op->reserving, HOLD_QUEUE_RESERVE_MS);
     return true;
 }
 

@@ -180,7 +180,7 @@ bool order_barrier_holds(struct order_barrier_wait *wait, const struct order_bar
                                 .arg = wait};
     wait->out = p;
     w->pending++;
-    wheel_set(loop_wheel(w->loop), &p->timer, im_worker_now_ms(w) + ORDER_BARRIER_MS);
+    loop_timer_after(w->loop, &p->timer, ORDER_BARRIER_MS);
     if (!is_local_only && order_barrier_is_fresh(log->shown_ms, w)) {
         p->own = mem_text(own.ptr, own.size);
         order_barrier_look(&p->wait);

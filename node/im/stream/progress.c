@@ -150,8 +150,7 @@ void progress_safe_moved(struct session *s)
     if (progress_needs_safe(s))
         progress_touch(s);
     if (progress_is_told_ahead(s) && !w->is_closing && !wheel_is_set(&w->progress.mirrored))
-        wheel_set(loop_wheel(w->loop), &w->progress.mirrored,
-                  im_worker_now_ms(w) + PROGRESS_MIRRORED_MS);
+        loop_timer_after(w->loop, &w->progress.mirrored, PROGRESS_MIRRORED_MS);
 }
 
 static void progress_mirrored_due(struct wheel_timer *t, void *arg)
@@ -274,8 +273,7 @@ static void progress_answered(struct proposal *p, void *owner)
         b->next = w->progress.refused;
         w->progress.refused = b;
         if (!wheel_is_set(&w->progress.timer))
-            wheel_set(loop_wheel(w->loop), &w->progress.timer,
-                      im_worker_now_ms(w) + PROGRESS_DELAY_MS);
+            loop_timer_after(w->loop, &w->progress.timer, PROGRESS_DELAY_MS);
         return;
     }
     for (size_t i = 0; p->rc == 0 && i < b->count; i++)
@@ -337,8 +335,7 @@ void progress_touch(struct session *s)
         p->first = s;
     p->last = s;
     if (!wheel_is_set(&p->timer))
-        wheel_set(loop_wheel(s->worker->loop), &p->timer,
-                  im_worker_now_ms(s->worker) + PROGRESS_DELAY_MS);
+        loop_timer_after(s->worker->loop, &p->timer, PROGRESS_DELAY_MS);
 }
 
 void progress_forget(struct session *s)
@@ -442,8 +439,7 @@ static void progress_due(struct wheel_timer *t, void *arg)
     if (!p->worker->outage.is_on || p->worker->is_closing) /* or refused batches pile up */
         progress_flush_all(p, false);
     if ((p->first || p->refused) && !wheel_is_set(&p->timer))
-        wheel_set(loop_wheel(p->worker->loop), &p->timer,
-                  im_worker_now_ms(p->worker) + PROGRESS_DELAY_MS);
+        loop_timer_after(p->worker->loop, &p->timer, PROGRESS_DELAY_MS);
 }
 
 static struct progress *progress_of_turn(struct message *message)

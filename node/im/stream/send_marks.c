@@ -93,8 +93,7 @@ static void send_marks_again(struct send_marks *m, const struct send_marks_fligh
     for (size_t i = 0; i < f->count; i++)
         send_marks_push(m, &f->list[i]);
     if (!wheel_is_set(&m->retry))
-        wheel_set(loop_wheel(m->worker->loop), &m->retry,
-                  im_worker_now_ms(m->worker) + RETRY_MS);
+        loop_timer_after(m->worker->loop, &m->retry, RETRY_MS);
 }
 
 static void send_marks_answered(struct proposal *p, void *owner)

@@ -47,7 +47,7 @@ static void backlog_add(struct im_worker *w, struct hashmap *queues, struct span
     *(queue->first ? &queue->last->next : &queue->first) = task;
     queue->last = task;
     queue->count++;
-    wheel_set(loop_wheel(w->loop), &w->groups.timer, im_worker_now_ms(w));
+    loop_timer_after(w->loop, &w->groups.timer, 0);
 }
 
 /* Notes that the session's client lacks the change at this index. */
@@ -59,8 +59,7 @@ static void backlog_await_client(struct session *s, uint64_t index)
     if (w->is_closing || (oldest && *oldest <= index))
         return;
     if (hashmap_count(&w->groups.unconfirmed) == 0)
-        wheel_set(loop_wheel(w->loop), &w->groups.mirror_timer,
-                  im_worker_now_ms(w) + GROUP_BACKLOG_MIRROR_MS);
+        loop_timer_after(w->loop, &w->groups.mirror_timer, GROUP_BACKLOG_MIRROR_MS);
     if (!oldest) {
         oldest = mem_zeroed(1, sizeof(*oldest));
         (void)hashmap_set(&w->groups.unconfirmed, session_info_id(s), oldest);

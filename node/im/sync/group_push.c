@@ -209,8 +209,7 @@ static void push_due(struct wheel_timer *timer, void *arg)
     const bool has_revoked = push_round(w, &backlog->members, &backlog->member_position);
     const bool has_pushed = push_round(w, &backlog->viewers, &backlog->viewer_position);
     if (hashmap_count(&backlog->members) + hashmap_count(&backlog->viewers) > 0)
-        wheel_set(loop_wheel(w->loop), timer,
-                  im_worker_now_ms(w) + (has_revoked || has_pushed ? 1 : PUSH_RETRY_MS));
+        loop_timer_after(w->loop, timer, has_revoked || has_pushed ? 1 : PUSH_RETRY_MS);
 }
 
 /* ---- Mirroring what a client lacks ------------------------------------------------------ */
@@ -259,7 +258,7 @@ static void push_mirror_due(struct wheel_timer *timer, void *arg)
     }
     hashmap_done(&former);
     if (hashmap_count(&w->groups.unconfirmed) > 0)
-        wheel_set(loop_wheel(w->loop), timer, im_worker_now_ms(w) + GROUP_BACKLOG_MIRROR_MS);
+        loop_timer_after(w->loop, timer, GROUP_BACKLOG_MIRROR_MS);
 }
 
 void group_push_open(struct im_worker *w)

@@ -272,8 +272,7 @@ void live_receive_ask(struct live_receive *in, struct span user,
     barrier->next = in->barriers;
     in->barriers = barrier;
     barrier->timer = (struct wheel_timer){.expired = live_receive_barrier_overdue, .arg = in};
-    wheel_set(loop_wheel(w->loop), &barrier->timer,
-              im_worker_now_ms(w) + LIVE_RECEIVE_BARRIER_MS);
+    loop_timer_after(w->loop, &barrier->timer, LIVE_RECEIVE_BARRIER_MS);
     live_send_barrier(w, 0, user, barrier->ticket, false);
 }
 

@@ -105,8 +105,7 @@ static void live_send_keep_broken(struct live_send *o, struct live_send_post *p)
     p->next_broken = o->broken;
     o->broken = p;
     if (!wheel_is_set(&o->again))
-        wheel_set(loop_wheel(o->worker->loop), &o->again,
-                  im_worker_now_ms(o->worker) + LIVE_SEND_AGAIN_MS);
+        loop_timer_after(o->worker->loop, &o->again, LIVE_SEND_AGAIN_MS);
 }
 
 /* ---- Batches in flight ------------------------------------------------------------------ */

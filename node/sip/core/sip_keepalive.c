@@ -41,8 +41,7 @@ static void keepalive_stop(struct keepalive *k)
 static void keepalive_wait(struct keepalive *k)
 {
     const struct sip_context *context = k->all->context;
-    wheel_set(loop_wheel(context->loop), &k->timer,
-              loop_now_ms(context->loop) + context->settings->sip_keepalive_interval_ms);
+    loop_timer_after(context->loop, &k->timer, context->settings->sip_keepalive_interval_ms);
 }
 
 static void keepalive_answered(const struct sip_client_result *result, void *arg)

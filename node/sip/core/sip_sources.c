@@ -112,14 +112,13 @@ static void probe_send(struct wheel_timer *timer, void *arg)
                                                .from = strbuf_span(&from),
                                                .flow = is_publisher ? &source->flow : NULL};
     probe->call = sip_client_send(context, &request, probe_responded, probe);
-    wheel_set(loop_wheel(context->loop), timer,
-              loop_now_ms(context->loop) + sip_sources_interval_ms(context));
+    loop_timer_after(context->loop, timer, sip_sources_interval_ms(context));
 }
 
 static void probe_soon(struct probe *probe)
 {
     struct loop *loop = probe->source->all->context->loop;
-    wheel_set(loop_wheel(loop), &probe->timer, loop_now_ms(loop));
+    loop_timer_after(loop, &probe->timer, 0);
 }
 
 /* ---- Sources ---------------------------------------------------------------------------- */

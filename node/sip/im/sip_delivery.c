@@ -78,8 +78,7 @@ static void sip_delivery_pause(void *arg)
     sip_delivery_stop(d);
     d->retry_ms =
         backoff_next(d->retry_ms, SIP_DELIVERY_RETRY_MIN_MS, SIP_DELIVERY_RETRY_MAX_MS);
-    wheel_set(loop_wheel(d->context->loop), &d->retry,
-              loop_now_ms(d->context->loop) + d->retry_ms);
+    loop_timer_after(d->context->loop, &d->retry, d->retry_ms);
 }
 
 /* ---- Messages --------------------------------------------------------------------------- */
@@ -93,7 +92,7 @@ static void sip_delivery_next(struct sip_delivery *d)
 
 static void sip_delivery_step_in(struct sip_delivery *d, uint64_t delay_ms)
 {
-    wheel_set(loop_wheel(d->context->loop), &d->step, loop_now_ms(d->context->loop) + delay_ms);
+    loop_timer_after(d->context->loop, &d->step, delay_ms);
 }
 
 static void sip_delivery_bounced(void *arg, bool is_returned)

@@ -61,8 +61,7 @@ static void subscription_plan_check(struct subscription *s)
 
     if (s->state && (s->state->activities & (PRESENCE_STATE_ON_THE_PHONE | PRESENCE_STATE_BUSY |
                                              PRESENCE_STATE_ALERTING)))
-        wheel_set(loop_wheel(context->loop), &s->call_check,
-                  loop_now_ms(context->loop) + 2 * sip_sources_interval_ms(context));
+        loop_timer_after(context->loop, &s->call_check, 2 * sip_sources_interval_ms(context));
     else
         wheel_cancel(loop_wheel(context->loop), &s->call_check);
 }

@@ -112,7 +112,7 @@ static void gateway_users_step(struct wheel_timer *timer, void *arg)
             free(hashmap_remove(&g->users, span_text(user->address)));
     }
     if (g->queue)
-        wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + GATEWAY_STEP_MS);
+        loop_timer_after(loop, timer, GATEWAY_STEP_MS);
 }
 
 static void gateway_user_queue(struct gateway_users *g, struct gateway_user *user)
@@ -126,7 +126,7 @@ static void gateway_user_queue(struct gateway_users *g, struct gateway_user *use
     *g->queue_end = user;
     g->queue_end = &user->next;
     if (!wheel_is_set(&g->step))
-        wheel_set(loop_wheel(loop), &g->step, loop_now_ms(loop));
+        loop_timer_after(loop, &g->step, 0);
 }
 
 static void gateway_user_changed(void *arg, struct span address, bool is_signed_in, bool is_dnd)

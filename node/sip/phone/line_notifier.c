@@ -94,10 +94,10 @@ static void line_dialog_retry_later(struct line_dialog *d, const struct sip_msg 
     const uint64_t wait_s = MIN(asked_s, LINE_RETRY_AFTER_MAX_S);
 
     d->retry = (struct wheel_timer){.expired = line_dialog_retry, .arg = d};
-    wheel_set(loop_wheel(loop), &d->retry,
-              loop_now_ms(loop) + (wait_s ? wait_s * 1000
-                                          : backoff_delay(d->failure_count - 1U, LINE_RETRY_MS,
-                                                          BACKOFF_NO_MAX)));
+    loop_timer_after(loop, &d->retry,
+                     wait_s
+                         ? wait_s * 1000
+                         : backoff_delay(d->failure_count - 1U, LINE_RETRY_MS, BACKOFF_NO_MAX));
 }
 
 static void line_dialog_answered(const struct sip_client_result *result, void *arg)

@@ -127,7 +127,7 @@ static void watch_look(struct line_watch *watch)
         wait_ms = watch->config_rest_ms - now_ms;
     }
     struct loop *loop = watch->context->loop;
-    wheel_set(loop_wheel(loop), &watch->timer, loop_now_ms(loop) + wait_ms);
+    loop_timer_after(loop, &watch->timer, wait_ms);
 }
 
 static void watch_timer_expired(struct wheel_timer *timer, void *arg)
@@ -150,7 +150,7 @@ struct line_watch *line_watch_new(struct sip_context *context,
     watch->context = context;
     watch->events = *events;
     watch->timer = (struct wheel_timer){.expired = watch_timer_expired, .arg = watch};
-    wheel_set(loop_wheel(context->loop), &watch->timer, loop_now_ms(context->loop));
+    loop_timer_after(context->loop, &watch->timer, 0);
     /* Without the wakeup, the timer still finds every change. */
     if (wakeup_open(context->loop, watch_applied, watch, &watch->applied) == 0)
         replica_listen_to(context->replica, watch->applied, 0, 0);

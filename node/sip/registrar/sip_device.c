@@ -120,8 +120,7 @@ void sip_device_adopted(struct sip_bindings_entry *entry)
     if (device_watch(entry))
         return;
     entry->reconnect = (struct wheel_timer){.expired = device_wait_expired, .arg = entry};
-    wheel_set(loop_wheel(context->loop), &entry->reconnect,
-              loop_now_ms(context->loop) + context->settings->resume_window_ms);
+    loop_timer_after(context->loop, &entry->reconnect, context->settings->resume_window_ms);
 }
 
 void sip_device_unbound(struct sip_bindings_entry *entry)

@@ -171,8 +171,7 @@ static void locator_worked(struct message *self, void *owner)
     }
     struct loop *loop = e->locator->context->loop;
     e->is_running = false;
-    wheel_set(loop_wheel(loop), &e->expiry,
-              loop_now_ms(loop) + (e->count ? LOCATOR_FOUND_MS : LOCATOR_FAILED_MS));
+    loop_timer_after(loop, &e->expiry, e->count ? LOCATOR_FOUND_MS : LOCATOR_FAILED_MS);
     locator_answer(NULL, e);
 }
 

@@ -131,7 +131,7 @@ static void pws_callback_wait(struct pws_entry *e, uint64_t delay_ms)
     struct loop *loop = e->service->web.loop;
     e->timer.expired = pws_callback_timer_expired;
     e->timer.arg = e;
-    wheel_set(loop_wheel(loop), &e->timer, loop_now_ms(loop) + delay_ms);
+    loop_timer_after(loop, &e->timer, delay_ms);
 }
 
 static void pws_callback_back_off(struct pws_entry *e)

@@ -102,7 +102,7 @@ static void pws_service_ticked(struct wheel_timer *timer, void *arg)
     metric_set(s->metrics.endpoints, (double)s->endpoint_count);
     metric_set(s->metrics.subscriptions, (double)s->subscription_count);
     metric_set(s->metrics.contacts, (double)s->contact_count);
-    wheel_set(loop_wheel(s->web.loop), timer, loop_now_ms(s->web.loop) + PWS_TICK_MS);
+    loop_timer_after(s->web.loop, timer, PWS_TICK_MS);
 }
 
 void pws_service_open(struct pws_service *service, struct im *im)

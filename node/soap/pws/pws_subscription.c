@@ -214,7 +214,7 @@ void pws_subscription_fetch(struct pws_call *call)
     if (e->watch->unknown_count > 0) { /* the workers have yet to report */
         call->timer =
             (struct wheel_timer){.expired = pws_subscription_fetch_again, .arg = call};
-        wheel_set(loop_wheel(loop), &call->timer, loop_now_ms(loop) + WHEEL_GRAIN_MS);
+        loop_timer_after(loop, &call->timer, WHEEL_GRAIN_MS);
         return;
     }
     if (!pws_callback_is_notifier(e) && call->attempt_count++ == 0) {

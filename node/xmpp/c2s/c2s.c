@@ -218,8 +218,7 @@ static void c2s_received(struct span bytes, void *arg)
     if (!c->web || !c2s_web_is_taking(c->web)) /* uploads have their own limits */
         c2s_charge(c, bytes.size);
     if (c->channel)
-        wheel_set(loop_wheel(c->service->config.loop), &c->patience,
-                  loop_now_ms(c->service->config.loop) + C2S_PARK_MS);
+        loop_timer_after(c->service->config.loop, &c->patience, C2S_PARK_MS);
 }
 
 static void c2s_later(struct wheel_timer *timer, void *arg)
@@ -551,8 +550,7 @@ void c2s_open(struct c2s_service *s, int fd, const struct sockaddr_storage *peer
         return;
     }
     c2s_apply_limits(c);
-    wheel_set(loop_wheel(s->config.loop), &c->patience,
-              loop_now_ms(s->config.loop) + s->config.limits.sign_in_ms);
+    loop_timer_after(s->config.loop, &c->patience, s->config.limits.sign_in_ms);
     if (c->is_direct_tls && listener_kind != C2S_LISTENER_BOSH)
         c2s_login_queue_take(c, LOGIN_LIMIT_HANDSHAKE);
 }

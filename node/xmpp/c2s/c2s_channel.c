@@ -29,8 +29,7 @@ void c2s_channel_hand_up(struct c2s *c, const struct xml_reader_event *event)
     c->held = mem_zeroed(1, sizeof(*c->held));
     *c->held = *event; /* valid until the next call to the reader */
     c2s_hold(c, C2S_HOLD_MAILBOX);
-    wheel_set(loop_wheel(c->service->config.loop), &c->later,
-              loop_now_ms(c->service->config.loop) + C2S_CHANNEL_RETRY_MS);
+    loop_timer_after(c->service->config.loop, &c->later, C2S_CHANNEL_RETRY_MS);
 }
 
 static void c2s_answered(void *arg, const struct stream_channel_answer *answer)
@@ -102,8 +101,7 @@ void c2s_channel_look_drained(struct c2s *c)
     }
     if (c->seq_drained == c->seq_written)
         return;
-    wheel_set(loop_wheel(c->service->config.loop), &c->drain,
-              loop_now_ms(c->service->config.loop) + C2S_CHANNEL_DRAIN_MS);
+    loop_timer_after(c->service->config.loop, &c->drain, C2S_CHANNEL_DRAIN_MS);
 }
 
 void c2s_channel_drain_due(struct wheel_timer *timer, void *arg)

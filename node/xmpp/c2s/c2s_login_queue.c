@@ -42,8 +42,7 @@ static void turn_go(struct c2s *c, enum login_limit_step step)
 
 static void turn_set_timer(struct c2s_service *s)
 {
-    wheel_set(loop_wheel(s->config.loop), &s->turns.timer,
-              loop_now_ms(s->config.loop) + login_limit_tick_ms(&s->turns.pacing));
+    loop_timer_after(s->config.loop, &s->turns.timer, login_limit_tick_ms(&s->turns.pacing));
 }
 
 static void turn_measure(struct c2s_service *s)
@@ -143,8 +142,7 @@ void c2s_login_queue_bind(struct c2s *c, enum xmpp_stream_action action)
     if (wait_ms == 0)
         turn_batch_ended(&t->batch_end, s);
     else if (!wheel_is_set(&t->batch_end))
-        wheel_set(loop_wheel(s->config.loop), &t->batch_end,
-                  loop_now_ms(s->config.loop) + wait_ms);
+        loop_timer_after(s->config.loop, &t->batch_end, wait_ms);
 }
 
 void c2s_login_queue_forget(struct c2s *c)

@@ -94,8 +94,7 @@ static void legacy_bookmarks_notify_soon(struct xmpp_session *f)
 
     if (f->session && !wheel_is_set(&f->bookmarks) &&
         pep_notify_has_interest(f->session, SPAN(BOOKMARKS_STORAGE)))
-        wheel_set(loop_wheel(loop), &f->bookmarks,
-                  loop_now_ms(loop) + LEGACY_BOOKMARKS_DELAY_MS);
+        loop_timer_after(loop, &f->bookmarks, LEGACY_BOOKMARKS_DELAY_MS);
 }
 
 void legacy_bookmarks_published(struct xmpp_session *f, struct span node)

@@ -51,7 +51,7 @@ static void share_charge(struct xmpp_session *f, uint64_t took_us)
         return;
     wheel_cancel(loop_wheel(loop), &share->timer);
     share->timer = (struct wheel_timer){.expired = share_over, .arg = f};
-    wheel_set(loop_wheel(loop), &share->timer, loop_now_ms(loop) + wait_ms);
+    loop_timer_after(loop, &share->timer, wait_ms);
 }
 
 static void share_worked(struct xmpp_session *f, uint64_t took_us)

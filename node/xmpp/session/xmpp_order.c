@@ -85,7 +85,7 @@ void xmpp_order_taken(struct xmpp_session *f)
     if (n == 0)
         return;
     order->newest_n = n;
-    wheel_set(loop_wheel(loop), &order->deadline, loop_now_ms(loop) + XMPP_ORDER_WAIT_MS);
+    loop_timer_after(loop, &order->deadline, XMPP_ORDER_WAIT_MS);
 }
 
 /* Roster sets and subscription stanzas read no state before their commit, and the log keeps

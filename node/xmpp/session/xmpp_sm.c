@@ -17,7 +17,7 @@
 static void flow_set(const struct xmpp_session *f, struct wheel_timer *timer, uint64_t in_ms)
 {
     struct loop *loop = im_worker_loop(f->worker);
-    wheel_set(loop_wheel(loop), timer, loop_now_ms(loop) + in_ms);
+    loop_timer_after(loop, timer, in_ms);
 }
 
 static void flow_cancel(const struct xmpp_session *f, struct wheel_timer *timer)

@@ -481,7 +481,7 @@ void bosh_context_close(struct bosh_context *context, void (*ended)(void *arg), 
         if (b->pipe)
             bytestream_resume(b->pipe); /* c2s sends its final output and closes */
         else
-            wheel_set(loop_wheel(bosh_loop(b)), &b->timer, loop_now_ms(bosh_loop(b)));
+            loop_timer_after(bosh_loop(b), &b->timer, 0);
     }
     bosh_context_check_ended(context);
 }

@@ -167,8 +167,7 @@ static void web_answer_bosh(struct http_exchange *x, int status, struct span bod
 static void web_wait(struct c2s *c)
 {
     const struct c2s_config *config = &c->service->config;
-    wheel_set(loop_wheel(config->loop), &c->patience,
-              loop_now_ms(config->loop) + config->limits.sign_in_ms);
+    loop_timer_after(config->loop, &c->patience, config->limits.sign_in_ms);
 }
 
 static void web_bosh_answered(struct bosh_call *call, void *arg)

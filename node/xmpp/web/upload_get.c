@@ -110,7 +110,7 @@ static void get_sent(uv_work_t *work, int status)
     g->left -= g->piece.size;
     http_msg_body(g->x, strbuf_span(&g->piece));
     strbuf_clear(&g->piece);
-    wheel_set(loop_wheel(g->loop), &g->patience, loop_now_ms(g->loop) + UPLOAD_GET_PIECE_MS);
+    loop_timer_after(g->loop, &g->patience, UPLOAD_GET_PIECE_MS);
     c2s_web_flush(g->c);
 }
 

@@ -264,7 +264,7 @@ static void put_pace(struct wheel_timer *timer, void *arg)
         return;
     }
     p->paced = p->received;
-    wheel_set(loop_wheel(p->loop), timer, loop_now_ms(p->loop) + UPLOAD_PUT_PACE_MS);
+    loop_timer_after(p->loop, timer, UPLOAD_PUT_PACE_MS);
 }
 
 bool upload_put_is_allowed(const struct upload_config *place, struct span query,
@@ -315,7 +315,7 @@ static struct upload_put *put_new(struct c2s *c, struct http_exchange *x,
         .size = slot->size, .created_us = monoclock_wall_us(), .origin = p->place->node_id};
     memcpy(p->label.type, type.ptr, type.size);
     p->pace = (struct wheel_timer){.expired = put_pace, .arg = p};
-    wheel_set(loop_wheel(p->loop), &p->pace, loop_now_ms(p->loop) + UPLOAD_PUT_PACE_MS);
+    loop_timer_after(p->loop, &p->pace, UPLOAD_PUT_PACE_MS);
     return p;
 }
 

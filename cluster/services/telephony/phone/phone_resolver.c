@@ -275,7 +275,7 @@ static void hosts_schedule_due(struct wheel_timer *timer, void *arg)
         schedule->is_running = true;
         hosts_start(services, true, hosts_schedule_done, schedule);
     }
-    wheel_set(loop_wheel(services->loop), timer, loop_now_ms(services->loop) + HOSTS_PERIOD_MS);
+    loop_timer_after(services->loop, timer, HOSTS_PERIOD_MS);
 }
 
 void *phone_resolver_open(struct services_context *services)
@@ -285,8 +285,7 @@ void *phone_resolver_open(struct services_context *services)
     schedule->services = services;
     schedule->timer = (struct wheel_timer){.expired = hosts_schedule_due, .arg = schedule};
     if (services->node->role == NODE_CONFIG_FULL)
-        wheel_set(loop_wheel(services->loop), &schedule->timer,
-                  loop_now_ms(services->loop) + HOSTS_PERIOD_MS);
+        loop_timer_after(services->loop, &schedule->timer, HOSTS_PERIOD_MS);
     return schedule;
 }
 

@@ -208,7 +208,7 @@ static void a_sleep_counts(void **state)
     struct loop *loop;
     (void)state;
     assert_int_equal(loop_new("nap", 1, &loop), 0);
-    wheel_set(loop_wheel(loop), &timer, loop_now_ms(loop) + 3600000);
+    loop_timer_after(loop, &timer, 3600000);
     (void)uv_run(loop_uv(loop), UV_RUN_NOWAIT);
     assert_false(is_fired);
     turnedclock_add(3600000 + WHEEL_GRAIN_MS);
@@ -249,7 +249,7 @@ static void stopped_loop_waits_for_its_objects(void **state)
     assert_int_equal(loop_new("linger", 1, &l.loop), 0);
     assert_int_equal(uv_async_init(loop_uv(l.loop), &l.handle, NULL), 0);
     l.handle.data = &l;
-    wheel_set(loop_wheel(l.loop), &l.timer, loop_now_ms(l.loop) + 30);
+    loop_timer_after(l.loop, &l.timer, 30);
     loop_stop(l.loop);
     loop_run(l.loop);
     assert_true(l.is_closed);

@@ -143,7 +143,7 @@ static void cancelled_dials_never_call(void **state)
                      0);
     (void)uv_run(loop_uv(p.loop), UV_RUN_NOWAIT);
     dial_cancel(waiting);
-    wheel_set(loop_wheel(p.loop), &p.patience, loop_now_ms(p.loop) + 80);
+    loop_timer_after(p.loop, &p.patience, 80);
     loop_run(p.loop);
     assert_int_equal(p.calls, 0);
     assert_int_equal(dial_start(p.loop, addresses, 0, port, 50, phone_dialed, &p, &begun),

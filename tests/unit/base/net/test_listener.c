@@ -67,7 +67,7 @@ static void doorman_new(struct doorman *d, int wanted, uint64_t patience_ms)
     *d = (struct doorman){.wanted = wanted, .patience = {.expired = patience_ended, .arg = d}};
     assert_int_equal(loop_new("doorman", 1, &d->loop), 0);
     if (patience_ms)
-        wheel_set(loop_wheel(d->loop), &d->patience, loop_now_ms(d->loop) + patience_ms);
+        loop_timer_after(d->loop, &d->patience, patience_ms);
 }
 
 static void doorman_done(struct doorman *d, bool has_limit)

@@ -105,7 +105,7 @@ static uint64_t large_stored_rows(const struct large_store *s)
 
 static void large_tick(struct wheel_timer *timer, void *arg)
 {
-    wheel_set(loop_wheel(arg), timer, loop_now_ms(arg) + TICK_MS);
+    loop_timer_after(arg, timer, TICK_MS);
 }
 
 static void large_compact_until(const struct large_store *s, uint64_t rows)

@@ -123,7 +123,7 @@ static void run_row(void **state)
     x.client = http_client_new(x.loop);
     http_client_send(x.client, &request, answered, &x);
     if (row->outcome == HTTP_CLIENT_CANCELLED)
-        wheel_set(loop_wheel(x.loop), &x.end, loop_now_ms(x.loop) + 50);
+        loop_timer_after(x.loop, &x.end, 50);
     loop_run(x.loop);
 
     assert_int_equal(x.response.outcome, row->outcome);

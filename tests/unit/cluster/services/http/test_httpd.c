@@ -96,7 +96,7 @@ static void bench_close(struct message *message, void *owner)
     struct bench *b = CONTAINER_OF(message, struct bench, close);
     (void)owner;
     if (b->held)
-        wheel_set(loop_wheel(b->loop), &b->timer, loop_now_ms(b->loop) + 50);
+        loop_timer_after(b->loop, &b->timer, 50);
     httpd_close(b->server, bench_closed, b);
 }
 

@@ -108,7 +108,7 @@ static void lower_send(struct lineworld *w)
         const int rc = stream_channel_stanza(w->channel, &w->arena, w->node);
         if (rc == ERR_FULL) { /* we still own the stanza: retry it */
             w->full_count++;
-            wheel_set(loop_wheel(w->lower_loop), &w->again, loop_now_ms(w->lower_loop) + 1);
+            loop_timer_after(w->lower_loop, &w->again, 1);
             return;
         }
         assert_int_equal(rc, 0);
