@@ -9,6 +9,7 @@
 #include "base/util/strbuf.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "cluster/services/pgfeed/pgfeed_state.h"
+#include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_archive.h"
@@ -150,13 +151,10 @@ static void retention_propose(struct retention *r, const Store__Command *command
 static void retention_trim(struct retention *r, uint64_t before_us)
 {
     Store__ArchiveTrim trim = STORE__ARCHIVE_TRIM__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     trim.user = r->user.size ? r->user.data : (char *)"";
     trim.before_us = before_us;
     trim.rows_max = RETENTION_STEP_ROWS;
-    command.body_case = STORE__COMMAND__BODY_ARCHIVE_TRIM;
-    command.archive_trim = &trim;
-    retention_propose(r, &command);
+    retention_propose(r, STORE_COMMAND(ARCHIVE_TRIM, archive_trim, &trim));
 }
 
 /* Proposes a step for the compliance record. Returns false if nothing has expired. */
@@ -164,7 +162,6 @@ static bool retention_trim_record(struct retention *r, uint64_t days)
 {
     const struct statedb_view *view = replica_view(r->config.replica);
     Store__ComplianceTrim trim = STORE__COMPLIANCE_TRIM__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     if (days == 0 || r->began_us <= days * RETENTION_DAY_US)
         return false;
     if (!r->is_in_record && r->began_us - r->record_began_us >= RETENTION_DAY_US) {
@@ -179,9 +176,7 @@ static bool retention_trim_record(struct retention *r, uint64_t days)
     trim.last = MIN(r->record_last, sent);
     if (trim.after >= trim.last)
         return false;
-    command.body_case = STORE__COMMAND__BODY_COMPLIANCE_TRIM;
-    command.compliance_trim = &trim;
-    retention_propose(r, &command);
+    retention_propose(r, STORE_COMMAND(COMPLIANCE_TRIM, compliance_trim, &trim));
     return true;
 }
 

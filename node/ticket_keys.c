@@ -13,6 +13,7 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -94,14 +95,11 @@ static void ticket_keys_propose(struct ticket_keys *t, uint64_t replaces)
 {
     uint8_t secret[TICKET_KEYS_SECRET_SIZE];
     Store__TicketKeyPut put = STORE__TICKET_KEY_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
 
     entropy_fill(secret, sizeof(secret));
     put.secret = (ProtobufCBinaryData){.len = sizeof(secret), .data = secret};
     put.replaces = replaces;
-    command.body_case = STORE__COMMAND__BODY_TICKET_KEY_PUT;
-    command.ticket_key_put = &put;
-    proposal_fill(&t->proposal, &command);
+    proposal_fill(&t->proposal, STORE_COMMAND(TICKET_KEY_PUT, ticket_key_put, &put));
     OPENSSL_cleanse(secret, sizeof(secret));
     t->is_proposed = replica_propose(t->config.replica, &t->proposal) == 0;
 }

@@ -198,12 +198,11 @@ static void recovery_format_command(const struct recovery *r, uint64_t now_us,
                                     struct strbuf *entry)
 {
     Store__ClusterRecover recover = STORE__CLUSTER_RECOVER__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     const struct command_header header = {.stamp_us = MAX(now_us, r->report.stamp_us)};
     recover.node_id = r->node_id;
-    command.body_case = STORE__COMMAND__BODY_CLUSTER_RECOVER;
-    command.cluster_recover = &recover;
-    (void)command_format(entry, &header, &command); /* cannot exceed the size limit */
+    (void)command_format(entry, &header,
+                         STORE_COMMAND(CLUSTER_RECOVER, cluster_recover,
+                                       &recover)); /* cannot exceed the size limit */
 }
 
 int recovery_commit(struct recovery *r, uint64_t now_us, struct strbuf *why)

@@ -9,6 +9,7 @@
 #include "cluster/services/directory/directory_domain.h"
 #include "cluster/services/directory/directory_user.h"
 #include "proto/auth/address.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_address.h"
 #include "replication/read/read_node.h"
@@ -125,8 +126,7 @@ static void contacts_send(struct job_run *run, struct job_item line, Store__Rost
         run->job->created++;
         return;
     }
-    command.body_case = STORE__COMMAND__BODY_ROSTER_SET;
-    command.roster_set = set;
+    command = *STORE_COMMAND(ROSTER_SET, roster_set, set);
     job_run_send(run, line, &command);
     if (!subscribes)
         return;
@@ -137,8 +137,7 @@ static void contacts_send(struct job_run *run, struct job_item line, Store__Rost
     subscribe.items_max = set->items_max;
     subscribe.is_approved = true; /* has no effect on a remote contact */
     subscribe.is_denial_omitted = true;
-    command.body_case = STORE__COMMAND__BODY_SUBSCRIBE;
-    command.subscribe = &subscribe;
+    command = *STORE_COMMAND(SUBSCRIBE, subscribe, &subscribe);
     line.counter = NULL;
     job_run_send(run, line, &command);
 }

@@ -5,6 +5,7 @@
 #include "cluster/services/directory/directory_address.h"
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/directory/directory_user_rpc.h"
+#include "replication/raft/command.h"
 
 static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
                        const Admin__BulkRow *row, void *arg)
@@ -31,10 +32,7 @@ static void delete_row(struct job_run *run, const Admin__JobChunk *chunk,
         return;
     }
     Store__UserRemove body = directory_user_rpc_removal(run->view, user->address, false);
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_USER_REMOVE;
-    command.user_remove = &body;
-    job_run_send(run, item, &command);
+    job_run_send(run, item, STORE_COMMAND(USER_REMOVE, user_remove, &body));
     job_run_set_cursor(run, user->address);
 }
 

@@ -10,6 +10,7 @@
 #include "cluster/services/jobs/job_api.h"
 #include "cluster/services/object/object_rpc.h"
 #include "proto/auth/address.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_address.h"
 
 /* ---- From a table --------------------------------------------------------------------- */
@@ -179,15 +180,13 @@ static void convert_set_scheme(struct job_run *run)
 {
     const Admin__ConvertAddressesRequest *ask = run->job->checkpoint->convert;
     Store__SettingSet set = STORE__SETTING_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
 
     if (!ask->scheme[0] || ask->n_where > 0 || ask->from_domain[0] || run->job->dry_run)
         return;
     set.name = arena_text(&run->scratch, SPAN(DIRECTORY_ADDRESS_SCHEME));
     set.value = ask->scheme;
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &set;
-    job_run_send(run, (struct job_item){0, DIRECTORY_ADDRESS_SCHEME, NULL}, &command);
+    const Store__Command *command = STORE_COMMAND(SETTING_SET, setting_set, &set);
+    job_run_send(run, (struct job_item){0, DIRECTORY_ADDRESS_SCHEME, NULL}, command);
 }
 
 /* After a takeover: the job's row does not count the renames of the step that stored it. */

@@ -14,6 +14,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/auth/address.h"
+#include "replication/raft/command.h"
 #include "replication/replica.h"
 
 struct cluster_init {
@@ -93,8 +94,7 @@ const Store__Command *admin_cluster_founding(struct rpc_call *call, const uint8_
     body->node_id = status.node_id;
     body->node_name = UNCONST(services->node->name);
     body->node = cluster_first_node(call);
-    command->body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
-    command->cluster_init = body;
+    *command = *STORE_COMMAND(CLUSTER_INIT, cluster_init, body);
     return command;
 }
 

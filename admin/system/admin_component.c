@@ -8,6 +8,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "cluster/services/directory/directory_domain.h"
 #include "proto/auth/address.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
 #include "replication/read/routing.h"
@@ -123,11 +124,8 @@ void admin_component_set(struct rpc_call *call, const Admin__SetSettingRequest *
         return;
     }
     Store__SettingSet body = STORE__SETTING_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     body.name = request->name;
     body.value = request->value;
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &body;
     call->user = request->name;
-    services_propose(call, &command, component_was_set);
+    services_propose(call, STORE_COMMAND(SETTING_SET, setting_set, &body), component_was_set);
 }

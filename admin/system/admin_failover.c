@@ -14,6 +14,7 @@
 #include "cluster/services/core/services_wait.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/apply/apply_group.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_group.h"
 #include "replication/replica.h"
@@ -165,17 +166,14 @@ static void order_place(struct rpc_call *call)
         return;
     }
     Store__NodeOrder body = STORE__NODE_ORDER__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     (void)snprintf(caller, sizeof(caller), "%.63s", call->caller.name);
     utf8_repair(caller);
     body.node_id = node->id;
     body.order = (Store__OrderKind)ask->order; /* the enums have equal values */
     body.by = caller;
-    command.body_case = STORE__COMMAND__BODY_NODE_ORDER;
-    command.node_order = &body;
     log_info("admin: node operation requested", LOG_STR("peer", node->name),
              LOG_STR("by", caller), LOG_INT("order", ask->order));
-    services_propose(call, &command, order_taken);
+    services_propose(call, STORE_COMMAND(NODE_ORDER, node_order, &body), order_taken);
 }
 
 /* A node that has just started has neither a leader nor the current states yet. */

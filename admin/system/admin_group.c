@@ -12,6 +12,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/apply/apply_group.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_group.h"
 #include "replication/read/read_node.h"
@@ -180,7 +181,6 @@ static void group_fill(const Admin__GroupRequest *ask, Store__GroupPut *put)
 static void group_propose(struct rpc_call *call, const Admin__GroupRequest *ask,
                           Store__GroupPut *put)
 {
-    Store__Command command = STORE__COMMAND__INIT;
     if (!ask->name[0] || strlen(ask->name) > APPLY_GROUP_NAME_MAX ||
         strspn(ask->name, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-") !=
             strlen(ask->name)) {
@@ -196,9 +196,7 @@ static void group_propose(struct rpc_call *call, const Admin__GroupRequest *ask,
     group_fill(ask, put);
     put->name = ask->name;
     call->user = ask->name;
-    command.body_case = STORE__COMMAND__BODY_GROUP_PUT;
-    command.group_put = put;
-    services_propose(call, &command, group_stored);
+    services_propose(call, STORE_COMMAND(GROUP_PUT, group_put, put), group_stored);
 }
 
 void admin_group_create(struct rpc_call *call, const ProtobufCMessage *request)
@@ -256,10 +254,7 @@ void admin_group_remove(struct rpc_call *call, const ProtobufCMessage *request)
 {
     const Admin__RemoveGroupRequest *ask = (const void *)request;
     Store__GroupRemove body = STORE__GROUP_REMOVE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     body.name = ask->name;
     call->user = ask->name;
-    command.body_case = STORE__COMMAND__BODY_GROUP_REMOVE;
-    command.group_remove = &body;
-    services_propose(call, &command, group_removed);
+    services_propose(call, STORE_COMMAND(GROUP_REMOVE, group_remove, &body), group_removed);
 }

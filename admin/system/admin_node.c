@@ -25,6 +25,7 @@
 #include "cluster/services/core/services_wait.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_group.h"
 #include "replication/read/read_node.h"
@@ -118,13 +119,10 @@ static bool token_propose(struct rpc_call *call)
     maker->expires_us = wallclock_us() + maker->valid_us;
 
     Store__JoinTokenPut body = STORE__JOIN_TOKEN_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     body.hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
     body.expires_us = maker->expires_us;
     body.created_by = caller;
-    command.body_case = STORE__COMMAND__BODY_JOIN_TOKEN_PUT;
-    command.join_token_put = &body;
-    services_propose(call, &command, token_stored);
+    services_propose(call, STORE_COMMAND(JOIN_TOKEN_PUT, join_token_put, &body), token_stored);
     return true;
 }
 
@@ -383,9 +381,6 @@ void admin_node_remove(struct rpc_call *call, const ProtobufCMessage *request)
     call->user = removal;
 
     Store__NodeRemove body = STORE__NODE_REMOVE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     body.node_name = ask->name;
-    command.body_case = STORE__COMMAND__BODY_NODE_REMOVE;
-    command.node_remove = &body;
-    services_propose(call, &command, node_removed);
+    services_propose(call, STORE_COMMAND(NODE_REMOVE, node_remove, &body), node_removed);
 }

@@ -8,6 +8,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/probe.pb-c.h"
 #include "replication/apply/apply_probe.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_probe.h"
 #include "replication/replica.h"
 
@@ -44,7 +45,6 @@ static void probe_change(struct rpc_call *call, const ProtobufCMessage *request,
     const size_t value_max = kind == STORE__PROBE_CHANGE__KIND__APPEND ? APPLY_PROBE_ITEM_MAX
                                                                        : APPLY_PROBE_VALUE_MAX;
     Store__ProbeChange body = STORE__PROBE_CHANGE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     if (!probe_is_on(call))
         return;
     if (!ask->key[0] || strlen(ask->key) > APPLY_PROBE_KEY_MAX || ask->value.len > value_max ||
@@ -59,9 +59,7 @@ static void probe_change(struct rpc_call *call, const ProtobufCMessage *request,
     body.value = ask->value;
     body.expected = ask->expected;
     body.amount = ask->amount;
-    command.body_case = STORE__COMMAND__BODY_PROBE_CHANGE;
-    command.probe_change = &body;
-    services_propose(call, &command, probe_changed);
+    services_propose(call, STORE_COMMAND(PROBE_CHANGE, probe_change, &body), probe_changed);
 }
 
 void admin_probe_put(struct rpc_call *call, const ProtobufCMessage *request)

@@ -17,6 +17,7 @@
 #include "proto/auth/address.h"
 #include "proto/auth/turn_server.h"
 #include "proto/auth/verifier_record.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
@@ -308,12 +309,9 @@ void admin_setting_set(struct rpc_call *call, const ProtobufCMessage *request)
         return;
     call->user = UNCONST(key);
     Store__SettingSet body = STORE__SETTING_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     body.name = UNCONST(key->name);
     body.value = setting_spelling(call, key, ask->value);
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &body;
-    services_propose(call, &command, setting_set);
+    services_propose(call, STORE_COMMAND(SETTING_SET, setting_set, &body), setting_set);
 }
 
 void admin_setting_log_level(struct rpc_call *call, const ProtobufCMessage *request)

@@ -4,6 +4,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_account.h"
 #include "replication/replica.h"
 
@@ -32,14 +33,11 @@ void admin_announcement_send(struct rpc_call *call, const ProtobufCMessage *requ
         return;
     }
     Store__Announce body = STORE__ANNOUNCE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     body.kind = (Store__Announce__Kind)ask->kind; /* the enums have equal values */
     body.subject = ask->subject;
     body.text = ask->text;
     body.is_quiet = ask->is_quiet;
-    command.body_case = STORE__COMMAND__BODY_ANNOUNCE;
-    command.announce = &body;
-    services_propose(call, &command, announcement_sent);
+    services_propose(call, STORE_COMMAND(ANNOUNCE, announce, &body), announcement_sent);
 }
 
 void admin_announcement_list(struct rpc_call *call, const ProtobufCMessage *request)

@@ -7,6 +7,7 @@
 #include "cluster/services/directory/archive_policy.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_account.h"
 #include "replication/replica.h"
 
@@ -34,7 +35,6 @@ static void archive_keep_next(struct rpc_call *call)
 {
     struct archive_keep *keep = call->user;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     if (keep->next == keep->room_count) {
         Admin__KeepArchiveResponse answer = ADMIN__KEEP_ARCHIVE_RESPONSE__INIT;
         rpc_call_finish(call, &answer.base);
@@ -42,9 +42,8 @@ static void archive_keep_next(struct rpc_call *call)
     }
     change.room = keep->rooms[keep->next];
     change.archive = &keep->policy;
-    command.body_case = STORE__COMMAND__BODY_ROOM_CHANGE;
-    command.room_change = &change;
-    services_propose(call, &command, archive_keep_room_applied);
+    services_propose(call, STORE_COMMAND(ROOM_CHANGE, room_change, &change),
+                     archive_keep_room_applied);
 }
 
 static void archive_keep_applied(struct rpc_call *call, const Store__Result *result)
@@ -84,7 +83,6 @@ void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request)
     const Admin__KeepArchiveRequest *ask = (const void *)request;
     struct archive_keep *keep = arena_zeroed(&call->arena, sizeof(*keep));
     Store__ArchivePolicySet body = STORE__ARCHIVE_POLICY_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     store__archive_policy__init(&keep->policy);
     if (!archive_policy_parse(ask->policy, &keep->policy) || ask->n_users + ask->n_teams == 0 ||
         ask->n_users > ARCHIVE_USERS_MAX || ask->n_teams > ARCHIVE_USERS_MAX) {
@@ -99,9 +97,8 @@ void admin_archive_keep(struct rpc_call *call, const ProtobufCMessage *request)
     body.teams = ask->teams;
     body.n_teams = ask->n_teams;
     body.policy = &keep->policy;
-    command.body_case = STORE__COMMAND__BODY_ARCHIVE_POLICY_SET;
-    command.archive_policy_set = &body;
-    services_propose(call, &command, archive_keep_applied);
+    services_propose(call, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &body),
+                     archive_keep_applied);
 }
 
 /* ---- Purge ---------------------------------------------------------------------------- */
@@ -136,13 +133,10 @@ static void archive_purge_next(struct rpc_call *call)
 {
     const struct archive_purge *purge = call->user;
     Store__ArchiveTrim body = STORE__ARCHIVE_TRIM__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     body.user = UNCONST(purge->user);
     body.before_us = purge->before_us;
     body.rows_max = ARCHIVE_STEP_ROWS;
-    command.body_case = STORE__COMMAND__BODY_ARCHIVE_TRIM;
-    command.archive_trim = &body;
-    services_propose(call, &command, archive_purged);
+    services_propose(call, STORE_COMMAND(ARCHIVE_TRIM, archive_trim, &body), archive_purged);
 }
 
 void admin_archive_purge(struct rpc_call *call, const ProtobufCMessage *request)

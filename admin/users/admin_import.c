@@ -14,6 +14,7 @@
 #include "cluster/services/directory/directory_user_rpc.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "proto/auth/saslprep.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -106,10 +107,7 @@ static void import_derived(int rc, void *arg)
         import_finish(call);
         return;
     }
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_USER_IMPORT;
-    command.user_import = &body;
-    services_propose(call, &command, import_applied);
+    services_propose(call, STORE_COMMAND(USER_IMPORT, user_import, &body), import_applied);
 }
 
 /* The client has left or the node is stopping: cancel the hashing, which can take seconds. */

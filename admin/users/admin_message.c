@@ -12,6 +12,7 @@
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/message.pb-c.h"
 #include "proto/rpc/object/object_rules.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_team.h"
 #include "replication/replica.h"
 
@@ -108,10 +109,7 @@ static void message_applied(int rc, const Store__Result *result, void *arg)
 
 static void message_continue(struct message_send *s)
 {
-    Store__Command command = STORE__COMMAND__INIT;
-
-    command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
-    command.message_put = &s->put;
+    const Store__Command *command = STORE_COMMAND(MESSAGE_PUT, message_put, &s->put);
     s->is_proposing = true; /* an answer may come before the proposal returns */
     while (s->rc == 0 && !s->is_unsupported && s->next < s->count &&
            s->pending < MESSAGE_WINDOW) {
@@ -119,7 +117,7 @@ static void message_continue(struct message_send *s)
         *step = (struct message_step){.send = s, .recipient = s->recipients[s->next++]};
         s->put.to = step->recipient;
         s->pending++;
-        services_propose_for(services_context_of(s->call), &command, message_applied, step);
+        services_propose_for(services_context_of(s->call), command, message_applied, step);
     }
     s->is_proposing = false;
     if (s->pending == 0)

@@ -16,6 +16,7 @@
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.pb-c.h"
 #include "replication/apply/chat/apply_room.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_room.h"
@@ -350,12 +351,8 @@ bool admin_room_is_done(struct rpc_call *call, const char *room, const Store__Re
 static void room_propose(struct rpc_call *call, Store__RoomChange *change,
                          void (*done)(struct rpc_call *call, const Store__Result *result))
 {
-    Store__Command command = STORE__COMMAND__INIT;
-
     call->user = change->room;
-    command.body_case = STORE__COMMAND__BODY_ROOM_CHANGE;
-    command.room_change = change;
-    services_propose(call, &command, done);
+    services_propose(call, STORE_COMMAND(ROOM_CHANGE, room_change, change), done);
 }
 
 static void room_changed(struct rpc_call *call, const Store__Result *result)

@@ -6,6 +6,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_peer.h"
 #include "replication/replica.h"
@@ -61,14 +62,11 @@ static void roster_link_next(struct rpc_call *call)
     const char *to = step->is_from_user ? link->contact : link->user;
 
     Store__Subscribe body = STORE__SUBSCRIBE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     body.from = (char *)from;
     body.to = (char *)to;
     body.kind = step->kind;
     body.items_max = link->items_max;
-    command.body_case = STORE__COMMAND__BODY_SUBSCRIBE;
-    command.subscribe = &body;
-    services_propose(call, &command, roster_linked);
+    services_propose(call, STORE_COMMAND(SUBSCRIBE, subscribe, &body), roster_linked);
 }
 
 void admin_roster_link(struct rpc_call *call, const ProtobufCMessage *request)

@@ -16,6 +16,7 @@
 #include "cluster/services/grant/grant_revocation.h"
 #include "cluster/services/push/push_device.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -306,12 +307,9 @@ static void session_end_next(struct rpc_call *call)
     }
     struct session_ended *left = &ending->left[ending->next++];
     Store__SessionEnd body = STORE__SESSION_END__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     body.session_id = (ProtobufCBinaryData){.len = sizeof(left->id), .data = left->id};
     body.epoch = left->epoch;
-    command.body_case = STORE__COMMAND__BODY_SESSION_END;
-    command.session_end = &body;
-    services_propose(call, &command, session_ended);
+    services_propose(call, STORE_COMMAND(SESSION_END, session_end, &body), session_ended);
 }
 
 static void sessions_ended(struct admin_hooks_ask *ask, void *owner)
@@ -344,11 +342,9 @@ static void session_tokens_gone(struct rpc_call *call, const Store__Result *resu
 static void session_revoke_tokens(struct rpc_call *call, const char *user)
 {
     Store__TokensRevoke body = STORE__TOKENS_REVOKE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     body.user = UNCONST(user);
-    command.body_case = STORE__COMMAND__BODY_TOKENS_REVOKE;
-    command.tokens_revoke = &body;
-    services_propose(call, &command, session_tokens_gone);
+    services_propose(call, STORE_COMMAND(TOKENS_REVOKE, tokens_revoke, &body),
+                     session_tokens_gone);
 }
 
 static void session_grants_revoked(struct rpc_call *call, const Store__Result *result)

@@ -3,6 +3,7 @@
 
 #include "base/sys/log.h"
 #include "cluster/ha/node_view.h"
+#include "replication/raft/command.h"
 #include "replication/replica.h"
 
 bool divergence_find(const struct divergence_report *reports, size_t count, size_t voters,
@@ -32,7 +33,6 @@ void divergence_look(uint64_t *judged_index, const struct node_view *view,
     uint64_t index = 0, hash = 0;
     size_t voters = 0;
     Store__StateVerdict verdict = STORE__STATE_VERDICT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     for (size_t i = 0; i < group->member_count; i++)
         voters += group->members[i].role == MEMBERSHIP_VOTER;
     if (!group->is_leader ||
@@ -44,7 +44,5 @@ void divergence_look(uint64_t *judged_index, const struct node_view *view,
     log_error("cluster: a node's state has diverged, it will be stopped");
     verdict.index = index;
     verdict.hash = hash;
-    command.body_case = STORE__COMMAND__BODY_STATE_VERDICT;
-    command.state_verdict = &verdict;
-    replica_append(replica, &command);
+    replica_append(replica, STORE_COMMAND(STATE_VERDICT, state_verdict, &verdict));
 }

@@ -5,6 +5,7 @@
 #include "base/sys/metric.h"
 #include "cluster/ha/cluster_status.h"
 #include "cluster/ha/node_view.h"
+#include "replication/raft/command.h"
 #include "replication/replica.h"
 
 enum {
@@ -130,7 +131,6 @@ void failover_driver_look(const struct node_view *view, const struct liveness *l
                           uint64_t now_ms, uint64_t now_us)
 {
     struct failover_driver_news news = {.count = 0};
-    Store__Command command = STORE__COMMAND__INIT;
     Store__NodeStates states = STORE__NODE_STATES__INIT;
     if (!group->is_leader)
         return;
@@ -140,9 +140,7 @@ void failover_driver_look(const struct node_view *view, const struct liveness *l
         return;
     states.states = news.list;
     states.n_states = news.count;
-    command.body_case = STORE__COMMAND__BODY_NODE_STATES;
-    command.node_states = &states;
-    replica_append(replica, &command);
+    replica_append(replica, STORE_COMMAND(NODE_STATES, node_states, &states));
 }
 
 /* ---- Metrics ---------------------------------------------------------------------------- */

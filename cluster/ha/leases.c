@@ -5,6 +5,7 @@
 #include "cluster/ha/cluster_status.h"
 #include "cluster/ha/node_view.h"
 #include "cluster/link/links.h"
+#include "replication/raft/command.h"
 #include "replication/replica.h"
 
 enum { LEASES_YIELD_MS = 5000 }; /* between attempts to transfer leadership */
@@ -76,8 +77,7 @@ static void leases_send(struct replica *replica, const struct liveness_verdict *
         log_warn("cluster: a node is down", LOG_STR("peer", row->name));
         down.node_id = verdict->id;
         down.epoch = verdict->epoch;
-        command.body_case = STORE__COMMAND__BODY_NODE_DOWN;
-        command.node_down = &down;
+        command = *STORE_COMMAND(NODE_DOWN, node_down, &down);
     } else { /* repeat the NodeUp that the node proposed at its start */
         log_info("cluster: a node is up again, it was only unreachable",
                  LOG_STR("peer", row->name));
@@ -86,8 +86,7 @@ static void leases_send(struct replica *replica, const struct liveness_verdict *
         up.epoch = verdict->epoch;
         up.boot_id = row->boot_id;
         up.level = row->level;
-        command.body_case = STORE__COMMAND__BODY_NODE_UP;
-        command.node_up = &up;
+        command = *STORE_COMMAND(NODE_UP, node_up, &up);
     }
     replica_append(replica, &command);
 }

@@ -10,6 +10,7 @@
 #include "cluster/pki/cluster_ca.h"
 #include "cluster/pki/node_subject.h"
 #include "cluster/pki/pem.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -206,13 +207,10 @@ static void cert_renewal_make_authority(struct cert_renewal *i)
     (void)cluster_ca_fingerprint(strbuf_span(&certificate), fingerprint);
 
     Store__AuthorityPut put = STORE__AUTHORITY_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     put.certificate = certificate.data;
     put.key = key.data;
     put.fingerprint = (ProtobufCBinaryData){.len = sizeof(fingerprint), .data = fingerprint};
-    command.body_case = STORE__COMMAND__BODY_AUTHORITY_PUT;
-    command.authority_put = &put;
-    cert_renewal_propose(i, &command);
+    cert_renewal_propose(i, STORE_COMMAND(AUTHORITY_PUT, authority_put, &put));
 }
 
 static bool cert_renewal_is_reported(const struct join_client_self *self,
@@ -235,7 +233,6 @@ static void cert_renewal_report(struct cert_renewal *i, const Store__NodeRow *ro
 {
     Store__NodeData data = STORE__NODE_DATA__INIT;
     Store__NodePut put = STORE__NODE_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     data.addresses = UNCONST(i->self->addresses);
     data.n_addresses = i->self->address_count;
     data.port = i->self->port;
@@ -246,9 +243,7 @@ static void cert_renewal_report(struct cert_renewal *i, const Store__NodeRow *ro
     data.xmpps_port = i->self->clients.xmpps_port;
     put.node_id = i->self->node_id;
     put.node = &data;
-    command.body_case = STORE__COMMAND__BODY_NODE_PUT;
-    command.node_put = &put;
-    cert_renewal_propose(i, &command);
+    cert_renewal_propose(i, STORE_COMMAND(NODE_PUT, node_put, &put));
 }
 
 /* Also rejects a certificate that is not valid yet: it was issued with a wrong clock, and the

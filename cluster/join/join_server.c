@@ -16,6 +16,7 @@
 #include "cluster/pki/join_token.h"
 #include "presenced/link/v1/link.pb-c.h"
 #include "proto/rpc/rpc_call.h"
+#include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
@@ -198,7 +199,6 @@ void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
 
     Store__NodeData data = STORE__NODE_DATA__INIT;
     Store__NodeJoin join = STORE__NODE_JOIN__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     data.addresses = request->addresses;
     data.n_addresses = request->n_addresses;
     data.port = request->port;
@@ -209,15 +209,13 @@ void join_server_join(struct rpc_call *call, const ProtobufCMessage *message)
     join.role =
         request->is_witness ? STORE__NODE_ROLE__NODE_WITNESS : STORE__NODE_ROLE__NODE_FULL;
     join.node = &data;
-    command.body_case = STORE__COMMAND__BODY_NODE_JOIN;
-    command.node_join = &join;
 
     struct join_server *a = mem_zeroed(1, sizeof(*a));
     a->call = call;
     a->request = request;
     a->proposal.home = link_context_of(call)->loop;
     a->proposal.answered = join_server_answered;
-    proposal_fill(&a->proposal, &command);
+    proposal_fill(&a->proposal, STORE_COMMAND(NODE_JOIN, node_join, &join));
     const int rc = replica_propose(link_context_of(call)->replica, &a->proposal);
     if (rc < 0) {
         a->proposal.rc = rc;

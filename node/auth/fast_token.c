@@ -15,6 +15,7 @@
 #include "cluster/services/config/cluster_settings.h"
 #include "node/auth/auth_account.h"
 #include "proto/auth/user_agent.h"
+#include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/raft/read_index.h"
 #include "replication/read/read.h"
@@ -205,16 +206,13 @@ static void token_used(struct proposal *proposal, void *owner)
 static void token_propose_use(struct token_call *call, uint64_t index)
 {
     Store__TokenUse use = STORE__TOKEN_USE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     use.user = call->user;
     use.agent = token_bytes(call->agent, sizeof(call->agent));
     use.index = index;
     use.count = call->count;
     use.is_invalidated = call->is_invalidated;
-    command.body_case = STORE__COMMAND__BODY_TOKEN_USE;
-    command.token_use = &use;
     call->proposal.answered = token_used;
-    proposal_fill(&call->proposal, &command);
+    proposal_fill(&call->proposal, STORE_COMMAND(TOKEN_USE, token_use, &use));
     if (replica_propose(call->tokens->replica, &call->proposal) < 0)
         token_decide(call, token_unnoted(call));
 }
@@ -360,7 +358,6 @@ struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
     call->issued = issued;
 
     Store__TokenPut put = STORE__TOKEN_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     put.user = call->user;
     put.agent = token_bytes(call->agent, sizeof(call->agent));
     put.mechanism = (Store__TokenMechanism)kind;
@@ -368,10 +365,8 @@ struct token_call *fast_token_issue(struct fast_token *tokens, struct span user,
     put.expires_us = call->grant.expires_us;
     put.credentials_index = credentials;
     put.tokens_max = TOKEN_CLIENTS;
-    command.body_case = STORE__COMMAND__BODY_TOKEN_PUT;
-    command.token_put = &put;
     call->proposal.answered = token_put;
-    proposal_fill(&call->proposal, &command);
+    proposal_fill(&call->proposal, STORE_COMMAND(TOKEN_PUT, token_put, &put));
     if (replica_propose(tokens->replica, &call->proposal) < 0) {
         call->later =
             (struct message){.deliver = token_not_put, .discard = token_later_dropped};

@@ -7,6 +7,7 @@
 #include "base/util/mem.h"
 #include "cluster/services/config/cluster_settings.h"
 #include "proto/auth/verifier_record.h"
+#include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/replica.h"
 
@@ -61,19 +62,16 @@ static void upgrade_propose(struct message *message, void *owner)
     struct upgrade_job *job = CONTAINER_OF(message, struct upgrade_job, job.done);
     struct auth_service *s = job->service;
     Store__UserPut put = STORE__USER_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     put.mode = STORE__USER_PUT__MODE__REPLACE;
     put.user = job->user.data;
     put.verifiers = job->set.pointers;
     put.n_verifiers = job->set.count;
     put.upgrade_of = job->credentials_index;
-    command.body_case = STORE__COMMAND__BODY_USER_PUT;
-    command.user_put = &put;
     if (job->rc == 0 && hashmap_count(&s->upgrades) < UPGRADE_PROPOSALS_MAX) {
         struct upgrade_proposal *p = mem_zeroed(1, sizeof(*p));
         const uintptr_t key = (uintptr_t)p;
         *p = (struct upgrade_proposal){{.home = s->loop, .answered = upgrade_answered}, s};
-        proposal_fill(&p->proposal, &command);
+        proposal_fill(&p->proposal, STORE_COMMAND(USER_PUT, user_put, &put));
         (void)hashmap_set(&s->upgrades, span_of(&key, sizeof(key)), p);
         if (replica_propose(s->shared->replica, &p->proposal) < 0)
             upgrade_answered(&p->proposal, owner);

@@ -36,6 +36,13 @@ enum {
     COMMAND_MEMORY_MAX = 16 << 20,
 };
 
+/* A pointer to a command with this body: STORE_COMMAND(USER_PUT, user_put, &body). The command
+ * lives until the end of the enclosing block, and borrows the body. */
+#define STORE_COMMAND(what, field, value)                                                      \
+    (&(const Store__Command){.base = {.descriptor = &store__command__descriptor},              \
+                             .body_case = STORE__COMMAND__BODY_##what,                         \
+                             {.field = (value)}})
+
 struct command_header {
     uint8_t level;
     uint32_t group;

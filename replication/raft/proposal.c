@@ -21,10 +21,7 @@ void proposal_fill_node_up(struct proposal *p, uint64_t node_id, const char *nod
     up.epoch = epoch;
     up.boot_id = boot_id;
     up.level = COMMAND_LEVEL;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_NODE_UP;
-    command.node_up = &up;
-    proposal_fill(p, &command);
+    proposal_fill(p, STORE_COMMAND(NODE_UP, node_up, &up));
 }
 
 /* Most results hold only numbers and need no allocation. The others are copied by packing and

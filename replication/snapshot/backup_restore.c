@@ -84,13 +84,10 @@ static int backup_restore_end_session(struct backup_restore *r,
                                       struct backup_restore_session session)
 {
     Store__SessionEnd end = STORE__SESSION_END__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     end.session_id =
         (ProtobufCBinaryData){.len = sizeof(session.id), .data = (uint8_t *)session.id};
     end.epoch = session.epoch;
-    command.body_case = STORE__COMMAND__BODY_SESSION_END;
-    command.session_end = &end;
-    return backup_restore_apply(r, &command);
+    return backup_restore_apply(r, STORE_COMMAND(SESSION_END, session_end, &end));
 }
 
 static int backup_restore_end_sessions(struct backup_restore *r)

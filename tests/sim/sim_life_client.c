@@ -5,6 +5,7 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/raft/command.h"
 #include "replication/raft/read_index.h"
 #include "replication/read/read.h"
 #include "replication/state/statedb.h"
@@ -143,12 +144,10 @@ static void client_set_up(struct sim_life *l, size_t machine)
         init.domain = UNCONST("sim.example");
         init.node_id = 1;
         init.node_name = UNCONST("n");
-        command.body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
-        command.cluster_init = &init;
+        command = *STORE_COMMAND(CLUSTER_INIT, cluster_init, &init);
     } else {
         user.user = UNCONST(users[l->setup_done - 1]);
-        command.body_case = STORE__COMMAND__BODY_USER_PUT;
-        command.user_put = &user;
+        command = *STORE_COMMAND(USER_PUT, user_put, &user);
     }
     op_propose(op_new(l, machine, OP_SETUP), &command);
 }
@@ -156,7 +155,6 @@ static void client_set_up(struct sim_life *l, size_t machine)
 static void client_send_message(struct sim_life *l, size_t machine)
 {
     char id[24];
-    Store__Command command = STORE__COMMAND__INIT;
     Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
     struct sim_life_op *op = op_new(l, machine, OP_MESSAGE);
     op->number = l->message_count++;
@@ -165,15 +163,12 @@ static void client_send_message(struct sim_life *l, size_t machine)
     put.to = UNCONST("b@sim.example");
     put.class_ = STORE__MESSAGE_CLASS__KEEP;
     put.id = id;
-    command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
-    command.message_put = &put;
-    op_propose(op, &command);
+    op_propose(op, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
 }
 
 static void client_write(struct sim_life *l, size_t machine)
 {
     char value[24];
-    Store__Command command = STORE__COMMAND__INIT;
     Store__SettingSet set = STORE__SETTING_SET__INIT;
     struct sim_life_op *op = op_new(l, machine, OP_WRITE);
     op->at = sim_life_below(l, SIM_LIFE_REGISTERS);
@@ -182,9 +177,7 @@ static void client_write(struct sim_life *l, size_t machine)
     (void)snprintf(value, sizeof(value), "%zu", op->number);
     set.name = name;
     set.value = value;
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &set;
-    op_propose(op, &command);
+    op_propose(op, STORE_COMMAND(SETTING_SET, setting_set, &set));
 }
 
 static void client_read(struct sim_life *l, size_t machine)

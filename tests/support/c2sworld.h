@@ -25,6 +25,7 @@
 #include "node/xmpp/core/xmpp_metrics.h"
 #include "node/xmpp/web/bosh.h"
 #include "proto/auth/verifier_record.h"
+#include "replication/raft/command.h"
 #include "tests/support/imworld.h"
 #include "tests/support/scram_client.h"
 #include "tests/support/testcert.h"
@@ -100,16 +101,13 @@ static inline void set_password(const char *user, const char *password)
     static const uint8_t salts[VERIFIER_RECORD_SALTS_SIZE] = {1, 2, 3};
     struct verifier_record_set set;
     Store__UserPut put = STORE__USER_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     assert_int_equal(
         verifier_record_derive(span_text(password), SCRAM_VERIFIER_ALL, 4096, salts, &set), 0);
     put.mode = STORE__USER_PUT__MODE__REPLACE;
     put.user = UNCONST(user);
     put.verifiers = set.pointers;
     put.n_verifiers = set.count;
-    command.body_case = STORE__COMMAND__BODY_USER_PUT;
-    command.user_put = &put;
-    imworld_commit(&world, &command);
+    imworld_commit(&world, STORE_COMMAND(USER_PUT, user_put, &put));
     assert_int_equal(world.outcome, STORE__RESULT__OUTCOME__DONE);
 }
 

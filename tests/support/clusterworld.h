@@ -13,6 +13,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "cluster/cluster.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -182,29 +183,23 @@ static inline void clusterworld_commit(struct clusterworld *w, size_t at,
 /* The first node bootstraps a cluster for the domain sim.example. */
 static inline void clusterworld_found(struct clusterworld *w)
 {
-    Store__Command command = STORE__COMMAND__INIT;
     Store__ClusterInit init = STORE__CLUSTER_INIT__INIT;
     init.cluster_id = (ProtobufCBinaryData){.len = 16, .data = (uint8_t *)"0123456789abcdef"};
     init.domain = (char *)"sim.example";
     init.node_id = w->nodes[0].id;
     init.node_name = w->nodes[0].name;
-    command.body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
-    command.cluster_init = &init;
     replica_found(w->nodes[0].replica);
-    clusterworld_commit(w, 0, &command);
+    clusterworld_commit(w, 0, STORE_COMMAND(CLUSTER_INIT, cluster_init, &init));
     assert_int_equal(w->rc, 0);
 }
 
 static inline void clusterworld_set(struct clusterworld *w, size_t at, const char *name,
                                     const char *value)
 {
-    Store__Command command = STORE__COMMAND__INIT;
     Store__SettingSet set = STORE__SETTING_SET__INIT;
     set.name = UNCONST(name);
     set.value = UNCONST(value);
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &set;
-    clusterworld_commit(w, at, &command);
+    clusterworld_commit(w, at, STORE_COMMAND(SETTING_SET, setting_set, &set));
 }
 
 static inline bool clusterworld_has(const struct clusterworld *w, size_t at, const char *name,
@@ -233,7 +228,6 @@ static inline bool clusterworld_authority(const struct clusterworld *w,
 static inline void clusterworld_make_token(struct clusterworld *w, struct join_token *token)
 {
     uint8_t hash[JOIN_TOKEN_HASH_SIZE];
-    Store__Command command = STORE__COMMAND__INIT;
     Store__JoinTokenPut put = STORE__JOIN_TOKEN_PUT__INIT;
     CLUSTERWORLD_UNTIL(w, clusterworld_authority(w, token->fingerprint));
     entropy_fill(token->secret, sizeof(token->secret));
@@ -241,9 +235,7 @@ static inline void clusterworld_make_token(struct clusterworld *w, struct join_t
     put.hash = (ProtobufCBinaryData){.len = sizeof(hash), .data = hash};
     put.expires_us = monoclock_wall_us() + 3600ULL * 1000 * 1000;
     put.created_by = (char *)"test";
-    command.body_case = STORE__COMMAND__BODY_JOIN_TOKEN_PUT;
-    command.join_token_put = &put;
-    clusterworld_commit(w, 0, &command);
+    clusterworld_commit(w, 0, STORE_COMMAND(JOIN_TOKEN_PUT, join_token_put, &put));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 
@@ -280,12 +272,9 @@ static inline void clusterworld_join(struct clusterworld *w, size_t at,
 
 static inline void clusterworld_remove(struct clusterworld *w, size_t at, const char *name)
 {
-    Store__Command command = STORE__COMMAND__INIT;
     Store__NodeRemove gone = STORE__NODE_REMOVE__INIT;
     gone.node_name = UNCONST(name);
-    command.body_case = STORE__COMMAND__BODY_NODE_REMOVE;
-    command.node_remove = &gone;
-    clusterworld_commit(w, at, &command);
+    clusterworld_commit(w, at, STORE_COMMAND(NODE_REMOVE, node_remove, &gone));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 

@@ -130,15 +130,12 @@ static inline void imcluster_make(struct imcluster *c)
     imworld_make(&c->nodes[0]);
     for (int i = 1; i < IMCLUSTER_NODES; i++) {
         Store__NodeUp up = STORE__NODE_UP__INIT;
-        Store__Command command = STORE__COMMAND__INIT;
         up.node_id = c->nodes[i].node_id;
         up.node_name = i == 1 ? (char *)"n2" : (char *)"n3";
         up.epoch = 1;
         up.level = c->is_upgrading ? COMMAND_LEVEL - 1 : COMMAND_LEVEL;
         up.boot_id = 7; /* so that the change feed reports it */
-        command.body_case = STORE__COMMAND__BODY_NODE_UP;
-        command.node_up = &up;
-        imworld_commit(&c->nodes[0], &command);
+        imworld_commit(&c->nodes[0], STORE_COMMAND(NODE_UP, node_up, &up));
         c->nodes[i].host = &c->nodes[0];
         c->nodes[i].replica = c->nodes[0].replica;
         im_settings_init(&c->nodes[i].settings);

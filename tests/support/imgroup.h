@@ -2,6 +2,7 @@
 /* The directory group "Red" in an imworld. */
 #pragma once
 
+#include "replication/raft/command.h"
 #include "tests/support/imworld.h"
 
 enum { IMGROUP_ID = 1, IMGROUP_USERS_MAX = 4 };
@@ -9,11 +10,8 @@ enum { IMGROUP_PRESENCE = 1, IMGROUP_OPEN = 2, IMGROUP_SHARED = 4 | IMGROUP_PRES
 
 static inline void imgroup_commit(struct imworld *w, Store__ContactGroupChange *change)
 {
-    Store__Command command = STORE__COMMAND__INIT;
     change->id = IMGROUP_ID;
-    command.body_case = STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE;
-    command.contact_group_change = change;
-    imworld_commit(w, &command);
+    imworld_commit(w, STORE_COMMAND(CONTACT_GROUP_CHANGE, contact_group_change, change));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 
@@ -48,11 +46,8 @@ static inline void imgroup_change(struct imworld *w, unsigned flags, const char 
 static inline void imgroup_add(struct imworld *w, const char *user)
 {
     Store__RosterSet set = STORE__ROSTER_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     set.user = (char *)user;
     set.contact_group = IMGROUP_ID;
-    command.body_case = STORE__COMMAND__BODY_ROSTER_SET;
-    command.roster_set = &set;
-    imworld_commit(w, &command);
+    imworld_commit(w, STORE_COMMAND(ROSTER_SET, roster_set, &set));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }

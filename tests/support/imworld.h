@@ -26,6 +26,7 @@
 #include "node/im/im_lifecycle.h"
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/pending_op.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 #include "tests/support/tempdir.h"
@@ -148,11 +149,8 @@ static inline void imworld_commit(struct imworld *w, const Store__Command *comma
 static inline void imworld_add_user(struct imworld *w, const char *name)
 {
     Store__UserPut put = STORE__USER_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     put.user = (char *)name;
-    command.body_case = STORE__COMMAND__BODY_USER_PUT;
-    command.user_put = &put;
-    imworld_commit(w, &command);
+    imworld_commit(w, STORE_COMMAND(USER_PUT, user_put, &put));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 
@@ -160,26 +158,20 @@ static inline void imworld_add_user(struct imworld *w, const char *name)
 static inline void imworld_set(struct imworld *w, const char *name, const char *value)
 {
     Store__SettingSet set = STORE__SETTING_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     set.name = (char *)name;
     set.value = (char *)value;
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &set;
-    imworld_commit(w, &command);
+    imworld_commit(w, STORE_COMMAND(SETTING_SET, setting_set, &set));
 }
 
 static inline void imworld_init_cluster(struct imworld *w)
 {
     Store__ClusterInit init = STORE__CLUSTER_INIT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     init.cluster_id.data = (uint8_t *)"0123456789abcdef";
     init.cluster_id.len = 16;
     init.domain = (char *)IMWORLD_DOMAIN;
     init.node_id = 1;
     init.node_name = (char *)"n1";
-    command.body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
-    command.cluster_init = &init;
-    imworld_commit(w, &command);
+    imworld_commit(w, STORE_COMMAND(CLUSTER_INIT, cluster_init, &init));
 }
 
 /* Starts a node's IM core on new worker loops. */
@@ -241,13 +233,10 @@ static inline void imworld_subscribe(struct imworld *w, const char *from, const 
                                      Store__SubscribeKind kind)
 {
     Store__Subscribe subscribe = STORE__SUBSCRIBE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     subscribe.from = (char *)from;
     subscribe.to = (char *)to;
     subscribe.kind = kind;
-    command.body_case = STORE__COMMAND__BODY_SUBSCRIBE;
-    command.subscribe = &subscribe;
-    imworld_commit(w, &command);
+    imworld_commit(w, STORE_COMMAND(SUBSCRIBE, subscribe, &subscribe));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 

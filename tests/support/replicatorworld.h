@@ -404,12 +404,9 @@ static inline void propose_command(struct node *n, struct call *call,
 static inline void propose(struct node *n, struct call *call)
 {
     Store__SettingSet set = STORE__SETTING_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     set.name = UNCONST("k");
     set.value = UNCONST("v");
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &set;
-    propose_command(n, call, &command);
+    propose_command(n, call, STORE_COMMAND(SETTING_SET, setting_set, &set));
 }
 
 static inline void release(struct call *calls, size_t count)

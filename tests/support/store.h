@@ -147,12 +147,6 @@ static inline Store__Result store_apply(struct store *s, const Store__Command *c
 
 /* ---- Commands --------------------------------------------------------------------------- */
 
-/* Wraps a body of the command: STORE_COMMAND(USER_PUT, user_put, &body). */
-#define STORE_COMMAND(what, field, value)                                                      \
-    (&(const Store__Command){.base = {.descriptor = &store__command__descriptor},              \
-                             .body_case = STORE__COMMAND__BODY_##what,                         \
-                             {.field = (value)}})
-
 static inline ProtobufCBinaryData store_bytes(const char *text)
 {
     return (ProtobufCBinaryData){strlen(text), UNCONST(text)};

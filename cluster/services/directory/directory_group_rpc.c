@@ -10,6 +10,7 @@
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/contact_group.pb-c.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_contact_group.h"
 #include "replication/replica.h"
 
@@ -183,11 +184,9 @@ void directory_group_rpc_assign(struct rpc_call *call, const ProtobufCMessage *r
     set.contact_group = remove.contact_group = target->id;
     set.items_max = settings.roster_max;
     if (ask->is_removed) {
-        command.body_case = STORE__COMMAND__BODY_ROSTER_REMOVE;
-        command.roster_remove = &remove;
+        command = *STORE_COMMAND(ROSTER_REMOVE, roster_remove, &remove);
     } else {
-        command.body_case = STORE__COMMAND__BODY_ROSTER_SET;
-        command.roster_set = &set;
+        command = *STORE_COMMAND(ROSTER_SET, roster_set, &set);
     }
     services_propose(call, &command, group_assigned);
 }
@@ -197,16 +196,14 @@ static void group_remove_next(struct rpc_call *call, const Store__Result *result
 {
     const struct group_target *target = call->user;
     Store__ContactGroupChange change = STORE__CONTACT_GROUP_CHANGE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     if (result && !result->has_more) {
         rpc_call_finish(call, &target->group->base);
         return;
     }
     change.id = target->id;
     change.is_removed = true;
-    command.body_case = STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE;
-    command.contact_group_change = &change;
-    services_propose(call, &command, group_remove_next);
+    services_propose(call, STORE_COMMAND(CONTACT_GROUP_CHANGE, contact_group_change, &change),
+                     group_remove_next);
 }
 
 void directory_group_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)

@@ -9,6 +9,7 @@
 #include "cluster/services/directory/directory_account.h"
 #include "presenced/admin/v1/team.pb-c.h"
 #include "replication/apply/chat/apply_room_team.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_account.h"
 #include "replication/read/read_team.h"
 #include "replication/replica.h"
@@ -52,10 +53,8 @@ static void team_fail_unknown(struct rpc_call *call, const char *team)
 static void team_propose(struct rpc_call *call, const Store__TeamChange *change,
                          void (*answered)(struct rpc_call *call, const Store__Result *result))
 {
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_TEAM_CHANGE;
-    command.team_change = UNCONST(change);
-    services_propose(call, &command, answered);
+    const Store__Command *command = STORE_COMMAND(TEAM_CHANGE, team_change, UNCONST(change));
+    services_propose(call, command, answered);
 }
 
 static void team_changed(struct rpc_call *call, const Store__Result *result)

@@ -21,6 +21,7 @@
 #include "cluster/services/object/object_edit.h"
 #include "cluster/services/object/object_rpc.h"
 #include "presenced/admin/v1/admin.pb-c.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
@@ -294,11 +295,10 @@ static void user_derived(int rc, void *arg)
                       password_hash_error(change->password.rc));
         return;
     }
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_USER_PUT;
-    command.user_put =
-        directory_user_rpc_row(&call->arena, change->mode, change->name, &change->password);
-    services_propose(call, &command, user_changed);
+    const Store__Command *command = STORE_COMMAND(
+        USER_PUT, user_put,
+        directory_user_rpc_row(&call->arena, change->mode, change->name, &change->password));
+    services_propose(call, command, user_changed);
 }
 
 static void user_change_begin(struct rpc_call *call, Store__UserPut__Mode mode,
@@ -386,14 +386,11 @@ static void user_set_disabled(struct rpc_call *call, const Store__Result *result
 {
     const Admin__SetUserDisabledRequest *ask = (const void *)call->request;
     Store__UserPut body = STORE__USER_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     (void)result;
     body.mode = STORE__USER_PUT__MODE__REPLACE;
     body.user = call->user;
     body.is_disabled = ask->is_disabled;
-    command.body_case = STORE__COMMAND__BODY_USER_PUT;
-    command.user_put = &body;
-    user_propose(call, body.user, &command);
+    user_propose(call, body.user, STORE_COMMAND(USER_PUT, user_put, &body));
 }
 
 void directory_user_rpc_switch(struct rpc_call *call, const ProtobufCMessage *request)
@@ -430,13 +427,10 @@ void directory_user_rpc_set_role(struct rpc_call *call, const ProtobufCMessage *
         return;
     Store__UserRole user_role = STORE__USER_ROLE__INIT;
     Store__UserUpdate body = STORE__USER_UPDATE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     user_role.role = is_none ? (char *)"" : ask->role;
     body.user = UNCONST(name);
     body.role = &user_role;
-    command.body_case = STORE__COMMAND__BODY_USER_UPDATE;
-    command.user_update = &body;
-    user_propose(call, name, &command);
+    user_propose(call, name, STORE_COMMAND(USER_UPDATE, user_update, &body));
 }
 
 /* ---- Remove --------------------------------------------------------------------------- */
@@ -515,10 +509,7 @@ static void user_remove(struct rpc_call *call, const char *user, bool erases,
     (void)read_sessions_of(view, span_text(name), user_count_session, &removal->sessions);
     call->user = removal;
 
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_USER_REMOVE;
-    command.user_remove = &body;
-    services_propose(call, &command, user_removed);
+    services_propose(call, STORE_COMMAND(USER_REMOVE, user_remove, &body), user_removed);
 }
 
 void directory_user_rpc_remove(struct rpc_call *call, const ProtobufCMessage *request)

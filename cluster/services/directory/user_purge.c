@@ -9,6 +9,7 @@
 #include "cluster/services/core/services_context.h"
 #include "cluster/services/core/services_propose.h"
 #include "cluster/services/jobs/job_module.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_purge.h"
 #include "replication/replica.h"
 
@@ -44,7 +45,6 @@ static void purger_poll(struct wheel_timer *timer, void *arg)
 {
     struct purger *p = arg;
     Store__UserRemove step = STORE__USER_REMOVE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     (void)timer;
 
     strbuf_clear(&p->user);
@@ -58,10 +58,9 @@ static void purger_poll(struct wheel_timer *timer, void *arg)
     step.user = p->user.data;
     step.rows_max = USER_PURGE_STEP_ROWS;
     step.is_purge_step = true;
-    command.body_case = STORE__COMMAND__BODY_USER_REMOVE;
-    command.user_remove = &step;
     p->proposed_ms = loop_now_ms(p->services->loop);
-    services_propose_for(p->services, &command, purger_answered, p);
+    services_propose_for(p->services, STORE_COMMAND(USER_REMOVE, user_remove, &step),
+                         purger_answered, p);
 }
 
 static void *purger_open(struct services_context *services)

@@ -4,6 +4,7 @@
 #include "base/util/cleanup.h"
 #include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/ldap/ldap_teams.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_contact_group.h"
 
 enum {
@@ -48,10 +49,9 @@ void ldap_contacts_join(Store__ContactGroupChange *change, char *user, char *nam
 void ldap_contacts_send(struct job_run *run, const char *subject,
                         Store__ContactGroupChange *change)
 {
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE;
-    command.contact_group_change = change;
-    job_run_send(run, (struct job_item){0, subject, NULL}, &command);
+    const Store__Command *command =
+        STORE_COMMAND(CONTACT_GROUP_CHANGE, contact_group_change, change);
+    job_run_send(run, (struct job_item){0, subject, NULL}, command);
 }
 
 /* ---- Groups that the directory has ------------------------------------------------------ */

@@ -10,6 +10,7 @@
 #include "cluster/services/directory/directory_user.h"
 #include "cluster/services/ldap/ldap_teams.h"
 #include "replication/apply/user/apply_team.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_team.h"
 
@@ -147,8 +148,7 @@ static void groups_send_teams(struct job_run *run, struct hashmap *changes)
     void *change = NULL;
     for (size_t at = 0; hashmap_next(changes, &at, NULL, &change);) {
         Store__Command command = STORE__COMMAND__INIT;
-        command.body_case = STORE__COMMAND__BODY_TEAM_CHANGE;
-        command.team_change = change;
+        command = *STORE_COMMAND(TEAM_CHANGE, team_change, change);
         job_run_send(run, (struct job_item){0, command.team_change->team, NULL}, &command);
     }
     hashmap_done(changes);
@@ -169,16 +169,14 @@ static void groups_put_contact(struct groups_roster *r, struct span contact,
 {
     struct job_run *run = r->step->sync->run;
     Store__RosterPut put = STORE__ROSTER_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     row.groups = groups->names;
     row.n_groups = groups->count;
     put.user = r->user;
     put.contact = arena_text(&run->scratch, contact);
     put.row = &row;
     put.items_max = r->step->roster_max;
-    command.body_case = STORE__COMMAND__BODY_ROSTER_PUT;
-    command.roster_put = &put;
-    job_run_send(run, (struct job_item){0, r->user, NULL}, &command);
+    const Store__Command *command = STORE_COMMAND(ROSTER_PUT, roster_put, &put);
+    job_run_send(run, (struct job_item){0, r->user, NULL}, command);
 }
 
 /* Removes a contact, unless the contact has this user in a personal group: removal cancels both
@@ -196,12 +194,10 @@ static bool groups_remove_contact(struct groups_roster *r, struct span contact)
             return false;
     }
     Store__RosterRemove remove = STORE__ROSTER_REMOVE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     remove.user = r->user;
     remove.contact = arena_text(&s->run->scratch, contact);
-    command.body_case = STORE__COMMAND__BODY_ROSTER_REMOVE;
-    command.roster_remove = &remove;
-    job_run_send(s->run, (struct job_item){0, r->user, NULL}, &command);
+    const Store__Command *command = STORE_COMMAND(ROSTER_REMOVE, roster_remove, &remove);
+    job_run_send(s->run, (struct job_item){0, r->user, NULL}, command);
     return true;
 }
 

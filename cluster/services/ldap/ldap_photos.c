@@ -8,6 +8,7 @@
 #include "cluster/services/directory/directory_profile.h"
 #include "cluster/services/directory/directory_user.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_item.h"
 #include "replication/read/read_node.h"
 
@@ -39,7 +40,6 @@ static void photos_write(struct ldap_sync *s, const Admin__EndUser *user,
     Store__ItemOptions options = STORE__ITEM_OPTIONS__INIT;
     Store__ItemStep data = STORE__ITEM_STEP__INIT;
     Store__ItemsChange change = STORE__ITEMS_CHANGE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
 
     options.fields = APPLY_ITEM_ACCESS;
     options.access = STORE__ITEM_ACCESS__ACCESS_WHITELIST;
@@ -58,9 +58,8 @@ static void photos_write(struct ldap_sync *s, const Admin__EndUser *user,
     change.user = user->address;
     change.steps = (Store__ItemStep *[]){&data, &metadata};
     change.n_steps = 2;
-    command.body_case = STORE__COMMAND__BODY_ITEMS_CHANGE;
-    command.items_change = &change;
-    job_run_send(s->run, (struct job_item){0, user->name, &s->photos.changed}, &command);
+    const Store__Command *command = STORE_COMMAND(ITEMS_CHANGE, items_change, &change);
+    job_run_send(s->run, (struct job_item){0, user->name, &s->photos.changed}, command);
 }
 
 void ldap_photos_remove(struct ldap_sync *s, const Admin__EndUser *user)

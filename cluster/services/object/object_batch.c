@@ -7,6 +7,7 @@
 #include "base/util/hex.h"
 #include "base/util/mem.h"
 #include "cluster/services/object/object_store.h"
+#include "replication/raft/command.h"
 
 void object_batch_done(struct object_batch *batch)
 {
@@ -150,8 +151,7 @@ const Store__Command *object_batch_command(struct object_batch *batch)
     store__command__init(&batch->command);
     batch->change.ops = batch->ops;
     batch->change.n_ops = batch->count;
-    batch->command.body_case = STORE__COMMAND__BODY_OBJECT_CHANGE;
-    batch->command.object_change = &batch->change;
+    batch->command = *STORE_COMMAND(OBJECT_CHANGE, object_change, &batch->change);
     return &batch->command;
 }
 

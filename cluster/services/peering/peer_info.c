@@ -9,6 +9,7 @@
 #include "cluster/services/config/host_port.h"
 #include "cluster/services/config/node_config.h"
 #include "proto/auth/address.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_object.h"
@@ -230,7 +231,6 @@ const Peering__Endpoint *peer_info_login(const struct statedb_view *view, uint64
 Store__Command peer_info_command(Store__PeerChange *change)
 {
     Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_PEER_CHANGE;
-    command.peer_change = change;
+    command = *STORE_COMMAND(PEER_CHANGE, peer_change, change);
     return command;
 }

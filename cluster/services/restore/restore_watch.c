@@ -14,6 +14,7 @@
 #include "cluster/services/restore/restore_probe.h"
 #include "cluster/services/restore/restore_report.h"
 #include "proto/rpc/object/kinds_access.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/read/read_peer.h"
@@ -247,7 +248,6 @@ static void watch_create_group(struct restore_watch *w, const Store__RestoreGrou
                                uint64_t *ids)
 {
     Store__GroupPut put = STORE__GROUP_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
 
     put.name = group->name;
     put.node_ids = ids;
@@ -255,10 +255,8 @@ static void watch_create_group(struct restore_watch *w, const Store__RestoreGrou
     put.is_ha = group->is_ha;
     put.assignment = (Store__GroupAssignment)group->assignment;
     put.fallback_s = group->fallback_s;
-    command.body_case = STORE__COMMAND__BODY_GROUP_PUT;
-    command.group_put = &put;
     log_info("restore: creating a redundancy group", LOG_STR("group", group->name));
-    watch_propose(w, &command, watch_stored);
+    watch_propose(w, STORE_COMMAND(GROUP_PUT, group_put, &put), watch_stored);
 }
 
 /* Returns whether it has proposed something. */

@@ -5,6 +5,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "node/im/core/presence.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_node.h"
 
 char *im_command_text(struct span text)
@@ -58,7 +59,6 @@ Store__Command *im_command_subscribe(const struct im_worker *w, struct span from
         p->kind == PRESENCE_ASK && read_node_has_level(im_view(w->im), 1);
     Store__Command *command = mem_zeroed(1, sizeof(*command));
     store__command__init(command);
-    command->body_case = STORE__COMMAND__BODY_SUBSCRIBE;
-    command->subscribe = subscribe;
+    *command = *STORE_COMMAND(SUBSCRIBE, subscribe, subscribe);
     return command;
 }

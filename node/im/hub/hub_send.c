@@ -14,6 +14,7 @@
 #include "node/im/core/user.h"
 #include "node/im/hub/im_hub_core.h"
 #include "node/im/spool/spool_send.h"
+#include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -81,12 +82,9 @@ static void hub_send_answered(struct proposal *p, void *owner)
 static void hub_send_propose(struct hub_send_call *c, struct im_worker *w)
 {
     if (c->packet) {
-        Store__Command command = STORE__COMMAND__INIT;
         Store__MessagePut put;
         im_command_borrow_put(w, c->packet, &put);
-        command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
-        command.message_put = &put;
-        proposal_fill(&c->proposal, &command);
+        proposal_fill(&c->proposal, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
     } else {
         Store__Command *command = im_command_subscribe(w, c->presence->from, c->presence);
         proposal_fill(&c->proposal, command);

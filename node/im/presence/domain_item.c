@@ -8,6 +8,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read_item.h"
 #include "replication/replica.h"
@@ -48,7 +49,6 @@ void domain_item_put(struct im_worker *w, struct span node, struct span id, stru
     Store__ItemStep step = STORE__ITEM_STEP__INIT;
     Store__ItemStep *steps[] = {&step};
     Store__ItemsChange change = STORE__ITEMS_CHANGE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
 
     if (w->is_closing)
         return;
@@ -65,14 +65,12 @@ void domain_item_put(struct im_worker *w, struct span node, struct span id, stru
     change.user = packet_borrowed(im_domain(w->im));
     change.steps = steps;
     change.n_steps = 1;
-    command.body_case = STORE__COMMAND__BODY_ITEMS_CHANGE;
-    command.items_change = &change;
 
     struct domain_item *item = mem_zeroed(1, sizeof(*item));
     item->worker = w;
     item->proposal.home = w->loop;
     item->proposal.answered = domain_item_answered;
-    proposal_fill(&item->proposal, &command);
+    proposal_fill(&item->proposal, STORE_COMMAND(ITEMS_CHANGE, items_change, &change));
     free(name);
     free(id_text);
     if (replica_propose(im_replica(w->im), &item->proposal) < 0) {

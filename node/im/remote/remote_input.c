@@ -13,6 +13,7 @@
 #include "node/im/core/presence.h"
 #include "node/im/message/delivery.h"
 #include "node/im/stream/session_input.h"
+#include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/replica.h"
 
@@ -191,13 +192,10 @@ static void remote_input_answered(struct proposal *proposal, void *owner)
 void remote_input_message(struct remote_input_queue *q, struct packet *p)
 {
     struct remote_input *op = remote_input_new(q);
-    Store__Command command = STORE__COMMAND__INIT;
     Store__MessagePut put;
     op->packet = packet_ref(p);
     im_command_borrow_put(q->worker, p, &put);
-    command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
-    command.message_put = &put;
-    proposal_fill(&op->proposal, &command);
+    proposal_fill(&op->proposal, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
     op->target = im_bare(op->packet->to);
     remote_input_advance(q, op->target);
 }

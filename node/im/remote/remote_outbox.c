@@ -6,6 +6,7 @@
 #include "base/util/container_of.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/core/packet.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -39,16 +40,13 @@ static void remote_outbox_report(struct remote_outbox *q)
     Store__GateProgress gate = STORE__GATE_PROGRESS__INIT;
     Store__GateProgress *gates[] = {&gate};
     Store__Progress progress = STORE__PROGRESS__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     if (q->is_telling || q->told_to >= q->handed_to)
         return;
     gate.domain = UNCONST(q->domain);
     gate.last = q->telling_to = q->handed_to;
     progress.gates = gates;
     progress.n_gates = 1;
-    command.body_case = STORE__COMMAND__BODY_PROGRESS;
-    command.progress = &progress;
-    proposal_fill(&q->proposal, &command);
+    proposal_fill(&q->proposal, STORE_COMMAND(PROGRESS, progress, &progress));
     q->proposal.home = w->loop;
     q->proposal.answered = remote_outbox_reported;
     q->is_telling = true;

@@ -13,6 +13,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/core/user.h"
 #include "node/im/session/session_teardown.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -233,10 +234,7 @@ void claim_send(struct session_request *r)
     claim.seen_index = r->epoch ? 0 : r->seen_index;
     claim.detached = detached;
     claim.n_detached = r->epoch ? 0 : claim_detached(r, detached, CLAIM_DETACHED_MAX);
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_SESSION_CLAIM;
-    command.session_claim = &claim;
-    claim_propose(r, &command);
+    claim_propose(r, STORE_COMMAND(SESSION_CLAIM, session_claim, &claim));
 }
 
 /* The session row if the claim succeeded, according to its result or, after a retry, according

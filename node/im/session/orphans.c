@@ -10,6 +10,7 @@
 #include "base/util/err.h"
 #include "node/im/core/im_worker.h"
 #include "node/im/sync/session_mirror.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_node.h"
 #include "replication/replica.h"
@@ -137,10 +138,7 @@ static int orphans_end(struct orphans *o, struct orphans_session *s)
     end.session_id.data = (uint8_t *)s->id;
     end.session_id.len = SESSION_ID_SIZE;
     end.epoch = s->epoch;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_SESSION_END;
-    command.session_end = &end;
-    proposal_fill(&o->proposal, &command);
+    proposal_fill(&o->proposal, STORE_COMMAND(SESSION_END, session_end, &end));
     o->proposal.home = w->loop;
     o->proposal.answered = orphans_answered;
     const int rc = replica_propose(im_replica(w->im), &o->proposal);

@@ -21,6 +21,7 @@
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
 #include "node/im/sync/session_mirror.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -250,11 +251,8 @@ static void resumption_end_row(struct session_request *r, const Store__SessionRo
     if (row->ended_us == 0 && row->is_resumable && !r->worker->is_alone)
         log_warn("im: a session cannot be resumed, because no node has its mirror",
                  LOG_SPAN("user", span_text(row->user)));
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_SESSION_END;
-    command.session_end = &end;
     r->claimed = resumption_ended;
-    claim_propose(r, &command);
+    claim_propose(r, STORE_COMMAND(SESSION_END, session_end, &end));
 }
 
 static void resumption_look_due(struct wheel_timer *t, void *arg)

@@ -22,6 +22,7 @@
 #include "node/im/stream/session_input.h"
 #include "node/im/sync/live_send.h"
 #include "node/im/sync/session_mirror.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -95,16 +96,13 @@ static void session_teardown_propose(struct session *s)
      * one. */
     end.has_client_h = s->is_orderly && s->outbound.has_acks;
     end.client_h = s->outbound.acked_seq;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_SESSION_END;
-    command.session_end = &end;
     if (!s->ending) {
         s->ending = mem_zeroed(1, sizeof(*s->ending));
         s->ending->retry = (struct wheel_timer){.expired = session_teardown_again, .arg = s};
         s->ending->session = s;
     }
     struct proposal *p = &s->ending->proposal;
-    proposal_fill(p, &command);
+    proposal_fill(p, STORE_COMMAND(SESSION_END, session_end, &end));
     p->home = s->worker->loop;
     p->answered = session_teardown_answered;
     const int rc = replica_propose(im_replica(s->worker->im), p);

@@ -9,6 +9,7 @@
 #include "base/util/err.h"
 #include "base/util/mem.h"
 #include "node/im/spool/spool_core.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_spool.h"
 #include "replication/replica.h"
 
@@ -88,8 +89,7 @@ static bool spool_drain_propose(struct spool *spool, size_t number, struct propo
     const struct spool_entry *entry = &spool->entries[number];
     Store__Command command = STORE__COMMAND__INIT;
 
-    command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
-    command.message_put = spool_read(spool, entry);
+    command = *STORE_COMMAND(MESSAGE_PUT, message_put, spool_read(spool, entry));
     if (!command.message_put)
         return false;
     command.message_put->spooled->previous = number ? entry[-1].sequence : 0;

@@ -10,6 +10,7 @@
 #include "node/im/core/im_worker.h"
 #include "node/im/core/live_session.h"
 #include "node/im/stream/progress.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 
 struct final_count_entry {
@@ -51,10 +52,7 @@ static void final_count_answered(struct proposal *p, void *owner)
 
 static void final_count_propose(struct final_count *f, Store__Progress *body)
 {
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_PROGRESS;
-    command.progress = body;
-    proposal_fill(&f->proposal, &command);
+    proposal_fill(&f->proposal, STORE_COMMAND(PROGRESS, progress, body));
     f->proposal.home = f->worker->loop;
     f->proposal.answered = final_count_answered;
     f->is_proposing = true;

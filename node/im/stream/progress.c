@@ -17,6 +17,7 @@
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/session_input.h"
 #include "node/im/sync/live_send.h"
+#include "replication/raft/command.h"
 #include "replication/replica.h"
 
 /* One session's part of a batch. */
@@ -297,10 +298,7 @@ static void progress_propose(struct progress_batch *b)
     Store__Progress body = STORE__PROGRESS__INIT;
     body.n_sessions = b->count;
     body.sessions = list;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_PROGRESS;
-    command.progress = &body;
-    proposal_fill(&b->proposal, &command);
+    proposal_fill(&b->proposal, STORE_COMMAND(PROGRESS, progress, &body));
     free((void *)list);
     free(parts);
     b->proposal.home = w->loop;

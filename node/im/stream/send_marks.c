@@ -13,6 +13,7 @@
 #include "node/im/core/session_state.h"
 #include "node/im/stream/session_output.h"
 #include "node/im/sync/live_send.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
 
@@ -162,10 +163,7 @@ static void send_marks_fill(struct send_marks_flight *f)
     Store__SendMarks batch = STORE__SEND_MARKS__INIT;
     batch.n_marks = f->count;
     batch.marks = list;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_SEND_MARKS;
-    command.send_marks = &batch;
-    proposal_fill(&f->proposal, &command);
+    proposal_fill(&f->proposal, STORE_COMMAND(SEND_MARKS, send_marks, &batch));
     free((void *)list);
     free(marks);
 }

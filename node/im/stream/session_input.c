@@ -21,6 +21,7 @@
 #include "node/im/stream/hold_queue.h"
 #include "node/im/stream/pending_op.h"
 #include "node/im/stream/session_output.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_room.h"
 #include "replication/replica.h"
@@ -359,10 +360,7 @@ static void session_input_fill_message(struct pending_op *op, Store__Origin *ori
     put.only_role = (Store__RoomRole)p->only_role;
     put.early = list;
     put.n_early = op->taker_count;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
-    command.message_put = &put;
-    proposal_fill(&op->proposal, &command);
+    proposal_fill(&op->proposal, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
 }
 
 static int session_input_propose(struct pending_op *op,

@@ -5,6 +5,7 @@
 #include "cluster/services/directory/directory_profile.h"
 #include "proto/xml/xml_document.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_item.h"
 
 #define PREFERENCES_NS   "urn:presenced:epas:user-config"
@@ -132,7 +133,6 @@ static void preferences_store(struct epas_call *call, struct span payload)
     Store__ItemOptions options = STORE__ITEM_OPTIONS__INIT;
     Store__ItemStep step = STORE__ITEM_STEP__INIT, *steps = &step;
     Store__ItemsChange change = STORE__ITEMS_CHANGE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     struct epas_status status;
     options.fields = APPLY_ITEM_ACCESS | APPLY_ITEM_ITEMS_MAX;
     options.access = STORE__ITEM_ACCESS__ACCESS_WHITELIST;
@@ -150,9 +150,8 @@ static void preferences_store(struct epas_call *call, struct span payload)
     change.nodes_max = call->settings.item_nodes_max;
     change.items_max = call->settings.items_max;
     change.size_max = call->settings.items_size_max;
-    command.body_case = STORE__COMMAND__BODY_ITEMS_CHANGE;
-    command.items_change = &change;
-    if (!epas_call_propose(call, &command, preferences_stored, &status))
+    if (!epas_call_propose(call, STORE_COMMAND(ITEMS_CHANGE, items_change, &change),
+                           preferences_stored, &status))
         preferences_stored(call, status);
 }
 

@@ -31,6 +31,7 @@
 #include "proto/xmpp/muc/muc_moderate.h"
 #include "proto/xmpp/muc/muc_presence.h"
 #include "proto/xmpp/muc/muc_register.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_room.h"
 
 char *muc_iq_text(struct arena *arena, struct span text)
@@ -148,14 +149,12 @@ static void muc_iq_changed_for_remote(int rc, const Store__Result *result, void 
 static void muc_iq_change_for_remote(struct xmpp_iq *iq, Store__RoomChange *change)
 {
     struct muc_iq_remote *remote = mem_zeroed(1, sizeof(*remote));
-    Store__Command command = STORE__COMMAND__INIT;
 
     remote->worker = iq->worker;
     xmpp_iq_ticket(iq, &remote->ticket);
     change->requester = muc_iq_text(iq->arena, iq->stanza->from);
-    command.body_case = STORE__COMMAND__BODY_ROOM_CHANGE;
-    command.room_change = change;
-    remote_command_propose(iq->worker, &command, muc_iq_changed_for_remote, remote);
+    remote_command_propose(iq->worker, STORE_COMMAND(ROOM_CHANGE, room_change, change),
+                           muc_iq_changed_for_remote, remote);
 }
 
 void muc_iq_change(struct xmpp_iq *iq, Store__RoomChange *change)

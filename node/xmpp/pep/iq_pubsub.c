@@ -25,6 +25,7 @@
 #include "proto/xmpp/ext/pubsub_stanza.h"
 #include "proto/xmpp/ext/vcard4.h"
 #include "replication/apply/user/apply_item.h"
+#include "replication/raft/command.h"
 #include "replication/read/read.h"
 #include "replication/read/read_item.h"
 
@@ -253,7 +254,6 @@ static void pubsub_subscribe_remote(const struct xmpp_iq *iq, struct span node,
 {
     struct pubsub_remote *remote = mem_zeroed(1, sizeof(*remote));
     Store__ItemSubscribe subscribe = STORE__ITEM_SUBSCRIBE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
 
     remote->worker = iq->worker;
     strbuf_add(&remote->ticket, ticket);
@@ -261,9 +261,9 @@ static void pubsub_subscribe_remote(const struct xmpp_iq *iq, struct span node,
     subscribe.owner = arena_text(iq->arena, address_full(&iq->to));
     subscribe.node = arena_text(iq->arena, node);
     subscribe.is_cancelled = is_cancelled;
-    command.body_case = STORE__COMMAND__BODY_ITEM_SUBSCRIBE;
-    command.item_subscribe = &subscribe;
-    remote_command_propose(iq->worker, &command, pubsub_subscribed_remote, remote);
+    remote_command_propose(iq->worker,
+                           STORE_COMMAND(ITEM_SUBSCRIBE, item_subscribe, &subscribe),
+                           pubsub_subscribed_remote, remote);
 }
 
 /* The owner and presence subscribers are subscribed implicitly (XEP-0163, 3), so their requests

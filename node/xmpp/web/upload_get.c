@@ -24,6 +24,7 @@
 #include "node/xmpp/web/upload_reply.h"
 #include "proto/auth/upload_slot.h"
 #include "proto/http/http_range.h"
+#include "replication/raft/command.h"
 #include "replication/raft/proposal.h"
 #include "replication/read/read_compliance.h"
 #include "replication/replica.h"
@@ -210,7 +211,6 @@ static void get_record(struct upload_get *g)
 {
     Store__ComplianceFile file = STORE__COMPLIANCE_FILE__INIT;
     Store__ComplianceDownload download = STORE__COMPLIANCE_DOWNLOAD__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     char id[FILE_STORE_ID_SIZE + 1] = "";
 
     memcpy(id, g->id, sizeof(g->id));
@@ -226,9 +226,8 @@ static void get_record(struct upload_get *g)
     download.file = &file;
     download.client_address = g->client;
     download.node_id = g->place->node_id;
-    command.body_case = STORE__COMMAND__BODY_COMPLIANCE_DOWNLOAD;
-    command.compliance_download = &download;
-    proposal_fill(&g->record, &command);
+    proposal_fill(&g->record,
+                  STORE_COMMAND(COMPLIANCE_DOWNLOAD, compliance_download, &download));
     g->record.home = g->loop;
     g->record.answered = get_recorded;
     struct replica_status status;

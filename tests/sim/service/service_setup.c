@@ -5,6 +5,7 @@
 
 #include "base/util/mem.h"
 #include "cluster/ha/voter_plan.h"
+#include "replication/raft/command.h"
 #include "replication/replicator.h"
 #include "tests/sim/service/service_core.h"
 
@@ -32,43 +33,34 @@ void service_setup_answered(struct service *s, struct proposal *p)
 static void setup_domain(struct service *s)
 {
     static uint8_t id[] = "0123456789abcdef";
-    Store__Command command = STORE__COMMAND__INIT;
     Store__ClusterInit init = STORE__CLUSTER_INIT__INIT;
     init.cluster_id = (ProtobufCBinaryData){.len = sizeof(id) - 1, .data = id};
     init.domain = UNCONST(SERVICE_DOMAIN);
     init.node_id = 1;
     init.node_name = UNCONST("n");
-    command.body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
-    command.cluster_init = &init;
-    setup_propose(s, &command);
+    setup_propose(s, STORE_COMMAND(CLUSTER_INIT, cluster_init, &init));
 }
 
 static void setup_user(struct service *s, size_t user)
 {
     char name[SERVICE_ADDRESS_SIZE];
-    Store__Command command = STORE__COMMAND__INIT;
     Store__UserPut put = STORE__USER_PUT__INIT;
     service_user_name(user, name);
     put.user = name;
-    command.body_case = STORE__COMMAND__BODY_USER_PUT;
-    command.user_put = &put;
-    setup_propose(s, &command);
+    setup_propose(s, STORE_COMMAND(USER_PUT, user_put, &put));
 }
 
 static void setup_subscribe(struct service *s, size_t from, size_t to,
                             Store__SubscribeKind kind)
 {
     char from_name[SERVICE_ADDRESS_SIZE], to_name[SERVICE_ADDRESS_SIZE];
-    Store__Command command = STORE__COMMAND__INIT;
     Store__Subscribe subscribe = STORE__SUBSCRIBE__INIT;
     service_user_name(from, from_name);
     service_user_name(to, to_name);
     subscribe.from = from_name;
     subscribe.to = to_name;
     subscribe.kind = kind;
-    command.body_case = STORE__COMMAND__BODY_SUBSCRIBE;
-    command.subscribe = &subscribe;
-    setup_propose(s, &command);
+    setup_propose(s, STORE_COMMAND(SUBSCRIBE, subscribe, &subscribe));
 }
 
 static void setup_commands(struct service *s)

@@ -46,18 +46,16 @@ static void a_witness_preserves_the_majority(void **state)
     clusterworld_add(&w, 2);
     CLUSTERWORLD_UNTIL(&w, clusterworld_voters(&w, 0) == 3 && clusterworld_voters(&w, 2) == 3);
 
-    Store__Command command = STORE__COMMAND__INIT;
     Store__UserPut user = STORE__USER_PUT__INIT;
     user.user = (char *)"a@sim.example";
-    command.body_case = STORE__COMMAND__BODY_USER_PUT;
-    command.user_put = &user;
-    clusterworld_commit(&w, 2, &command);
+    const Store__Command *command = STORE_COMMAND(USER_PUT, user_put, &user);
+    clusterworld_commit(&w, 2, command);
     assert_int_equal(w.rc, ERR_DENIED);
     clusterworld_set(&w, 2, "of-the-cluster", "1");
     assert_int_equal(w.rc, 0);
 
     clusterworld_stop(&w, 0);
-    clusterworld_commit(&w, 1, &command);
+    clusterworld_commit(&w, 1, command);
     assert_int_equal(w.rc, 0);
     assert_int_equal(w.outcome, STORE__RESULT__OUTCOME__DONE);
     Store__UserRow *row = NULL;

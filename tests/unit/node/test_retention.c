@@ -4,6 +4,7 @@
 #include "cluster/transfer/file_store.h"
 #include "node/retention.h"
 #include "node/upload_expiry.h"
+#include "replication/raft/command.h"
 #include "replication/read/read_archive.h"
 #include "replication/read/read_compliance.h"
 #include "tests/support/imworld.h"
@@ -38,19 +39,15 @@ static void note_closed(void *arg)
 static void set_days(const char *days)
 {
     Store__SettingSet set = STORE__SETTING_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     set.name = (char *)"archive.days";
     set.value = (char *)days;
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &set;
-    imworld_commit(&world, &command);
+    imworld_commit(&world, STORE_COMMAND(SETTING_SET, setting_set, &set));
 }
 
 static void set_policy(int kind, uint32_t days)
 {
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
     Store__ArchivePolicySet set = STORE__ARCHIVE_POLICY_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     char bob[] = "bob@" IMWORLD_DOMAIN;
     char *users[] = {bob};
     policy.kind = (Store__ArchivePolicy__Kind)kind;
@@ -58,9 +55,7 @@ static void set_policy(int kind, uint32_t days)
     set.policy = &policy;
     set.users = users;
     set.n_users = 1;
-    command.body_case = STORE__COMMAND__BODY_ARCHIVE_POLICY_SET;
-    command.archive_policy_set = &set;
-    imworld_commit(&world, &command);
+    imworld_commit(&world, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &set));
 }
 
 static uint64_t archived_count(const char *user)
@@ -140,7 +135,6 @@ static void many_users_with_a_policy_take_several_batches(void **state)
     char *users[MANY];
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
     Store__ArchivePolicySet set = STORE__ARCHIVE_POLICY_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     (void)state;
     later_days = turn_count = 0;
     imworld_make(&world);
@@ -153,9 +147,7 @@ static void many_users_with_a_policy_take_several_batches(void **state)
     set.policy = &policy;
     set.users = users;
     set.n_users = MANY;
-    command.body_case = STORE__COMMAND__BODY_ARCHIVE_POLICY_SET;
-    command.archive_policy_set = &set;
-    imworld_commit(&world, &command);
+    imworld_commit(&world, STORE_COMMAND(ARCHIVE_POLICY_SET, archive_policy_set, &set));
     const struct retention_config config = {
         .loop = world.loops[0], .replica = world.replica, .now_us = count_turn};
     struct retention *retention = retention_open(&config);
@@ -185,15 +177,12 @@ static uint64_t recorded_count(void)
 static void commit_message(const char *to, const char *body, bool is_to_room)
 {
     Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     put.to = (char *)to;
     put.room = is_to_room ? put.to : put.room;
     put.class_ = STORE__MESSAGE_CLASS__KEEP;
     put.body = (ProtobufCBinaryData){strlen(body), (uint8_t *)body};
     put.is_from_server = true;
-    command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
-    command.message_put = &put;
-    imworld_commit(&world, &command);
+    imworld_commit(&world, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
     assert_int_equal(world.outcome, STORE__RESULT__OUTCOME__DONE);
 }
 
@@ -202,16 +191,13 @@ static void make_room(const char *room, int kind, uint32_t days)
     Store__ArchivePolicy policy = STORE__ARCHIVE_POLICY__INIT;
     Store__RoomConfig config = STORE__ROOM_CONFIG__INIT;
     Store__RoomChange change = STORE__ROOM_CHANGE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     policy.kind = (Store__ArchivePolicy__Kind)kind;
     policy.days = days;
     config.is_persistent = change.is_created = true;
     change.room = (char *)room;
     change.config = &config;
     change.archive = &policy;
-    command.body_case = STORE__COMMAND__BODY_ROOM_CHANGE;
-    command.room_change = &change;
-    imworld_commit(&world, &command);
+    imworld_commit(&world, STORE_COMMAND(ROOM_CHANGE, room_change, &change));
     commit_message(room, "old news", true);
 }
 

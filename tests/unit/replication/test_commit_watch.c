@@ -7,6 +7,7 @@
 #include "base/util/hashmap.h"
 #include "base/util/mem.h"
 #include "replication/commit_watch.h"
+#include "replication/raft/command.h"
 
 static void ignore_value(uint64_t value, void *arg)
 {
@@ -17,17 +18,13 @@ static struct commit_news news_of(const char *to, const char *room)
 {
     Store__Origin origin = STORE__ORIGIN__INIT;
     Store__MessagePut put = STORE__MESSAGE_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     struct commit_news news = {.is_chat_only = true};
     put.origin = &origin;
     put.from = UNCONST("alice@d/phone");
     put.to = UNCONST(to);
     put.room = UNCONST(room);
-    command.body_case = STORE__COMMAND__BODY_SEND_MARKS;
-    commit_watch_note(&news, &command);
-    command.body_case = STORE__COMMAND__BODY_MESSAGE_PUT;
-    command.message_put = &put;
-    commit_watch_note(&news, &command);
+    commit_watch_note(&news, STORE_COMMAND(SEND_MARKS, send_marks, NULL));
+    commit_watch_note(&news, STORE_COMMAND(MESSAGE_PUT, message_put, &put));
     return news;
 }
 

@@ -13,6 +13,7 @@
 #include "base/util/container_of.h"
 #include "base/util/err.h"
 #include "base/util/mem.h"
+#include "replication/raft/command.h"
 #include "replication/raft/raft_rpc.h"
 #include "replication/read/read.h"
 #include "replication/replica.h"
@@ -94,10 +95,8 @@ static struct setting_proposal *setting_new(struct client *c, uint64_t number)
     Store__SettingSet set = STORE__SETTING_SET__INIT;
     set.name = name;
     set.value = value;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &set;
-    proposal_fill(&s->proposal, c->command ? c->command : &command);
+    proposal_fill(&s->proposal,
+                  c->command ? c->command : STORE_COMMAND(SETTING_SET, setting_set, &set));
     return s;
 }
 
@@ -366,13 +365,11 @@ static void a_diverged_state_stops_the_replica_permanently(void **state)
     assert_int_equal(status.check_index, STATE_CHECK_EVERY);
 
     Store__StateVerdict verdict = STORE__STATE_VERDICT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_STATE_VERDICT;
-    command.state_verdict = &verdict;
+    const Store__Command *command = STORE_COMMAND(STATE_VERDICT, state_verdict, &verdict);
     verdict.index = status.check_index;
     verdict.hash = status.check_hash;
     const struct client judge = {
-        .replica = r, .next = 1, .last = 1, .acked_fd = -1, .command = &command};
+        .replica = r, .next = 1, .last = 1, .acked_fd = -1, .command = command};
     assert_int_equal(settings_run(judge).done_count, 1);
     verdict.hash ^= 1;
     assert_int_equal(settings_run(judge).rc, ERR_UNKNOWN);

@@ -60,14 +60,11 @@ static void an_older_version_cannot_start_again(void **state)
     struct world *w = world_new(1);
     struct call call = {.order = 0};
     Store__NodeUp up = STORE__NODE_UP__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     up.node_id = 1;
     up.node_name = UNCONST("n");
     up.epoch = 2;
     up.level = COMMAND_LEVEL + 1;
-    command.body_case = STORE__COMMAND__BODY_NODE_UP;
-    command.node_up = &up;
-    propose_command(&w->nodes[0], &call, &command);
+    propose_command(&w->nodes[0], &call, STORE_COMMAND(NODE_UP, node_up, &up));
     world_pass(w, 10);
     assert_int_equal(call.proposal.rc, 0);
     node_kill(&w->nodes[0]);
@@ -386,10 +383,7 @@ static void a_verdict_on_the_old_state_ignores_a_new_snapshot(void **state)
     leave_behind(w, sick);
     node_fetch(sick, leader_of(w));
     world_pass(w, 1000);
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_STATE_VERDICT;
-    command.state_verdict = &verdict;
-    propose_command(leader_of(w), &call, &command);
+    propose_command(leader_of(w), &call, STORE_COMMAND(STATE_VERDICT, state_verdict, &verdict));
     world_pass(w, 100);
     assert_int_equal(call.proposal.rc, 0);
     assert_int_equal(statedb_index(sick->statedb), statedb_index(leader_of(w)->statedb));

@@ -144,10 +144,7 @@ static void a_follower_that_cannot_apply_stops_taking_entries(void **state)
 static void propose_marks(struct node *n, struct call *call)
 {
     Store__SendMarks marks = STORE__SEND_MARKS__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_SEND_MARKS;
-    command.send_marks = &marks;
-    propose_command(n, call, &command);
+    propose_command(n, call, STORE_COMMAND(SEND_MARKS, send_marks, &marks));
 }
 
 static void nothing_waits_when_the_log_is_committed(void **state)
@@ -196,9 +193,8 @@ static void a_deferrable_proposal_is_batched_with_the_next(void **state)
     (void)state;
     struct world *w = world_new(3);
     struct node *n = &w->nodes[1];
-    const Store__Command empty = {.base = PROTOBUF_C_MESSAGE_INIT(&store__command__descriptor),
-                                  .body_case = STORE__COMMAND__BODY_PROGRESS,
-                                  .progress = &(Store__Progress)STORE__PROGRESS__INIT};
+    Store__Progress progress = STORE__PROGRESS__INIT;
+    const Store__Command empty = *STORE_COMMAND(PROGRESS, progress, &progress);
     for (int is_alone = 0; is_alone < 2; is_alone++) {
         struct call call = {.order = 0};
         proposal_fill(&call.proposal, &empty);

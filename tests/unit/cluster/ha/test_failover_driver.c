@@ -27,13 +27,10 @@ static bool shows(const struct clusterworld *w, uint64_t id, enum failover_state
 
 static void order(struct clusterworld *w, uint64_t id, Store__OrderKind what)
 {
-    Store__Command command = STORE__COMMAND__INIT;
     Store__NodeOrder body = STORE__NODE_ORDER__INIT;
     body.node_id = id;
     body.order = what;
-    command.body_case = STORE__COMMAND__BODY_NODE_ORDER;
-    command.node_order = &body;
-    clusterworld_commit(w, 2, &command);
+    clusterworld_commit(w, 2, STORE_COMMAND(NODE_ORDER, node_order, &body));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 
@@ -53,7 +50,6 @@ static void expect_normal(struct clusterworld *w)
 static void put_group(struct clusterworld *w, size_t at, size_t count, bool is_ha, int mode)
 {
     uint64_t ids[] = {w->nodes[0].id, w->nodes[1].id};
-    Store__Command command = STORE__COMMAND__INIT;
     Store__GroupPut put = STORE__GROUP_PUT__INIT;
     put.mode = (Store__GroupPut__Mode)mode;
     put.name = (char *)"pair1";
@@ -61,9 +57,7 @@ static void put_group(struct clusterworld *w, size_t at, size_t count, bool is_h
     put.n_node_ids = count;
     put.is_ha = is_ha;
     put.fallback_s = 1;
-    command.body_case = STORE__COMMAND__BODY_GROUP_PUT;
-    command.group_put = &put;
-    clusterworld_commit(w, at, &command);
+    clusterworld_commit(w, at, STORE_COMMAND(GROUP_PUT, group_put, &put));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 
@@ -146,14 +140,11 @@ static void a_leader_never_enters_the_down_state(void **state)
     (void)state;
     struct clusterworld w;
     bool is_gone = false;
-    Store__Command command = STORE__COMMAND__INIT;
     Store__NodeDown down = STORE__NODE_DOWN__INIT;
     open_one(&w);
     down.node_id = w.nodes[0].id;
     down.epoch = epoch_if_up(&w);
-    command.body_case = STORE__COMMAND__BODY_NODE_DOWN;
-    command.node_down = &down;
-    clusterworld_commit(&w, 0, &command);
+    clusterworld_commit(&w, 0, STORE_COMMAND(NODE_DOWN, node_down, &down));
     assert_int_equal(w.outcome, STORE__RESULT__OUTCOME__DONE);
     CLUSTERWORLD_UNTIL(&w, epoch_if_up(&w));
     clusterworld_set(&w, 0, "auth.token_days",

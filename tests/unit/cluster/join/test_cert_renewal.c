@@ -86,7 +86,6 @@ static void replace_authority(struct clusterworld *w, struct strbuf *ret_certifi
 {
     CLEANUP(strbuf_wipe) struct strbuf key = {0};
     uint8_t former[CLUSTER_CA_FINGERPRINT_SIZE], fresh[CLUSTER_CA_FINGERPRINT_SIZE];
-    Store__Command command = STORE__COMMAND__INIT;
     Store__AuthorityPut put = STORE__AUTHORITY_PUT__INIT;
     cluster_ca_make(SPAN("0123456789abcdef"), (int64_t)(monoclock_wall_us() / 1000000),
                     ret_certificate, &key);
@@ -96,9 +95,7 @@ static void replace_authority(struct clusterworld *w, struct strbuf *ret_certifi
     put.key = key.data;
     put.fingerprint = (ProtobufCBinaryData){.len = sizeof(fresh), .data = fresh};
     put.replaces = (ProtobufCBinaryData){.len = sizeof(former), .data = former};
-    command.body_case = STORE__COMMAND__BODY_AUTHORITY_PUT;
-    command.authority_put = &put;
-    clusterworld_commit(w, 0, &command);
+    clusterworld_commit(w, 0, STORE_COMMAND(AUTHORITY_PUT, authority_put, &put));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
 }
 

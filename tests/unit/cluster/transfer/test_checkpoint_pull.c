@@ -25,12 +25,9 @@ static uint64_t first_index(const struct clusterworld *w, size_t at)
 
 static void put_user(struct clusterworld *w)
 {
-    Store__Command command = STORE__COMMAND__INIT;
     Store__UserPut user = STORE__USER_PUT__INIT;
     user.user = (char *)"a@sim.example";
-    command.body_case = STORE__COMMAND__BODY_USER_PUT;
-    command.user_put = &user;
-    clusterworld_commit(w, 0, &command);
+    clusterworld_commit(w, 0, STORE_COMMAND(USER_PUT, user_put, &user));
     assert_int_equal(w->rc, 0);
 }
 

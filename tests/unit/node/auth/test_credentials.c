@@ -10,6 +10,7 @@
 #include "base/util/mem.h"
 #include "node/auth/credentials.h"
 #include "proto/auth/verifier_record.h"
+#include "replication/raft/command.h"
 #include "replication/replica.h"
 #include "tests/support/scram_client.h"
 #include "tests/support/tempdir.h"
@@ -61,41 +62,32 @@ static void put_user(const char *user, const char *password, unsigned kinds, boo
     static const uint8_t salts[VERIFIER_RECORD_SALTS_SIZE] = {1, 2, 3};
     struct verifier_record_set set;
     Store__UserPut put = STORE__USER_PUT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     assert_int_equal(verifier_record_derive(span_text(password), kinds, 4096, salts, &set), 0);
     put.mode = mode;
     put.user = (char *)user;
     put.verifiers = set.pointers;
     put.n_verifiers = set.count;
     put.is_disabled = is_disabled;
-    command.body_case = STORE__COMMAND__BODY_USER_PUT;
-    command.user_put = &put;
-    commit(&command);
+    commit(STORE_COMMAND(USER_PUT, user_put, &put));
 }
 
 static void put_setting(const char *name, const char *value)
 {
     Store__SettingSet set = STORE__SETTING_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     set.name = (char *)name;
     set.value = (char *)value;
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &set;
-    commit(&command);
+    commit(STORE_COMMAND(SETTING_SET, setting_set, &set));
 }
 
 static void init_cluster(void)
 {
     uint8_t id[16] = {42};
     Store__ClusterInit init = STORE__CLUSTER_INIT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     init.cluster_id = (ProtobufCBinaryData){sizeof(id), id};
     init.domain = (char *)"demo.example";
     init.node_id = 1;
     init.node_name = (char *)"n1";
-    command.body_case = STORE__COMMAND__BODY_CLUSTER_INIT;
-    command.cluster_init = &init;
-    commit(&command);
+    commit(STORE_COMMAND(CLUSTER_INIT, cluster_init, &init));
 }
 
 static void credentials_store_failed(int rc, const char *why, void *arg)

@@ -5,6 +5,7 @@
 
 #include "base/util/base64.h"
 #include "node/auth/fast_token.h"
+#include "replication/raft/command.h"
 #include "tests/support/imworld.h"
 
 #define ALICE "alice@" IMWORLD_DOMAIN
@@ -111,12 +112,9 @@ static enum sasl_condition show_simply(const char *token)
 static void put_setting(const char *value)
 {
     Store__SettingSet set = STORE__SETTING_SET__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     set.name = (char *)"auth.token_days";
     set.value = (char *)value;
-    command.body_case = STORE__COMMAND__BODY_SETTING_SET;
-    command.setting_set = &set;
-    imworld_commit(&world, &command);
+    imworld_commit(&world, STORE_COMMAND(SETTING_SET, setting_set, &set));
 }
 
 /* ---- Tests ------------------------------------------------------------------------------ */

@@ -99,8 +99,7 @@ static void a_new_command_has_its_level(void **state)
     Store__ObjectChange change = STORE__OBJECT_CHANGE__INIT;
     Store__Command command = STORE__COMMAND__INIT;
     assert_int_equal(command_level(&command), 0);
-    command.body_case = STORE__COMMAND__BODY_OBJECT_CHANGE;
-    command.object_change = &change;
+    command = *STORE_COMMAND(OBJECT_CHANGE, object_change, &change);
     assert_int_equal(command_level(&command), 1);
 }
 
@@ -115,17 +114,15 @@ static void a_nested_field_counts_only_when_set(void **state)
     Store__UserPut first = STORE__USER_PUT__INIT, second = STORE__USER_PUT__INIT;
     Store__UserPut *rows[] = {&first, &second};
     Store__UserImport import = STORE__USER_IMPORT__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     char name[] = "a@b";
     import.rows = rows;
     import.n_rows = 2;
-    command.body_case = STORE__COMMAND__BODY_USER_IMPORT;
-    command.user_import = &import;
-    assert_int_equal(command_level_by(&table, &command), 0);
+    const Store__Command *command = STORE_COMMAND(USER_IMPORT, user_import, &import);
+    assert_int_equal(command_level_by(&table, command), 0);
     first.user = name;
-    assert_int_equal(command_level_by(&table, &command), 1);
+    assert_int_equal(command_level_by(&table, command), 1);
     second.is_disabled = true;
-    assert_int_equal(command_level_by(&table, &command), 2);
+    assert_int_equal(command_level_by(&table, command), 2);
 }
 
 int main(void)

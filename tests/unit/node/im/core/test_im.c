@@ -3,6 +3,7 @@
  * output. */
 #include "node/im/core/im.h"
 
+#include "replication/raft/command.h"
 #include "tests/support/imworld.h"
 
 #define ALICE "alice@" IMWORLD_DOMAIN
@@ -434,11 +435,8 @@ static void removing_a_user_ends_its_sessions(void **state)
     session_want_roster(t->b.session);
     imclient_await(&t->b, "P " ALICE "/x available 0");
     Store__UserRemove removal = STORE__USER_REMOVE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     removal.user = (char *)ALICE;
-    command.body_case = STORE__COMMAND__BODY_USER_REMOVE;
-    command.user_remove = &removal;
-    imworld_commit(&t->w, &command);
+    imworld_commit(&t->w, STORE_COMMAND(USER_REMOVE, user_remove, &removal));
     IMWORLD_UNTIL(&t->w, t->a.is_ended);
     assert_int_equal(t->a.end, SESSION_END_REMOVED);
     imclient_await(&t->b, "P " ALICE "/x unavailable");

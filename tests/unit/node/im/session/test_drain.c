@@ -13,16 +13,13 @@ static void second_becomes(struct test *t, Store__NodeCondition condition)
     Store__NodeState state = STORE__NODE_STATE__INIT;
     Store__NodeState *list[] = {&state};
     Store__NodeStates states = STORE__NODE_STATES__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     state.node_id = 2;
     state.condition = condition;
     state.reason = STORE__NODE_REASON__REASON_ADMIN_REQUEST;
     state.epoch = 1;
     states.states = list;
     states.n_states = 1;
-    command.body_case = STORE__COMMAND__BODY_NODE_STATES;
-    command.node_states = &states;
-    imworld_commit(&t->c.nodes[N1], &command);
+    imworld_commit(&t->c.nodes[N1], STORE_COMMAND(NODE_STATES, node_states, &states));
 }
 
 static struct drain *drain_of(struct test *t, const char *user)

@@ -7,6 +7,7 @@
 #include "node/im/session/session.h"
 #include "node/im/stream/inbound_seq.h"
 #include "node/im/stream/outbound_queue.h"
+#include "replication/raft/command.h"
 #include "tests/support/imworld.h"
 
 #define ALICE "alice@" IMWORLD_DOMAIN
@@ -483,16 +484,13 @@ static void orphaned_sessions_end_after_the_resume_window(void **state)
     imworld_open(&t->w);
     /* Create a session row like the one that a killed process leaves behind. */
     Store__SessionClaim claim = STORE__SESSION_CLAIM__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     claim.session_id.data = (uint8_t *)"fedcba9876543210";
     claim.session_id.len = SESSION_ID_SIZE;
     claim.user = (char *)BOB;
     claim.resource = (char *)"old";
     claim.node_id = 1;
     claim.node_epoch = 1;
-    command.body_case = STORE__COMMAND__BODY_SESSION_CLAIM;
-    command.session_claim = &claim;
-    imworld_commit(&t->w, &command);
+    imworld_commit(&t->w, STORE_COMMAND(SESSION_CLAIM, session_claim, &claim));
     assert_int_equal(t->w.outcome, STORE__RESULT__OUTCOME__DONE);
     assert_true(has_session(&t->w, SPAN("fedcba9876543210")));
     IMWORLD_UNTIL(&t->w, !has_session(&t->w, SPAN("fedcba9876543210")));

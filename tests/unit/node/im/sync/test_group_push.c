@@ -148,12 +148,10 @@ static void takeover_sends_old_pushes_that_were_unconfirmed(void **state)
 static void trim_feed_past(struct imworld *w, uint64_t index)
 {
     Store__ContactGroupChange malformed = STORE__CONTACT_GROUP_CHANGE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
-    command.body_case = STORE__COMMAND__BODY_CONTACT_GROUP_CHANGE;
-    command.contact_group_change = &malformed;
     for (uint64_t trimmed = 0; trimmed <= index;) {
         for (int i = 0; i < 2000; i++)
-            imworld_propose(w, &command);
+            imworld_propose(
+                w, STORE_COMMAND(CONTACT_GROUP_CHANGE, contact_group_change, &malformed));
         IMWORLD_UNTIL(w, w->open_count == 0);
         assert_int_equal(read_feed_trimmed(im_view(w->im), &trimmed), 0);
     }
@@ -210,14 +208,11 @@ static void takeover_sends_the_last_items_of_a_new_member(void **state)
     struct imworld *w = &t->c.nodes[N3];
     Store__ItemStep step = STORE__ITEM_STEP__INIT, *steps[] = {&step};
     Store__ItemsChange publish = STORE__ITEMS_CHANGE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     step.node = step.item = (char *)"tune";
     publish.user = (char *)CAROL;
     publish.steps = steps;
     publish.n_steps = 1;
-    command.body_case = STORE__COMMAND__BODY_ITEMS_CHANGE;
-    command.items_change = &publish;
-    imworld_commit(w, &command);
+    imworld_commit(w, STORE_COMMAND(ITEMS_CHANGE, items_change, &publish));
     assert_int_equal(w->outcome, STORE__RESULT__OUTCOME__DONE);
     log_in(t, &t->b, N2, "bob");
     await_pushes(w);

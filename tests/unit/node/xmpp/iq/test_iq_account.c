@@ -3,6 +3,7 @@
 #include "node/xmpp/iq/iq_account.h"
 
 #include "proto/auth/verifier_record.h"
+#include "replication/raft/command.h"
 #include "tests/support/poolplug.h"
 #include "tests/support/xmppworld.h"
 
@@ -203,16 +204,13 @@ static void a_lost_stream_changes_nothing(void **state)
 static void an_ended_session_changes_nothing(void **state)
 {
     Store__UserRemove removal = STORE__USER_REMOVE__INIT;
-    Store__Command command = STORE__COMMAND__INIT;
     (void)state;
     xmppclient_sign_in(&phone, &world, "alice", "phone");
     poolplug_hold(&plug, &world, xmppclient_pool);
     xmppclient_send(&phone, "<iq type='set' id='p'>" CHANGE("alice", "new") "</iq>");
     xmppclient_settle(&phone);
     removal.user = (char *)ALICE;
-    command.body_case = STORE__COMMAND__BODY_USER_REMOVE;
-    command.user_remove = &removal;
-    imworld_commit(&world, &command);
+    imworld_commit(&world, STORE_COMMAND(USER_REMOVE, user_remove, &removal));
     IMWORLD_UNTIL(&world, phone.is_shut);
     xmppclient_wants(&phone, "<not-authorized ");
     poolplug_release(&plug, &world);
